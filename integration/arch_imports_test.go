@@ -18,6 +18,9 @@ type rule struct {
 // features is the folder of the agent's features, which know only their host.
 const features = "agent/internal/features/"
 
+// families is the folder of the families of cssc's commands, which know only what lies below them.
+const families = "cmd/cssc/commands/"
+
 // everywhere returns the pure packages that any package may import.
 func everywhere() []string {
 	return []string{"internal/advice", "internal/shell", "internal/names", "internal/plaintext"}
@@ -45,19 +48,20 @@ func (r rule) allows(name string) bool {
 	return slices.Contains(everywhere(), name) || slices.ContainsFunc(r.imports, func(pattern string) bool { return matches(pattern, name) })
 }
 
-// featureOf returns the feature to which a package belongs, or "".
-func featureOf(name string) string {
-	below, isFeature := strings.CutPrefix(name, features)
-	if !isFeature {
+// memberOf returns the feature or the family to which a package belongs, or "". group is their folder.
+func memberOf(group, name string) string {
+	below, isMember := strings.CutPrefix(name, group)
+	if !isMember {
 		return ""
 	}
-	feature, _, _ := strings.Cut(below, "/")
+	member, _, _ := strings.Cut(below, "/")
 
-	return feature
+	return member
 }
 
 func rules() map[string]rule {
 	pure := []string{"cmp", "errors", "fmt", "iter", "maps", "slices", "strconv", "strings", "time"}
+	ofCommands := []string{"levels", "dbusapi", "cmd/cssc/cli", "internal/diagnose", "cobra"}
 	ofAgent := []string{
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
@@ -83,7 +87,7 @@ func rules() map[string]rule {
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
-		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/textfile", "golang.org/x/term"}},
+		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/textfile", "x/term"}},
 		"internal/outdated":     {imports: []string{"levels", "internal/addressunit"}},
 		"internal/compatfiles":  {imports: []string{"serfcmm/keyring"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
@@ -158,8 +162,20 @@ func rules() map[string]rule {
 
 		"agent/endpoints": {imports: []string{"levels", "internal/diagnose", "go-metrics", "prometheus"}},
 
-		"cmd/cssc/doctor":   {std: pure, imports: []string{"levels", "agent/config", "internal/compatfiles", "internal/diagnose", "internal/freespace", "internal/takeover"}},
-		"cmd/cssc/cli":      {imports: []string{"levels", "dbusapi", "units"}},
+		families + "...": {imports: slices.Concat(ofCommands, []string{
+			"cmd/cssc/...", "units", "agent/...", "internal/...", "levels/timeline", "serfcmm/election", "serfcmm/keyring", "go-systemd", "x/sys", "x/term",
+		})},
+		families + "doctor/checks": {std: pure, imports: []string{"levels", "agent/config", "internal/compatfiles", "internal/diagnose", "internal/freespace", "internal/takeover"}},
+
+		"cmd/cssc/cli": {imports: slices.Concat(ofCommands, []string{
+			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/release", "internal/serviceunit", "x/sys", "x/term",
+		})},
+		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{"internal/serviceunit"})},
+		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/eventlog", "internal/takeover", "x/ansi"})},
+		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},
+		"cmd/cssc/configure": {imports: slices.Concat(ofCommands, []string{
+			"cmd/cssc/edit", "cmd/cssc/follow", "agent/config", "internal/membership", "internal/tomltext",
+		})},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{
 			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/diagnose", "internal/serviceunit", "internal/tomltext",
@@ -169,16 +185,15 @@ func rules() map[string]rule {
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
 			"internal/activeconfig", "internal/atomicfile", "internal/compatfiles", "internal/diagnose", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
 		}},
-		"cmd/cssc/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
+		families + "migrate/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
 
-		"cmd/cssc/importer/pacemaker": {imports: []string{"levels", "agent/config", "cmd/cssc/importer", "go-systemd"}},
+		families + "migrate/importer/pacemaker": {imports: []string{"levels", "agent/config", families + "migrate/importer", "go-systemd"}},
 
-		"cmd/cssc/importer/keepalived": {imports: []string{"agent/config", "cmd/cssc/importer", "internal/addressunit", "internal/routing", "internal/textfile"}},
+		families + "migrate/importer/keepalived": {imports: []string{"agent/config", families + "migrate/importer", "internal/addressunit", "internal/routing", "internal/textfile"}},
 
-		"cmd/cssc/hooks":   {imports: []string{"levels", "agent/config"}},
-		"cmd/cssc/bundle":  {imports: []string{}},
-		"cmd/cssc/screen":  {imports: []string{"bubbletea", "x/ansi"}},
-		"cmd/cssc/migrate": {imports: []string{"levels", "agent/config", "cmd/cssc/cli", "internal/diagnose", "internal/migration"}},
+		families + "callback/hooks": {imports: []string{"levels", "agent/config"}},
+		families + "report/bundle":  {imports: []string{}},
+		"cmd/cssc/screen":           {imports: []string{"bubbletea", "x/ansi"}},
 
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
 		"cmd/cssc-drbd/mirror":        {std: pure},
@@ -201,6 +216,8 @@ func libraries() map[string]string {
 		"golang.org/x/sys":                    "x/sys",
 		"github.com/BurntSushi/toml":          "toml",
 		"github.com/vishvananda/netlink":      "netlink",
+		"github.com/spf13":                    "cobra",
+		"golang.org/x/term":                   "x/term",
 		"charm.land/bubbletea/v2":             "bubbletea",
 		"github.com/charmbracelet/x/ansi":     "x/ansi",
 		"github.com/hashicorp/go-metrics":     "go-metrics",
@@ -243,8 +260,10 @@ func importError(folder, imported string) string {
 		return "only tests and tools of integration may"
 	case program(name) != "" && program(name) != program(folder):
 		return "a package below a command serves that command alone"
-	case featureOf(name) != "" && folder != "agent" && featureOf(name) != featureOf(folder):
+	case memberOf(features, name) != "" && folder != "agent" && memberOf(features, name) != memberOf(features, folder):
 		return "only package agent knows the features"
+	case memberOf(families, name) != "" && folder != "cmd/cssc" && memberOf(families, name) != memberOf(families, folder):
+		return "only the root of cssc knows the families of commands"
 	case !ruled && folder != program(folder):
 		return "the package has no rule; add it to rules"
 	case standard && allowed.std != nil && !slices.Contains(allowed.std, name):
@@ -296,7 +315,11 @@ func TestImportRulesForTrees(t *testing.T) {
 		{"internal/simulation/world", "agent", true},
 		{"internal/simulation/world", "integration/lab", false},
 		{"internal/mastership", "agent/store", false},
-		{"cmd/cssc-agent", "cmd/cssc/doctor", false},
+		{"cmd/cssc-agent", "cmd/cssc/cli", false},
+		{"cmd/cssc", families + "keys", true},
+		{families + "doctor", families + "doctor/checks", true},
+		{families + "report", families + "doctor", false},
+		{"cmd/cssc/render", families + "status", false},
 		{"internal/unknown", "levels", false},
 	} {
 		if why := importError(c.folder, module+c.imported); (why == "") != c.isAllowed {
@@ -315,8 +338,8 @@ func TestRestrictedCalls(t *testing.T) {
 			continue
 		}
 		execs := slices.Contains(s.imports(), "os/exec")
-		starts := s.folder == "cmd/cssc" && (s.name == "callbackexec.go" || s.name == "report_journal.go" || s.name == "import_pacemaker.go") ||
-			s.folder == "cmd/cssc/hooks" ||
+		starts := slices.Contains([]string{"callback/exec.go", "callback/hooks/run.go", "report/journal.go", "migrate/import_pacemaker.go"},
+			strings.TrimPrefix(s.folder, families)+"/"+s.name) ||
 			s.folder == "agent/resource" || s.folder == "internal/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
 			s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-drbd" ||
 			(s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go" ||

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,7 +20,7 @@ import (
 // completion function, which may return files or nothing.
 func TestEveryArgumentHasCompletion(t *testing.T) {
 	t.Parallel()
-	walkCommands((&app{}).rootCommand(), func(cmd *cobra.Command) {
+	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		_, arguments, _ := strings.Cut(cmd.Use, " ")
 		takes := strings.ContainsAny(arguments, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")
 		if takes && cmd.ValidArgsFunction == nil {
@@ -72,8 +73,8 @@ func TestLevelsAreCompletedAsConfigured(t *testing.T) {
 		"sequence retry ":                      "init shut promote demote disqualify qualify :36",
 	} {
 		var out, complaints bytes.Buffer
-		sys := fakeSystem(&out, &complaints)
-		sys.levels = func() levels.Config { return config }
+		sys := clitest.NewApp(&out, &complaints)
+		sys.Levels = func() levels.Config { return config }
 		if code := run(append([]string{"__completeNoDesc"}, strings.Split(line, " ")...), sys); code != cli.OK {
 			t.Fatalf("%s: exit status %d: %s", line, code, complaints.String())
 		}

@@ -2,25 +2,21 @@
 //
 // # Model
 //
-// Every command except init, join, token, attach, detach, verify, doctor, report and "keys generate" only
-// sends requests to the local agent over D-Bus (org.cssc.Agent1). cssc keeps no state. Commands are
-// methods of app, one file per family. They reach the agent through a connection, which wraps the
-// client of package dbusapi.
+// cssc keeps no state. Most commands only send requests to the local agent over D-Bus (org.cssc.Agent1).
 //
-//	status nodes registrations members operations history   read once, print
-//	explain                                                   read once, find the reasons
-//	plot blame                                                read and combine the history of every node
-//	events watch                                              follow until interrupted
-//	shutdown reboot start switchover lock unlock apply join   follow until the end
-//	sequence sync reload keys voter failover version          send one request, print the result
-//	run-callback                                              a service's side of the interface
-//	attach detach verify                                      local files and systemd
-//	doctor report                                             all of these sources, as far as available
+// Each family of commands is a package in commands, and each command is in the file of its name: cssc switchover is
+// commands/operate/switchover.go. A family gets a cli.App and imports no other family; root.go lists them all. What several families
+// need lies below them:
 //
-// The packages below belong to this command alone: setup (init, join and token), edit (the text changes
-// of service, address and node), doctor (checks of facts), screen (the terminal of watch) and bundle (the
-// archive of report); cli and nodeaddr have what they share. Package internal/diagnose finds what needs
-// attention and the reasons of explain; the agent uses it too. compat.go deals with agents of earlier releases.
+//	configure   plan a change of the configuration, make it, and follow its rollout
+//	follow      request an operation and show its progress
+//	render      read and format runs, nodes, services, events and the log
+//	edit        the text changes of service, address, node and witness
+//	setup       the files and the service of a machine that becomes a member
+//	cli         streams, clocks and client; waiting, asking all nodes, printing, errors, flags and completion
+//
+// Package internal/diagnose finds what needs attention and the reasons of explain; the agent uses it too. A file compat.go deals with
+// agents of earlier releases.
 //
 // Output has three forms: tables, colours and live progress on a terminal; plain lines elsewhere; and
 // JSON with --json. The plain and the JSON form are stable; see cssc(1) and cssc-json(5).
@@ -31,7 +27,7 @@
 // limited by --timeout or by the default of the command. The exit status shows the kind of failure,
 // see package cli. Control characters in texts from the agent never reach the terminal.
 // Whatever can block runs within a cli.Wait, which says on standard error what it waits for. Calls on
-// the bus and cli.PollStatus have one already.
+// the bus and cli.Poll have one already.
 //
 // # What is not guaranteed
 //
@@ -41,9 +37,8 @@
 //
 // # Concurrency
 //
-// One goroutine runs the command, and the client of package dbusapi has its own. Only these commands
-// start more: run-callback one per running callback, watch one for the screen, doctor and report some
-// readers with time limits.
+// One goroutine runs the command, and the client of package dbusapi has its own. More are started by cli.AskAll,
+// one per node, by run-callback, one per running callback, and by watch, migrate, doctor and report.
 //
 // # Errors
 //

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 )
 
 // TestDocumentsNameRealCommands checks that every command line in the documents and in the journal's
@@ -22,7 +24,7 @@ func TestDocumentsNameRealCommands(t *testing.T) {
 		}
 		files = append(files, found...)
 	}
-	root := (&app{}).rootCommand()
+	root := rootCommand(cli.New())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	tried := 0
@@ -79,7 +81,7 @@ func wrongCommand(root *cobra.Command, line string) string {
 // TestWrongCommandsAreFound checks wrongCommand with wrong command lines.
 func TestWrongCommandsAreFound(t *testing.T) {
 	t.Parallel()
-	root := (&app{}).rootCommand()
+	root := rootCommand(cli.New())
 	for line, want := range map[string]string{
 		"lock n2 --force": "", "run-callback --component x -- tool --own": "", "sequence retry [SEQUENCE]": "", "": "",
 		"lok n2": "there is no such command", "sequence redo": "there is no such command",

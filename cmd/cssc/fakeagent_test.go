@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -150,7 +152,8 @@ func (f *fakeAgent) Done(_ context.Context, done levels.CallbackDone) error {
 	return nil
 }
 
-func (f *fakeAgent) ReportHealth(context.Context, levels.ComponentHealth) error   { return nil }
+func (f *fakeAgent) ReportHealth(context.Context, levels.ComponentHealth) error { return nil }
+
 func (f *fakeAgent) SubscribeCancellation(context.Context, levels.ClientID) error { return nil }
 
 // invoke invokes the callback of the component at the position.
@@ -230,7 +233,7 @@ func (f *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, asked lev
 	}
 	operation := levels.OperationView{
 		ID: levels.OperationID(f.id()), Kind: asked.Kind, Node: cmp.Or(node, f.status.Node), Mode: asked.Mode, To: asked.To,
-		By: asked.By, Reason: asked.Reason, Step: "begins", Started: bootClock(),
+		By: asked.By, Reason: asked.Reason, Step: "begins", Started: cli.New().Boot(),
 	}
 	f.changeLocked(func(status *levels.Status) { status.Operations = append(status.Operations, operation) },
 		levels.ReportOperationStarted{Operation: operation})
@@ -266,7 +269,7 @@ func (f *fakeAgent) NodeStatus(_ context.Context, node levels.NodeID) (string, e
 		if n.Self = n.Node == node; !n.Self {
 			continue
 		}
-		if !n.Alive || n.Version == unreachableVersion {
+		if !n.Alive || n.Version == clitest.UnreachableVersion {
 			return "", fmt.Errorf("status of %s: %w: it is down or unreachable", node, levels.ErrUnreachable)
 		}
 		there.State, there.Role, there.Qualified, there.Reached, there.ReachedAny = n.State, n.Role, n.Qualified, n.Reached, n.ReachedAny
@@ -278,7 +281,7 @@ func (f *fakeAgent) NodeStatus(_ context.Context, node levels.NodeID) (string, e
 		}
 	}
 	there.Run = f.there[node]
-	describeServices(&there)
+	clitest.DescribeServices(&there)
 	f.markStopped(there.Services)
 	text, err := json.Marshal(there)
 
@@ -419,8 +422,10 @@ func (f *fakeAgent) Failover(ctx context.Context, asked levels.FailoverRequest) 
 }
 
 func (f *fakeAgent) ClientVanished(levels.ClientID) {}
-func (f *fakeAgent) WaitPublished(context.Context)  {}
-func (f *fakeAgent) BusLost()                       {}
+
+func (f *fakeAgent) WaitPublished(context.Context) {}
+
+func (f *fakeAgent) BusLost() {}
 
 func (f *fakeAgent) History(_ context.Context, limit int) ([]string, error) {
 	f.mu.Lock()
@@ -444,7 +449,7 @@ func (f *fakeAgent) ConfigValue(key string) (any, error) {
 // fakeHistory returns a failed and a completed init, the newest first.
 func fakeHistory() []string {
 	const day = "2026-11-23T01:00:"
-	list := []record{
+	list := []cli.Record{
 		{RunRecord: fakeRecord(8, "completed", ""), StartedAt: day + "10Z", EndedAt: day + "12Z"},
 		{RunRecord: fakeRecord(7, "failed", "aborted by an operator"), StartedAt: day + "00Z", EndedAt: day + "02Z"},
 	}
@@ -452,7 +457,7 @@ func fakeHistory() []string {
 	return recordTexts(list)
 }
 
-func recordTexts(list []record) []string {
+func recordTexts(list []cli.Record) []string {
 	texts := make([]string, len(list))
 	for i, r := range list {
 		text, err := json.Marshal(r)

@@ -7,8 +7,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// The fake agent has room for one checkpoint.
-
 func (f *fakeAgent) Checkpoint(context.Context, string) (levels.Checkpoint, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

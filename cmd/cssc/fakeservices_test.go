@@ -8,6 +8,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,7 +20,7 @@ func (f *fakeAgent) StartService(_ context.Context, asked levels.ServiceRequest)
 		return f.refuse
 	}
 	verb := map[bool]string{false: "start:", true: "restart:"}[asked.Restart]
-	f.starts = append(f.starts, verb+asked.Unit+"@"+string(asked.Node)+optional(":", asked.Reason))
+	f.starts = append(f.starts, verb+asked.Unit+"@"+string(asked.Node)+cli.Optional(":", asked.Reason))
 	defer delete(f.startErrors, asked.Node)
 
 	return f.startErrors[asked.Node]

@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// scenarioFence is scenarioTwo with a board that works and a power switch that does not.
+// scenarioFence is ScenarioTwo with a board that works and a power switch that does not.
 func scenarioFence() *levels.Status {
-	status := scenarioTwo()
+	status := clitest.ScenarioTwo()
 	status.FenceDevices = []levels.FenceDevice{
 		{Name: "n2/1", Node: "n2", Agent: "fence_ipmilan", Method: 1, State: levels.FenceOn, CheckedAt: "2026-03-01T12:00:00Z"},
 		{

@@ -1,10 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 )
 
 // firstHelp has the commands of an operator's first year. It must fit a screen of 80 by 30, with the prompt.
@@ -38,18 +43,6 @@ Repair
 One command: cssc COMMAND --help      All commands: cssc help --all
 `
 
-// commandGroups has the commands of "cssc help --all", in their order.
-func commandGroups() []struct{ title, commands string } {
-	return []struct{ title, commands string }{
-		{"Set up", "init join token import service address node witness apply config verify keys migrate"},
-		{"Look", "status watch explain log check nodes doctor report version"},
-		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync checkpoint"},
-		{"Repair", "sync sequence failover merge voter"},
-		{"Levels and their runs", "members registrations operations events history plot blame"},
-		{"For packages and programs", "attach detach reload run-callback run-hooks completion help"},
-	}
-}
-
 // addHelp replaces the list of all commands by firstHelp.
 func addHelp(root *cobra.Command) {
 	var showsAll bool
@@ -57,11 +50,10 @@ func addHelp(root *cobra.Command) {
 	help, _, _ := root.Find([]string{"help"})
 	help.Short, help.Example = "Show the usage of a command", "  cssc help switchover\n  cssc help --all"
 	help.Flags().BoolVar(&showsAll, "all", false, "list all commands")
-	ofCommand := root.HelpFunc()
-	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		switch {
 		case cmd.HasParent():
-			ofCommand(cmd, args)
+			printHelp(cmd)
 		case showsAll:
 			printAllCommands(root)
 		default:
@@ -75,10 +67,75 @@ func printAllCommands(root *cobra.Command) {
 		root.Println(group.title)
 		for name := range strings.FieldsSeq(group.commands) {
 			if i := slices.IndexFunc(root.Commands(), func(cmd *cobra.Command) bool { return cmd.Name() == name }); i >= 0 {
-				root.Printf("  %-14s %s\n", name, root.Commands()[i].Short)
+				printSummary(root.Commands()[i])
 			}
 		}
 		root.Println()
 	}
-	root.Print("Flags\n", root.LocalFlags().FlagUsages())
+	root.Print("Flags\n", root.LocalFlags().FlagUsagesWrapped(helpWidth))
+}
+
+// expectedCommand returns the hint for a command that users of similar programs expect, or "". A hint names the
+// least disruptive command.
+func expectedCommand(name string) string {
+	switch name {
+	case "stop":
+		return "stop one service: cssc service stop UNIT; all services of this node: cssc shutdown --noboot"
+	case "leave", "down":
+		return "stop the services of this node until cssc start: cssc shutdown --noboot"
+	case "setup", "create", "bootstrap":
+		return "found a cluster on this machine: " + setup.InitUsage
+	case "restart":
+		return "restart a service: cssc service restart UNIT"
+	case "poweroff", "halt":
+		return "stop the services of this node in order first: cssc shutdown --" + name
+	case "logs", "journal", "why", "last":
+		return "what has happened in the cluster: cssc log"
+	case "replace":
+		return "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")
+	case "promote", "demote", "handover", "move":
+		return "hand over the master role: cssc switchover --to NODE"
+	case "maintenance", "freeze", "unmanage":
+		return "take a node out for maintenance: cssc lock NODE; keep all roles and services as they are: cssc pause"
+	case "standby", "drain", "disqualify":
+		return "prevent a node from holding a role: cssc lock NODE"
+	case "qualify":
+		return "allow a node to hold a role again: cssc unlock NODE"
+	case "enable", "add":
+		return "add to the cluster: cssc service add, cssc address add, cssc node add"
+	case "disable", "remove":
+		return "remove from the cluster: cssc service remove, cssc address remove, cssc node remove"
+	case "list", "ls", "ps", "units":
+		return "list one kind: cssc service list, cssc address list, cssc node list, cssc check list"
+	case "services", "addresses", "checks":
+		return "did you mean: cssc " + map[string]string{"services": "service", "addresses": "address", "checks": "check"}[name] + " list"
+	default:
+		return ""
+	}
+}
+
+// helpWidth is the width of all help, also on a wider terminal.
+const helpWidth = 80
+
+func printSummary(cmd *cobra.Command) {
+	const indent = 17
+	cmd.Printf("  %-14s %s\n", cmd.Name(), cli.Wrapped(cmd.Short, indent, helpWidth))
+}
+
+// printHelp prints the help of one command.
+func printHelp(cmd *cobra.Command) {
+	cmd.Printf("%s\n\nUsage:\n", cli.Wrapped(cmp.Or(cmd.Long, cmd.Short), 0, helpWidth))
+	if cmd.HasSubCommands() {
+		cmd.Printf("  %s [command]\n\nAvailable Commands:\n", cmd.CommandPath())
+	} else {
+		cmd.Printf("  %s\n", cmd.UseLine())
+	}
+	for _, below := range cmd.Commands() {
+		printSummary(below)
+	}
+	if cmd.HasExample() {
+		cmd.Printf("\nExamples:\n%s\n", cmd.Example)
+	}
+	cmd.Print("\nFlags:\n", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
+	cmd.Print("\nGlobal Flags:\n", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
 }

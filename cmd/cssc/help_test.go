@@ -1,19 +1,22 @@
 package main
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 )
 
 func TestHelpFitsOneScreen(t *testing.T) {
 	t.Parallel()
-	root := (&app{}).rootCommand()
+	root := rootCommand(cli.New())
 	if lines := strings.Count(firstHelp, "\n"); lines >= 30 {
 		t.Errorf("the help has %d lines, want fewer than 30", lines)
 	}
@@ -39,10 +42,42 @@ func groupedCommands() (names []string) {
 
 func TestEveryCommandIsInOneGroup(t *testing.T) {
 	t.Parallel()
-	root := (&app{}).rootCommand()
+	root := rootCommand(cli.New())
 	root.InitDefaultCompletionCmd()
 	got, want := slices.Sorted(slices.Values(groupedCommands())), cli.Map(root.Commands(), (*cobra.Command).Name)
 	if !slices.Equal(got, want) {
 		t.Errorf("the groups have\n%q, want\n%q", got, want)
+	}
+}
+
+func TestHelpHas80Columns(t *testing.T) {
+	t.Parallel()
+	lines := []string{"help --all"}
+	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) { lines = append(lines, cmd.CommandPath()[len("cssc"):]+" --help") })
+	for _, args := range lines {
+		var out strings.Builder
+		if code := run(strings.Fields(args), clitest.NewApp(&out, &out)); code != cli.OK {
+			t.Errorf("cssc %s: exit status %d", args, code)
+		}
+		for line := range strings.Lines(out.String()) {
+			if utf8.RuneCountInString(line) > helpWidth+len("\n") {
+				t.Errorf("cssc %s: too wide: %s", args, line)
+			}
+		}
+	}
+}
+
+// TestCommandIsInTheFileOfItsName lets a newcomer find the code of cssc run-hooks in commands/*/run_hooks.go.
+func TestCommandIsInTheFileOfItsName(t *testing.T) {
+	t.Parallel()
+	for _, cmd := range rootCommand(cli.New()).Commands() {
+		if cmd.Name() == "help" {
+			continue
+		}
+		name := strings.ReplaceAll(cmd.Name(), "-", "_") + ".go"
+		files, _ := filepath.Glob("commands/*/" + name)
+		if len(files) != 1 || !strings.Contains(readText(t, files[0]), `"`+cmd.Name()) {
+			t.Errorf("cssc %s: want one file %s that defines it, got %v", cmd.Name(), name, files)
+		}
 	}
 }

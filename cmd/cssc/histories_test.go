@@ -3,6 +3,7 @@ package main
 import (
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -13,16 +14,16 @@ func switchoverHistories() (own []string, others map[levels.NodeID][]string) {
 	demote.Term, demote.Operation, demote.OperationKind, demote.Cause = 11, 4, levels.OperationSwitchover, "operation 4, switchover by uid 0"
 	demote.OperationReason = "new kernel"
 	demote.Levels = []levels.LevelRecord{
-		newLevelRecord(demote, 0, 0, 300*time.Millisecond, callback("naming", 290*time.Millisecond)),
+		newLevelRecord(demote, 0, 0, 300*time.Millisecond, called("naming", 290*time.Millisecond)),
 		newLevelRecord(demote, levels.Last, 300*time.Millisecond, 800*time.Millisecond, stopped("db.service", 480*time.Millisecond)),
 	}
 	vice := newRunRecord(9, levels.Promote, levels.RoleSpare, levels.RoleVice, 2*time.Second, 100*time.Millisecond)
 	vice.Term, vice.Cause = 12, "elected vice, term 12"
 	master := newRunRecord(31, levels.Promote, levels.RoleVice, levels.RoleMaster, 810*time.Millisecond, time.Second)
 	master.Term, master.Cause = 12, "elected master, term 12"
-	failed := callback("cache", 40*time.Millisecond)
+	failed := called("cache", 40*time.Millisecond)
 	failed.Outcome, failed.Reason = levels.OutcomePassed, "no route to host"
-	level := newLevelRecord(master, 0, 0, time.Second, callback("naming", 200*time.Millisecond), failed)
+	level := newLevelRecord(master, 0, 0, time.Second, called("naming", 200*time.Millisecond), failed)
 	level.Waits = []levels.Wait{{
 		Phase: levels.PhaseHeld, Reason: "callback cache failed at promote:0: no route to host",
 		Since: master.Started.Add(300 * time.Millisecond), Until: master.Started.Add(900 * time.Millisecond),
@@ -30,13 +31,13 @@ func switchoverHistories() (own []string, others map[levels.NodeID][]string) {
 	master.Levels = []levels.LevelRecord{level}
 	old := newRunRecord(30, levels.Init, levels.RoleUnknown, levels.RoleVice, -time.Hour, time.Second)
 	old.Term, old.Cause = 11, "joined as vice"
-	own = recordTexts([]record{vice, demote})
+	own = recordTexts([]cli.Record{vice, demote})
 
-	return own, map[levels.NodeID][]string{"n1": recordTexts([]record{master, old}), "n3": {}}
+	return own, map[levels.NodeID][]string{"n1": recordTexts([]cli.Record{master, old}), "n3": {}}
 }
 
 // newRunRecord returns a run. The times are its start after 2026-11-26 10:00, and its duration.
-func newRunRecord(run levels.RunNumber, sequence levels.Sequence, from, to levels.Role, times ...time.Duration) record {
+func newRunRecord(run levels.RunNumber, sequence levels.Sequence, from, to levels.Role, times ...time.Duration) cli.Record {
 	at, length := times[0], times[1]
 	begin := time.Date(2026, 11, 26, 10, 0, 0, 0, time.UTC).Add(at)
 	role := to
@@ -45,7 +46,7 @@ func newRunRecord(run levels.RunNumber, sequence levels.Sequence, from, to level
 	}
 	started := levels.Instant(2 * time.Hour).Add(at)
 
-	return record{
+	return cli.Record{
 		RunRecord: levels.RunRecord{
 			Run: run, Sequence: sequence, Role: role, From: from, To: to, Outcome: "completed",
 			Started: started, Ended: started.Add(length), Levels: []levels.LevelRecord{},
@@ -55,7 +56,7 @@ func newRunRecord(run levels.RunNumber, sequence levels.Sequence, from, to level
 }
 
 // newLevelRecord returns a level of the run, whose participants start with it.
-func newLevelRecord(r record, level levels.Level, from, to time.Duration, who ...levels.Participant) levels.LevelRecord {
+func newLevelRecord(r cli.Record, level levels.Level, from, to time.Duration, who ...levels.Participant) levels.LevelRecord {
 	for i := range who {
 		who[i].Position = levels.Position{Sequence: r.Sequence, Level: level}
 		who[i].Started, who[i].Ended = who[i].Started+r.Started.Add(from), who[i].Ended+r.Started.Add(from)
@@ -64,7 +65,7 @@ func newLevelRecord(r record, level levels.Level, from, to time.Duration, who ..
 	return levels.LevelRecord{Level: level, Entered: r.Started.Add(from), Reached: r.Started.Add(to), Participants: who}
 }
 
-func callback(name string, length time.Duration) levels.Participant {
+func called(name string, length time.Duration) levels.Participant {
 	return levels.Participant{Kind: levels.KindCallback, Name: name, Outcome: levels.OutcomeDone, Ended: levels.Instant(length)}
 }
 
@@ -77,5 +78,5 @@ func newerHistory() []string {
 	lock := newRunRecord(3, levels.Disqualify, levels.RoleSpare, levels.RoleOffline, time.Minute, 40*time.Millisecond)
 	lock.Term, lock.Operation, lock.OperationKind, lock.Cause = 12, 1, levels.OperationDisqualify, "operation 1, disqualify by uid 0"
 
-	return recordTexts([]record{lock})
+	return recordTexts([]cli.Record{lock})
 }

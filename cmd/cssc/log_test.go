@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -45,32 +45,10 @@ func scriptLogged(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-func TestSinceTakesAgesAndTimes(t *testing.T) {
-	t.Parallel()
-	local := func(day, hour, minute int) time.Time { return time.Date(2026, 1, day, hour, minute, 0, 0, time.Local) }
-	for text, want := range map[string]time.Time{
-		"": {}, "12h": local(20, 2, 30), " -90m ": local(20, 13, 0), "7d": local(13, 14, 30), "0.5d": local(20, 2, 30),
-		"today": local(20, 0, 0), "yesterday": local(19, 0, 0), "08:15": local(20, 8, 15),
-		"14:30": local(20, 14, 30), "22:00": local(19, 22, 0), "14:31:00": local(19, 14, 31), "1d12h": local(19, 2, 30),
-		"2026-01-21": local(21, 0, 0), "yesterday 08:15": local(19, 8, 15), "today 08:15": local(20, 8, 15),
-		"2026-01-02": local(2, 0, 0), "2026-01-02 22:00": local(2, 22, 0), "2026-01-02 22:01:00": local(2, 22, 1),
-		"2026-01-02T22:00:00+01:00": time.Date(2026, 1, 2, 21, 0, 0, 0, time.UTC),
-	} {
-		if got, err := parseSince(text, local(20, 14, 30)); err != nil || !got.Equal(want) {
-			t.Errorf("%q: got %v, %v; want %v", text, got, err, want)
-		}
-	}
-	for _, text := range []string{"12", "d", "--1h", "999999d", "1d12", "1d-1h", "1h2d", "1d1d", "2026-02-30", "25:00", "last night", "yesterday 25:00"} {
-		if got, err := parseSince(text, local(20, 14, 30)); err == nil {
-			t.Errorf("%q: got %v, want an error", text, got)
-		}
-	}
-}
-
 func TestSinceLiftsTheDefaultLimit(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]int{"log": 40, "log -n 0": 50, "log --since 2026-03-01": 50} {
-		agent := newFakeAgent(scenarioUp())
+		agent := newFakeAgent(clitest.ScenarioUp())
 		entry := `{"time":"2026-03-02T12:00:00Z","kind":"boot","text":"n1 has booted","seen_by":["n1"]}`
 		agent.logs = map[levels.NodeID][]string{"n1": slices.Repeat([]string{entry}, 50)}
 		r := onTerminalWith(t, agent, nil, strings.Fields(args)...)
@@ -84,7 +62,7 @@ func TestSinceLiftsTheDefaultLimit(t *testing.T) {
 // TestLogOnATerminal compares the output without color: days, witnesses, users, long lines and foreign text.
 func TestLogOnATerminal(t *testing.T) {
 	t.Parallel()
-	agent := newFakeAgent(scenarioUp())
+	agent := newFakeAgent(clitest.ScenarioUp())
 	agent.logs = map[levels.NodeID][]string{"n1": {
 		`{"time":"2026-03-01T10:00:00Z","kind":"boot","text":"n1 has booted"}`,
 		`{"time":"2026-03-01T23:59:58.5Z","kind":"node-lost","node":"n3","text":"n3 is down or unreachable","seen_by":["n2","n1"]}`,

@@ -1,26 +1,13 @@
 package main
 
 import (
-	"context"
 	"os"
-	"os/signal"
-	"syscall"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 )
 
 func main() {
-	os.Exit(run(os.Args[1:], newSystem()))
+	os.Exit(run(os.Args[1:], cli.New()))
 }
 
-// run carries out one command line and returns the exit status.
-func run(args []string, sys system) int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	program := &app{system: sys}
-	root := program.rootCommand()
-	root.SetArgs(args)
-	root.SetIn(sys.in)
-	root.SetOut(sys.out)
-	root.SetErr(sys.err)
-
-	return program.finish(ctx, root.ExecuteContext(ctx))
-}
+func run(args []string, a *cli.App) int { return a.Run(rootCommand(a), args) }

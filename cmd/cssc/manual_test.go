@@ -2,21 +2,18 @@ package main
 
 import (
 	"errors"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/diagnose"
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 )
 
 // TestManualNamesEveryCommandAndFlag checks that cssc(1) has every command in bold with its whole name, every
@@ -28,7 +25,7 @@ func TestManualNamesEveryCommandAndFlag(t *testing.T) {
 	}
 	text := string(data)
 	flags := map[string]bool{"help": true}
-	walkCommands((&app{}).rootCommand(), func(cmd *cobra.Command) {
+	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		if !strings.Contains(text, "*"+cmd.CommandPath()) {
 			t.Errorf("cssc(1) does not name the command %q", cmd.CommandPath())
 		}
@@ -67,7 +64,7 @@ func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 		sections["cssc "+name] += strings.ReplaceAll(heading, " *--", "\n*--") + "\n" + body
 	}
 	sections["cssc migrate pacemaker"] += sections["cssc migrate keepalived"] // it refers to those options
-	walkCommands((&app{}).rootCommand(), func(cmd *cobra.Command) {
+	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		if !cmd.HasParent() {
 			return
 		}
@@ -80,43 +77,9 @@ func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 	})
 }
 
-// TestManualListsThePlainStatus compares the documented kinds of lines and their keys, in order, with the
-// output for nodes in every state of the scenarios.
-func TestManualListsThePlainStatus(t *testing.T) {
-	t.Parallel()
-	_, section, _ := strings.Cut(readText(t, manual), "\n# PLAIN OUTPUT\n")
-	section, _, _ = strings.Cut(section, "\n# ")
-	key := regexp.MustCompile(`([a-z_]+)=`)
-	documented := map[string]string{} // the keys by the kind of line
-	for _, match := range regexp.MustCompile(`(?m)^\t\*([a-z]+)\*(.*)$`).FindAllStringSubmatch(section, -1) {
-		documented[match[1]] = strings.Join(key.FindAllString(match[2], -1), " ")
-	}
-	printed := map[string]string{"source": ""} // printed by another function for remote nodes
-	held := scenarioHeld()
-	held.Operations = []levels.OperationView{{ID: 7, Kind: levels.OperationShutdown, Node: "n1", Result: levels.ResultRunning, Step: "shut level 3"}}
-	held.Pause = &levels.PauseView{Master: "n1"}
-	held.Guarantee = diagnose.GuaranteeOf(held)
-	held.Replication = []levels.ReplicationView{{Component: "db", Replicas: []levels.ReplicaView{{}}}}
-	for _, status := range []*levels.Status{held, scenarioTrouble(), scenarioCluster(), scenarioDrift(), scenarioCutOff(), scenarioFailing()} {
-		for line := range strings.Lines((&app{system: system{boot: bootClock, now: time.Now}}).statusLines(status, diagnose.NewOverview(status, nil))) {
-			line = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`).ReplaceAllString(line, "-")
-			kind, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
-			keys := strings.Join(key.FindAllString(rest, -1), " ")
-			if len(keys) > len(printed[kind]) {
-				printed[kind] = keys
-			} else if _, known := printed[kind]; !known {
-				printed[kind] = ""
-			}
-		}
-	}
-	if !maps.Equal(documented, printed) {
-		t.Errorf("cssc(1), PLAIN OUTPUT: got\n%q\nwant what is printed\n%q", documented, printed)
-	}
-}
-
 // TestEveryCommandHasHelp checks that each command has a short text and, if it runs by itself, an example.
 func TestEveryCommandHasHelp(t *testing.T) {
-	walkCommands((&app{}).rootCommand(), func(cmd *cobra.Command) {
+	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		if cmd.Short == "" || strings.HasSuffix(cmd.Short, ".") {
 			t.Errorf("%s: short help %q, want a phrase without a full stop", cmd.CommandPath(), cmd.Short)
 		}

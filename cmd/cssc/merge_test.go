@@ -4,12 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // scenarioSplit is n2 in the cluster to keep, beside that of the master n3 and the witness w.
 func scenarioSplit() *levels.Status {
-	status := scenarioCluster()
+	status := clitest.ScenarioCluster()
 	status.Clusters = []levels.ClusterView{
 		{Nodes: []levels.NodeID{"n1", "n2"}, Master: "n1", HasServices: true}, {Nodes: []levels.NodeID{"n3", "w"}, Master: "n3"},
 	}

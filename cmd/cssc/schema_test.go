@@ -11,6 +11,26 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/alert"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/attach"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/checkpoint"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/failover"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/fence"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/history"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/insync"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/keys"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/operate"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/pause"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/report"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/status"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/version"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/cmd/cssc/follow"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -26,14 +46,14 @@ const (
 // removed or changed field shows. Rewrite them with -update, and read the difference.
 func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 	documents := map[string]any{
-		"merge": mergeDocument{}, "fencelist": fenceDeviceDocument{}, "fenceattempt": levels.FenceAttempt{}, "insync": inSyncDocument{},
-		"checkpoint": checkpointDocument{}, "log": logDocument{}, "pause": pauseDocument{}, "resume": resumeDocument{},
+		"merge": failover.MergeDocument{}, "fencelist": fence.DeviceDocument{}, "fenceattempt": levels.FenceAttempt{}, "insync": insync.Document{},
+		"checkpoint": checkpoint.Document{}, "log": render.LogDocument{}, "pause": pause.Document{}, "resume": pause.ResumeDocument{},
 
-		"status": statusDocument{}, "history": record{}, "transition": transitionDocument{}, "blame": blameDocument{}, "event": event{}, "result": resultDocument{}, "plan": planDocument{},
-		"import": importDocument{}, "migrate": migrateDocument{},
-		"verify": verifyDocument{}, "doctor": doctorDocument{}, "report": reportDocument{}, "attach": attachDocument{}, "version": versionDocument{},
-		"explain": explainDocument{}, "keys": levels.KeyView{}, "keyfile": keyFileDocument{}, "apply": applyDocument{},
-		"config": configDocument{}, "confighistory": levels.ConfigHistory{}, "alert": alertDocument{},
+		"status": status.Document{}, "history": cli.Record{}, "transition": history.TransitionDocument{}, "blame": history.BlameDocument{}, "event": cli.Event{}, "result": follow.Result{}, "plan": operate.PlanDocument{},
+		"import": migrate.ImportDocument{}, "migrate": migrate.Document{},
+		"verify": doctor.VerifyDocument{}, "doctor": doctor.Document{}, "report": report.Document{}, "attach": attach.Document{}, "version": version.Document{},
+		"explain": status.ExplainDocument{}, "keys": levels.KeyView{}, "keyfile": keys.KeyFileDocument{}, "apply": configure.Document{},
+		"config": config.Document{}, "confighistory": levels.ConfigHistory{}, "alert": alert.Document{},
 		"init": setup.InitDocument{}, "join": setup.JoinDocument{}, "token": setup.Invitation{},
 	}
 	text, err := os.ReadFile(jsonManual)

@@ -21,6 +21,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/sys/unix"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -165,19 +166,19 @@ func scriptAgent(ts *testscript.TestScript, _ bool, args []string) {
 	switch args[0] {
 	case "start":
 		scenarios := map[string]func() *levels.Status{
-			"up": scenarioUp, "held": scenarioHeld, "trouble": scenarioTrouble, "empty": scenarioEmpty, "joining": scenarioJoining,
-			"holder": scenarioHolder, "awaits-stop": scenarioAwaitsStop, "pair": scenarioPair, "pair-alone": scenarioPairAlone,
-			"available": scenarioAvailable,
-			"cluster":   scenarioCluster, "cut-off": scenarioCutOff, "drift": scenarioDrift, "barred": scenarioInBackoff, "unproven": scenarioUnproven, "two": scenarioTwo, "odd": scenarioOdd, "last": scenarioLast, "left": scenarioLeft,
-			"delayed": scenarioDelayed, "tight": scenarioTight, "serving": scenarioServing, "failing": scenarioFailing,
-			"fence": scenarioFence, "unseen": scenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
+			"up": clitest.ScenarioUp, "held": clitest.ScenarioHeld, "trouble": clitest.ScenarioTrouble, "empty": clitest.ScenarioEmpty, "joining": clitest.ScenarioJoining,
+			"holder": scenarioHolder, "awaits-stop": scenarioAwaitsStop, "pair": clitest.ScenarioPair, "pair-alone": clitest.ScenarioPairAlone,
+			"available": clitest.ScenarioAvailable,
+			"cluster":   clitest.ScenarioCluster, "cut-off": clitest.ScenarioCutOff, "drift": clitest.ScenarioDrift, "barred": clitest.ScenarioInBackoff, "unproven": clitest.ScenarioUnproven, "two": clitest.ScenarioTwo, "odd": clitest.ScenarioOdd, "last": clitest.ScenarioLast, "left": clitest.ScenarioLeft,
+			"delayed": clitest.ScenarioDelayed, "tight": clitest.ScenarioTight, "serving": clitest.ScenarioServing, "failing": clitest.ScenarioFailing,
+			"fence": scenarioFence, "unseen": clitest.ScenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
 		}
 		address, err := s.startBus(ts.MkAbs("."))
 		ts.Check(err)
 		ts.Setenv("DBUS_SYSTEM_BUS_ADDRESS", address)
 		s.agent = newFakeAgent(scenarios[args[1]]())
 		s.agent.history = fakeHistory()
-		s.agent.keys = fakeKeys()
+		s.agent.keys = clitest.FakeKeys()
 		s.agent.stepped = slices.Contains(args, "stepped")
 		s.agent.vanish = s.stopBus
 		ts.Check(s.startAgent(address))
@@ -252,7 +253,7 @@ func scriptThere(ts *testscript.TestScript, _ bool, args []string) {
 	agent := scriptEnvOf(ts).agent
 	agent.mu.Lock()
 	defer agent.mu.Unlock()
-	run := scenarioHeld().Run
+	run := clitest.ScenarioHeld().Run
 	agent.there = map[levels.NodeID]*levels.RunView{levels.NodeID(args[0]): run}
 }
 

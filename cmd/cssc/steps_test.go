@@ -3,6 +3,8 @@ package main
 import (
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -33,14 +35,14 @@ func (f *fakeAgent) shutSteps(operation levels.OperationView) []step {
 	last := levels.Position{Sequence: levels.Shut, Level: levels.Last}
 	failed := levels.Participant{
 		Kind: levels.KindCallback, Name: "naming", Position: third, Outcome: levels.OutcomePassed,
-		Reason: "not now", Started: instantBefore(2 * time.Second), Ended: instantBefore(time.Second),
+		Reason: "not now", Started: clitest.InstantBefore(2 * time.Second), Ended: clitest.InstantBefore(time.Second),
 	}
 	steps := []step{
 		{change: func(status *levels.Status) {
 			status.State = levels.StateShuttingDown
 			status.Run = shutRun(third,
-				levels.Participant{Kind: levels.KindCallback, Name: "naming", Position: third, Outcome: levels.OutcomeRunning, Started: instantBefore(0)},
-				levels.Participant{Kind: levels.KindMember, Name: "db.service", Position: third, Outcome: levels.OutcomeRunning, Started: instantBefore(0)})
+				levels.Participant{Kind: levels.KindCallback, Name: "naming", Position: third, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(0)},
+				levels.Participant{Kind: levels.KindMember, Name: "db.service", Position: third, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(0)})
 		}, notices: []levels.Action{levels.ReportSequenceStarted{Run: run, Sequence: levels.Shut, Term: 4, Cause: "operation"}}},
 		{change: func(status *levels.Status) {
 			status.Run.Participants[0] = failed
@@ -48,14 +50,14 @@ func (f *fakeAgent) shutSteps(operation levels.OperationView) []step {
 		}, notices: []levels.Action{levels.ReportFailed{Run: run, Participant: failed, Policy: levels.PolicyContinue}}},
 		{change: func(status *levels.Status) {
 			status.Run = shutRun(last, levels.Participant{
-				Kind: levels.KindMember, Name: "naming.service", Position: last, Outcome: levels.OutcomeRunning, Started: instantBefore(0),
+				Kind: levels.KindMember, Name: "naming.service", Position: last, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(0),
 			})
 		}, notices: []levels.Action{levels.ReportLevelReached{Run: run, Position: third}}},
 		{change: func(status *levels.Status) { status.Run, status.State = nil, levels.StateLeaving }, notices: []levels.Action{
 			levels.ReportLevelReached{Run: run, Position: last},
 			levels.ReportSequenceFinished{Record: levels.RunRecord{
 				Run: run, Sequence: levels.Shut, Term: 4, Cause: "operation", Outcome: "completed",
-				Started: instantBefore(3 * time.Second), Ended: instantBefore(0),
+				Started: clitest.InstantBefore(3 * time.Second), Ended: clitest.InstantBefore(0),
 			}},
 		}},
 	}
@@ -137,7 +139,7 @@ func (f *fakeAgent) heldSteps() []step {
 	return []step{{change: func(status *levels.Status) {
 		status.Run = shutRun(position, levels.Participant{
 			Kind: levels.KindCallback, Name: "naming", Position: position, Outcome: levels.OutcomeFailed, Reason: "busy",
-			Started: instantBefore(time.Second), Ended: instantBefore(0),
+			Started: clitest.InstantBefore(time.Second), Ended: clitest.InstantBefore(0),
 		})
 		status.Run.Phase, status.Run.Reason = levels.PhaseHeld, "naming failed: busy"
 		status.Operations[len(status.Operations)-1].Step = "demote level 0"
@@ -147,12 +149,12 @@ func (f *fakeAgent) heldSteps() []step {
 func shutRun(position levels.Position, participants ...levels.Participant) *levels.RunView {
 	return &levels.RunView{
 		Run: 9, Sequence: position.Sequence, Level: position.Level, Top: 10, Phase: levels.PhaseRunning,
-		Cause: "operation", Term: 4, Started: instantBefore(0), Participants: participants,
+		Cause: "operation", Term: 4, Started: clitest.InstantBefore(0), Participants: participants,
 	}
 }
 
 func finish(operation levels.OperationView, result levels.OperationResult, text string) step {
-	operation.Result, operation.Error, operation.Ended, operation.Step = result, text, bootClock(), "ended"
+	operation.Result, operation.Error, operation.Ended, operation.Step = result, text, cli.New().Boot(), "ended"
 
 	return step{change: func(status *levels.Status) {
 		for i := range status.Operations {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,7 +27,7 @@ func TestStepsNeedVerbose(t *testing.T) {
 		{[]string{"shutdown", "--noboot"}, []string{"naming failed", "n1 has left"}, []string{"shut begins", "shut completed"}},
 	} {
 		for _, isVerbose := range []bool{false, true} {
-			agent := newFakeAgent(scenarioUp())
+			agent := newFakeAgent(clitest.ScenarioUp())
 			agent.config = &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, hasSteps: true}
 			agent.config.add(text, "ada", "")
 			r := onTerminalWith(t, agent, []string{"NO_COLOR=1"}, append(c.args, "--yes", "--verbose="+strconv.FormatBool(isVerbose))...)
@@ -51,17 +52,13 @@ func TestStepsNeedVerbose(t *testing.T) {
 
 func TestLockSpeaksOfLock(t *testing.T) {
 	t.Parallel()
-	r := onTerminalWith(t, newFakeAgent(scenarioDrift()), []string{"NO_COLOR=1"}, "lock", "n1")
+	r := onTerminalWith(t, newFakeAgent(clitest.ScenarioDrift()), []string{"NO_COLOR=1"}, "lock", "n1")
 	r.WaitOutput(`lock n1 will do this:`)
-	got := lockPlan([]string{"demote (master → spare)", "  level 3: stop web.service", "release the role", "disqualify (spare → offline)"})
-	if want := []string{"stop the services of its role", "release the role", "take no role until cssc unlock"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }
 
 func TestLongVersionsFollowTheNodeList(t *testing.T) {
 	t.Parallel()
-	status, version := scenarioDrift(), "0.4.0~git20260301220000."+strings.Repeat("f", 40)
+	status, version := clitest.ScenarioDrift(), "0.4.0~git20260301220000."+strings.Repeat("f", 40)
 	for i := range status.Nodes {
 		status.Nodes[i].Version = version
 	}
@@ -75,7 +72,7 @@ func TestLongVersionsFollowTheNodeList(t *testing.T) {
 func TestDeadNodeLeadsToItsReplacement(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{"status": "or replace: cssc explain n3", "explain n3": "replace it: cssc node remove n3;"} {
-		status := scenarioDrift()
+		status := clitest.ScenarioDrift()
 		status.Nodes[2].Alive = false
 		r := onTerminalWith(t, newFakeAgent(status), []string{"NO_COLOR=1"}, strings.Fields(args)...)
 		r.WaitOutput(strings.ReplaceAll(want, " ", `\s+`))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -29,7 +30,7 @@ func TestClusterScreens(t *testing.T) {
 		args   string
 		want   string
 	}{
-		{"good", scenarioCluster(), cli.OK, "status --check", `plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4
+		{"good", clitest.ScenarioCluster(), cli.OK, "status --check", `plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4
 
   NODE  ROLE    STATE         LEVEL          WHY
   n1    master  up            init complete
@@ -37,7 +38,7 @@ func TestClusterScreens(t *testing.T) {
   n3    spare   initializing  init 4
   w     none    up            init complete  not eligible: votes only
 `},
-		{"failing", scenarioFailing(), cli.Attention, "status --check", `plant-7  master n1 not serving · vice n2 · term 12 · quorum 4 of 4
+		{"failing", clitest.ScenarioFailing(), cli.Attention, "status --check", `plant-7  master n1 not serving · vice n2 · term 12 · quorum 4 of 4
 
   NODE  ROLE    STATE  LEVEL          WHY
   n1    master  up     init complete
@@ -57,7 +58,7 @@ needs attention
   ! a service is down: n1: check web fails; details: cssc explain
   ! n1 is unfit: check web fails:  [2J<b>503</b> $(id) state=passing; details: cssc explain n1
 `},
-		{"cut off", scenarioCutOff(), cli.Attention, "status --check", `plant-7  no master · no vice · term 12 · no quorum, 1 of 4 voters
+		{"cut off", clitest.ScenarioCutOff(), cli.Attention, "status --check", `plant-7  no master · no vice · term 12 · no quorum, 1 of 4 voters
 
   NODE  ROLE   STATE   LEVEL          WHY
   n1           silent                 no messages for Ns
@@ -70,13 +71,13 @@ needs attention
     cssc explain
   ! no quorum: 1 of 4 voters are reachable, 3 are needed; missing: n1, n3, w
 `},
-		{"nodes", scenarioDrift(), cli.OK, "nodes", `NODE  ROLE    STATE  LEVEL  VOTE  HEARD  CONFIG   VERSION  ADDRESS
+		{"nodes", clitest.ScenarioDrift(), cli.OK, "nodes", `NODE  ROLE    STATE  LEVEL  VOTE  HEARD  CONFIG   VERSION  ADDRESS
 n1    master  up     last   yes   now    same     1.2.3    192.0.2.1:7946
 n2    vice    up     last   yes          same     1.2.3    192.0.2.2:7946
 n3    spare   up     last   yes   now    differs  1.2.3    192.0.2.3:7946
 w     none    up     last   yes   now    differs  1.2.3    192.0.2.4:7946
 `},
-		{"explain", scenarioCutOff(), cli.OK, "explain", `✓ node           n2 is up, init is complete
+		{"explain", clitest.ScenarioCutOff(), cli.OK, "explain", `✓ node           n2 is up, init is complete
 ✓ role           n2 is spare and can become vice or master
 ✗ master         no master: no majority: 1 of 4 voters
 ✗ quorum         1 of 4 voters are reachable, 3 are needed; missing: n1 (192.0.2.1:7946, no messages
@@ -87,13 +88,13 @@ w     none    up     last   yes   now    differs  1.2.3    192.0.2.4:7946
 ✓ history        the last failed run is run 7, init, 2026-11-23 01:00:00: aborted by an operator
                  → cssc history 7; cssc plot 7
 `},
-		{"history", scenarioUp(), cli.OK, "history 7", `init run 7, failed 2.Ns, term 4, 2026-11-23 01:00:00, cause: boot
+		{"history", clitest.ScenarioUp(), cli.OK, "history 7", `init run 7, failed 2.Ns, term 4, 2026-11-23 01:00:00, cause: boot
   aborted by an operator
   level 3  not reached
     ✗ web.service              member    failed  1.Ns  exit status 1
 chart: cssc plot 7   by duration: cssc blame 7   current state: cssc explain
 `},
-		{"plot", scenarioUp(), cli.OK, "plot 7", `init of n1
+		{"plot", clitest.ScenarioUp(), cli.OK, "plot 7", `init of n1
 Ns · term 4 · 2026-11-23 01:00:00.000 UTC
 cause: boot
                                                           ╷Ns       ╷500ms     ╷Ns       ╷1.Ns
@@ -105,7 +106,7 @@ Failures:
   n1, init: aborted by an operator
   n1, init level 3, member web.service: exit status 1
 `},
-		{"blame", scenarioUp(), cli.OK, "blame 7", `TOOK  NODE  RUN  SEQUENCE  LEVEL  KIND    NAME         OUTCOME   REASON
+		{"blame", clitest.ScenarioUp(), cli.OK, "blame 7", `TOOK  NODE  RUN  SEQUENCE  LEVEL  KIND    NAME         OUTCOME   REASON
 1.Ns  n1    7    init      3      member  web.service  ✗ failed  exit status 1
 `},
 	}
@@ -128,7 +129,7 @@ Failures:
 // TestFailoverAsksForConfirmation reads the plan, answers no, and then yes.
 func TestFailoverAsksForConfirmation(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioCutOff(), []string{"NO_COLOR=1"}, "failover", "--fenced", "n1")
+	r := onTerminal(t, clitest.ScenarioCutOff(), []string{"NO_COLOR=1"}, "failover", "--fenced", "n1")
 	r.WaitOutput(`failover from n1 will do this:`)
 	r.WaitOutput(`n1 \(192\.0\.2\.1:7946\) counts as off: no messages for \d+s`)
 	r.WaitOutput(`if n1 is not off, there will be two masters: cut its power first`)
@@ -136,7 +137,7 @@ func TestFailoverAsksForConfirmation(t *testing.T) {
 	r.Type("n\r")
 	r.WaitExit(cli.Failed)
 	r.WaitOutput(`nothing was done`)
-	r = onTerminal(t, scenarioUnproven(), []string{"NO_COLOR=1"}, "voter", "reset")
+	r = onTerminal(t, clitest.ScenarioUnproven(), []string{"NO_COLOR=1"}, "voter", "reset")
 	r.WaitOutput(`if an unreachable node is master, there will be two masters`)
 	r.Type("y\r")
 	r.WaitExit(cli.OK)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/integration/terminal"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -71,7 +72,7 @@ func (r *terminalRun) step() {
 // success.
 func TestShutdownShowsProgress(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioUp(), nil, "shutdown", "--poweroff", "--verbose")
+	r := onTerminal(t, clitest.ScenarioUp(), nil, "shutdown", "--poweroff", "--verbose")
 	r.WaitOutput(`shut n1: levels 0 to last`)
 	r.WaitOutput(`Continue\? \[y/N\] $`)
 	r.Type("y\r")
@@ -97,7 +98,7 @@ func TestShutdownShowsProgress(t *testing.T) {
 func TestShutdownCanBeDeclined(t *testing.T) {
 	t.Parallel()
 	for answer, status := range map[string]int{"n\r": cli.Failed, "\r": cli.Failed, "\x04": cli.Failed, "\x03": cli.Failed} {
-		r := onTerminal(t, scenarioUp(), nil, "shutdown")
+		r := onTerminal(t, clitest.ScenarioUp(), nil, "shutdown")
 		r.WaitOutput(`Continue\? \[y/N\] $`)
 		r.Type(answer)
 		r.WaitExit(status)
@@ -113,7 +114,7 @@ func TestShutdownCanBeDeclined(t *testing.T) {
 // TestInterruptDoesNotStopOperation presses Ctrl-C during the operation.
 func TestInterruptDoesNotStopOperation(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioUp(), nil, "shutdown", "--yes")
+	r := onTerminal(t, clitest.ScenarioUp(), nil, "shutdown", "--yes")
 	r.step()
 	r.WaitOutput(`shut level 3, running`)
 	r.Type("\x03")
@@ -124,7 +125,7 @@ func TestInterruptDoesNotStopOperation(t *testing.T) {
 // TestHeldStatusOnATerminal compares the output without color.
 func TestHeldStatusOnATerminal(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioHeld(), []string{"NO_COLOR=1"}, "status", "--check")
+	r := onTerminal(t, clitest.ScenarioHeld(), []string{"NO_COLOR=1"}, "status", "--check")
 	r.WaitExit(cli.Attention)
 	got := regexp.MustCompile(`\d+s`).ReplaceAllString(r.Output(), "Ns")
 	want := "plant-7  master n1 not ready yet · no vice · term 4 · quorum\r\n" +
@@ -153,7 +154,7 @@ func TestColorOnlyOnTerminals(t *testing.T) {
 		environment string
 		colour      bool
 	}{{"TERM=xterm", true}, {"NO_COLOR=1", false}, {"TERM=dumb", false}} {
-		r := onTerminal(t, scenarioTrouble(), []string{c.environment}, "status")
+		r := onTerminal(t, clitest.ScenarioTrouble(), []string{c.environment}, "status")
 		r.WaitExit(cli.OK)
 		if got := bytes.ContainsRune([]byte(r.Output()), '\x1b'); got != c.colour {
 			t.Errorf("%s: colour %v, want %v:\n%q", c.environment, got, c.colour, r.Output())
@@ -164,7 +165,7 @@ func TestColorOnlyOnTerminals(t *testing.T) {
 // TestForeignTextIsEscaped gives a participant a reason with escape sequences, as a hostile service could.
 func TestForeignTextIsEscaped(t *testing.T) {
 	t.Parallel()
-	status := scenarioHeld()
+	status := clitest.ScenarioHeld()
 	status.Run.Participants[2].Reason = "bad\x1b]0;owned\x07\r\nfaked line"
 	status.Problems = []string{"\x1b[2Jgone"}
 	r := onTerminal(t, status, []string{"NO_COLOR=1"}, "status")
@@ -177,7 +178,7 @@ func TestForeignTextIsEscaped(t *testing.T) {
 // TestDumbTerminalGetsPlainLines follows a shutdown on a terminal that cannot move the cursor.
 func TestDumbTerminalGetsPlainLines(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioUp(), []string{"TERM=dumb"}, "shutdown", "--yes", "--noboot")
+	r := onTerminal(t, clitest.ScenarioUp(), []string{"TERM=dumb"}, "shutdown", "--yes", "--noboot")
 	r.step()
 	r.WaitOutput(`shut begins`)
 	r.step()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -17,7 +18,7 @@ import (
 // terminal has its former content.
 func TestWatchUsesFullScreen(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioCluster(), []string{"NO_COLOR=1", "TZ=UTC"}, "watch")
+	r := onTerminal(t, clitest.ScenarioCluster(), []string{"NO_COLOR=1", "TZ=UTC"}, "watch")
 	r.WaitScreen(`(?s)^plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4 *$.*NODE +ROLE.*^  n1 +master.*^▸ n2 +vice.*^── events ─+$`)
 	r.WaitScreen(`\d\d:\d\d:\d\d\.\d{3}  init failed, run 7`) // a past event
 	r.WaitScreen(`^q quit   ↑↓ node   Enter explain`)
@@ -26,9 +27,9 @@ func TestWatchUsesFullScreen(t *testing.T) {
 	r.env.agent.change(func(status *levels.Status) {
 		status.Master, status.Vice, status.Term, status.Role, status.MasterReady = "n2", "n3", 13, levels.RoleMaster, false
 		status.Run = &levels.RunView{
-			Run: 9, Sequence: levels.Promote, Level: 3, Top: 10, Phase: levels.PhaseRunning, Cause: "elected", Term: 13, Started: instantBefore(2 * time.Second),
+			Run: 9, Sequence: levels.Promote, Level: 3, Top: 10, Phase: levels.PhaseRunning, Cause: "elected", Term: 13, Started: clitest.InstantBefore(2 * time.Second),
 			Participants: []levels.Participant{{
-				Kind: levels.KindMember, Name: "db.service", Position: position, Outcome: levels.OutcomeRunning, Started: instantBefore(time.Second),
+				Kind: levels.KindMember, Name: "db.service", Position: position, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(time.Second),
 			}},
 		}
 	})
@@ -58,7 +59,7 @@ func TestWatchUsesFullScreen(t *testing.T) {
 // continues after the restart.
 func TestWatchSurvivesAgentRestart(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioCluster(), []string{"NO_COLOR=1"}, "watch")
+	r := onTerminal(t, clitest.ScenarioCluster(), []string{"NO_COLOR=1"}, "watch")
 	r.WaitScreen(`master n1 ready`)
 	r.env.stopAgent()
 	r.WaitScreen(`(?s)^cssc-agent is not running \(lost .*, retrying.*n1 +master.*the agent of this node is not answering`)
@@ -74,7 +75,7 @@ func TestWatchSurvivesAgentRestart(t *testing.T) {
 // window. The selected node is visible, and no line wraps.
 func TestWatchFitsEveryWindowSize(t *testing.T) {
 	t.Parallel()
-	status := scenarioCluster()
+	status := clitest.ScenarioCluster()
 	for i := range 40 {
 		status.Nodes = append(status.Nodes, levels.NodeView{
 			Node: levels.NodeID(fmt.Sprintf("m%02d", i)), Alive: true, InStep: true, Eligible: true, Qualified: true, State: levels.StateUp, Role: levels.RoleSpare,
@@ -98,11 +99,11 @@ func TestWatchFitsEveryWindowSize(t *testing.T) {
 // TestWatchRestoresTerminal ends cssc watch by its timeout, and by a signal.
 func TestWatchRestoresTerminal(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioCluster(), nil, "watch", "--timeout", "5s")
+	r := onTerminal(t, clitest.ScenarioCluster(), nil, "watch", "--timeout", "5s")
 	r.WaitScreen(`master n1 ready`)
 	r.WaitExit(cli.OK)
 	r.WaitOutput(`\x1b\[\?1049l`)
-	r = onTerminal(t, scenarioCluster(), nil, "watch")
+	r = onTerminal(t, clitest.ScenarioCluster(), nil, "watch")
 	r.WaitScreen(`master n1 ready`)
 	r.Signal(syscall.SIGTERM)
 	r.WaitExit(cli.OK)
@@ -112,7 +113,7 @@ func TestWatchRestoresTerminal(t *testing.T) {
 // TestDoctorOnATerminal shows the failures first, with remedies after arrows, and passes only as a number.
 func TestDoctorOnATerminal(t *testing.T) {
 	t.Parallel()
-	got := screenOf(t, scenarioCutOff(), cli.Attention, "doctor")
+	got := screenOf(t, clitest.ScenarioCutOff(), cli.Attention, "doctor")
 	for _, want := range []string{
 		"\nFAIL quorum          no quorum: 1 of 4 votes are reachable, 3 are needed\n                     → start the agent on the missing nodes, or repair the network to them\n",
 		"SKIP logind          InhibitDelayMaxSec= of logind not checked: systemd does not answer\n",
@@ -125,7 +126,7 @@ func TestDoctorOnATerminal(t *testing.T) {
 	if !strings.HasPrefix(got, "FAIL ") || strings.Contains(got, "PASS ") {
 		t.Errorf("the screen does not begin with the failures, or has passes:\n%s", got)
 	}
-	if all := screenOf(t, scenarioCutOff(), cli.Attention, "doctor", "--all"); !strings.Contains(all, "\nPASS agent           cssc-agent 1.2.3 answers: n2 is spare, up\n") {
+	if all := screenOf(t, clitest.ScenarioCutOff(), cli.Attention, "doctor", "--all"); !strings.Contains(all, "\nPASS agent           cssc-agent 1.2.3 answers: n2 is spare, up\n") {
 		t.Errorf("the screen with --all is\n%s\nwithout a pass", all)
 	}
 }
@@ -133,7 +134,7 @@ func TestDoctorOnATerminal(t *testing.T) {
 // TestWatchOnADumbTerminalPrintsLines covers a terminal that cannot move the cursor.
 func TestWatchOnADumbTerminalPrintsLines(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioCluster(), []string{"TERM=dumb"}, "watch")
+	r := onTerminal(t, clitest.ScenarioCluster(), []string{"TERM=dumb"}, "watch")
 	r.WaitOutput(`Z cluster plant-7 master=n1 |cluster plant-7 master=n1 `)
 	r.Signal(syscall.SIGTERM)
 	r.WaitExit(cli.OK)

@@ -144,3 +144,6 @@ func memberAddress(status *levels.Status) string {
 
 // InBackoff reports whether the node takes no role because promote has failed on it.
 func InBackoff(node levels.NodeView) bool { return node.Problem.Kind == levels.ProblemPromoteFailed }
+
+// StandaloneBoot says why no agent runs in a stand-alone boot.
+const StandaloneBoot = "this node was booted without the cluster, as requested with cssc shutdown --standalone"

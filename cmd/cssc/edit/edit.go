@@ -24,10 +24,8 @@ type Edit struct {
 	Subjects []string
 	// InvalidHints follow the error if a node cannot use the text.
 	InvalidHints []string
-	// Invites means that the subject is a node that needs the command with which it joins.
-	Invites bool
-	// InvitesWitness is the same for the witness.
-	InvitesWitness bool
+	// Invite, unless nil, returns the command that the subject must run once the text is active, and what that is for.
+	Invite func(text *tomltext.Document) (command, purpose string)
 	// Starts means that the subject is a unit or an address that must work afterwards.
 	Starts bool
 	// IsQuiet means that the command prints only its warnings and its result.

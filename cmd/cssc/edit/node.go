@@ -39,7 +39,7 @@ func AddNode(argument string, isWitness *bool) (Edit, error) {
 		return Edit{}, cli.Usagef("node add: want NAME=ADDRESS, like n4=192.0.2.4, got %.80q", argument)
 	}
 	e := nodeEdit("node add", options.name)
-	e.change, e.Invites = options.put, true
+	e.change = options.put
 	e.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
 		if !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Address != "" }) {
 			return nil, cli.Fail(cli.Refused, errors.New("this machine runs alone, and has founded no cluster"),

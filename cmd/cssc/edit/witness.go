@@ -41,7 +41,6 @@ func AddWitness(argument string, replaces bool) (Edit, error) {
 		return Edit{}, cli.Usagef("%s: want NAME=ADDRESS, like w=192.0.2.9, got %.80q", action, argument)
 	}
 	e, id := witnessEdit(action, name), witness.NewID()
-	e.InvitesWitness = true
 	e.change = func(text *tomltext.Document, found []int) error {
 		if len(found) == 0 || replaces {
 			return putEntry(text, witnessArray, found, setting("name", name), setting("address", address), setting("id", id))

@@ -69,13 +69,14 @@ func (e *enrollment) fetch(ctx context.Context, request peerwire.FileRequest) (p
 	if err != nil {
 		return peerwire.FileResponse{}, err
 	}
-	defer cli.BeginWait(ctx, "an answer from "+e.member).End()
-	for end := time.Now().Add(restartTimeout); ; {
-		answer, err := e.fetchOnce(ctx, data)
-		if !cli.IsAny(err, syscall.ECONNREFUSED, levels.ErrTryAgain) || time.Now().After(end) || !cli.Sleep(ctx, cli.PollInterval) {
-			return answer, err
-		}
-	}
+	var answer peerwire.FileResponse
+	err = cli.Poll(ctx, "an answer from "+e.member, restartTimeout, func(*cli.Wait) (bool, error) {
+		answer, err = e.fetchOnce(ctx, data)
+
+		return !cli.IsAny(err, syscall.ECONNREFUSED, levels.ErrTryAgain), err
+	})
+
+	return answer, err
 }
 
 func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.FileResponse, error) {
@@ -160,14 +161,15 @@ func (e *enrollment) fetchAsNew(ctx context.Context, nodes []config.Node) (peerw
 	isSuccessor := slices.ContainsFunc(nodes, func(node config.Node) bool {
 		return node.Name == e.before.name && tryAddress(ctx, node.Address) == nil
 	})
-	defer cli.BeginWait(ctx, "the cluster to admit the name "+string(e.before.name)).End()
-	for end := time.Now().Add(contactTimeout); ; {
-		answer, err := e.fetch(ctx, peerwire.FileRequest{Joining: true})
+	var answer peerwire.FileResponse
+	err := cli.Poll(ctx, "the cluster to admit the name "+string(e.before.name), contactTimeout, func(*cli.Wait) (_ bool, err error) {
+		answer, err = e.fetch(ctx, peerwire.FileRequest{Joining: true})
 		code, _ := cli.Classify(err)
-		if !cli.HasStatus(err) || code != cli.Refused || !isSuccessor || time.Now().After(end) || !cli.Sleep(ctx, time.Second) {
-			return answer, err
-		}
-	}
+
+		return !isSuccessor || !cli.HasStatus(err) || code != cli.Refused, err
+	})
+
+	return answer, err
 }
 
 // fetchFile returns the file of the cluster. A member gets none unless the agreed one is newer than its own.

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// AddYesFlag adds --yes, see [App.ConfirmPlan].
+func AddYesFlag(cmd *cobra.Command, yes *bool) {
+	cmd.Flags().BoolVarP(yes, "yes", "y", false, "do not ask for confirmation")
+}
+
+// AddReasonFlag adds --reason.
+func AddReasonFlag(cmd *cobra.Command, reason *string) {
+	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the log")
+	NoCompletion(cmd, "reason")
+}
+
+// AddTermFlag adds --term, and returns the function that reads it.
+func AddTermFlag(a *App, cmd *cobra.Command) func() (levels.Term, error) {
+	given := cmd.Flags().Uint64("term", 0, "the `TERM` in which the service was promoted (default $CSSC_TERM)")
+	NoCompletion(cmd, "term")
+
+	return func() (levels.Term, error) {
+		if cmd.Flags().Changed("term") {
+			return levels.Term(*given), nil
+		}
+		term, err := strconv.ParseUint(a.Getenv("CSSC_TERM"), 10, 64)
+		if err != nil {
+			return 0, Fail(Usage, fmt.Errorf("%s: the term is missing", cmd.CommandPath()),
+				"pass the term in which the service was promoted: --term TERM, or $CSSC_TERM")
+		}
+
+		return levels.Term(term), nil
+	}
+}
+
+// OperationFlags holds the common flags of the commands that request an operation.
+type OperationFlags struct {
+	DryRun, NoWait, Yes, Force bool
+	Reason                     string
+}
+
+// Add defines the flags. A dangerous operation also gets --yes and --force.
+func (o *OperationFlags) Add(cmd *cobra.Command, dangerous bool) {
+	flags := cmd.Flags()
+	flags.BoolVar(&o.DryRun, "dry-run", false, "print the plan and do nothing")
+	flags.BoolVar(&o.NoWait, "no-wait", false, "do not wait for the operation to finish")
+	AddReasonFlag(cmd, &o.Reason)
+	if dangerous {
+		AddYesFlag(cmd, &o.Yes)
+		help := "proceed even if no other node can take over"
+		if strings.Contains(cmd.Use, "--all") {
+			help += ";\nwith --all, skip nodes that fail"
+		}
+		flags.BoolVar(&o.Force, "force", false, help)
+	}
+}

@@ -1,0 +1,83 @@
+package clitest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkOutput is the output of a failing check, with an escape sequence, a new line, markup and shell syntax.
+const checkOutput = "\x1b[2J<b>503</b>\n$(id) state=passing"
+
+// ScenarioServing is the cluster with an address, a web server with a check, and a proxy on every eligible node.
+func ScenarioServing() *levels.Status {
+	status := ScenarioCluster()
+	status.Nodes[2].State, status.Nodes[2].Reached = levels.StateUp, levels.Last
+	status.Services = []levels.ServiceView{{}}
+	DescribeServices(status)
+
+	return status
+}
+
+// ScenarioFailing is the same cluster after the check of the master has failed.
+func ScenarioFailing() *levels.Status {
+	status := ScenarioServing()
+	status.Outage = "n1: check web fails"
+	status.Nodes[0].Faults = []levels.Fault{{Kind: levels.FaultCheck, Name: "web", Text: checkOutput}}
+
+	return status
+}
+
+// ScenarioUnseen is the same cluster while the master does not answer requests, and n3 was never seen.
+func ScenarioUnseen() *levels.Status {
+	status := ScenarioServing()
+	status.Nodes[0].Version = UnreachableVersion
+	status.Nodes[2] = levels.NodeView{
+		Node: "n3", Eligible: true, Vote: true, InStep: true, Why: "not seen since the agent started",
+		Problem: levels.NewProblem(levels.ProblemNodeUnseen, "not seen since the agent started"),
+	}
+
+	return status
+}
+
+// UnreachableVersion marks a node that is alive, but answers no request.
+const UnreachableVersion = "unreachable"
+
+// DescribeServices sets the services, checks and faults that the node of a scenario with services has.
+func DescribeServices(status *levels.Status) {
+	if len(status.Services) == 0 {
+		return
+	}
+	self := status.Nodes[slices.IndexFunc(status.Nodes, func(node levels.NodeView) bool { return node.Self })]
+	service := func(name string, kind levels.ServiceKind, target levels.Target, wanted bool) levels.ServiceView {
+		view := levels.ServiceView{Name: name, Kind: kind, Unit: name, Node: self.Node, Target: target, State: levels.ServiceStopped}
+		if wanted {
+			view.State, view.Wanted = levels.ServiceRunning, true
+		}
+
+		return view
+	}
+	isMaster := self.Role == levels.RoleMaster
+	status.Services = []levels.ServiceView{
+		service("web.service", levels.ServiceUnit, levels.RoleTarget(levels.RoleMaster, 3), isMaster),
+		service("192.0.2.100/24", levels.ServiceAddress, levels.RoleTarget(levels.RoleMaster, levels.Last), isMaster),
+	}
+	if self.Eligible {
+		status.Services = append(status.Services, service("proxy.service", levels.ServiceUnit, levels.ReadyTarget(), true))
+	}
+	check := levels.CheckView{Name: "web", Kind: "http", Target: "http://127.0.0.1/", Unit: "web.service", State: levels.CheckIdle}
+	switch status.Faults = self.Faults; {
+	case len(self.Faults) > 0:
+		check.State, check.Output = levels.CheckFailing, checkOutput
+		status.Services[0].State, status.Services[0].Reason = levels.ServiceFailed, "check web fails"
+		status.Clock = &levels.ClockView{Boot: levels.Instant(time.Hour)}
+		status.RecoveryPlan = []levels.RecoveryItem{
+			{Action: levels.RecoveryMove, To: "n2", At: status.Clock.Boot.Add(5 * time.Minute), Damped: true},
+			{Action: levels.RecoveryRestart, Unit: "web.service", At: status.Clock.Boot.Add(4 * time.Second), Attempt: 3},
+		}
+	case isMaster:
+		check.State = levels.CheckPassing
+	}
+	status.Checks = []levels.CheckView{check}
+}

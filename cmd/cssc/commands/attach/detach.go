@@ -1,0 +1,33 @@
+package attach
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+)
+
+func detachCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "detach UNIT",
+		Short:   "Undo cssc attach; a running unit keeps running",
+		Example: "  cssc detach chrony.service",
+		Args:    cli.Arguments(1, "UNIT"),
+
+		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attached)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, cancel := a.Limited(cmd.Context(), cli.ReloadTimeout)
+			defer cancel()
+			if err := cli.Await(ctx, awaitedReload, func(ctx context.Context) error { return a.Units.Detach(ctx, args[0]) }); err != nil {
+				return cli.Prefixed("detach "+args[0], err)
+			}
+			text := "%s is detached from all levels; it was not stopped\n"
+			if after, _ := a.Units.Inspect(ctx, args[0]); len(after.Listed) > 0 {
+				text = "%s is now attached only by its [[service]]\n"
+			}
+
+			return a.PrintResult(cli.ActionDocument{Action: "detach", Unit: args[0]}, text, cli.Printable(args[0]))
+		},
+	}
+}

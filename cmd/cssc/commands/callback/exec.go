@@ -1,0 +1,140 @@
+package callback
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/dbusapi"
+)
+
+// pipeDrainTime limits the reading of the output pipes after the command has exited, because a
+// child process may still hold them open.
+const pipeDrainTime = time.Second
+
+// run runs the command in its own process group. When ctx ends, the group gets SIGTERM and, after
+// the grace time, SIGKILL. The error is the reason that the agent reports.
+func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) error {
+	last := &lastLine{}
+	command := exec.CommandContext(context.WithoutCancel(ctx), r.command[0], r.command[1:]...)
+	command.Env = append(os.Environ(), environment(invoked)...)
+	command.Stdout = r.app.Out
+	command.Stderr = io.MultiWriter(r.app.Err, last)
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	command.WaitDelay = pipeDrainTime
+	if err := command.Start(); err != nil {
+		return err
+	}
+	ended := make(chan struct{})
+	var watching sync.WaitGroup
+	watching.Go(func() { r.endWith(ctx, command.Process.Pid, ended) })
+	err := command.Wait()
+	close(ended)
+	watching.Wait()
+
+	return commandFailure(err, last.String())
+}
+
+// endWith ends the process group if ctx ends before ended is closed.
+func (r *callbackRunner) endWith(ctx context.Context, group int, ended <-chan struct{}) {
+	select {
+	case <-ended:
+		return
+	case <-ctx.Done():
+	}
+	_ = syscall.Kill(-group, syscall.SIGTERM)
+	select {
+	case <-ended:
+	case <-time.After(r.grace):
+	}
+	_ = syscall.Kill(-group, syscall.SIGKILL)
+}
+
+// commandFailure returns the last line of the command's output with its exit status.
+func commandFailure(err error, said string) error {
+	switch {
+	case err == nil, errors.Is(err, exec.ErrWaitDelay):
+		return nil
+	case said == "":
+		return err
+	default:
+		return fmt.Errorf("%s (%w)", said, err)
+	}
+}
+
+// environment returns the variables that describe the invocation.
+func environment(invoked dbusapi.Invocation) []string {
+	flags := 0
+	if invoked.Noboot {
+		flags |= 1
+	}
+	if invoked.Failover {
+		flags |= 2
+	}
+	if invoked.Initial {
+		flags |= 4
+	}
+
+	return []string{
+		"CSSC_COMPONENT=" + invoked.Component,
+		"CSSC_SEQUENCE=" + invoked.Sequence.String(),
+		"CSSC_LEVEL=" + invoked.Level.String(),
+		"CSSC_TAG=" + cli.Decimal(invoked.Tag),
+		"CSSC_FLAGS=" + strconv.Itoa(flags),
+		"CSSC_COOKIE=" + cli.Decimal(invoked.Cookie),
+		"CSSC_NODE=" + string(invoked.Info.Node),
+		"CSSC_CLUSTER=" + invoked.Info.Cluster,
+		"CSSC_STATE=" + invoked.Info.State.String(),
+		"CSSC_ROLE=" + invoked.Info.Role.String(),
+		"CSSC_TERM=" + cli.Decimal(invoked.Info.Term),
+		"CSSC_MASTER=" + string(invoked.Info.Master),
+		"CSSC_VICE=" + string(invoked.Info.Vice),
+		"CSSC_PEER=" + string(invoked.Peer.Node),
+		"CSSC_PEER_ADDRESS=" + invoked.Peer.Address,
+		"CSSC_PEER_EVENT=" + string(invoked.Peer.Event),
+	}
+}
+
+// lastLine keeps the last non-empty line, cut to maxReason bytes. It is not safe for concurrent
+// use.
+type lastLine struct {
+	current, complete []byte
+}
+
+// maxReason leaves room for the exit status within the agent's limit for a message.
+const maxReason = 900
+
+func (l *lastLine) Write(data []byte) (int, error) {
+	for line := range bytes.Lines(data) {
+		l.current = append(l.current, line[:min(len(line), maxReason-min(len(l.current), maxReason))]...)
+		if line[len(line)-1] != '\n' {
+			continue
+		}
+		if len(bytes.TrimSpace(l.current)) > 0 {
+			l.complete = append(l.complete[:0], l.current...)
+		}
+		l.current = l.current[:0]
+	}
+
+	return len(data), nil
+}
+
+// String returns the line without control characters and invalid UTF-8.
+func (l *lastLine) String() string {
+	line := l.complete
+	if len(bytes.TrimSpace(l.current)) > 0 {
+		line = l.current
+	}
+
+	return strings.TrimSpace(cli.Printable(strings.ToValidUTF8(string(line), "?")))
+}

@@ -1,0 +1,234 @@
+package callback
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/daemon"
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// runOptions holds the flags of cssc run-callback.
+type runOptions struct {
+	component, onFailure string
+	places               cli.PositionFlags
+	reconnect            []string
+	masterChange         bool
+	nodeChange           bool
+	cookie               uint64
+	limit, grace         time.Duration
+	readyFD              int
+}
+
+const (
+	registrationTimeout = 90 * time.Second
+	closeTimeout        = 2 * time.Second
+)
+
+func runCallbackCommand(a *cli.App) *cobra.Command {
+	options := runOptions{places: cli.PositionFlags{}}
+	cmd := &cobra.Command{
+		Use:                   "run-callback --component NAME --init LEVEL … -- COMMAND [ARGUMENT …]",
+		DisableFlagsInUseLine: true,
+		Short:                 "Register callbacks and run a command for each call; its exit status is the answer",
+		Long: "Register callbacks under a component's name, and run COMMAND for each invocation. " +
+			"Exit status 0 means done. Any other status means failed, and the last line that the " +
+			"command wrote to standard error is the reason. CSSC_SEQUENCE, CSSC_LEVEL, CSSC_ROLE, " +
+			"CSSC_TERM and other variables describe the call, see cssc(1). cssc run-callback runs " +
+			"until it is terminated; run it as a service with Type=notify.",
+		Example: "  cssc run-callback --component naming --init 0 --shut last \\\n    -- /usr/lib/naming/switch",
+
+		ValidArgsFunction: cli.CompleteFiles,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			wanted, err := options.registrations()
+			if err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				return cli.Fail(cli.Usage, errors.New("run-callback: COMMAND is missing"), "usage: "+cmd.UseLine())
+			}
+
+			return runCallbacks(cmd.Context(), a, options, wanted, args)
+		},
+	}
+	cmd.Flags().SetInterspersed(false)
+	flags := cmd.Flags()
+	flags.StringVar(&options.component, "component", "", "register under this `NAME`")
+	options.places.Add(cmd, "run COMMAND", a)
+	flags.BoolVar(&options.masterChange, "master-change", false,
+		"run COMMAND when a master is ready, on any node; CSSC_FLAGS is 2 after a failover")
+	flags.StringSliceVar(&options.reconnect, "reconnect", nil,
+		"run COMMAND when a new master has reached this `LEVEL` and the lower levels have reconnected; can be repeated")
+	flags.BoolVar(&options.nodeChange, "node-change", false,
+		"run COMMAND when another node joins or leaves; see CSSC_PEER, CSSC_PEER_ADDRESS and CSSC_PEER_EVENT")
+	flags.Uint64Var(&options.cookie, "cookie", 0, "a `NUMBER` that is passed to COMMAND as CSSC_COOKIE")
+	flags.DurationVar(&options.limit, "limit", 0, "the time limit of one call, instead of the configured one")
+	flags.StringVar(&options.onFailure, "on-failure", "",
+		"the failure `POLICY`, instead of the configured one: hold, abort, continue, fence or retry")
+	flags.DurationVar(&options.grace, "grace", 5*time.Second, "the time between SIGTERM and SIGKILL when a call is canceled")
+	flags.IntVar(&options.readyFD, "ready-fd", -1, "write a line to this file `DESCRIPTOR` when all callbacks are registered")
+	cli.SetCompletion(cmd, "reconnect", cli.CompleteLevel(a, levels.Init, levels.Promote))
+	cli.SetCompletion(cmd, "component", completeComponent(a))
+	cli.SetCompletion(cmd, "on-failure", cli.CompleteFixed("hold", "abort", "continue", "fence", "retry"))
+	cli.NoCompletion(cmd, "cookie", "limit", "grace", "ready-fd")
+
+	return cmd
+}
+
+func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
+	if o.component == "" {
+		return nil, cli.Usagef("run-callback: --component is missing")
+	}
+	policy := levels.PolicyInherit
+	if o.onFailure != "" {
+		var err error
+		if policy, err = levels.ParsePolicy(o.onFailure); err != nil {
+			return nil, cli.Usagef("run-callback: --on-failure %s: must be hold, abort, continue, fence or retry", o.onFailure)
+		}
+	}
+	if o.limit < 0 || o.grace < 0 {
+		return nil, cli.Usagef("run-callback: --limit and --grace must not be negative")
+	}
+	positions, err := o.positions()
+	if err != nil {
+		return nil, err
+	}
+	if len(positions) == 0 {
+		return nil, cli.Fail(cli.Usage, errors.New("run-callback: a level is missing"), "example: --init 3 --shut 7")
+	}
+
+	return cli.Map(positions, func(at levels.Position) dbusapi.Registration {
+		return dbusapi.Registration{
+			Component: o.component, Sequence: at.Sequence, Level: at.Level, Cookie: o.cookie, Timeout: o.limit, OnFailure: policy,
+		}
+	}), nil
+}
+
+// positions returns all positions. Those of --reconnect ascend, because each may be called as soon as it is registered.
+func (o *runOptions) positions() ([]levels.Position, error) {
+	positions, err := o.places.Positions()
+	if err != nil {
+		return nil, err
+	}
+	reconnect, err := cli.ParsePositions(levels.Reconnect, o.reconnect)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(reconnect, func(a, b levels.Position) int { return cmp.Compare(uint(a.Level), uint(b.Level)) }) // last is -1
+	positions = append(positions, reconnect...)
+	if o.masterChange {
+		positions = append(positions, levels.Position{Sequence: levels.MasterChange})
+	}
+	if o.nodeChange {
+		positions = append(positions, levels.Position{Sequence: levels.NodeChange})
+	}
+
+	return positions, nil
+}
+
+// runCallbacks registers the callbacks and serves them until ctx ends.
+func runCallbacks(ctx context.Context, a *cli.App, options runOptions, wanted []dbusapi.Registration, command []string) error {
+	service, err := a.Dial(ctx, a.Address)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = service.Close() }()
+	runner := &callbackRunner{app: a, service: service, command: command, grace: options.grace}
+	defer runner.running.Wait()
+	register, cancel := a.Limited(ctx, registrationTimeout)
+	defer cancel()
+	for _, one := range wanted {
+		err := service.Register(register, one, func(call context.Context, invoked dbusapi.Invocation) {
+			runner.running.Go(func() { runner.answer(ctx, call, invoked) })
+		})
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err != nil:
+			return err
+		}
+	}
+	if err := announceReady(options, len(wanted)); err != nil {
+		return err
+	}
+	<-ctx.Done()
+
+	return nil
+}
+
+// announceReady reports to systemd, and to the file descriptor of --ready-fd, that all callbacks
+// are registered.
+func announceReady(options runOptions, count int) error {
+	state := fmt.Sprintf("%s\nSTATUS=%s: %d callbacks registered", daemon.SdNotifyReady, cli.Printable(options.component), count)
+	if _, err := daemon.SdNotify(true, state); err != nil {
+		return fmt.Errorf("notify systemd that run-callback is ready: %w", err)
+	}
+	if options.readyFD < 0 {
+		return nil
+	}
+	file := os.NewFile(uintptr(options.readyFD), "ready-fd")
+	if file == nil {
+		return cli.Usagef("run-callback: --ready-fd %d: not an open descriptor", options.readyFD)
+	}
+	if _, err := file.WriteString("READY=1\n"); err != nil {
+		return fmt.Errorf("--ready-fd %d: %w", options.readyFD, err)
+	}
+
+	return file.Close()
+}
+
+// callbackRunner runs the command for each invocation. It is safe for concurrent use.
+type callbackRunner struct {
+	app     *cli.App
+	service *cli.Agent
+	command []string
+	grace   time.Duration
+	running sync.WaitGroup
+}
+
+// answer runs the command for one invocation and reports its result. The command is stopped when
+// either context ends; a canceled invocation needs no result.
+func (r *callbackRunner) answer(life, call context.Context, invoked dbusapi.Invocation) {
+	ctx, cancel := context.WithCancel(call)
+	defer cancel()
+	defer context.AfterFunc(life, cancel)()
+	cause := r.run(ctx, invoked)
+	if ctx.Err() != nil {
+		return
+	}
+	report, done := context.WithTimeout(context.WithoutCancel(ctx), registrationTimeout)
+	defer done()
+	// When run-callback is stopped, it waits at most closeTimeout for the agent.
+	defer context.AfterFunc(life, func() { time.AfterFunc(closeTimeout, done) })()
+	if err := r.service.Done(report, invoked.Tag, cause); err != nil && !errors.Is(err, levels.ErrNoSuchInvocation) {
+		position := levels.Position{Sequence: invoked.Sequence, Level: invoked.Level}
+		r.app.PrintErrorf("cssc: answer %s at %s: %s\n", invoked.Component, position, cli.Printable(err.Error()))
+	}
+}
+
+// completeComponent offers the configured components, then the registered ones.
+func completeComponent(a *cli.App) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+		configured := a.Levels().Components
+		names := slices.Sorted(maps.Keys(configured))
+		list := cli.Map(names, func(name string) cli.Completion {
+			return cli.Completion{Word: name, About: fmt.Sprintf("configured, required at %d levels", len(configured[name].Required))}
+		})
+		if status := cli.AskBriefly(cmd.Context(), a.Status); status != nil {
+			list = append(list, cli.WithoutGiven(cli.ComponentOffers(status), names)...)
+		}
+
+		return cli.CompleteFrom(list, begun)
+	}
+}

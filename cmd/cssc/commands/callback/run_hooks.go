@@ -1,0 +1,118 @@
+package callback
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/callback/hooks"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// hookInterval separates the looks at what sends no event: the configuration, the addresses, and an agent that hangs.
+const hookInterval = time.Second
+
+func runHooksCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "run-hooks",
+		Short:   "Run the commands of the [[hook]] entries, for cssc-hooks.service",
+		Example: "  cssc run-hooks",
+		Args:    cli.Arguments(0),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return runHooks(cmd.Context(), a) },
+	}
+}
+
+// runHooks follows the state of this node until ctx ends, and then runs the commands for stop. SIGUSR1 repeats those of the
+// current state.
+func runHooks(ctx context.Context, a *cli.App) error {
+	agent, err := a.Dial(ctx, a.Address)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = agent.Close() }()
+	var (
+		tracker hooks.Tracker
+		seen    hooks.Observation
+		events  <-chan cli.Event
+	)
+	repeat := make(chan os.Signal, 1)
+	signal.Notify(repeat, syscall.SIGUSR1)
+	for {
+		if len(repeat) > 0 && ctx.Err() == nil {
+			<-repeat
+			tracker = hooks.Tracker{}
+		}
+		if events == nil {
+			events, _ = agent.Events(ctx) // without the bus, the interval does
+		}
+		observeForHooks(ctx, agent, &seen)
+		switch call := tracker.Step(seen); {
+		case call != nil:
+			a.PrintErrorf("hook %s: %s\n", call.Hook.Name, call.State)
+			if err := call.Run(a.Err, hooks.Patience); err != nil {
+				a.PrintErrorf("<4>hook %s: %s: %s\n", call.Hook.Name, call.State, cli.Printable(err.Error()))
+			}
+		case seen.IsEnding:
+			return nil
+		default:
+			events = awaitEvents(ctx, events)
+		}
+	}
+}
+
+// awaitEvents returns shortly after an event, so that a burst costs one status, or after hookInterval. The result is nil if the
+// channel was closed.
+func awaitEvents(ctx context.Context, events <-chan cli.Event) <-chan cli.Event {
+	const burst = 20 * time.Millisecond
+	timer := time.NewTimer(hookInterval)
+	defer timer.Stop()
+	for isFirst := true; ; isFirst = false {
+		select {
+		case <-ctx.Done():
+			return events
+		case <-timer.C:
+			return events
+		case _, isOpen := <-events:
+			if !isOpen {
+				events = nil
+			} else if isFirst {
+				timer.Reset(burst)
+			}
+		}
+	}
+}
+
+// observeForHooks updates an observation. The entries and the addresses stay as they were if they cannot be read.
+func observeForHooks(ctx context.Context, agent *cli.Agent, seen *hooks.Observation) {
+	limited, cancel := context.WithTimeout(ctx, hookInterval)
+	defer cancel()
+	seen.Status, _ = agent.Status(limited)
+	seen.IsEnding = ctx.Err() != nil
+	if loaded, err := activeconfig.Load(names.RunDir, names.ConfigDir); err == nil {
+		seen.Hooks, seen.Node, seen.Hash, seen.Configured = loaded.Hooks, loaded.Local.Node, loaded.Hash, loaded.Addresses
+	}
+	_, err := os.Stat(filepath.Join(names.RunDir, "role", levels.RoleMaster.String()))
+	if seen.HasRole = err == nil; !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {
+		return
+	}
+	if all, err := net.InterfaceAddrs(); err == nil {
+		seen.Addresses = nil
+		for _, address := range all {
+			if ip, err := netip.ParsePrefix(address.String()); err == nil {
+				seen.Addresses = append(seen.Addresses, ip.Addr())
+			}
+		}
+	}
+}

@@ -1,0 +1,30 @@
+// Package check has cssc check.
+package check
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+)
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{checkCommand(a)}
+}
+
+func checkCommand(a *cli.App) *cobra.Command {
+	list := render.OverviewList(a, "check", "List the checks, and their result on each node", func(overview diagnose.Overview) error {
+		g := &cli.Grid{Header: []string{"CHECK", "STATE", "NODE", "KIND", "TARGET", "OUTPUT"}}
+		for _, c := range overview.Checks {
+			g.Add(cli.Printable(c.Name), render.HealthCell(a, string(c.State)), cli.Printable(string(c.Node)), cli.Printable(c.Kind),
+				cli.Printable(c.Target),
+				cli.Printable(c.Output))
+		}
+
+		return a.PrintList(append([]diagnose.NodeCheck{}, overview.Checks...), g, "no checks; add one with: cssc service add UNIT --check URL")
+	})
+
+	return cli.GroupCommand("check", "List the checks of the services and nodes", list)
+}

@@ -1,0 +1,254 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
+	"github.com/cssc-ha/cssc/units"
+)
+
+const (
+	// doctorTimeout limits the whole command, NodeTimeout one request to another node.
+	doctorTimeout = time.Minute
+	// clockSamples is the number of requests; the fastest response gives the most precise clock
+	// reading.
+	clockSamples = 3
+	// clockSampleTime is the minimum time over which the rates of two lease clocks are compared.
+	clockSampleTime = time.Second
+)
+
+// facts collects the input of the checks. Missing facts carry the reason.
+func facts(ctx context.Context, a *cli.App) checks.Facts {
+	facts := checks.Facts{CLI: release.Version(), Root: os.Geteuid() == 0}
+	configFacts(ctx, &facts)
+	err := a.WithAgent(ctx, 0, func(ctx context.Context, agent *cli.Agent) error { return agentFacts(ctx, a, agent, &facts) })
+	if err != nil {
+		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), checks.NoAgent, checks.NoAgent
+		if _, facts.Reach = cli.Classify(err); errors.Is(err, dbusapi.ErrNoAgent) {
+			facts.Reach = []string{cli.StartAgentHint} // doctor adds the other hints itself
+		}
+	} else {
+		facts.DryRunDenied = checks.FactOf(checkOperations(ctx, a))
+	}
+	members := facts.Agent.Value.Members
+	host, limits := readHost(ctx, members, ownAddress(facts.Config.Value))
+	if facts.Host = host; facts.Members.Why == "" {
+		facts.Members, facts.MembersUnread = limits, max(0, len(members)-cli.MaxMembers)
+	}
+
+	return facts
+}
+
+// checkOperations tries a dry run on a connection of its own, on which polkit asks for no password.
+func checkOperations(ctx context.Context, a *cli.App) (isDenied bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, cli.CallTimeout)
+	defer cancel()
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: a.Address})
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = client.Close() }()
+
+	return client.CheckOperations(ctx)
+}
+
+// configFacts reads the configuration and checks what it names.
+func configFacts(ctx context.Context, facts *checks.Facts) {
+	loaded, err := loadUntilDone(ctx, names.ConfigDir)
+	facts.Config = checks.FactOf(loaded, err)
+	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
+		for _, problem := range invalid.Problems {
+			if !facts.Root && errors.Is(unix.Access(problem.File, unix.R_OK), fs.ErrPermission) {
+				facts.Config.Why = "this user may not read " + problem.File + "; run as root"
+			} else {
+				facts.ConfigProblems = append(facts.ConfigProblems, problem.String())
+			}
+		}
+	}
+	if err != nil {
+		return
+	}
+	facts.Links = checks.FactOf(linkFacts(&loaded))
+	if path := loaded.Mastership.Watchdog; path != "" {
+		facts.Watchdog = checks.WatchdogDevice{
+			Exists: cli.Exists(path), Identity: watchdog.Attribute(path, "identity"), CannotStop: watchdog.Attribute(path, "nowayout") == "1",
+		}
+	}
+	ring, err := keyring.Load(loaded.Security.Keyring)
+	facts.Keyring = checks.FactOf(len(ring), err)
+	for _, found := range checkGraph(units.LevelRangesOf(loaded.Levels)) {
+		facts.Units = append(facts.Units, found.Key+": "+found.Text)
+	}
+	for _, found := range resourceFindings(ctx, loaded, true) {
+		if found.Severity == "error" {
+			facts.ResourceProblems = append(facts.ResourceProblems, found.line)
+		} else {
+			facts.ResourceWarnings = append(facts.ResourceWarnings, found.line)
+		}
+	}
+}
+
+// agentFacts reads the facts from the agent and, through it, from the other nodes.
+func agentFacts(ctx context.Context, a *cli.App, agent *cli.Agent, facts *checks.Facts) error {
+	asking, cancel := context.WithTimeout(ctx, cli.CallTimeout)
+	defer cancel()
+	status, err := agent.Status(asking)
+	if errors.Is(err, dbusapi.ErrNoAgent) {
+		return dbusapi.ErrNoAgent // the error of the bus has no useful details
+	}
+	if err != nil {
+		return err
+	}
+	facts.Agent.Value = checks.Agent{Status: *status, Attention: diagnose.Local(status), Delayed: takeoverDelay(status)}
+	facts.Agent.Value.Recovery = render.Explainer(a).Recovery(status)
+	if !diagnose.HasSeveralVoters(status) {
+		return nil
+	}
+	facts.Agent.Value.Obstacle = render.TakeoverObstacle(asking, agent, status).Text
+	// The keys need their own connection: the agent answers the calls of one connection in order, and this call waits
+	// for missing nodes.
+	var keys sync.WaitGroup
+	defer keys.Wait()
+	keys.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, cli.KeysTimeout)
+		defer cancel()
+		facts.Keys = checks.FactOf(a.ListKeys(ctx))
+	})
+	facts.Others = readOtherNodes(ctx, a, status)
+	if status.Master == "" { // a new one may have been elected since
+		if later, err := agent.Status(ctx); err == nil {
+			facts.Agent.Value.Master, facts.Agent.Value.Quorate = later.Master, later.Quorate
+		}
+	}
+
+	return nil
+}
+
+// takeoverDelay says why the node would not take over from a lost master now. It is empty without a master, which
+// another check reports.
+func takeoverDelay(status *levels.Status) string {
+	if status.Master == "" || status.Master == status.Node {
+		return ""
+	}
+
+	return status.Why
+}
+
+// readOtherNodes reads the status of every reachable node twice, to compare the rates of the clocks.
+func readOtherNodes(ctx context.Context, a *cli.App, status *levels.Status) []checks.Other {
+	nodes := diagnose.NodeNames(diagnose.Agents(status), func(node levels.NodeView) bool { return !node.Self && node.MayAnswer() })
+	answers := cli.AskAll(ctx, a, nodes, func(ctx context.Context, agent *cli.Agent, node levels.NodeID) (other checks.Other, _ error) {
+		var clock lease.Clock
+		before := read(ctx, a, agent, node, &clock)
+		if before.err != nil {
+			return other, before.err
+		}
+		other.Attention, other.Recovery = diagnose.Local(before.status), render.Explainer(a).Recovery(before.status)
+		other.Delayed, other.Master, other.Nodes = takeoverDelay(before.status), before.status.Master, before.status.Nodes
+		cli.Sleep(ctx, clockSampleTime)
+		after := read(ctx, a, agent, node, &clock)
+		if other.Clock = compareClocks(before, after); after.err == nil {
+			other.Master = cmp.Or(other.Master, after.status.Master)
+		}
+
+		return other, nil
+	})
+
+	return cli.Map(answers, func(one cli.Answer[checks.Other]) checks.Other {
+		if one.Value.Node = one.Node; one.Err != nil {
+			one.Value.Why = one.Why()
+		}
+
+		return one.Value
+	})
+}
+
+// reading is the response of another node, with this node's clocks before and after it.
+type reading struct {
+	status         *levels.Status
+	err            error
+	sent, received int64
+	calendarNow    time.Time // at the time of the response
+}
+
+// read sends clockSamples requests and returns the fastest response.
+func read(ctx context.Context, a *cli.App, agent *cli.Agent, node levels.NodeID, clock *lease.Clock) reading {
+	ctx, cancel := context.WithTimeout(ctx, cli.NodeTimeout)
+	defer cancel()
+	var best reading
+	for try := range clockSamples {
+		r := reading{sent: clock.Now()}
+		r.status, r.err = agent.NodeStatus(ctx, string(node))
+		r.received, r.calendarNow = clock.Now(), a.Now()
+		if errors.Is(r.err, context.DeadlineExceeded) {
+			r.err = fmt.Errorf("no answer within %v", cli.NodeTimeout)
+		}
+		if try == 0 || (r.err == nil && (best.err != nil || r.took() < best.took())) {
+			best = r
+		}
+		if r.err != nil && !errors.Is(r.err, levels.ErrBusy) {
+			break
+		}
+	}
+
+	return best
+}
+
+func (r reading) took() time.Duration { return time.Duration(r.received - r.sent) }
+
+// compareClocks compares the clocks in two readings. The other node read its clocks at some time
+// between request and response.
+func compareClocks(one, two reading) checks.Fact[checks.Clock] {
+	switch {
+	case two.err != nil:
+		return checks.Fact[checks.Clock]{Why: two.err.Error()}
+	case one.status.Clock == nil || two.status.Clock == nil:
+		return checks.Fact[checks.Clock]{Why: "its agent is too old to report them"}
+	}
+	half := two.took() / 2
+	here := two.calendarNow.Add(-half)
+	passed := two.midpoint() - one.midpoint()
+	there := two.status.Clock.Lease - one.status.Clock.Lease
+	wrong := half + one.took()/2
+
+	return checks.Fact[checks.Clock]{Value: checks.Clock{
+		Ahead: time.UnixMicro(two.status.Clock.CalendarUSec).Sub(here), Error: half,
+		Rate:      float64(there-passed) / float64(passed) * 1000,
+		RateError: float64(wrong) / float64(passed) * 1000,
+	}}
+}
+
+// midpoint returns the middle between request and response, the best estimate for the time of the
+// reading.
+func (r reading) midpoint() int64 { return r.sent + int64(r.took())/2 }
+
+// ownAddress returns the address of this node in the node table; empty in a cluster of one.
+func ownAddress(c config.Config) string {
+	for _, node := range c.Nodes {
+		if node.Name == c.Local.Node {
+			return node.Address
+		}
+	}
+
+	return ""
+}

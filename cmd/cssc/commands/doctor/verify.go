@@ -1,0 +1,311 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
+	"github.com/cssc-ha/cssc/units"
+)
+
+// finding is one result of cssc verify.
+type finding struct {
+	// Severity is "error" if the agent would reject the configuration, otherwise "warning".
+	Severity string `json:"severity"`
+	// Check is "configuration", "keyring", "time limits" or "unit graph".
+	Check  string `json:"check"`
+	File   string `json:"file,omitempty"`
+	Line   int    `json:"line,omitempty"`
+	Column int    `json:"column,omitempty"`
+	Key    string `json:"key,omitempty"`
+	Text   string `json:"text"`
+	// line is the text form.
+	line string
+}
+
+// verifier is cssc verify, with what it reads of the operating system.
+type verifier struct {
+	*cli.App
+
+	limits func(ctx context.Context) systemLimits
+	graph  func(ranges units.LevelRanges) []finding
+}
+
+func (a verifier) verifyCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "verify [FILE|DIR]",
+		Short: "Check the configuration, the time limits and the unit graph",
+		Long: "Check that the agent can load the configuration and the keyring, that the time limits nest " +
+			"(levels < shutdown < cssc-leave.service < logind), and that the units of the levels can be " +
+			"started and stopped in order. The default is " + names.ConfigDir + ". With a FILE, only that file and " +
+			"the agents of its resources and fence devices are checked.",
+		Example: "  cssc verify\n  cssc verify ./cssc.toml",
+		Args:    cli.Arguments(0, "FILE|DIR"),
+
+		ValidArgsFunction: cli.CompleteConfiguration(),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, cancel := a.Limited(cmd.Context(), cli.CallTimeout)
+			defer cancel()
+			path := names.ConfigDir
+			if len(args) > 0 {
+				path = args[0]
+			}
+			findings, files, err := a.verify(ctx, path, len(args) == 0)
+			if cmd.Context().Err() != nil {
+				a.PrintError("verify: interrupted")
+
+				return cli.StatusError(cli.Interrupted)
+			}
+			if err != nil {
+				return err
+			}
+
+			return showFindings(a.App, findings, files)
+		},
+	}
+}
+
+// notChecked returns the warning about a check that could not be made.
+func notChecked(check, what string) finding {
+	text := "not checked, " + what
+
+	return finding{Severity: "warning", Check: check, Text: text, line: text}
+}
+
+// verify returns all findings. It checks the operating system only for this node's own
+// configuration.
+func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding, []string, error) {
+	defer cli.BeginWait(ctx, "the checks of the configuration and the units").End()
+	loaded, err := loadConfig(ctx, path)
+	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
+		return problemFindings("error", "configuration", invalid.Problems), nil, nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	findings := problemFindings("warning", "configuration", loaded.Warnings)
+	findings = append(findings, problemFindings("error", "configuration", config.VerifyComponents(loaded))...)
+	var limits systemLimits
+	if own {
+		limits = a.limits(ctx)
+		if limits.unknown != "" {
+			findings = append(findings, notChecked("time limits", limits.unknown))
+		}
+	}
+	findings = append(findings, problemFindings("error", "time limits",
+		config.Verify(loaded, limits.window, limits.stopTimeout))...)
+	findings = append(findings, resourceFindings(ctx, loaded, own)...)
+	findings = append(findings, fenceFindings(ctx, loaded, own)...)
+	if os.Geteuid() != 0 && slices.ContainsFunc(loaded.Resources, func(r config.Resource) bool { return r.SecretsFile != "" }) {
+		findings = append(findings, notChecked("configuration", "secrets files that only root may read: run as root"))
+	}
+	if own {
+		findings = append(findings, addressFindings(loaded)...)
+		findings = append(findings, healthCheckFindings(loaded)...)
+		findings = append(findings, keyringFindings(loaded.Security.Keyring)...)
+		findings = append(findings, a.graph(units.LevelRangesOf(loaded.Levels))...)
+	}
+
+	return findings, loaded.Files, nil
+}
+
+func listedUnits(loaded config.Config) units.Listed {
+	return units.Listed(activeconfig.Services(&loaded))
+}
+
+// healthCheckFindings reports what the checks need and this node lacks.
+func healthCheckFindings(loaded config.Config) []finding {
+	if len(loaded.Checks) == 0 {
+		return nil
+	}
+	all, err := config.Interfaces()
+	if err != nil {
+		return []finding{notChecked("configuration", "the checks: "+err.Error())}
+	}
+
+	return problemFindings("warning", "configuration", config.VerifyChecks(loaded, all))
+}
+
+// addressFindings checks that this node can take the addresses, and that its services can bind them. The agent starts without them.
+func addressFindings(loaded config.Config) []finding {
+	if len(loaded.Addresses) == 0 {
+		return nil
+	}
+	all, err := config.Interfaces()
+	if err != nil {
+		return []finding{notChecked("configuration", "the addresses of the master: "+err.Error())}
+	}
+
+	problems := config.VerifyAddresses(loaded, all)
+	addresses := cli.Map(loaded.Addresses, func(a config.Address) units.Address {
+		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
+	})
+	for _, advice := range listedUnits(loaded).CheckBinds("/", addresses) {
+		problems = append(problems, config.Problem{Key: "address", Text: advice})
+	}
+
+	return problemFindings("warning", "configuration", problems)
+}
+
+// resourceFindings compares the resources with the metadata of their agents on this node. With own, the agents also
+// check what they need on this node, and the check for shared disks includes mount units.
+func resourceFindings(ctx context.Context, loaded config.Config, own bool) []finding {
+	problems, warnings := resource.Verify(ctx, resource.Root, loaded)
+	if own && len(problems) == 0 && os.Geteuid() == 0 {
+		warnings = append(warnings, resource.Validate(ctx, resource.Root, loaded)...)
+	}
+	var mounts []resource.Mount
+	if own && !loaded.ClusterOfOne() {
+		mounts = cli.Map(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
+	}
+	warnings = append(warnings, resource.SharedDisks(ctx, loaded, mounts)...)
+
+	return append(problemFindings("error", "configuration", problems), problemFindings("warning", "configuration", warnings)...)
+}
+
+// fenceFindings compares the [[fence]] entries with the metadata of their agents.
+func fenceFindings(ctx context.Context, loaded config.Config, own bool) []finding {
+	problems, warnings := fence.Verify(ctx, loaded, own)
+
+	return append(problemFindings("error", "configuration", problems), problemFindings("warning", "configuration", warnings)...)
+}
+
+// keyringFindings checks that the agent can read the keyring, if one is configured.
+func keyringFindings(path string) []finding {
+	if path == "" {
+		return nil
+	}
+	if _, err := keyring.Load(path); err != nil {
+		text := "the agent cannot start: " + err.Error()
+
+		return []finding{{Severity: "error", Check: "keyring", File: path, Key: "security.keyring", Text: text, line: text}}
+	}
+
+	return nil
+}
+
+func problemFindings(severity, check string, problems []config.Problem) []finding {
+	return cli.Map(problems, func(problem config.Problem) finding {
+		return finding{
+			Severity: severity, Check: check, File: problem.File, Line: problem.Line,
+			Column: problem.Column, Key: problem.Key, Text: problem.Text, line: problem.String(),
+		}
+	})
+}
+
+// loadUntilDone reads a directory, but returns when ctx ends: a pipe or a hung file system can block forever.
+func loadUntilDone(ctx context.Context, dir string) (config.Config, error) {
+	loaded, err := cli.UntilDone(ctx, func() (config.Config, error) { return config.Load(dir) })
+	if err != nil && errors.Is(err, ctx.Err()) {
+		err = fmt.Errorf("read the configuration: %w", err)
+	}
+
+	return loaded, err
+}
+
+// loadConfig reads a directory, or a single file.
+func loadConfig(ctx context.Context, path string) (config.Config, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err == nil && info.IsDir(), path == names.ConfigDir:
+		return loadUntilDone(ctx, path)
+	case err != nil:
+		return config.Config{}, cli.Fail(cli.Failed, fmt.Errorf("verify: %w", err))
+	}
+
+	return loadFile(ctx, path)
+}
+
+// loadFile loads a single file through a temporary directory that contains only a link to it.
+func loadFile(ctx context.Context, path string) (config.Config, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
+	}
+	dir, err := os.MkdirTemp("", "cssc-verify-")
+	if err != nil {
+		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	alias := filepath.Join(dir, names.ConfigName)
+	if err := os.Symlink(path, alias); err != nil {
+		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
+	}
+	loaded, err := loadUntilDone(ctx, dir)
+	rename := func(problems []config.Problem) {
+		for i := range problems {
+			if problems[i].File == alias {
+				problems[i].File = path
+			}
+		}
+	}
+	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
+		rename(invalid.Problems)
+	}
+	rename(loaded.Warnings)
+	loaded.Files = []string{path}
+
+	return loaded, err
+}
+
+func showFindings(a *cli.App, findings []finding, files []string) error {
+	broken := 0
+	for _, found := range findings {
+		if found.Severity == "error" {
+			broken++
+		}
+	}
+	if a.AsJSON {
+		document := VerifyDocument{OK: broken == 0, Files: files, Findings: findings}
+		if err := a.PrintJSON(document); err != nil {
+			return err
+		}
+	} else {
+		printFindings(a, findings, files, broken)
+	}
+	if broken > 0 {
+		return cli.StatusError(cli.Failed)
+	}
+
+	return nil
+}
+
+func printFindings(a *cli.App, findings []finding, files []string, broken int) {
+	p := a.Paint()
+	for _, found := range findings {
+		severity := p.Warn("warning:")
+		if found.Severity == "error" {
+			severity = p.Bad("error:")
+		}
+		a.Printf("%s %s\n", severity, cli.Printable(found.line))
+	}
+	switch {
+	case broken > 0:
+		a.Printf("%d of %d findings must be corrected\n", broken, len(findings))
+	case len(files) == 0:
+		a.Printf("%s no configuration file: a cluster of one with the defaults\n", p.Good("ok:"))
+	default:
+		for _, file := range files {
+			a.Printf("%s %s\n", p.Good("ok:"), cli.Printable(file))
+		}
+	}
+}
+
+// VerifyDocument is the output of cssc verify.
+type VerifyDocument struct {
+	OK       bool      `json:"ok"`
+	Files    []string  `json:"files"`
+	Findings []finding `json:"findings"`
+}

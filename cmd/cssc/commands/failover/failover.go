@@ -1,0 +1,183 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func failoverCommand(a *cli.App) *cobra.Command {
+	var yes, acceptsLoss, force bool
+	var fenced, reason string
+	cmd := &cobra.Command{
+		Use:   "failover --fenced NODE[,NODE …]",
+		Short: "Take over from nodes that you know are off",
+		Long: "Take over from nodes that you know are off and will stay off. This is only needed without a " +
+			"majority; with one, the cluster fails over automatically. Name every unreachable node. " +
+			"If one of them is still running, there will be two masters. The command is refused if the fence " +
+			"device of a silent node reports that it has power, unless --force is given.\n\n" +
+			"On the master, it takes the votes of those nodes and ends every wait for them. " +
+			"With require_stopped, the command also ends the wait of a new master for the last one.\n\n" +
+			"A node that may lack acknowledged writes of a replicated service needs --accept-data-loss. " +
+			"With a majority, that flag needs no --fenced.",
+		Example: "  cssc failover --fenced n1 --reason 'power supply removed'\n  cssc failover --fenced n2,n3",
+		Args:    cli.Arguments(0),
+
+		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if fenced == "" && !acceptsLoss {
+				return cli.Fail(cli.Usage, errors.New("cssc failover: --fenced NODE is missing"), "usage: "+cmd.UseLine())
+			}
+
+			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
+				request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss, Force: force}
+
+				status, err := agent.Status(ctx)
+				if err != nil {
+					return err
+				}
+
+				return statement{a, agent, status, request, yes}.failover(ctx)
+			})
+		},
+	}
+	cmd.Flags().StringVar(&fenced, "fenced", "", "the `NODE` that is off; separate several with commas")
+	cmd.Flags().BoolVar(&acceptsLoss, "accept-data-loss", false, "promote this node once, although it may not be in sync")
+	cmd.Flags().BoolVar(&force, "force", false, "go on although a fence device reports that the node has power")
+	cli.AddReasonFlag(cmd, &reason)
+	cli.AddYesFlag(cmd, &yes)
+	cli.SetCompletion(cmd, "fenced", cli.CompleteNodes(a, silentVoter))
+
+	return cmd
+}
+
+// statement is one run of cssc failover, with the status at its start.
+type statement struct {
+	*cli.App
+
+	agent   *cli.Agent
+	status  *levels.Status
+	request levels.FailoverRequest
+	yes     bool
+}
+
+// send lets the operator confirm the plan, and makes the request.
+func (s statement) send(ctx context.Context, what string, plan []string) error {
+	if err := s.ConfirmPlan(ctx, s.yes, what, plan); err != nil {
+		return err
+	}
+	if err := s.agent.Failover(ctx, s.request); err != nil {
+		return cli.Prefixed(what, err)
+	}
+
+	return nil
+}
+
+func (s statement) failover(ctx context.Context) error {
+	if s.request.Fenced == "" {
+		return s.acceptDataLoss(ctx)
+	}
+	if namesOwnSuccessor(s.status, s.request.Fenced) {
+		return s.endWaitForSuccessor(ctx)
+	}
+	if mayAwaitStop(s.status, s.request.Fenced) {
+		return s.endWaitForStop(ctx)
+	}
+	var fenced []levels.NodeView
+	for name := range strings.SplitSeq(string(s.request.Fenced), ",") {
+		node, err := cli.FindNode(s.status, strings.TrimSpace(name))
+		if err != nil {
+			return err
+		}
+		fenced = append(fenced, node)
+	}
+	plan := failoverPlan(s.App, s.status, fenced)
+	if s.request.AcceptsDataLoss {
+		plan = append(plan, dataLossPlan(s.status)...)
+	}
+	if err := s.send(ctx, "failover from "+string(s.request.Fenced), plan); err != nil {
+		return err
+	}
+	if now, err := s.agent.Status(ctx); err == nil { // a node may have fallen silent during the question
+		fenced = cli.Map(fenced, func(node levels.NodeView) levels.NodeView {
+			node.Alive = node.Alive && diagnose.FindNode(now.Nodes, node.Node).Alive
+
+			return node
+		})
+	}
+
+	return s.PrintResult(cli.ActionDocument{Action: "failover", Node: string(s.request.Fenced)}, "%s\n",
+		cli.Printable(failoverResult(s.status, fenced)))
+}
+
+// failoverResult describes an accepted statement. A name under which a node answers then stands for an earlier installation.
+func failoverResult(status *levels.Status, fenced []levels.NodeView) string {
+	var silent, parts []string
+	for _, node := range fenced {
+		if node.Alive {
+			parts = append(parts, fmt.Sprintf("the earlier installation of %s counts as gone", node.Node))
+		} else {
+			silent = append(silent, string(node.Node))
+		}
+	}
+	switch {
+	case len(silent) == 1:
+		parts = append(parts, silent[0]+" counts as off until it is reachable again")
+	case len(silent) > 1:
+		parts = append(parts, strings.Join(silent, ",")+" count as off until they are reachable again")
+	}
+	if status.Master == status.Node {
+		return strings.Join(parts, "; ") + fmt.Sprintf("; %s stays master", status.Node)
+	}
+
+	return strings.Join(parts, "; ") + "; new master: cssc status"
+}
+
+// failoverPlan describes what the operator confirms, and the consequences.
+func failoverPlan(a *cli.App, status *levels.Status, fenced []levels.NodeView) []string {
+	var plan, names []string
+	for _, node := range fenced {
+		if node.Alive {
+			plan = append(plan, fmt.Sprintf("%s (%s) is sending messages; the agent will refuse, unless it has been reinstalled or replaced",
+				node.Node, cli.OrDash(node.Address)))
+			names = append(names, "the earlier "+string(node.Node))
+
+			continue
+		}
+		plan = append(plan, fmt.Sprintf("%s (%s) counts as off: %s", node.Node, cli.OrDash(node.Address), render.Explainer(a).SilenceText(node)))
+		names = append(names, string(node.Node))
+	}
+	all, whose := strings.Join(names, ", "), "its"
+	if len(names) > 1 {
+		whose = "their"
+	}
+	plan = append(plan,
+		fmt.Sprintf("you confirm that no other node is master, and that %s will not run while disconnected from this node", all))
+	if status.Master == status.Node {
+		plan = append(plan,
+			fmt.Sprintf("%s stays master, and does without %s; a node gets its vote back when it returns", status.Node, all))
+	} else {
+		plan = append(plan,
+			fmt.Sprintf("without a majority, %s becomes master as the only voter; the other nodes get their votes back when they return",
+				status.Node),
+			"the new master starts the master's services")
+		if s := status.Succession; s != nil && s.ByProbe {
+			plan = append(plan, "it does not wait for a probe to show that nobody has the master's address")
+		}
+	}
+
+	return append(plan, fmt.Sprintf("if %s is not off, there will be two masters: cut %s power first", all, whose))
+}
+
+// silentVoter reports whether cssc failover can name the node.
+func silentVoter(_ *levels.Status, node levels.NodeView) bool {
+	return (node.Vote || node.Eligible) && !node.Self && !node.Alive
+}

@@ -1,0 +1,66 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/names"
+)
+
+// importTimeout allows for hundreds of entries, each of which is checked with all before it.
+const importTimeout = 2 * time.Minute
+
+func importCommand(a *cli.App) *cobra.Command {
+	return cli.GroupCommand("import", "Translate the configuration of keepalived or Pacemaker",
+		importKeepalivedCommand(a), importPacemakerCommand(a))
+}
+
+// translate runs a translation on top of this machine's configuration. It returns when ctx ends: a pipe can block forever.
+func translate(ctx context.Context, a *cli.App, work func(importer.Base) (importer.Result, error)) (importer.Result, error) {
+	ctx, cancel := a.Limited(ctx, importTimeout)
+	defer cancel()
+	result, err := cli.UntilDone(ctx, func() (importer.Result, error) {
+		base, err := importer.ReadBase(names.ConfigDir)
+		if err != nil {
+			return importer.Result{}, err
+		}
+
+		return work(base)
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = cli.Fail(cli.Timeout, fmt.Errorf("read and translate the files: %w", err), "allow more time: --timeout 10m")
+	} else if err != nil && !cli.HasStatus(err) {
+		err = cli.Fail(cli.Failed, err)
+	}
+
+	return result, err
+}
+
+// printImport prints the configuration on standard output and the verdict on standard error.
+func printImport(a *cli.App, result importer.Result) error {
+	document := ImportDocument{Complete: result.IsComplete(), Configuration: result.Text, Findings: result.Findings}
+	if err := a.PrintResult(document, "%s", result.Text); err != nil {
+		return err
+	}
+	if !a.AsJSON {
+		a.PrintErrorf("%s", result.Verdict())
+	}
+	if !result.IsComplete() {
+		return cli.StatusError(cli.Attention)
+	}
+
+	return nil
+}
+
+// ImportDocument is the output of cssc import.
+type ImportDocument struct {
+	Complete      bool               `json:"complete"`
+	Configuration string             `json:"configuration"`
+	Findings      []importer.Finding `json:"findings"`
+}

@@ -1,0 +1,227 @@
+package keepalived
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/routing"
+)
+
+// movedAtOnce is the number of addresses that the default limits.arp_rate does not delay.
+const movedAtOnce = 5
+
+var pacingPattern = regexp.MustCompile(`(?m)^[^#!\n]*(garp|gna)_interval\s+[0-9.]*[1-9]`)
+
+// placement has the options of an [[address]].
+type placement struct{ device, label, mac string }
+
+func (t *translation) writeAddresses() {
+	seen := map[netip.Addr]*router{}
+	for _, a := range t.base.Config.Addresses {
+		seen[a.IP.Addr()] = nil
+	}
+	for _, r := range t.routers {
+		t.writeAddressesOf(r, seen)
+		if r.vmac != nil {
+			t.Notef(importer.Differs, r.vmac.Place, "the virtual MAC is the same, but its interface gets another name; check firewall rules")
+		}
+	}
+	if len(seen) > movedAtOnce && len(t.routers) > 0 && t.base.Config.Limits.ARPRate == 0 {
+		t.writeARPRate(t.routers[0].Place, len(seen))
+	}
+}
+
+// writeARPRate lifts the limit that would delay many addresses, unless keepalived has spared the switch too.
+func (t *translation) writeARPRate(at importer.Place, count int) {
+	isPaced := slices.ContainsFunc(slices.Collect(maps.Values(t.texts)), pacingPattern.MatchString)
+	if !isPaced && t.Set("limits", importer.F("arp_rate", addressunit.MaxARPRate)) == nil {
+		t.Notef(importer.Same, at, "arp_rate = %d: all %d addresses are announced at once", addressunit.MaxARPRate, count)
+
+		return
+	}
+	t.Notef(importer.Differs, at, "about ten of the %d addresses are announced each second; if the switch allows more, raise limits.arp_rate",
+		count)
+}
+
+func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
+	var order []placement
+	lists := map[placement][]address{}
+	for _, i := range r.all {
+		for _, a := range i.addresses {
+			if !t.isNew(r, a, seen) {
+				continue
+			}
+			p := t.place(r, i, a)
+			if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
+				t.writeAddressList(r, p, []address{a})
+
+				continue
+			}
+			if lists[p] == nil {
+				order = append(order, p)
+			}
+			lists[p] = append(lists[p], a)
+		}
+	}
+	for _, p := range order {
+		t.writeAddressList(r, p, lists[p])
+	}
+}
+
+func (t *translation) isNew(r *router, a address, seen map[netip.Addr]*router) bool {
+	owner, isSeen := seen[a.ip.Addr()]
+	switch {
+	case !isSeen && len(seen) >= maxAddresses:
+		t.Notef(importer.Lost, a.Place, "%s: more than %d addresses; route a network to one address instead", a.ip, maxAddresses)
+
+		return false
+	case !isSeen:
+		if seen[a.ip.Addr()] = r; slices.ContainsFunc(r.all, func(i *instance) bool { return !i.has(a) }) {
+			t.Notef(importer.Fault, a.Place, "%s is not in all files of instance %s; now every node can get it", a.ip, r.name)
+		}
+	case owner == nil:
+		t.hasMasterAddress = t.hasMasterAddress || !r.isVice
+		t.Notef(importer.Same, a.Place, "the cluster has %s already, and its entry stays as it is", a.ip)
+	case owner != r:
+		t.Notef(importer.Fault, a.Place, "%s is also in instance %s, which keeps it", a.ip, owner.name)
+	}
+
+	return !isSeen
+}
+
+func (t *translation) place(r *router, i *instance, a address) placement {
+	p := placement{device: i.deviceOf(a)}
+	if a.ip.Addr().Is4() {
+		p.label = a.label
+	}
+	if i.vmac != nil && p.device == i.device || i.hasVMACs || a.hasVMAC {
+		p.mac = i.mac()
+	}
+	for _, other := range r.all {
+		at := slices.IndexFunc(other.addresses, func(own address) bool { return own.ip.Addr() == a.ip.Addr() })
+		switch {
+		case at < 0 || other.deviceOf(other.addresses[at]) == i.deviceOf(a):
+		case a.ip.IsSingleIP():
+			t.Notef(importer.Lost, other.addresses[at].Place,
+				"%s is on %s on all nodes now; write the length of its network and remove interface, so that each node finds its own", a.ip, p.device)
+		default:
+			t.Notef(importer.Differs, a.Place, "the interfaces of the nodes differ, so each takes the one that is in the network of %s", a.ip)
+			p.device = ""
+		}
+	}
+
+	return p
+}
+
+func (i *instance) isIPv6() bool { return len(i.addresses) > 0 && i.addresses[0].ip.Addr().Is6() }
+
+func (i *instance) vmacName() string {
+	if i.isIPv6() {
+		return fmt.Sprintf("vrrp6.%d", i.id)
+	}
+
+	return fmt.Sprintf("vrrp.%d", i.id)
+}
+
+// mac returns the address of use_vmac, whose last byte may be left to the router's ID, or else that of RFC 5798.
+func (i *instance) mac() string {
+	last := fmt.Sprintf(":%02x", i.id)
+	if i.vmac != nil {
+		for _, word := range i.vmac.words[1:] {
+			for _, text := range []string{word, strings.TrimSuffix(word, ":") + last} {
+				if mac, err := net.ParseMAC(text); err == nil {
+					return mac.String()
+				}
+			}
+		}
+	}
+	if i.isIPv6() {
+		return "00:00:5e:00:02" + last
+	}
+
+	return "00:00:5e:00:01" + last
+}
+
+// writeAddressList halves a list that cssc refuses, so that only the refused addresses are lost.
+func (t *translation) writeAddressList(r *router, p placement, list []address) {
+	var ips []string
+	for _, a := range list {
+		ips = append(ips, a.ip.String())
+	}
+	fields, role := []importer.Field{importer.F("ips", ips)}, "master"
+	if len(ips) == 1 {
+		fields[0] = importer.F("ip", ips[0])
+	}
+	fields = append(fields, importer.F("interface", p.device), importer.F("label", p.label), importer.F("mac", p.mac))
+	if r.isVice {
+		fields, role = append(fields, importer.F("role", "vice"), importer.F("fallback", true)), "vice"
+	}
+	switch err := t.Add("address", fmt.Sprintf("instance %s, from %s", r.name, list[0].Place), fields...); {
+	case err == nil:
+		t.hasMasterAddress = t.hasMasterAddress || !r.isVice
+		if len(ips) > 3 {
+			ips = []string{fmt.Sprintf("%s and %d more", ips[0], len(ips)-1)}
+		}
+		t.Notef(importer.Same, list[0].Place, "the %s has %s", role, strings.Join(ips, ", "))
+	case len(list) == 1:
+		t.Notef(importer.Lost, list[0].Place, "address %s: %v", ips[0], err)
+	default:
+		t.writeAddressList(r, p, list[:len(list)/2])
+		t.writeAddressList(r, p, list[len(list)/2:])
+	}
+}
+
+func (t *translation) writeRouting() {
+	t.writeRoutes("routes", func(i *instance) []*statement { return i.routes },
+		func(text string) (any, error) { return routing.ParseRoute(text) })
+	t.writeRoutes("rules", func(i *instance) []*statement { return i.rules },
+		func(text string) (any, error) { return routing.ParseRule(text) })
+}
+
+func (t *translation) writeRoutes(key string, of func(*instance) []*statement, parse func(string) (any, error)) {
+	var (
+		texts  []string
+		places []importer.Place
+	)
+	seen := map[any]bool{}
+	for _, r := range t.routers {
+		for _, i := range r.all {
+			for _, s := range of(i) {
+				text := strings.Join(slices.DeleteFunc(slices.Clone(s.words), func(word string) bool { return word == "no_track" }), " ")
+				switch entry, err := parse(text); {
+				case err != nil:
+					t.Notef(importer.Lost, s.Place, "virtual_%s: %v", key, err)
+				case seen[entry]:
+				case r.isVice || i != r.instance:
+					t.Notef(importer.Lost, s.Place, "virtual_%s: only the master has them, the same on every node; run ip(8) in a [[hook]]", key)
+				case i.vmac != nil && slices.ContainsFunc(s.words, func(w string) bool { return w == i.vmacName() || w == i.vmac.word(1) }):
+					t.Notef(importer.Lost, s.Place, "virtual_%s: the interface of the virtual MAC gets another name; add the line to [routing]", key)
+				default:
+					t.noteNodeIn(s.Place, text)
+					seen[entry], texts, places = true, append(texts, text), append(places, s.Place)
+				}
+			}
+		}
+	}
+	if len(texts) == 0 {
+		return
+	}
+	if key == "rules" {
+		slices.Reverse(texts) // keepalived gives each rule precedence over those before it
+	}
+	err := t.Set("routing", importer.F(key, texts))
+	for _, at := range places {
+		if err != nil {
+			t.Notef(importer.Lost, at, "virtual_%s: %v", key, err)
+		} else {
+			t.Notef(importer.Same, at, "virtual_%s: the line follows the master", key)
+		}
+	}
+}

@@ -1,0 +1,136 @@
+package keepalived
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+)
+
+var (
+	wordPattern = regexp.MustCompile(`"[^"]*"|[^\s"]+`)
+	// bracePattern finds braces, and the quoted texts in which they do not count.
+	bracePattern  = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\\"|["{}]`)
+	escapePattern = regexp.MustCompile(`^\\(x[[:xdigit:]]{1,2}|[0-7]{1,3}|c.|.)`)
+	// placeholderPattern matches what sed or envsubst should have replaced.
+	placeholderPattern = regexp.MustCompile(`^(\$[A-Za-z_{]|@\w+@|<|%\w+%|__\w+__)`)
+)
+
+// statement is a keyword with its arguments, and the block that follows it.
+type statement struct {
+	line
+
+	words    []string
+	hasBlock bool
+	block    []*statement
+}
+
+func (s *statement) keyword() string { return s.word(0) }
+
+// word returns "" for a word that is missing.
+func (s *statement) word(index int) string {
+	if index < len(s.words) {
+		return s.words[index]
+	}
+
+	return ""
+}
+
+// parse returns the statements at the top level. A brace ends a statement wherever it stands.
+func parse(lines []line) ([]*statement, error) {
+	open := []*statement{{}}
+	add := func(at importer.Place, text string) {
+		s := &statement{line: line{at, text}}
+		for _, word := range wordPattern.FindAllString(text, -1) {
+			s.words = append(s.words, strings.Trim(word, `"`))
+		}
+		if parent := open[len(open)-1]; len(s.words) > 0 {
+			parent.block = append(parent.block, s)
+		}
+	}
+	for _, l := range lines {
+		from := 0
+		for _, span := range bracePattern.FindAllStringIndex(l.text, -1) {
+			mark := l.text[span[0]:span[1]]
+			if len(mark) > 1 {
+				continue
+			}
+			add(l.Place, l.text[from:span[0]])
+			from = span[1]
+			switch siblings := open[len(open)-1].block; {
+			case mark == `"`:
+				return nil, l.Errorf(`a quotation mark is not closed; add a "`)
+			case mark == "}" && len(open) == 1:
+				return nil, l.Errorf("this } closes no block; remove it, or add the missing {")
+			case mark == "}":
+				open = open[:len(open)-1]
+			case len(siblings) == 0 || siblings[len(siblings)-1].hasBlock || len(open) > maxDepth:
+				return nil, l.Errorf("this { follows no keyword, or is nested too deeply; remove it")
+			default:
+				siblings[len(siblings)-1].hasBlock = true
+				open = append(open, siblings[len(siblings)-1])
+			}
+		}
+		add(l.Place, l.text[from:])
+	}
+	if last := open[len(open)-1]; len(open) > 1 {
+		return nil, last.Errorf("the block of %.40q is not closed; add the missing }", last.keyword())
+	}
+
+	return open[0].block, nil
+}
+
+// splitQuoted splits a text at white space outside of quotes, which it removes. keepalived does so twice to a script: first to
+// find it in the line, and then with escapes to find its arguments. No shell is involved.
+func splitQuoted(text string, escapes bool) (words []string, isValid bool) {
+	var (
+		word   []byte
+		quote  byte
+		inWord bool
+	)
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			escape := escapePattern.FindString(text[i:])
+			if escape == "" {
+				return nil, false
+			}
+			if i += len(escape) - 1; escapes {
+				escape = unescape(escape[1:])
+			}
+			word, inWord = append(word, escape...), true
+		case quote != 0 && c == quote:
+			quote = 0
+		case quote == 0 && (c == '"' || c == '\''):
+			quote, inWord = c, true
+		case quote != 0 || c != ' ' && c != '\t':
+			word, inWord = append(word, c), true
+		case inWord:
+			words, word, inWord = append(words, string(word)), nil, false
+		}
+	}
+	if inWord {
+		words = append(words, string(word))
+	}
+
+	return words, quote == 0
+}
+
+func unescape(code string) string {
+	digits, base := code, 8
+	if code[0] == 'x' {
+		digits, base = code[1:], 16
+	}
+	if number, err := strconv.ParseUint(digits, base, 8); err == nil {
+		return string([]byte{byte(number)})
+	}
+	if code[0] == 'c' && len(code) > 1 {
+		return string([]byte{code[1] & 0x1f})
+	}
+	if i := strings.Index("abEfnrtv", code); i >= 0 {
+		return "\a\b\x1b\f\n\r\t\v"[i : i+1]
+	}
+
+	return code
+}

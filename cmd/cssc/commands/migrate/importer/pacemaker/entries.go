@@ -1,0 +1,330 @@
+package pacemaker
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// levelTimeout is the default time limit of a unit at its level.
+const levelTimeout = 90 * time.Second
+
+// passwordPattern finds a password within a value.
+var passwordPattern = regexp.MustCompile(`(?i)` + strings.Join([]string{
+	`(pass|pwd|secret|token|(api|access)[_-]?key)\w*\s*=`, // an option of a mount, or a variable
+	`(^|\s)-[\w-]*(pass(word|wd)?|secret|token)\s`,        // a flag
+	`://[^/\s]*:[^/\s]*@`,                                 // a URL
+	`\buser(name)?=[^,\s]*%`,                              // mount.cifs
+	`\s(-u|--user)\s*[^\s:]+:\D`,                          // curl, but not the numbers of a container's user
+	`(mysql|mariadb).*\s-p\S`,
+}, "|"))
+
+func (t *translation) writePrimitives() {
+	order := t.startOrder()
+	top := topLevel
+	for _, p := range order {
+		top = max(top, min(p.level, int(levels.MaxLevel)))
+	}
+	for _, sequence := range []string{"init", "promote", "demote", "shut"} {
+		if top > topLevel {
+			t.set(order[0].element, "sequence."+sequence, importer.F("levels", top))
+		}
+	}
+	for _, p := range order {
+		if t.omitIfDependent(p); p.isOmitted {
+			continue
+		}
+		switch times := t.readOperations(p); p.kind {
+		case kindService:
+			t.writeService(p, times)
+		case kindAddress:
+			t.writeAddress(p)
+		case kindResource, kindCheck, kindFence:
+			t.writeResource(p, times)
+		}
+	}
+	for _, p := range t.primitives {
+		if p.kind == kindCheck && !p.isOmitted {
+			t.writeChecks(p, t.readOperations(p))
+		}
+	}
+}
+
+// add writes the entry of a primitive, or leaves the primitive out if cssc refuses it.
+func (t *translation) add(p *primitive, array string, fields ...importer.Field) bool {
+	comment := p.id
+	if description := p.element.get("description"); description != "" {
+		comment += ": " + description
+	}
+	if p.role != roleMaster && p.kind != kindCheck && p.kind != kindFence {
+		fields = append(fields, importer.F("role", p.role))
+	}
+	if p.level > 0 || p.level == 0 && (p.kind == kindService || p.kind == kindAddress) {
+		fields = append(fields, importer.F("level", p.level))
+	}
+	if err := t.builder.Add(array, comment, fields...); err != nil {
+		t.omitf(importer.Lost, p, "%v", err)
+	}
+
+	return !p.isOmitted
+}
+
+// unlessZero returns a field that is left out if it has the zero value.
+func unlessZero[T comparable](key string, value T) importer.Field {
+	if value == *new(T) {
+		return importer.F(key, nil)
+	}
+
+	return importer.F(key, value)
+}
+
+func (t *translation) writeService(p *primitive, times operations) {
+	unit, err := config.ServiceUnit(p.name)
+	if err != nil {
+		t.omitf(importer.Lost, p, "%v", err)
+
+		return
+	}
+	if !t.add(p, "service", importer.F("unit", unit)) {
+		return
+	}
+	t.notef(importer.Same, p.element, "%.80s becomes the [[service]] %s with role %s, whose failure systemd reports at once",
+		p.id, unit, p.role)
+	if p.class == "lsb" {
+		t.notef(importer.Differs, p.element, "%s runs through systemd, which does not call the script's status; add a [[check]]", unit)
+	}
+	t.writeTimeout(p, unit, times)
+}
+
+// writeTimeout gives a unit more time at its level if an operation needs that.
+func (t *translation) writeTimeout(p *primitive, unit string, times operations) {
+	limit := max(times.start, times.stop)
+	if limit <= levelTimeout {
+		if limit > 0 && p.kind == kindService {
+			t.notef(importer.Differs, p.element, "%s has %s to start or stop, instead of %s", unit, levelTimeout, limit)
+		}
+
+		return
+	}
+	if err := t.builder.Add("component", "", importer.F("name", unit), importer.F("timeout", limit)); err != nil {
+		t.notef(importer.Lost, p.element, "%s has %s to start or stop, instead of %s: %v", unit, levelTimeout, limit, err)
+	}
+}
+
+func (t *translation) writeResource(p *primitive, times operations) {
+	parameters, secrets := t.split(p, maps.Clone(p.parameters))
+	path := t.secretsPath(p, secrets)
+	if t.SecretsDir == "" {
+		path = "" // cssc verify refuses a file that does not exist
+	}
+	if !t.add(p, "resource", importer.F("name", p.id), importer.F("agent", p.agent), importer.F("parameters", parameters),
+		importer.F("secrets_file", path), unlessZero("start_timeout", times.start), unlessZero("stop_timeout", times.stop),
+		unlessZero("monitor_timeout", times.monitor), unlessZero("monitor_interval", times.interval), unlessZero("monitor_depth", times.depth)) {
+		return
+	}
+	t.notef(importer.Same, p.element, "%s becomes a [[resource]] with the same agent, parameters and times", p.id)
+	t.writeSecrets(p, secrets)
+	t.writeTimeout(p, config.Resource{Name: p.id}.Unit(), times)
+	switch {
+	case p.name == "ldirectord":
+		t.notef(importer.Differs, p.element, "%s keeps programming IPVS, which cssc itself does not", p.id)
+	case isAmong(p.name, "VirtualDomain Xen docker podman lxc"):
+		t.notef(importer.Differs, p.element, "the end of a lease does not kill what %s starts; if it has data, set require_stopped", p.id)
+	}
+}
+
+// split takes all pairs, and separates the secret ones.
+func (t *translation) split(p *primitive, pairs settings) (public, secret map[string]string) {
+	public, secret = map[string]string{}, map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(pairs)) {
+		switch pair, value := pairs[name], pairs.take(name); {
+		case value == "lrm://":
+			t.notef(importer.Lost, pair, "cibsecret keeps %.80s of %.80s outside the CIB; put it into a secrets file, see cssc.toml(5)", name, p.id)
+		case value == "" || value == "#default": // Pacemaker passes the first, and removes the second
+			if value == "" && p.kind != kindFence {
+				public[name] = ""
+			}
+		case isSecret(name, value):
+			secret[name] = value
+		default:
+			public[name] = value
+		}
+	}
+
+	return public, secret
+}
+
+func isSecret(name, value string) bool {
+	if isAmong(name, "passwd_script password_script snmp_priv_passwd_script") {
+		return strings.Contains(value, " ") // as in "echo PASSWORD"
+	}
+
+	return config.Resource{}.IsSecret(name) || passwordPattern.MatchString(value) || strings.HasSuffix(name, "cookie") ||
+		strings.Contains(strings.ToLower(name), "password") && !strings.HasPrefix(value, "/") && !strings.HasSuffix(name, "script")
+}
+
+// secretsPath returns the path of a primitive's secrets file, or "" if it needs none.
+func (t *translation) secretsPath(p *primitive, secrets map[string]string) string {
+	if len(secrets) == 0 {
+		return ""
+	}
+	name := p.id
+	if !namePattern.MatchString(name) {
+		name = "line-" + strconv.Itoa(p.element.line)
+	}
+
+	return filepath.Join(cmp.Or(t.SecretsDir, SecretsDir), name+".toml")
+}
+
+func (t *translation) writeSecrets(p *primitive, secrets map[string]string) {
+	switch path, keys := t.secretsPath(p, secrets), strings.Join(slices.Sorted(maps.Keys(secrets)), ", "); {
+	case path == "":
+	case t.SecretsDir == "":
+		t.notef(importer.Lost, p.element, "%.200s of %.80s is secret, and is not copied; import again with --secrets %s", keys, p.id, SecretsDir)
+	default:
+		t.builder.Secret(path, secrets)
+		t.notef(importer.Todo, p.element, "%.200s of %.80s is in %s, which every eligible node needs, with mode 0600", keys, p.id, path)
+	}
+}
+
+func (t *translation) writeAddress(p *primitive) {
+	text, length, _ := strings.Cut(p.parameters.take("ip", "ipv6addr"), "/")
+	address, err := netip.ParseAddr(text)
+	if err != nil {
+		t.omitf(importer.Lost, p, "its parameter ip is not an IP address; add it with: cssc address add ADDRESS/LENGTH")
+
+		return
+	}
+	device, label, _ := strings.Cut(p.parameters.take("nic"), ":")
+	bits := prefixLength(cmp.Or(p.parameters.take("cidr_netmask", "netmask"), length))
+	// The agent looks up what is missing in the routing table.
+	if bits == 0 || bits == address.BitLen() && device == "" {
+		name, network := t.findNetwork(address, device)
+		switch {
+		case !network.IsValid():
+			bits = map[bool]int{true: 24, false: 64}[address.Is4()]
+			t.notef(importer.Todo, p.element, "%.80s: neither the CIB nor this machine shows the network of %s, so /%d is a guess",
+				p.id, address, bits)
+		case bits == 0:
+			bits = network.Bits()
+		default:
+			device = name
+		}
+	}
+	if label = cmp.Or(p.parameters.take("iflabel"), label); label != "" && device == "" {
+		device, _ = t.findNetwork(address, "")
+	}
+	if label != "" && (device == "" || !address.Is4()) {
+		t.notef(importer.Lost, p.element, "%.80s: a label needs an IPv4 address and its interface; set interface and label", p.id)
+		label = ""
+	} else if label != "" {
+		label = device + ":" + label
+	}
+	ip := netip.PrefixFrom(address, bits).String()
+	if t.add(p, "address", importer.F("ip", ip), importer.F("interface", device), importer.F("label", label)) {
+		t.notef(importer.Same, p.element, "%.80s becomes the [[address]] %s, which cssc watches itself, without the times of the agent", p.id, ip)
+		t.explain(p.parameters, explainAddress)
+	}
+}
+
+// prefixLength reads 24 or 255.255.255.0, and returns 0 for anything else.
+func prefixLength(text string) int {
+	if mask, err := netip.ParseAddr(text); err == nil {
+		bits, _ := net.IPMask(mask.AsSlice()).Size()
+
+		return bits
+	}
+
+	return max(score(text), 0)
+}
+
+// findNetwork returns the interface and the network of this machine that contain an address.
+func (t *translation) findNetwork(address netip.Addr, device string) (name string, network netip.Prefix) {
+	for _, one := range t.Interfaces {
+		for _, own := range one.Addresses {
+			if own.Contains(address) && own.Addr() != address && own.Bits() > network.Bits() && cmp.Or(device, one.Name) == one.Name {
+				name, network = one.Name, own
+			}
+		}
+	}
+
+	return name, network
+}
+
+func explainAddress(name, value string) (importer.Kind, string) {
+	switch {
+	case strings.HasPrefix(name, "arp_"), isAmong(name, "send_arp_opts run_arping nodad flush_routes"):
+		return importer.Differs, "cssc probes for the address and announces it by itself, see cssc-address(8)"
+	case strings.HasPrefix(name, "lvs_") && isTrue(value):
+		return importer.Lost, insteadOfIPVS
+	case isAmong(name, "lvs_support lvs_ipv6_addrlabel unique_clone_address noprefixroute") && isFalse(value):
+		return importer.Same, "cssc always behaves so"
+	case isAmong(name, "clusterip_hash mac"):
+		return importer.Same, "the agent uses this only in a clone"
+	default:
+		return "", ""
+	}
+}
+
+// attribute returns the node attribute in which a ping or an ethmonitor stores its result.
+func (p *primitive) attribute() string {
+	if p.name == "ethmonitor" {
+		return cmp.Or(p.parameters.peek("name"), "ethmonitor-"+p.parameters.peek("interface"))
+	}
+
+	return cmp.Or(p.parameters.peek("name"), "pingd")
+}
+
+func (t *translation) writeChecks(p *primitive, times operations) {
+	if !p.isPreferred && (!p.isRequired || p.parameters["failure_score"] == nil) {
+		t.omitf(importer.Fault, p, "no rule that is translated reads its result, so it can never move a service")
+
+		return
+	}
+	p.parameters.take("name")
+	key, targets := "ping", strings.Fields(p.parameters.take("host_list"))
+	if p.name == "ethmonitor" {
+		key, targets = "link", strings.Fields(p.parameters.take("interface"))
+	}
+	const maxTargets = 64
+	if len(targets) == 0 || len(targets) > maxTargets {
+		t.omitf(importer.Lost, p, "want 1 to %d hosts, or an interface; add a [[check]] with %s", maxTargets, key)
+
+		return
+	}
+	isMinor := !p.isRequired || len(targets) > 1
+	timeout := t.time(p.element, p.parameters.take("timeout"))
+	for i, target := range targets {
+		name := p.id
+		if len(targets) > 1 {
+			name += "-" + strconv.Itoa(i+1)
+		}
+		if !t.add(p, "check", importer.F("name", name), importer.F(key, target), unlessZero("interval", times.interval),
+			unlessZero("timeout", timeout), unlessZero("minor", isMinor)) {
+			return
+		}
+	}
+	t.notef(importer.Same, p.element, "%s becomes a [[check]] with %s for each target, on every eligible node", p.id, key)
+	if p.isRequired && isMinor {
+		t.notef(importer.Differs, p.element, "the checks of %s are minor, because any one host is enough: none makes a node unfit", p.id)
+	}
+	t.explain(p.parameters, func(name, _ string) (importer.Kind, string) {
+		if isAmong(name, "dampen multiplier attempts failure_score use_fping debug pidfile repeat_count repeat_interval link_status_only "+
+			"pktcnt_timeout arping_count arping_timeout arping_cache_entries") {
+			return importer.Differs, "a check has no score, and decides by its keys fall and rise"
+		}
+
+		return "", ""
+	})
+}

@@ -1,0 +1,281 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// oldTool is what the command knows of a row of migration.Tools.
+type oldTool struct {
+	name string
+	// review reads the tool's configuration on this node. It completes the move with what that reveals, and with the translation
+	// if the command has no FILE. It may refuse the move.
+	review func(ctx context.Context, m *move) error
+	// reviewBack refuses the way back if the tool's configuration on this node would not serve. It may be nil.
+	reviewBack func(ctx context.Context, m *move) error
+}
+
+func oldTools() []oldTool {
+	return []oldTool{
+		{name: "keepalived", review: reviewKeepalived, reviewBack: reviewKeepalivedBack},
+		{name: "pacemaker", review: reviewPacemaker},
+	}
+}
+
+type migrateFlags struct {
+	isDryRun, isBack, yes, force, acceptsLosses bool
+	reason                                      string
+	checks                                      []string
+}
+
+// move is one run of cssc migrate.
+type move struct {
+	*cli.App
+	facts
+
+	tool  oldTool
+	flags migrateFlags
+	// text is FILE or the translation, and source names it in messages.
+	text   []byte
+	source string
+	// warnings are those of the tool's review.
+	warnings []string
+	// agreed is the configuration at the start of the command.
+	agreed  levels.ConfigEntry
+	command *migration.Command
+	// before has the reports from which a new move was planned, unless its losses are accepted.
+	before migration.Reports
+	// failure is why the command has turned back, and stuck why that has failed.
+	failure, stuck error
+}
+
+func migrateCommand(a *cli.App) *cobra.Command {
+	return cli.GroupCommand("migrate", "Take the addresses over from another tool, or give them back",
+		cli.Map(oldTools(), func(tool oldTool) *cobra.Command { return migrateToolCommand(a, tool) })...)
+}
+
+func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
+	var flags migrateFlags
+	cmd := &cobra.Command{
+		Use:   tool.name + " [FILE]",
+		Short: "Take the addresses over from " + tool.name + ", and disable it on all nodes",
+		Long: "Check all nodes, apply FILE as cssc apply does, and take its addresses over from the running " +
+			tool.name + ". Without FILE, translate this node's configuration as cssc import does. If the service " +
+			"does not answer afterwards, " + tool.name + " returns. After an interruption, run the command again on " +
+			"any node: it finishes or undoes the move.",
+		Example: "  cssc migrate " + tool.name + " cluster.toml --dry-run\n  cssc migrate " + tool.name + " --back",
+		Args:    cli.Arguments(0, "FILE"),
+
+		ValidArgsFunction: cli.CompleteConfiguration(),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			m := &move{App: a, tool: tool, flags: flags, facts: facts{Tool: tool.name}}
+			if len(args) > 0 {
+				m.source = args[0]
+				if m.text, err = cli.UntilDone(cmd.Context(), func() ([]byte, error) { return configure.ReadFile(a.In, args[0]) }); err != nil {
+					return configure.BeforeChange(err)
+				}
+			}
+
+			return m.run(cmd.Context())
+		},
+	}
+	cmd.Flags().BoolVar(&flags.isBack, "back", false, "return to "+tool.name+", and to the configuration before the move or FILE")
+	cmd.Flags().StringArrayVar(&flags.checks, "check", nil, "require this `URL` to answer, in place of the open TCP ports; may be repeated")
+	cmd.Flags().BoolVar(&flags.acceptsLosses, "accept-losses", false, "proceed even if a part of the old configuration is lost")
+	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if a check fails, an address is in use, or --back is refused")
+	cmd.Flags().BoolVar(&flags.isDryRun, "dry-run", false, "print the plan and do nothing")
+	cli.NoCompletion(cmd, "check")
+	cli.AddReasonFlag(cmd, &flags.reason)
+	cli.AddYesFlag(cmd, &flags.yes)
+
+	return cmd
+}
+
+func (m *move) name() string { return "migrate " + m.Tool }
+
+func (m *move) run(ctx context.Context) error {
+	plan, err := m.prepare(ctx)
+	if err != nil {
+		return configure.BeforeChange(m.prefixed(err))
+	}
+	document := Document{Tool: m.Tool, Plan: plan, Result: "planned"}
+	switch {
+	case len(plan) == 0:
+		document.Result = "moved"
+
+		return m.PrintResult(document, "no changes: cssc has already taken over from %s\n", m.Tool)
+	case m.flags.isDryRun:
+		return m.PrintResult(document, "%s", m.PlanText("", plan))
+	case !m.AsksFirst(m.flags.yes) && !m.AsJSON:
+		m.Printf("%s", m.PlanText("", plan))
+	}
+	if err := m.ConfirmPlan(ctx, m.flags.yes, m.name(), plan); err != nil {
+		return err
+	}
+
+	return m.carryOut(ctx, document)
+}
+
+// prefixed names the command in an error, and keeps its exit status and hints.
+func (m *move) prefixed(err error) error {
+	code, hints := cli.Classify(err)
+
+	return cli.Fail(code, cli.Prefixed(m.name(), err), hints...)
+}
+
+// prepare sets the command and returns its plan, which is empty if nothing is left to do. It changes nothing.
+func (m *move) prepare(ctx context.Context) (plan []string, err error) {
+	var probes []migration.Probe
+	for _, text := range m.flags.checks {
+		probe, err := parseProbe(text)
+		if err != nil {
+			return nil, err
+		}
+		probes = append(probes, probe)
+	}
+	if m.Cluster, err = m.Status(ctx); err != nil {
+		return nil, err
+	}
+	if m.agreed, err = cli.Ask(ctx, m.App, cli.CallTimeout, cli.AgreedEntry); err != nil {
+		return nil, err
+	}
+	if m.Current, err = config.Check(names.ConfigDir, m.agreed.Text); err != nil {
+		return nil, fmt.Errorf("read the agreed configuration: %w", err)
+	}
+	var missing error
+	if m.Reports, missing = m.inspect(ctx, listedNodes(m.Cluster)); m.Reports[m.Cluster.Node] == nil {
+		return nil, missing
+	}
+	m.command = migration.Resume(m.Reports, len(m.Current.Addresses) > 0)
+	switch {
+	case m.command != nil:
+		return m.prepareResumed(ctx)
+	case errors.Is(missing, context.DeadlineExceeded), errors.Is(missing, dbusapi.ErrTimeout):
+		return nil, cli.Fail(cli.Unreachable, missing, "all nodes must answer; see: cssc node list")
+	case missing != nil:
+		return nil, missing
+	case m.flags.isBack:
+		return nil, cli.Fail(cli.Refused, errors.New("no node has a record of a move, so there is nothing to undo"))
+	default:
+		return m.prepareMove(ctx, probes)
+	}
+}
+
+func (m *move) prepareMove(ctx context.Context, probes []migration.Probe) (lines []string, err error) {
+	if err := m.tool.review(ctx, m); err != nil {
+		return nil, err
+	}
+	change := configure.Change{Action: "apply", Source: m.source, Text: m.text, Base: &m.agreed.Generation}
+	if m.Next, err = config.Check(names.ConfigDir, string(m.text)); err != nil {
+		return nil, change.Refusal(cli.Fail(cli.Refused, err))
+	}
+	plan, err := newPlan(&m.facts)
+	if err != nil {
+		return nil, err
+	}
+	m.expect(ctx, plan)
+	applied, err := m.planApply(ctx, change)
+	m.expect(context.WithoutCancel(ctx), nil)
+	if err = cmp.Or(err, configure.CheckHandEdits(applied)); err != nil {
+		return nil, err
+	}
+	if lines, err = reviewApply(plan, m.Reports, applied.Steps, m.flags.force); err != nil {
+		return nil, err
+	}
+	if plan.Previous, plan.Probes = m.agreed.Text, probes; len(probes) == 0 {
+		plan.Probes = findProbes(ctx, plan, m.Reports)
+	} else if err := checkAnswers(ctx, plan, m.Reports); err != nil {
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("before the move, %w", err))
+	}
+	if m.command = (&migration.Command{Plan: plan}); !m.flags.acceptsLosses {
+		m.before = m.Reports
+	}
+
+	return append(describe(&m.facts, plan, lines), m.warnings...), ctx.Err()
+}
+
+// prepareResumed plans the rest of an earlier move, or its way back.
+func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
+	plan := m.command.Plan
+	if plan.Tool != m.Tool {
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("this cluster has moved from %s", plan.Tool))
+	}
+	if !m.flags.isBack && !m.command.IsBack {
+		if _, outcome := m.command.Next(m.Reports); outcome == migration.Moved && len(m.command.Pending(m.Reports)) == 0 {
+			for _, warning := range revived(plan, m.Reports) {
+				m.PrintWarning(warning)
+			}
+
+			return nil, nil
+		}
+
+		return []string{"an earlier move is unfinished: it is completed if the service answers, and otherwise " + m.Tool + " returns"}, nil
+	}
+	if m.command.IsBack = true; !m.flags.isBack {
+		m.failure = errors.New("an earlier command did not finish")
+	}
+	if !m.flags.isBack || m.text == nil {
+		m.text, m.source = []byte(plan.Previous), "the configuration before the move"
+	}
+	var lines []string
+	if len(m.Current.Addresses) > 0 {
+		change := configure.Change{Action: "apply", Source: m.source, Text: m.text}
+		back, err := config.Check(names.ConfigDir, string(m.text))
+		if err == nil && (len(back.Addresses) > 0 || !slices.Equal(nodeNames(&back), nodeNames(&m.Current))) {
+			return nil, cli.Fail(cli.Refused, fmt.Errorf("%s has addresses, or other nodes than the cluster", m.source),
+				"save the output of cssc config show, remove its addresses and services, and run: cssc "+m.name()+" --back FILE")
+		}
+		applied, err := m.planApply(ctx, change)
+		if err = cmp.Or(err, m.checkWayBack(ctx)); err != nil {
+			return nil, err
+		}
+		lines = applied.Lines()
+	}
+
+	return append([]string{"the move is undone"}, describeBack(plan, m.Reports, lines)...), nil
+}
+
+// checkWayBack refuses to remove the addresses if the old tool would not take them.
+func (m *move) checkWayBack(ctx context.Context) error {
+	if m.flags.force {
+		return nil
+	}
+	if err := checkInstalled(m.command.Plan, m.Reports); err != nil || m.tool.reviewBack == nil {
+		return err
+	}
+
+	return m.tool.reviewBack(ctx, m)
+}
+
+// planApply lets all nodes check a text. The request is forced, because the addresses are in use.
+func (m *move) planApply(ctx context.Context, change configure.Change) (levels.ConfigPlan, error) {
+	plan, err := cli.Ask(ctx, m.App, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) (levels.ConfigPlan, error) {
+		return agent.PlanConfiguration(ctx, levels.ApplyRequest{File: change.Text, DryRun: true, Base: change.Base, Force: true})
+	})
+	if err != nil {
+		return plan, change.Refusal(err)
+	}
+
+	return plan, nil
+}
+
+// Document is the output of cssc migrate.
+type Document struct {
+	Tool string   `json:"tool"`
+	Plan []string `json:"plan"`
+	// Result is "planned", "moved", "undone" or "unfinished".
+	Result string `json:"result"`
+}

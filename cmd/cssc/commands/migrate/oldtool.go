@@ -1,0 +1,60 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkKept returns an error if one of the nodes had an address that the plan lacks, and that no node has now. The command reads
+// only its own node's configuration, so this is how it learns what else the old tool has served.
+func checkKept(plan *migration.Plan, before, now migration.Reports, nodes ...levels.NodeID) error {
+	if plan.RunsServices() { // all nodes have the same configuration
+		return nil
+	}
+	for _, node := range nodes {
+		if before[node] == nil || now[node] == nil || !before[node].IsActive() {
+			continue
+		}
+		for _, ip := range before[node].IPs {
+			isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
+			if ip.IsGlobalUnicast() && !isListed && len(holders(plan, now, ip)) == 0 {
+				return fmt.Errorf("%s has left %s with %s; add it to the file, or give it up with --accept-losses", ip, node, plan.Tool)
+			}
+		}
+	}
+
+	return nil
+}
+
+// checkInstalled refuses the way back if a node can no longer start a unit that it ran before the move.
+func checkInstalled(plan *migration.Plan, reports migration.Reports) error {
+	for _, node := range plan.Nodes {
+		report := reports[node]
+		if report == nil || report.Record == nil {
+			continue
+		}
+		for _, unit := range report.Units {
+			if unit.IsMissing && slices.ContainsFunc(report.Record.Found, func(u migration.Unit) bool { return u.Name == unit.Name && u.IsActive }) {
+				return refuse("install or unmask it, or proceed with --force", "%s is missing or masked on %s", unit.Name, node)
+			}
+		}
+	}
+
+	return nil
+}
+
+// revived returns a warning for each node on which the old tool has returned after a finished move.
+func revived(plan *migration.Plan, reports migration.Reports) (warnings []string) {
+	for _, node := range plan.Nodes {
+		if report := reports[node]; report != nil && (report.IsActive() || report.IsEnabled()) {
+			warnings = append(warnings, fmt.Sprintf("%s runs or is enabled again on %s; "+
+				"if its configuration still has the addresses, run there: systemctl disable --now %s", plan.Tool, node, shell.Quote(plan.Tool)))
+		}
+	}
+
+	return warnings
+}

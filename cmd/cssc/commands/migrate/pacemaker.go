@@ -1,0 +1,74 @@
+package migrate
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkPacemaker reads the XML of crm_mon. It refuses a move if a stop of Pacemaker on the nodes might leave a resource running,
+// or get a node fenced.
+func checkPacemaker(status []byte, nodes []levels.NodeID) error {
+	decoder, hasLeader := xml.NewDecoder(bytes.NewReader(status)), false
+	for {
+		token, err := decoder.Token()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return fmt.Errorf("read the output of crm_mon: %w", err)
+		}
+		tag, isTag := token.(xml.StartElement)
+		if !isTag {
+			continue
+		}
+		values := map[string]string{}
+		for _, attribute := range tag.Attr {
+			values[attribute.Name.Local] = attribute.Value
+		}
+		if err := checkPacemakerTag(tag.Name.Local, values, nodes); err != nil {
+			return err
+		}
+		hasLeader = hasLeader || tag.Name.Local == "current_dc" && values["present"] == "true"
+	}
+	if !hasLeader {
+		return refuse("wait for it, see: crm_mon -1", "Pacemaker has not elected its DC")
+	}
+
+	return nil
+}
+
+func checkPacemakerTag(tag string, values map[string]string, nodes []levels.NodeID) error {
+	is := func(key string) bool { return values[key] == "true" }
+	name, id := values["name"], values["id"]
+	isNode := tag == "node" && values["type"] != "" // others only name where something runs
+	isSame := func(node levels.NodeID) bool {
+		own := string(node)
+
+		return own == name || strings.HasPrefix(name, own+".") || strings.HasPrefix(own, name+".")
+	}
+	switch {
+	case tag == "cluster_options" && is("maintenance-mode"):
+		return refuse("end that: pcs property set maintenance-mode=false",
+			"Pacemaker is in maintenance mode, and would leave its resources running")
+	case isNode && is("maintenance"):
+		return refuse("end that: pcs node unmaintenance", "%s is in maintenance, so Pacemaker would leave its resources running", name)
+	case isNode && (is("unclean") || is("pending")):
+		return refuse("let Pacemaker settle first, see: crm_mon -1", "Pacemaker does not know the state of %s, and may fence it", name)
+	case isNode && values["type"] == "member" && !slices.ContainsFunc(nodes, isSame):
+		return refuse("add it with cssc node add, or remove it from Pacemaker",
+			"%s is a node of Pacemaker but not of this cluster, so it could run the resources a second time", name)
+	case tag == "resource" && (is("blocked") || is("failed") && !is("failure_ignored")):
+		return refuse("repair it, then run: pcs resource cleanup", "the resource %s has failed or is blocked, so it may not stop", id)
+	case tag == "resource" && is("active") && values["managed"] == "false":
+		return refuse("let Pacemaker manage it: pcs resource manage", "the resource %s is unmanaged, so Pacemaker would leave it running", id)
+	default:
+		return nil
+	}
+}

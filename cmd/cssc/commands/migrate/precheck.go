@@ -1,0 +1,203 @@
+package migrate
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// facts are what the command finds before a move.
+type facts struct {
+	Tool    string
+	Cluster *levels.Status
+	Reports migration.Reports
+	// Current and Next are the agreed configuration and the new one.
+	Current, Next config.Config
+	// OldAddresses are those in the old tool's configuration on this node, if it can be read.
+	OldAddresses []netip.Addr
+}
+
+// listedNodes returns the nodes that have an agent.
+func listedNodes(status *levels.Status) (nodes []levels.NodeID) {
+	for _, node := range status.Nodes {
+		if !node.Witness && !node.Unlisted {
+			nodes = append(nodes, node.Node)
+		}
+	}
+
+	return nodes
+}
+
+// nodeNames returns the sorted names in the node table of a configuration.
+func nodeNames(c *config.Config) []levels.NodeID {
+	return slices.Sorted(slices.Values(cli.Map(c.Nodes, func(node config.Node) levels.NodeID { return node.Name })))
+}
+
+func refuse(hint, format string, args ...any) error {
+	return cli.Fail(cli.Refused, fmt.Errorf(format, args...), hint)
+}
+
+// newPlan returns the plan of a move without its probes, or why it cannot begin. All nodes must have a report.
+func newPlan(f *facts) (*migration.Plan, error) {
+	plan := &migration.Plan{Tool: f.Tool, Nodes: listedNodes(f.Cluster)}
+	for _, address := range f.Next.Addresses {
+		plan.Addresses = append(plan.Addresses,
+			migration.Address{IP: address.IP, Interface: address.Interface, OfVice: address.Target.Group == levels.RoleVice.String()})
+	}
+	for _, service := range f.Next.Services {
+		if !slices.Contains(plan.Services, service.Unit) {
+			plan.Services = append(plan.Services, service.Unit)
+		}
+	}
+	if err := f.checkFile(plan); err != nil {
+		return nil, err
+	}
+	var err error
+	plan.Holder, err = f.findHolder(plan)
+
+	return plan, err
+}
+
+func (f *facts) checkFile(plan *migration.Plan) error {
+	switch {
+	case f.Cluster.Master == "":
+		return refuse("details: cssc explain", "the cluster has no master")
+	case f.Cluster.Pause != nil:
+		return refuse("end that first: cssc resume", "the cluster is paused, so no node would take over after the move")
+	case len(f.Current.Addresses) > 0:
+		return refuse("move further addresses by hand: stop "+f.Tool+" on all nodes, then run: cssc address add IP",
+			"the cluster already has the address %s", f.Current.Addresses[0].IP.Addr())
+	case !slices.Equal(nodeNames(&f.Current), nodeNames(&f.Next)):
+		return refuse("change the nodes first, with cssc node add or remove; or import again on a node of this cluster",
+			"the file lists the nodes %s, but the cluster has %s", nodeList(nodeNames(&f.Next)), nodeList(nodeNames(&f.Current)))
+	case len(plan.Addresses) == 0:
+		return refuse("translate the old configuration: cssc import "+f.Tool, "the file has no [[address]]")
+	}
+	for _, ip := range f.OldAddresses {
+		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
+		if !isListed && len(holders(plan, f.Reports, ip)) > 0 {
+			return refuse("add it to the file, or give it up with --accept-losses", "%s has the address %s, which the file lacks", f.Tool, ip)
+		}
+	}
+
+	return nil
+}
+
+// findHolder returns the node with the first address of the master, or else with any.
+func (f *facts) findHolder(plan *migration.Plan) (levels.NodeID, error) {
+	var ofMaster, ofVice []levels.NodeID
+	for _, address := range plan.Addresses {
+		switch ip, holders := address.IP.Addr(), holders(plan, f.Reports, address.IP.Addr()); {
+		case len(holders) > 1:
+			return "", refuse("let "+f.Tool+" settle on one node first", "%s is on several nodes: %s", ip, nodeList(holders))
+		case len(holders) == 1 && !f.Reports[holders[0]].IsActive():
+			return "", refuse("remove it there, or start "+f.Tool, "%s has %s, but %s does not run there", holders[0], ip, f.Tool)
+		case address.OfVice:
+			ofVice = append(ofVice, holders...)
+		default:
+			ofMaster = append(ofMaster, holders...)
+		}
+	}
+	if holders := slices.Concat(ofMaster, ofVice); len(holders) > 0 {
+		return holders[0], nil
+	}
+
+	return "", refuse("if "+f.Tool+" runs on another machine, add that first: cssc node add; if it has stopped for good: cssc apply FILE",
+		"no node of the cluster has an address of the file, such as %s", plan.Addresses[0].IP.Addr())
+}
+
+// holders returns the nodes that report an address.
+func holders(plan *migration.Plan, reports migration.Reports, ip netip.Addr) []levels.NodeID {
+	return slices.DeleteFunc(slices.Clone(plan.Nodes), func(node levels.NodeID) bool {
+		return reports[node] == nil || !slices.Contains(reports[node].IPs, ip)
+	})
+}
+
+func nodeList(nodes []levels.NodeID) string { return diagnose.JoinNodes(nodes, ", ") }
+
+// reviewApply returns the lines of a forced dry run without the warnings that the old tool has the addresses. It refuses an address
+// that another machine has, and a check that fails on the holder, unless isForced is set.
+func reviewApply(plan *migration.Plan, reports migration.Reports, steps []levels.ConfigStep, isForced bool) (lines []string, _ error) {
+	for _, step := range steps {
+		text := strings.TrimPrefix(step.Text, levels.PlanWarning)
+		at := slices.IndexFunc(plan.Addresses, func(a migration.Address) bool {
+			ip := a.IP.Addr().String()
+
+			return step.IsWarning() &&
+				(strings.Contains(text, " cannot take "+ip+": ") || strings.Contains(text, ip+" is an address of this node"))
+		})
+		switch {
+		case at >= 0 && len(holders(plan, reports, plan.Addresses[at].IP.Addr())) > 0:
+			continue
+		case !isForced && (at >= 0 || step.Kind == levels.ConfigStepTrial && strings.Contains(text, " fails on "+string(plan.Holder)+": ")):
+			return nil, refuse("fix that, or proceed with --force", "%s", text)
+		}
+		lines = append(lines, step.Text)
+	}
+
+	return lines, nil
+}
+
+// describe returns the steps of a move, around the lines of its change of the configuration.
+func describe(f *facts, plan *migration.Plan, change []string) (lines []string) {
+	if f.Cluster.Master != plan.Holder {
+		lines = append(lines, fmt.Sprintf("%s becomes the master, because it has the address", plan.Holder))
+	}
+	backups := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node levels.NodeID) bool {
+		return node == plan.Holder || !f.Reports[node].IsActive() && !f.Reports[node].IsEnabled()
+	})
+	if len(backups) > 0 {
+		lines = append(lines, fmt.Sprintf("%s is stopped and disabled on %s", f.Tool, nodeList(backups)))
+	}
+	if last := fmt.Sprintf("%s is stopped and disabled on %s", f.Tool, plan.Holder); plan.RunsServices() {
+		change = slices.DeleteFunc(slices.Clone(change), func(line string) bool { return strings.Contains(line, " keeps running on ") })
+		lines = slices.Concat(lines, []string{last + "; clients wait until cssc has started the services"}, change)
+	} else {
+		lines = slices.Concat(lines, change, []string{last + ", and cssc takes over"})
+	}
+	if len(plan.Probes) == 0 {
+		return append(lines, levels.PlanWarning+"no TCP port answers on the addresses, so only cssc's checks judge the move; see --check")
+	}
+
+	return append(lines, fmt.Sprintf("%s returns unless this answers: %s", f.Tool, describeProbes(plan.Probes)))
+}
+
+// describeBack returns the steps of the way back.
+func describeBack(plan *migration.Plan, reports migration.Reports, change []string) []string {
+	lines := slices.DeleteFunc(slices.Clone(change), func(line string) bool {
+		return strings.Contains(line, "starts there at the next boot") // as it did before the move
+	})
+	for _, node := range plan.Nodes {
+		report := reports[node]
+		if report == nil {
+			lines = append(lines, fmt.Sprintf("%s%s does not answer; run this command again when it does", levels.PlanWarning, node))
+		}
+		if report == nil || report.Record == nil {
+			continue
+		}
+		var steps []string
+		for _, service := range report.Record.Running {
+			steps = append(steps, "start "+service)
+		}
+		for _, unit := range slices.Backward(report.Record.Found) {
+			if unit.IsEnabled {
+				steps = append(steps, "enable "+unit.Name)
+			}
+			if unit.IsActive {
+				steps = append(steps, "start "+unit.Name)
+			}
+		}
+		if len(steps) > 0 {
+			lines = append(lines, fmt.Sprintf("then on %s: %s", node, strings.Join(steps, ", ")))
+		}
+	}
+
+	return lines
+}

@@ -1,0 +1,166 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	probeTimeout = 2 * time.Second
+	// maxProbes keeps the record small with many addresses, and maxShownProbes the plan.
+	maxProbes      = 256
+	maxShownProbes = 8
+	// firstDynamicPort begins Linux's default range for ports that change with each start of a service.
+	firstDynamicPort = 32768
+)
+
+// parseProbe checks the value of --check.
+func parseProbe(text string) (migration.Probe, error) {
+	parsed, err := url.Parse(text)
+	if err != nil || parsed.Hostname() == "" ||
+		parsed.Scheme != "http" && parsed.Scheme != "https" && (parsed.Scheme != "tcp" || parsed.Port() == "") {
+		return migration.Probe{}, cli.Usagef("--check %q: expected http://…, https://… or tcp://HOST:PORT", text)
+	}
+
+	return migration.Probe{URL: text}, nil
+}
+
+// findProbes returns the TCP ports that accept a connection on the addresses now.
+func findProbes(ctx context.Context, plan *migration.Plan, reports migration.Reports) []migration.Probe {
+	var probes []migration.Probe
+	for _, address := range plan.Addresses {
+		ip := address.IP.Addr()
+		for _, holder := range holders(plan, reports, ip) {
+			for _, port := range portsOn(reports[holder], ip) {
+				probe := migration.Probe{URL: "tcp://" + netip.AddrPortFrom(ip, port).String()}
+				if !plan.RunsServices() && slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool {
+					return reports[node].IsActive() && !slices.Contains(portsOn(reports[node], ip), port)
+				}) {
+					probe.OnlyOn, probe.IP = holder, ip
+				}
+				probes = append(probes, probe)
+			}
+		}
+	}
+	probes = probes[:min(len(probes), maxProbes)]
+	var answering []migration.Probe
+	for i, err := range tryAll(ctx, probes) {
+		if err == nil {
+			answering = append(answering, probes[i])
+		}
+	}
+
+	return answering
+}
+
+// portsOn returns the sorted ports on which a node would accept connections to an address.
+func portsOn(report *migration.Report, ip netip.Addr) (ports []uint16) {
+	for _, listener := range report.Listeners {
+		if listener.Addr() == ip || listener.Addr().IsUnspecified() && listener.Port() < firstDynamicPort {
+			ports = append(ports, listener.Port())
+		}
+	}
+	slices.Sort(ports)
+
+	return slices.Compact(ports)
+}
+
+// checkAnswers returns why a probe that counts does not answer.
+func checkAnswers(ctx context.Context, plan *migration.Plan, reports migration.Reports) error {
+	return cmp.Or(tryAll(ctx, slices.DeleteFunc(slices.Clone(plan.Probes), func(probe migration.Probe) bool {
+		return probe.OnlyOn != "" && !slices.Contains(holders(plan, reports, probe.IP), probe.OnlyOn)
+	}))...)
+}
+
+// checkHolders returns an error unless each of the addresses is on one node.
+func checkHolders(plan *migration.Plan, reports migration.Reports) error {
+	for _, address := range plan.Addresses {
+		switch holders := holders(plan, reports, address.IP.Addr()); {
+		case len(holders) == 0:
+			return fmt.Errorf("no node has %s", address.IP.Addr())
+		case len(holders) > 1:
+			return fmt.Errorf("%s is on several nodes: %s", address.IP.Addr(), nodeList(holders))
+		}
+	}
+
+	return nil
+}
+
+func tryAll(ctx context.Context, probes []migration.Probe) []error {
+	results := make([]error, len(probes))
+	var group sync.WaitGroup
+	for i, probe := range probes {
+		group.Go(func() {
+			if err := try(ctx, probe.URL); err != nil {
+				if quoting, isQuoting := errors.AsType[*url.Error](err); isQuoting { // it repeats the whole URL
+					err = quoting.Err
+				}
+				results[i] = fmt.Errorf("%s does not answer: %w", publicURL(probe), err)
+			}
+		})
+	}
+	group.Wait()
+
+	return results
+}
+
+func try(ctx context.Context, target string) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target, http.NoBody)
+	if err != nil {
+		return err
+	}
+	if request.URL.Scheme == "tcp" {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", request.URL.Host)
+		if err != nil {
+			return err
+		}
+
+		return conn.Close()
+	}
+	client := http.Client{
+		Transport: &http.Transport{
+			DisableKeepAlives: true,
+			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // a certificate seldom names the IP address
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode >= http.StatusBadRequest {
+		return fmt.Errorf("the status is %d", response.StatusCode)
+	}
+
+	return nil
+}
+
+func publicURL(probe migration.Probe) string { return plaintext.PublicURL(probe.URL) }
+
+func describeProbes(probes []migration.Probe) string {
+	text := strings.Join(cli.Map(probes[:min(len(probes), maxShownProbes)], publicURL), ", ")
+	if len(probes) > maxShownProbes {
+		text += fmt.Sprintf(" and %d more", len(probes)-maxShownProbes)
+	}
+
+	return text
+}

@@ -1,0 +1,85 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// reviewKeepalivedBack requires that this node's keepalived.conf still has an address. Months may have passed since the move.
+func reviewKeepalivedBack(ctx context.Context, m *move) error {
+	own := m.Reports[m.Cluster.Node].Record
+	if own == nil || !slices.ContainsFunc(own.Found, func(u migration.Unit) bool { return u.IsActive }) {
+		return nil // keepalived has not run here
+	}
+	result, err := translate(ctx, m.App, func(importer.Base) (importer.Result, error) {
+		return keepalived.Translate(importer.Base{}, keepalived.Source{Node: string(m.Cluster.Node), Path: keepalived.DefaultFile})
+	})
+	var old config.Config
+	if err == nil {
+		old, err = config.Check(importer.NoDir, result.Text)
+	}
+	if err == nil && !slices.ContainsFunc(old.Addresses, func(a config.Address) bool {
+		return slices.ContainsFunc(own.Addresses, func(moved migration.Address) bool { return moved.IP.Addr() == a.IP.Addr() })
+	}) {
+		err = errors.New(keepalived.DefaultFile + " has none of them")
+	}
+	if err != nil && ctx.Err() == nil {
+		return cli.Fail(cli.Refused, fmt.Errorf("keepalived may not take the addresses back: %w", err),
+			"restore its configuration on all nodes, or proceed with --force")
+	}
+
+	return err
+}
+
+// reviewKeepalived translates this node's keepalived.conf, also with FILE: the translation shows what that must not lack.
+func reviewKeepalived(ctx context.Context, m *move) error {
+	result, err := translate(ctx, m.App, func(base importer.Base) (importer.Result, error) { return keepalived.Translate(base) })
+	var old config.Config
+	if err == nil {
+		old, err = config.Check(names.ConfigDir, result.Text)
+	}
+	switch {
+	case err != nil && (m.text == nil || ctx.Err() != nil):
+		return err
+	case err != nil:
+		m.warnings = append(m.warnings, levels.PlanWarning+"the file is not compared with keepalived.conf: "+err.Error())
+
+		return nil //nolint:nilerr // the error has become a warning
+	case m.text == nil:
+		m.text, m.source = []byte(result.Text), "the translation"
+		if !m.AsJSON {
+			m.PrintErrorf("%s", result.Verdict())
+		}
+		if !result.IsComplete() && !m.flags.acceptsLosses {
+			return cli.Fail(cli.Refused, errors.New("a part of keepalived.conf would be lost"),
+				"save and complete the output of cssc import keepalived, and pass it as FILE", "or proceed with --accept-losses")
+		}
+	}
+	if slices.ContainsFunc(old.Hooks, func(hook config.Hook) bool { return len(hook.Command["stop"]) > 0 }) {
+		m.warnings = append(m.warnings, levels.PlanWarning+"keepalived runs its notify scripts when it stops; "+
+			"if they stop a service, list it in the file as a [[service]], or clients wait for the hooks")
+	}
+	if m.flags.acceptsLosses {
+		return nil
+	}
+	for _, address := range old.Addresses {
+		m.OldAddresses = append(m.OldAddresses, address.IP.Addr())
+	}
+	if result.Balancer != (importer.Place{}) {
+		return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", result.Balancer),
+			"replace virtual_server first, for example with HAProxy",
+			"or proceed with --accept-losses, and then start keepalived without its vrrp_instance blocks")
+	}
+
+	return nil
+}

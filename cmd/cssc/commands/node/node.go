@@ -1,0 +1,91 @@
+package node
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/cmd/cssc/edit"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func nodeCommand(a *cli.App) *cobra.Command {
+	cmd := cli.GroupCommand("node", "List, add or remove nodes", nodeListCommand(a), nodeAddCommand(a), nodeRemoveCommand(a))
+	cmd.Long = cmd.Short + ". To replace a dead node, run on any other:\n  " + strings.ReplaceAll(diagnose.ReplaceSteps("NODE"), "; ", "\n  ")
+	cmd.Args = cli.Subcommands(func(word string) string {
+		return map[string]string{"replace": "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")}[word]
+	})
+
+	return cmd
+}
+
+func nodeAddCommand(a *cli.App) *cobra.Command {
+	var (
+		flags     configure.EditFlags
+		isWitness bool
+	)
+	cmd := &cobra.Command{
+		Use:   "add NAME=ADDRESS",
+		Short: "List another node, and print the command with which it joins",
+		Long: "Add a [[node]] to the agreed cssc.toml, and apply it as cssc apply does. NAME is the host name of " +
+			"the machine. ADDRESS without a port gets the port of the other nodes. If the node exists, the " +
+			"address and --witness replace its settings. Addresses on further networks follow after commas.",
+		Example: "  cssc node add n4=192.0.2.4\n  cssc node add w=192.0.2.9 --witness\n  cssc node add n4=192.0.2.4,198.51.100.4",
+		Args:    cli.Arguments(1, "NAME=ADDRESS"),
+
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := edit.AddNode(args[0], cli.IfGiven(cmd, "witness", isWitness))
+			if err != nil {
+				return err
+			}
+			e.Invite = func(*tomltext.Document) (string, string) {
+				return joinCommandLine(a), "to let the node join, run there"
+			}
+
+			return configure.Edit(cmd.Context(), a, e, flags)
+		},
+	}
+	cmd.Flags().BoolVar(&isWitness, "witness", false, "let the node vote, but never take a role")
+	configure.AddEditFlags(a, cmd, &flags, "")
+
+	return cmd
+}
+
+func nodeRemoveCommand(a *cli.App) *cobra.Command {
+	var flags configure.EditFlags
+	cmd := &cobra.Command{
+		Use:   "remove NAME",
+		Short: "Stop a node's services and remove it from the cluster",
+		Long: "Remove a [[node]] from the agreed cssc.toml, and apply it as cssc apply does. A running node first " +
+			"stops its services in order; the machine stays up. Run the command on a node that stays. To " +
+			"remove the master, first run cssc switchover.",
+		Example: "  cssc node remove n4",
+		Args:    cli.Arguments(1, "NAME"),
+
+		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(status *levels.Status, node levels.NodeView) bool {
+			return !node.Self && node.Node != status.Master
+		})),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return configure.Edit(cmd.Context(), a, edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0]))), flags)
+		},
+	}
+	configure.AddEditFlags(a, cmd, &flags, "most of the remaining voters are unreachable, or ")
+
+	return cmd
+}
+
+// joinCommandLine returns the command with which a listed machine joins the cluster of this node. Without root it only warns.
+func joinCommandLine(a *cli.App) string {
+	invited, err := setup.ThisMachine().Invitation()
+	if err != nil {
+		a.PrintWarning("the command with which the node joins is unknown: " + err.Error() + "; to print it later: cssc token")
+	}
+
+	return invited.Command
+}

@@ -1,0 +1,41 @@
+package operate
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func operationOffers(status *levels.Status) []cli.Completion {
+	return cli.Map(status.Operations, func(operation levels.OperationView) cli.Completion {
+		return cli.Completion{Word: cli.Decimal(operation.ID),
+			About: fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result)}
+	})
+}
+
+func operationsCommand(a *cli.App) *cobra.Command {
+	return cli.ListCommand(a, cli.Listing[levels.OperationView]{
+		Noun: "operation", Name: "operations", Short: "List running and recent operations",
+		Empty:       "no operations since the agent started",
+		Entries:     func(status *levels.Status) []levels.OperationView { return status.Operations },
+		NameOf:      func(operation levels.OperationView) string { return cli.Decimal(operation.ID) },
+		Completions: operationOffers,
+		Table: func(_ *levels.Status, operations []levels.OperationView) *cli.Grid {
+			g := &cli.Grid{Header: []string{"ID", "OPERATION", "NODE", "MODE", "BY", "STARTED", "TOOK", "RESULT", "STEP"}}
+			for _, o := range operations {
+				took, about := a.Since(o.Started), o.Step
+				if o.Result != levels.ResultRunning {
+					took, about = cli.DurationText(o.Ended.Sub(o.Started)), o.Error
+				}
+				g.Add(cli.Decimal(o.ID), o.Kind.String(), cli.Printable(string(o.Node)), cli.UnlessZero(o.Mode), cli.Printable(o.By),
+					a.Calendar(o.Started).Format(time.TimeOnly), took, o.Result.String(), cli.Printable(about))
+			}
+
+			return g
+		},
+	})
+}

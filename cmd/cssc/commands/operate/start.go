@@ -1,0 +1,34 @@
+package operate
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func startCommand(a *cli.App) *cobra.Command {
+	flags := cli.OperationFlags{Yes: true}
+	cmd := &cobra.Command{
+		Use:     "start",
+		Short:   "Bring this node back into the cluster after cssc shutdown --noboot",
+		Example: "  cssc start",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return cli.Fail(cli.Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
+					"start a service: cssc service start UNIT; bring this node back into the cluster: cssc start")
+			}
+
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationStart})
+		},
+	}
+	flags.Add(cmd, false)
+
+	return cmd
+}

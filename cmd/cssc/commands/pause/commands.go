@@ -1,0 +1,13 @@
+// Package pause has cssc pause and resume.
+package pause
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+)
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{pauseCommand(a), resumeCommand(a)}
+}

@@ -1,0 +1,94 @@
+package pause
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// ResumeDocument is the result of cssc resume.
+type ResumeDocument struct {
+	Action   string   `json:"action"`
+	Changed  bool     `json:"changed"`
+	Warnings []string `json:"warnings"`
+}
+
+func resumeCommand(a *cli.App) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "resume",
+		Short: "End the pause",
+		Long: "End the pause. The cluster then acts on the faults that it has only reported, as on_member_failure says. " +
+			"If there are any, this command lists them and asks first.",
+		Example: "  cssc resume",
+		Args:    cli.Arguments(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
+				return resume(ctx, a, agent, yes)
+			})
+		},
+	}
+	cli.AddYesFlag(cmd, &yes)
+
+	return cmd
+}
+
+func resume(ctx context.Context, a *cli.App, agent *cli.Agent, yes bool) error {
+	status, err := agent.Status(ctx)
+	if err != nil {
+		return err
+	}
+	document := ResumeDocument{Action: "resume", Warnings: []string{}}
+	if status.Pause != nil {
+		document.Warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, a, status)), status.Compat)
+	}
+	if err := a.ConfirmPlan(ctx, yes || len(document.Warnings) == 0, "resume", document.Warnings); err != nil {
+		return err
+	}
+	if document.Changed, err = agent.Resume(ctx); err != nil {
+		return cli.Prefixed("resume", err)
+	}
+	if !document.Changed {
+		return a.PrintResult(document, "nothing to change: the cluster is not paused\n")
+	}
+	warnings := ""
+	if !a.AsksFirst(yes) {
+		warnings = a.PlanText("warning: ", document.Warnings)
+	}
+
+	return a.PrintResult(document, "%sthe cluster has resumed\n", warnings)
+}
+
+// resumeWarnings lists what is not as it should be, and what follows from that after the pause.
+func resumeWarnings(overview diagnose.Overview, compat levels.Compat) []string {
+	const recovers = "%s on %s%s; on_member_failure applies, which may restart it or move the master role"
+	warnings := []string{}
+	for _, service := range overview.Services {
+		switch {
+		case !service.Wanted || service.Node == "" || service.Optional:
+		case service.State == levels.ServiceFailed:
+			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" has failed", service.Node, cli.Optional(": ", service.Reason)))
+		case service.State == levels.ServiceStopped && !compat.Has(levels.CompatKeepStoppedUnits):
+			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" is stopped", service.Node, ""))
+		case service.State == levels.ServiceStopped:
+			warnings = append(warnings,
+				fmt.Sprintf("%s is stopped on %s and stays stopped; to start it, run there: %s",
+					service.Name, service.Node, serviceunit.StartCommand(service.Unit)))
+		}
+	}
+	for _, check := range overview.Checks {
+		if check.State == levels.CheckFailing {
+			warnings = append(warnings, fmt.Sprintf("the check %s fails on %s%s; a restart or a move of the master role may follow",
+				check.Name, check.Node, cli.Optional(": ", strings.TrimSpace(check.Output))))
+		}
+	}
+
+	return warnings
+}

@@ -1,0 +1,300 @@
+// Package report has cssc report.
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Commands returns the commands of this family. newRoot builds the commands whose output a report has.
+func Commands(a *cli.App, newRoot func(*cli.App) *cobra.Command) []*cobra.Command {
+	return []*cobra.Command{reporter{a, newRoot}.reportCommand()}
+}
+
+const (
+	// reportTimeout limits the whole command, reportPartTimeout one part.
+	reportTimeout     = 3 * time.Minute
+	reportPartTimeout = 30 * time.Second
+	// reportPart and reportTotal limit the size before compression.
+	reportPart, reportTotal = 8 << 20, 64 << 20
+)
+
+// reportOptions holds the flags of cssc report.
+type reportOptions struct {
+	all   bool
+	since time.Duration
+	units []string
+}
+
+// reporter is cssc report. It collects the output of other commands, which newRoot builds.
+type reporter struct {
+	*cli.App
+
+	newRoot func(*cli.App) *cobra.Command
+}
+
+func (a reporter) reportCommand() *cobra.Command {
+	var options reportOptions
+	cmd := &cobra.Command{
+		Use:   "report [FILE]",
+		Short: "Collect diagnostics for support, without secrets",
+		Long: "Write an archive with diagnostics for support: status, history, events, explanations, the " +
+			"configuration, the results of verify and doctor, the units of the levels and their properties, " +
+			"the journal of cssc's own units, state and versions. Keys, and values that look like passwords, " +
+			"are removed. manifest.json lists what is missing. The default for FILE is " +
+			"cssc-report-NODE-TIME.tar.gz in the current directory. An existing file is never overwritten.",
+		Example:           "  cssc report\n  cssc report --all --since 2h\n  cssc report --unit postgresql.service /tmp/report.tar.gz",
+		Args:              cli.Arguments(0, "FILE"),
+		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFiles),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if options.since < 0 {
+				return cli.Usagef("cssc report: --since %s: must not be negative", options.since)
+			}
+
+			return a.report(cmd.Context(), options, strings.Join(args, ""))
+		},
+	}
+	cmd.Flags().BoolVar(&options.all, "all", false, "also collect status, explanation and history of the other nodes")
+	cmd.Flags().DurationVar(&options.since, "since", 24*time.Hour, "collect the journal of the last `TIME`; 0 collects all of it")
+	cmd.Flags().StringSliceVar(&options.units, "unit", nil, "also collect the journal of this `UNIT`; can be repeated")
+	cli.NoCompletion(cmd, "since")
+	cli.SetCompletion(cmd, "unit", cli.CompleteListed(a.Units.Attachable))
+
+	return cmd
+}
+
+// reportInfo is the description of the bundle in its manifest.
+type reportInfo struct {
+	Node      string `json:"node"`
+	CreatedAt string `json:"created_at"`
+	CSSC      string `json:"cssc"`
+	// Root means that cssc ran as root and could read every file.
+	Root  bool   `json:"root"`
+	Since string `json:"journal_since,omitempty"`
+}
+
+// report writes the bundle. After the time limit it keeps the parts collected so far. After a
+// signal or a write error it removes the file.
+func (a reporter) report(ctx context.Context, options reportOptions, path string) error {
+	interrupted := ctx
+	ctx, cancel := a.Limited(ctx, reportTimeout)
+	defer cancel()
+	status, _ := a.Status(ctx) // without a status, the bundle has fewer parts
+	now := a.Now()
+	about := reportInfo{Node: reportNode(status), CreatedAt: now.Format(time.RFC3339), CSSC: release.Version(), Root: os.Geteuid() == 0}
+	if options.since > 0 {
+		about.Since = now.Add(-options.since).Format(time.RFC3339)
+	}
+	name := fmt.Sprintf("cssc-report-%s-%s", about.Node, now.Format("20060102-150405"))
+	if info, err := os.Stat(path); path == "" || (err == nil && info.IsDir()) {
+		path = filepath.Join(path, name+".tar.gz")
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return cli.Fail(cli.Refused, fmt.Errorf("report: %s already exists", path), "choose another name: cssc report FILE")
+	}
+	if err != nil {
+		return fmt.Errorf("report: %w", err)
+	}
+	b := bundle.New(file, bundle.Options{
+		Directory: name, Limits: bundle.Limits{Part: reportPart, Total: reportTotal}, Secrets: reportSecrets(), Now: a.Now,
+	})
+	wait := cli.BeginWait(ctx, "the list of the parts of the report")
+	for _, part := range a.reportParts(ctx, status, options) {
+		wait.Set("the part " + part.Name + " of the report")
+		b.Add(ctx, part)
+	}
+	wait.End()
+	err = errors.Join(b.Close(about), file.Sync(), file.Close())
+	if err == nil {
+		err = interrupted.Err()
+	}
+	if err != nil {
+		_ = os.Remove(path)
+
+		return fmt.Errorf("report: %w", err)
+	}
+
+	return showReport(a.App, path, b.Entries())
+}
+
+// reportNode returns the name of the node for the file name; without a status, that of the host.
+func reportNode(status *levels.Status) string {
+	name, _ := os.Hostname()
+	if status != nil {
+		name = string(status.Node)
+	}
+	safe := regexp.MustCompile(`[^A-Za-z0-9._-]`).ReplaceAllString(name, "_")
+
+	return cmp.Or(strings.TrimLeft(safe, "."), "node")
+}
+
+func showReport(a *cli.App, path string, parts []bundle.Entry) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return fmt.Errorf("report: %w", err)
+	}
+	document := Document{File: path, Bytes: info.Size(), Parts: parts}
+	if a.AsJSON {
+		return a.PrintJSON(document)
+	}
+	missing := 0
+	for _, part := range parts {
+		if part.Error != "" {
+			missing++
+		}
+	}
+	p := a.Paint()
+	a.Printf("%s has %d parts, %d kB", cli.Printable(path), len(parts), (info.Size()+1023)/1024)
+	if missing > 0 {
+		a.Printf("; %s", p.Warn(fmt.Sprintf("%d are missing or incomplete: see its manifest.json", missing)))
+	}
+	a.Printf("\n")
+	if a.TerminalOut {
+		a.Printf("%s\n", p.Dim("Keys, and text that looks like a password, are removed. "+
+			"Check the contents before you send it: tar -tzf "+shell.Quote(cli.Printable(path))))
+		if os.Geteuid() != 0 {
+			a.Printf("%s\n", p.Dim("Run as root to include more."))
+		}
+	}
+
+	return nil
+}
+
+// reportParts lists all parts, the most important first, because the last ones may be missing after
+// a time or size limit.
+func (a reporter) reportParts(ctx context.Context, status *levels.Status, options reportOptions) []bundle.Part {
+	var parts []bundle.Part
+	for _, command := range []struct{ name, line string }{
+		{"status.txt", "status"},
+		{"status.json", "status --json"},
+		{"explain.txt", "explain"},
+		{"doctor.txt", "doctor"},
+		{"verify.txt", "verify"},
+		{"history.json", "history -n 0 --json"},
+		{"events.txt", "events -n 200"},
+		{"operations.txt", "operations"},
+		{"members.txt", "members"},
+		{"registrations.txt", "registrations"},
+		{"nodes.txt", "nodes"},
+		{"keys.txt", "keys list"},
+		{"version.txt", "version"},
+		{"plot.svg", "plot"},
+	} {
+		parts = append(parts, a.commandPart(command.name, strings.Fields(command.line)...))
+	}
+	if len(configuredFiles().Fences) > 0 {
+		parts = append(parts, a.commandPart("fence-devices.txt", "fence", "list"), a.commandPart("fence-history.txt", "fence", "history"),
+			journalPart("journal/fence-agents.txt", options, a.Now(), names.FencePrefix+"*"))
+	}
+	if options.all && status != nil {
+		for _, node := range status.Nodes {
+			if !node.Self && !node.Witness {
+				parts = append(parts, a.nodeParts(string(node.Node))...)
+			}
+		}
+	}
+
+	return slices.Concat(parts, configParts(), journalParts(options, a.Now()), systemParts(), stateParts(),
+		unitParts(ctx, reportUnits(status)))
+}
+
+// nodeParts lists the parts that another node reports about itself.
+func (a reporter) nodeParts(name string) []bundle.Part {
+	prefix := "nodes/" + strings.ReplaceAll(name, "/", "_") + "/"
+
+	return []bundle.Part{
+		a.commandPart(prefix+"status.txt", "status", name), a.commandPart(prefix+"status.json", "status", name, "--json"),
+		a.commandPart(prefix+"explain.txt", "explain", name), a.commandPart(prefix+"history.json", "history", name, "-n", "0", "--json"),
+	}
+}
+
+// commandPart is the output of a cssc command, which runs in this process.
+func (a reporter) commandPart(name string, args ...string) bundle.Part {
+	return bundle.Part{
+		Name: name, Source: "cssc " + shell.Quote(args...), Limit: 2 * reportPartTimeout,
+		Collect: func(ctx context.Context) ([]byte, error) {
+			var out, complaints bytes.Buffer
+			inner := *a.App
+			inner.Out, inner.Err, inner.TerminalIn, inner.TerminalOut = &out, &complaints, false, false
+			if a.Address != "" {
+				args = append(args, "--bus", a.Address)
+			}
+			root := a.newRoot(&inner)
+			root.SetArgs(args)
+			err := root.ExecuteContext(ctx)
+			if _, said := errors.AsType[cli.StatusError](err); said {
+				err = nil // the output is complete
+			}
+			if complaints.Len() > 0 {
+				err = errors.Join(err, errors.New(strings.TrimSpace(complaints.String())))
+			}
+
+			return out.Bytes(), err
+		},
+	}
+}
+
+// reportUnits returns cssc's own units and the members, each once.
+func reportUnits(status *levels.Status) []string {
+	var members []string
+	for _, member := range cmp.Or(status, &levels.Status{}).Members {
+		if len(members) < cli.MaxMembers && !slices.Contains(members, member.Unit) {
+			members = append(members, member.Unit)
+		}
+	}
+
+	return append(ownUnits(), members...)
+}
+
+func ownUnits() []string {
+	return []string{names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit}
+}
+
+// configParts lists the configuration files that the agent reads.
+func configParts() []bundle.Part {
+	files, _ := filepath.Glob(filepath.Join(names.ConfigDir, names.DropInName, "*.toml"))
+	var parts []bundle.Part
+	for _, path := range append([]string{filepath.Join(names.ConfigDir, names.ConfigName)}, files...) {
+		parts = append(parts, redactedPart("config/"+strings.TrimPrefix(path, names.ConfigDir+"/"), path, redactConfig))
+	}
+
+	return parts
+}
+
+// keyringPath returns the path of the keyring, or the default path if the configuration is invalid.
+func keyringPath() string {
+	loaded, err := config.Load(names.ConfigDir)
+	if err != nil || loaded.Security.Keyring == "" {
+		return filepath.Join(names.ConfigDir, "keyring")
+	}
+
+	return loaded.Security.Keyring
+}
+
+// Document describes the bundle of cssc report.
+type Document struct {
+	File  string         `json:"file"`
+	Bytes int64          `json:"bytes"`
+	Parts []bundle.Entry `json:"parts"`
+}

@@ -1,0 +1,31 @@
+package sequence
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func registrationsCommand(a *cli.App) *cobra.Command {
+	return cli.ListCommand(a, cli.Listing[levels.Registration]{
+		Noun: "component", Name: "registrations", Short: "List the callbacks that services registered on this node",
+		Empty:       "no callbacks are registered",
+		Entries:     func(status *levels.Status) []levels.Registration { return status.Registrations },
+		NameOf:      func(r levels.Registration) string { return r.Component },
+		Completions: cli.ComponentOffers,
+		Table: func(status *levels.Status, registrations []levels.Registration) *cli.Grid {
+			g := &cli.Grid{Header: []string{"ID", "COMPONENT", "SEQUENCE", "LEVEL", "CLIENT", "UNIT", "TIMEOUT", "ON-FAILURE", "INVOKED"}}
+			invoked := map[levels.RegistrationID]levels.Instant{}
+			for _, invocation := range status.Pending {
+				invoked[invocation.Registration.ID] = invocation.Started
+			}
+			for _, r := range registrations {
+				g.Add(cli.Decimal(r.ID), cli.Printable(r.Component), r.Position.Sequence.String(), r.Position.Level.String(),
+					cli.Printable(string(r.Client)), cli.Printable(r.Unit), cli.UnlessZero(r.Timeout), cli.UnlessZero(r.OnFailure), a.Since(invoked[r.ID]))
+			}
+
+			return g
+		},
+	})
+}

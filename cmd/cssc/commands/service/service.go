@@ -1,0 +1,104 @@
+// Package service has cssc service.
+package service
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/cmd/cssc/edit"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{serviceCommand(a)}
+}
+
+func serviceCommand(a *cli.App) *cobra.Command {
+	return cli.GroupCommand("service", "List, add, remove, restart, stop or start services", serviceListCommand(a), serviceAddCommand(a),
+		serviceRemoveCommand(a), serviceRestartCommand(a), serviceStopCommand(a), serviceStartCommand(a))
+}
+
+func serviceAddCommand(a *cli.App) *cobra.Command {
+	var (
+		flags                     configure.EditFlags
+		roles                     []string
+		level, check, startPeriod string
+	)
+	cmd := &cobra.Command{
+		Use:   "add UNIT",
+		Short: "Let the cluster run a systemd unit, by default on the master",
+		Long: "Add a [[service]] to the agreed cssc.toml, and apply it as cssc apply does. The unit must be " +
+			"installed on every node that can run it. If the service exists, the given options replace its " +
+			"settings, and an empty --level, --check or --start-period removes that setting. The command " +
+			"waits until the unit runs and its checks pass.",
+		Example: "  cssc service add nginx --check http://localhost/\n" +
+			"  cssc service add postgresql@17-main --role master,vice --level 1 \\\n    --check tcp://localhost:5432",
+		Args: cli.Arguments(1, "UNIT"),
+
+		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}
+			wanted.StartPeriod = cli.IfGiven(cmd, "start-period", startPeriod)
+			e, err := edit.AddService(args[0], wanted)
+			if err != nil {
+				return err
+			}
+
+			return configure.Edit(cmd.Context(), a, e, flags)
+		},
+	}
+	cmd.Flags().StringSliceVar(&roles, "role", nil,
+		"run it on the node with this `ROLE`: "+cli.OneOf(config.ServiceRoles())+" (default master)")
+	cmd.Flags().StringVar(&level, "level", "", "start it at this `LEVEL` (default last)")
+	cmd.Flags().StringVar(&check, "check", "", "check it at this `URL`: http://…, https://… or tcp://HOST:PORT")
+	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start (default 10s)")
+	cli.SetCompletion(cmd, "role", cli.CompleteFixed(config.ServiceRoles()...))
+	cli.SetCompletion(cmd, "level", cli.CompleteLevel(a, levels.Init, levels.Promote))
+	cli.NoCompletion(cmd, "check")
+	cli.NoCompletion(cmd, "start-period")
+	configure.AddEditFlags(a, cmd, &flags, "the check fails, or ")
+
+	return cmd
+}
+
+func serviceRemoveCommand(a *cli.App) *cobra.Command {
+	var flags configure.EditFlags
+	cmd := &cobra.Command{
+		Use:     "remove UNIT",
+		Short:   "Remove a service and its checks from the cluster",
+		Example: "  cssc service remove nginx",
+		Args:    cli.Arguments(1, "UNIT"),
+
+		ValidArgsFunction: completeServices(a),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := edit.RemoveService(args[0])
+			if err != nil {
+				return err
+			}
+
+			return configure.Edit(cmd.Context(), a, e, flags)
+		},
+	}
+	configure.AddEditFlags(a, cmd, &flags, "")
+
+	return cmd
+}
+
+// completeServices offers the units of the agreed text.
+func completeServices(a *cli.App) cobra.CompletionFunc {
+	unitOf := func(entry tomltext.Entry) []string { return []string{edit.TextOf(entry, "unit")} }
+
+	return cli.CompleteFirst(configure.CompleteNames(a, edit.ServiceArray, unitOf))
+}
+
+func serviceListCommand(a *cli.App) *cobra.Command {
+	return render.OverviewList(a, "service", "List the services and resources, and where each runs", func(overview diagnose.Overview) error {
+		return render.PrintServices(a, overview, false, "SERVICE", "no services; add one with: cssc service add UNIT")
+	})
+}

@@ -1,0 +1,178 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// statusScreen formats the status for a terminal, the most important first.
+func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview) string {
+	blocks := []string{clusterText(a, status) + "\n" + guaranteeText(a, status), nodeGrid(a, status).Render(a.Paint(), a.Width()) + "\n"}
+	blocks = append(blocks, overviewScreens(a, overview)...)
+	if len(status.Replication) > 0 {
+		blocks = append(blocks, render.ReplicationGrid(a, status.Replication).Render(a.Paint(), a.Width())+"\n")
+	}
+	if status.Run != nil {
+		blocks = append(blocks, render.RunScreen(a, status))
+	}
+	for _, operation := range runningOperations(status) {
+		blocks = append(blocks, operationText(a, operation)+"\n")
+	}
+
+	return strings.Join(blocks, "\n") + cli.Optional("\n", attentionScreen(a, status))
+}
+
+// attentionScreen lists the problems other than a held run below a heading; it is empty if there are none.
+func attentionScreen(a *cli.App, status *levels.Status) string {
+	var screen strings.Builder
+	p := a.Paint()
+	for _, item := range diagnose.Standing(status) {
+		if item.Kind == levels.ProblemNodeSilent {
+			item.Text += "; to repair or replace: cssc explain " + cmp.Or(string(item.Node), "NODE")
+		}
+		fmt.Fprintf(&screen, "  %s %s\n", p.Warn("!"), cli.Wrapped(cli.Printable(item.Text), 4, a.Width()))
+	}
+
+	return cli.Optional(p.Warn("needs attention")+"\n", screen.String())
+}
+
+func runningOperations(status *levels.Status) []levels.OperationView {
+	return slices.DeleteFunc(slices.Clone(status.Operations), func(o levels.OperationView) bool { return o.Result != levels.ResultRunning })
+}
+
+// operationText describes an operation in one line.
+func operationText(a *cli.App, o levels.OperationView) string {
+	details := cli.Optional(", mode ", cli.UnlessZero(o.Mode)) + cli.Optional(", ", o.Step) + cli.Optional(", requested by ", o.By)
+
+	return a.Paint().Strong("operation") + cli.Printable(fmt.Sprintf(" %d: %s of %s%s", o.ID, o.Kind, o.Node, details))
+}
+
+// clusterText describes the cluster, its mastership and its quorum in one line.
+func clusterText(a *cli.App, status *levels.Status) string {
+	p := a.Paint()
+	name := p.Strong(cli.Printable(status.Cluster)) + "  "
+	if status.Election == diagnose.ElectionAway {
+		return name + p.Warn("this node has left the cluster")
+	}
+	master := p.Bad("no master")
+	switch {
+	case status.Master == "":
+	case status.MayBeServing():
+		master = "master " + p.Name(status.Master) + " " + p.Warn("may be unreachable")
+	case status.Outage != "":
+		master = "master " + p.Name(status.Master) + " " + p.Bad("not serving")
+	case status.MasterReady:
+		master = "master " + p.Name(status.Master) + " " + p.Good("ready")
+	default:
+		master = "master " + p.Name(status.Master) + " " + p.Warn("not ready yet")
+	}
+	if len(status.Clusters) > 1 {
+		name += p.Bad(fmt.Sprintf("split into %d clusters", len(status.Clusters))) + p.Dim(" · ") + "here: "
+	}
+	vice := cmp.Or(cli.Optional("vice ", p.Name(status.Vice)), p.Dim("no vice"))
+
+	parts := []string{master, vice, "term " + cli.Decimal(status.Term), quorumText(p, status)}
+	if status.Succession != nil && diagnose.SurvivesMasterLoss(status) {
+		parts = append(parts, p.Good("can fail over"))
+	}
+
+	return name + strings.Join(parts, p.Dim(" · ")) +
+		cli.Optional(p.Dim(" · "), pauseHeadline(a, status))
+}
+
+// guaranteeText is the line below the cluster's, or empty.
+func guaranteeText(a *cli.App, status *levels.Status) string {
+	const label = "guarantee: "
+	if status.Guarantee.Kind == "" {
+		return ""
+	}
+
+	return a.Paint().Dim(label+cli.Wrapped(cli.Printable(status.Guarantee.Text), len(label), a.Width())) + "\n"
+}
+
+// quorumText describes the quorum for the cluster line.
+func quorumText(p cli.Painter, status *levels.Status) string {
+	switch {
+	case status.Quorate && diagnose.HasSeveralVoters(status):
+		return p.Good(fmt.Sprintf("quorum %d of %d", status.VotersHeard, status.Voters))
+	case status.Quorate:
+		return p.Good("quorum")
+	case diagnose.HasSeveralVoters(status):
+		return p.Bad("no quorum, " + diagnose.QuorumShortfall(status))
+	default:
+		return p.Bad("no quorum")
+	}
+}
+
+func nodeGrid(a *cli.App, status *levels.Status) *cli.Grid {
+	p := a.Paint()
+	g := &cli.Grid{Header: []string{"  NODE", "ROLE", "STATE", "LEVEL", "WHY"}}
+	for _, node := range status.Nodes {
+		mark, level, why := "  ", otherReached(node), render.NodeWhy(node, status)
+		state := render.Presence(p, status, node)
+		switch {
+		case node.Self:
+			mark = stateMark(p, status) + " "
+			level = reachedText(status)
+		case status.Election == diagnose.ElectionAway, node.Witness:
+		case diagnose.IsSilent(node) && node.Heard != 0:
+			why = "no messages for " + a.Since(node.Heard)
+		}
+		g.Add(mark+p.Name(node.Node), render.RoleText(p, node), state, level, cli.Printable(why))
+	}
+
+	return g
+}
+
+// otherReached returns the progress of init on another node.
+func otherReached(node levels.NodeView) string {
+	switch {
+	case !node.Alive || !node.ReachedAny:
+		return ""
+	case node.Reached == levels.Last:
+		return "init complete"
+	default:
+		return "init " + node.Reached.String()
+	}
+}
+
+func stateMark(p cli.Painter, status *levels.Status) string {
+	switch {
+	case diagnose.IsHeld(status):
+		return p.Bad("●")
+	case status.State == levels.StateUp:
+		return p.Good("●")
+	default:
+		return p.Warn("●")
+	}
+}
+
+// reachedText returns the progress of the run or of init on this node.
+func reachedText(status *levels.Status) string {
+	switch {
+	case status.Run != nil:
+		return fmt.Sprintf("%s %s of %d", status.Run.Sequence, status.Run.Level, status.Run.Top)
+	case status.Ready:
+		return "init complete"
+	case status.ReachedAny:
+		return "init " + status.Reached.String()
+	default:
+		return ""
+	}
+}
+
+// pauseHeadline counts down for the cluster line. It is empty without a pause.
+func pauseHeadline(a *cli.App, status *levels.Status) string {
+	if status.Pause == nil {
+		return ""
+	}
+
+	return a.Paint().Warn("paused, " + cli.DurationText(status.Pause.Until.Sub(a.Now())) + " left")
+}

@@ -1,0 +1,90 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// maxRunningRows bounds the rows of running services on a terminal. The others are always shown.
+const maxRunningRows = 20
+
+// overviewRow is a service or a check with all nodes on which it is the same.
+type overviewRow struct {
+	name, about, state, why string
+	nodes                   []string
+}
+
+// addRow adds a row, or its node to an equal one. Equal names must be added one after the other.
+func addRow(rows []overviewRow, row overviewRow, node levels.NodeID) []overviewRow {
+	for i := len(rows) - 1; i >= 0 && rows[i].name == row.name; i-- {
+		if old := &rows[i]; old.about == row.about && old.state == row.state && old.why == row.why {
+			old.nodes = append(old.nodes, string(node))
+
+			return rows
+		}
+	}
+	row.nodes = []string{string(node)}
+
+	return append(rows, row)
+}
+
+// overviewScreens formats the table of the services and that of the checks for a terminal. It omits an empty table.
+func overviewScreens(a *cli.App, overview diagnose.Overview) []string {
+	var services, checks []overviewRow
+	for _, s := range overview.Services {
+		name := s.Name
+		if s.Kind != levels.ServiceUnit {
+			name = string(s.Kind) + " " + name
+		}
+		services = addRow(services, overviewRow{name: name, about: s.Target.String(), state: string(s.State), why: s.Reason}, s.Node)
+	}
+	for _, c := range overview.Checks {
+		row := overviewRow{name: c.Name, about: c.Kind + " " + c.Target, state: string(c.State)}
+		if c.State != levels.CheckPassing {
+			row.why = c.Output
+		}
+		checks = addRow(checks, row, c.Node)
+	}
+	running := 0
+	services = slices.DeleteFunc(services, func(row overviewRow) bool {
+		if row.state != string(levels.ServiceRunning) {
+			return false
+		}
+		running++
+
+		return running > maxRunningRows
+	})
+	var screens []string
+	if len(services) > 0 {
+		screens = append(screens, overviewTable(a, services, "  SERVICE", "LEVEL"))
+	}
+	if more := running - maxRunningRows; more > 0 {
+		screens[0] += a.Paint().Dim(fmt.Sprintf("  and %d more that are running; to list all: cssc service list", more)) + "\n"
+	}
+	if len(checks) > 0 {
+		screens = append(screens, overviewTable(a, checks, "  CHECK", "TARGET"))
+	}
+
+	return screens
+}
+
+func overviewTable(a *cli.App, rows []overviewRow, name, about string) string {
+	const maxAbout = 32
+	p := a.Paint()
+	g := &cli.Grid{Header: []string{name, "STATE", "NODE", about, "WHY"}}
+	for _, row := range rows {
+		if text := []rune(row.about); len(text) > maxAbout {
+			row.about = string(text[:maxAbout-1]) + "…"
+		}
+		g.Add("  "+cli.Printable(row.name), render.HealthText(p, cli.Printable(row.state)), cli.Printable(strings.Join(row.nodes, ", ")),
+			cli.Printable(row.about), cli.Printable(row.why))
+	}
+
+	return g.Render(p, a.Width()) + "\n"
+}

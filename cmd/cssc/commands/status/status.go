@@ -1,0 +1,153 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func statusCommand(a *cli.App) *cobra.Command {
+	var check, wait bool
+	cmd := &cobra.Command{
+		Use:   "status [NODE]",
+		Short: "Show the cluster, its nodes, services and checks, the run in progress and problems",
+		Example: "  cssc status\n" +
+			"  cssc status --check || echo 'the cluster needs attention'\n" +
+			"  cssc status --wait --timeout 5m",
+		Args:              cli.Arguments(0, "NODE"),
+		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, cli.AnyNode)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			read := a.Status
+			if wait {
+				read = func(ctx context.Context) (*levels.Status, error) {
+					return cli.Ask(ctx, a, cli.OperationTimeout, waitSettled)
+				}
+			}
+			status, err := read(cmd.Context())
+			if err != nil {
+				return err
+			}
+			var unasked error
+			var others cli.NodeStatuses
+			if len(args) > 0 {
+				status, unasked, err = statusOf(cmd.Context(), a, status, args[0])
+			} else if others = cli.AskNodes(cmd.Context(), a, status); len(others) < len(diagnose.NodesToAsk(status)) {
+				status, err = read(cmd.Context()) // the wait for a node may have taken a second
+			}
+			if err != nil {
+				return err
+			}
+			if err := showStatus(a, status, diagnose.NewOverview(status, others)); err != nil {
+				return err
+			}
+			if unasked != nil {
+				return unasked
+			}
+			if check && !passesCheck(status) {
+				return cli.StatusError(cli.Attention)
+			}
+
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&check, "check", false, "exit with status 6 when the master does not serve or something needs attention")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the agent answers and no run is in progress, or one is held")
+
+	return cmd
+}
+
+// statusOf returns the status of one node from its own agent, limited to that node. If the agent
+// does not answer, it returns what this node knows, and the error in unasked.
+func statusOf(ctx context.Context, a *cli.App, here *levels.Status, name string) (status *levels.Status, unasked, err error) {
+	node, err := cli.FindNode(here, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	known := []levels.NodeView{node}
+	if node.Self || node.Witness {
+		here.Nodes = known
+
+		return here, nil, nil
+	}
+	there, err := nodeStatus(ctx, a, here, name)
+	if err != nil {
+		bare := *here
+		bare.Nodes, bare.Run, bare.Operations, bare.Problems, bare.LostTargets, bare.NeedReload = known, nil, nil, nil, nil, false
+		bare.Services, bare.Checks, bare.Faults, bare.RecoveryPlan = nil, nil, nil, nil
+
+		return &bare, err, nil
+	}
+	node, err = cli.FindNode(there, name)
+	there.Nodes = []levels.NodeView{node}
+
+	return there, nil, err
+}
+
+// nodeStatus returns the status of another node and prints its name as the source.
+func nodeStatus(ctx context.Context, a *cli.App, here *levels.Status, name string) (*levels.Status, error) {
+	there, err := cli.Ask(ctx, a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) {
+		return agent.NodeStatus(ctx, name)
+	})
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%s: shown as last known on %s: %w", name, here.Node, err)
+	case a.AsJSON:
+	case a.TerminalOut:
+		a.Printf("%s\n", a.Paint().Dim("as reported by "+cli.Printable(name)))
+	default:
+		a.Printf("source %s\n", cli.Quoted(name))
+	}
+
+	return there, nil
+}
+
+func showStatus(a *cli.App, status *levels.Status, overview diagnose.Overview) error {
+	switch {
+	case a.AsJSON:
+		document := Document{Status: *status, Overview: overview}
+		document.MasterReady = status.IsServing()
+		document.Diagnosis = diagnose.Attention(status) // the status may be limited to one node
+		document.Attention = levels.ProblemTexts(document.Diagnosis)
+
+		return a.PrintJSON(document)
+	case a.TerminalOut:
+		a.Printf("%s", statusScreen(a, status, overview))
+	default:
+		a.Printf("%s", statusLines(a, status, overview))
+	}
+
+	return nil
+}
+
+// waitSettled waits until no run is in progress, and returns the status at that time.
+func waitSettled(ctx context.Context, agent *cli.Agent) (status *levels.Status, err error) {
+	err = cli.Poll(ctx, "the agent to answer", 0, func(wait *cli.Wait) (bool, error) {
+		if status, err = agent.Status(ctx); err == nil {
+			wait.Set(cmp.Or(render.AwaitedByNode(status), "the node, which is "+status.State.String()))
+		} else if !cli.IsTransient(err) {
+			return true, err
+		}
+
+		return err == nil && cli.IsSettled(status), nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("wait for the node to settle: %w", err)
+	}
+
+	return status, nil
+}
+
+// Document is the status with what needs an operator.
+type Document struct {
+	levels.Status
+	diagnose.Overview
+
+	Attention []string `json:"attention"`
+}

@@ -1,0 +1,152 @@
+// Package witness has cssc witness.
+package witness
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/cmd/cssc/edit"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/internal/witness"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
+)
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{witnessCommand(a)}
+}
+
+// witnessInvitation is the output of cssc witness token.
+type witnessInvitation struct {
+	Name    levels.NodeID `json:"name"`
+	Token   string        `json:"token"`
+	Command string        `json:"command"`
+}
+
+func witnessCommand(a *cli.App) *cobra.Command {
+	return cli.GroupCommand("witness", "Add, replace or remove a cssc-witness, a third voter that is no node",
+		witnessAddCommand(a, false), witnessAddCommand(a, true), witnessRemoveCommand(a), witnessTokenCommand(a))
+}
+
+func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
+	var flags configure.EditFlags
+	cmd := &cobra.Command{
+		Use:   "add NAME=ADDRESS",
+		Short: "List a witness, and print the command that gives it its key",
+		Long: "Add a [[witness]] to the agreed cssc.toml, and apply it as cssc apply does. NAME is any name that no " +
+			"node has. ADDRESS is where cssc-witness listens, by default on port 7948. If the witness exists, the " +
+			"address replaces its own.",
+		Example: "  cssc witness add w=192.0.2.9\n  cssc witness add nas=nas.example.org:8000",
+		Args:    cli.Arguments(1, "NAME=ADDRESS"),
+
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := edit.AddWitness(args[0], replaces)
+			if err != nil {
+				return err
+			}
+			e.Invite = func(text *tomltext.Document) (string, string) {
+				name, id := edit.WitnessOf(text)
+
+				return witnessCommandLine(a, name, id), "to let the witness vote, run there, with the --state of its server"
+			}
+
+			return configure.Edit(cmd.Context(), a, e, flags)
+		},
+	}
+	if replaces {
+		cmd.Use, cmd.Short = "replace NAME=ADDRESS", "Use another witness, or give the same one a new key"
+		cmd.Long = "Replace the [[witness]] of the agreed cssc.toml, and print the command that gives the new one its " +
+			"key. The former witness need not answer, and its token becomes worthless."
+		cmd.Example = "  cssc witness replace w=192.0.2.10"
+	}
+	configure.AddEditFlags(a, cmd, &flags, "")
+
+	return cmd
+}
+
+func witnessRemoveCommand(a *cli.App) *cobra.Command {
+	var flags configure.EditFlags
+	cmd := &cobra.Command{
+		Use:     "remove [NAME]",
+		Short:   "Remove the witness and its vote",
+		Long:    "Remove the [[witness]] from the agreed cssc.toml, and apply it as cssc apply does. The witness need not answer.",
+		Example: "  cssc witness remove",
+		Args:    cli.Arguments(0, "NAME"),
+
+		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(_ *levels.Status, node levels.NodeView) bool { return node.Witness })),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return configure.Edit(cmd.Context(), a, edit.RemoveWitness(strings.TrimSpace(strings.Join(args, ""))), flags)
+		},
+	}
+	configure.AddEditFlags(a, cmd, &flags, "most of the remaining voters are unreachable, or ")
+
+	return cmd
+}
+
+func witnessTokenCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "token",
+		Short: "Print the command that gives the witness its key",
+		Long: "Print the command with which a new or reinstalled witness learns of this cluster. The token lets it " +
+			"vote, and nothing else. This needs root, and no agent.",
+		Example: "  cssc witness token",
+		Args:    cli.Arguments(0),
+
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(*cobra.Command, []string) error {
+			invited, err := inviteWitness("", "")
+			if err != nil {
+				return err
+			}
+
+			return a.PrintResult(invited, "%s\n", invited.Command)
+		},
+	}
+}
+
+// inviteWitness returns the token for a witness. Without an ID, that is the one of the active configuration.
+func inviteWitness(name levels.NodeID, id string) (witnessInvitation, error) {
+	c, err := activeconfig.Load(names.RunDir, names.ConfigDir)
+	switch {
+	case err != nil:
+		return witnessInvitation{}, cli.Fail(cli.Refused, fmt.Errorf("witness token: %w", err), "check the configuration: cssc verify")
+	case id == "" && !c.Witness.IsListed():
+		return witnessInvitation{}, cli.Fail(cli.Refused, errors.New("witness token: the cluster has no witness"),
+			"add one: cssc witness add NAME=ADDRESS")
+	case id == "":
+		name, id = c.Witness.Name, c.Witness.ID
+	}
+	ring, err := keyring.Load(c.Security.Keyring)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return witnessInvitation{}, cli.Fail(cli.Refused, errors.New("witness token: only root can read the key of the cluster"),
+			"run: sudo cssc witness token")
+	case err != nil:
+		return witnessInvitation{}, cli.Fail(cli.Refused, fmt.Errorf("witness token: %w", err), "run cssc witness token on another node")
+	}
+	secret := witness.DeriveKeys(ring, election.NodeID(name), id).Secrets[0]
+	text := witness.Token{Credential: secret.Credential(), ID: id, Cluster: c.Levels.Cluster}.Text()
+
+	return witnessInvitation{Name: name, Token: text, Command: "cssc-witness add --token " + text}, nil
+}
+
+// witnessCommandLine returns the command that gives a witness its key. Without root it only warns.
+func witnessCommandLine(a *cli.App, name levels.NodeID, id string) string {
+	invited, err := inviteWitness(name, id)
+	if err != nil {
+		a.PrintWarning("the command for the witness is unknown: " + err.Error() + "; to print it later: cssc witness token")
+	}
+
+	return invited.Command
+}

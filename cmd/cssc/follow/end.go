@@ -1,0 +1,198 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// endsSystem reports whether the operation ends the operating system.
+func endsSystem(r dbusapi.OperationRequest) bool {
+	return r.Kind == levels.OperationShutdown && r.Mode != levels.ModeNone && r.Mode != levels.ModeNoboot
+}
+
+// isShutDown reports whether all sequences have finished, so that a lost connection is expected.
+func (f *follower) isShutDown() bool {
+	isIn := func(state levels.NodeState) bool { return f.lastStatus != nil && f.lastStatus.State == state }
+	if f.request.Kind.OfCluster() {
+		return isIn(levels.StateShuttingDown) || isIn(levels.StateLeaving)
+	}
+
+	return !f.remote && endsSystem(f.request) && (f.shut || isIn(levels.StateLeaving))
+}
+
+// endShutdown reports the success of a shutdown that ended the connection. An operation on all nodes is still running then.
+func (f *follower) endShutdown() error {
+	switch {
+	case !f.request.Kind.OfCluster():
+		return f.succeed(levels.ResultDone, fmt.Sprintf("%s has left the cluster and is now %s", f.node, endingText(f.request.Mode)))
+	case f.remote:
+		return f.succeed(levels.ResultRunning, "this node is going down as part of the operation, which continues on "+f.node)
+	default:
+		return f.succeed(levels.ResultRunning, "this node is the last to go down; once it has booted, see the result with: cssc operations")
+	}
+}
+
+func endingText(mode levels.Mode) string {
+	return cmp.Or(map[levels.Mode]string{
+		levels.ModePoweroff:   "powering off",
+		levels.ModeHalt:       "halting",
+		levels.ModeStandalone: "rebooting for one stand-alone boot",
+		levels.ModeSoftReboot: "restarting its services (soft-reboot)",
+	}[mode], "rebooting")
+}
+
+// ended reports the result of the agent.
+func (f *follower) ended(operation levels.OperationView) error {
+	switch {
+	case operation.Result == levels.ResultDone && endsSystem(f.request):
+		return f.endShutdown()
+	case operation.Result == levels.ResultDone:
+		return f.succeed(operation.Result, f.doneText(operation))
+	}
+	if err := f.document(operation.Result, operation.Error); err != nil {
+		return err
+	}
+	hint := "details: cssc status; cssc log"
+
+	return cli.Fail(cli.Failed, fmt.Errorf("%s: %s: %s", RequestText(f.request), operation.Result, cli.OrDash(operation.Error)), hint)
+}
+
+func (f *follower) doneText(operation levels.OperationView) string {
+	took := cli.DurationText(operation.Ended.Sub(operation.Started))
+	where, node := "", ""
+	if f.remote {
+		where, node = "on "+f.node+": ", " "+f.node
+	}
+	if f.isStep {
+		verb := map[bool]string{true: "started", false: "stopped"}[f.request.Kind == levels.OperationStart]
+
+		return fmt.Sprintf("%s has %s its services after %s", operation.Node, verb, took)
+	}
+	switch f.request.Kind {
+	case levels.OperationShutdown:
+		return fmt.Sprintf("%s has left the cluster after %s; its cluster services are stopped, the node stays up; to rejoin: %scssc start",
+			operation.Node, took, where)
+	case levels.OperationDisqualify:
+		return fmt.Sprintf("%s is locked after %s; it cannot hold a role until you run: cssc unlock%s", operation.Node, took, node)
+	case levels.OperationQualify:
+		return fmt.Sprintf("%s is unlocked after %s; it may hold a role again", operation.Node, took)
+	case levels.OperationStart:
+		return fmt.Sprintf("%s is back in the cluster after %s", operation.Node, took)
+	case levels.OperationSwitchover:
+		return fmt.Sprintf("%s has handed the mastership over to %s after %s", operation.Node, cli.OrDash(string(operation.To)), took)
+	case levels.OperationClusterShutdown: // here and below, Error names the nodes that were skipped
+		return "all nodes are shut down after " + took + cli.Optional(", ", operation.Error)
+	case levels.OperationRollingReboot:
+		return "all nodes were rebooted after " + took + cli.Optional(", ", operation.Error)
+	case levels.OperationUnknown:
+	}
+
+	return fmt.Sprintf("%s of %s done after %s", operation.Kind, operation.Node, took)
+}
+
+// handleUnknownOperation stops tracking an operation that the agent no longer lists.
+func (f *follower) handleUnknownOperation() error {
+	hint := "see the result with: cssc status; cssc log"
+	if f.remote {
+		hint = "the local agent was restarted and no longer tracks the operation, which continues: cssc status " + f.node
+	}
+
+	return cli.Fail(cli.Failed, fmt.Errorf("%s: the agent no longer knows operation %d", RequestText(f.request), f.id), hint)
+}
+
+// held stops tracking because the run is held and an operator must decide. The operation continues
+// afterwards.
+func (f *follower) held(status *levels.Status) error {
+	f.progress.PrintLines()
+	run, hints, where := status.Run, diagnose.HeldHints(status.Run.Sequence), ""
+	if f.remote {
+		where = " on " + f.node + "; run the listed commands on that node"
+	}
+	if !f.app.AsJSON {
+		f.app.Printf("%s", render.RunScreen(f.app, status))
+		hints = nil // the screen shows them
+	}
+	if err := f.document(levels.ResultRunning, "held at "+render.LevelText(run)); err != nil {
+		return err
+	}
+
+	return cli.Fail(cli.Attention,
+		fmt.Errorf("%s: %s is held at level %s%s; the operation continues when that is resolved",
+			RequestText(f.request), run.Sequence, run.Level, where), hints...)
+}
+
+// handleConnectionLost stops tracking after a lost connection, an expired time limit or a signal.
+func (f *follower) handleConnectionLost(ctx context.Context) error {
+	switch {
+	case f.isShutDown():
+		return f.endShutdown()
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return fmt.Errorf("%s: not finished in time: %w", RequestText(f.request), context.DeadlineExceeded)
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case f.statusError != nil:
+		return f.unknownResult(f.statusError)
+	default:
+		return f.unknownResult(dbusapi.ErrNoBus)
+	}
+}
+
+// unknownResult returns the error for an operation whose end cannot be observed.
+func (f *follower) unknownResult(cause error) error {
+	where := "before its first step"
+	switch {
+	case f.remote, f.request.Kind.OfCluster():
+		where = "at: " + f.step
+	case f.lastStatus != nil && f.lastStatus.Run != nil:
+		where = "at " + render.LevelText(f.lastStatus.Run)
+	}
+
+	return cli.Fail(cli.Unreachable,
+		fmt.Errorf("%s: connection lost %s, result unknown: %w", RequestText(f.request), where, cause),
+		"the operation may still be running: cssc status; journalctl -b -u cssc-agent")
+}
+
+// succeed prints the last line of a command that has succeeded.
+func (f *follower) succeed(result levels.OperationResult, text string) error {
+	f.progress.PrintLines(f.app.DoneLine(text))
+
+	return f.document(result, "")
+}
+
+func (f *follower) document(outcome levels.OperationResult, text string) error {
+	if !f.app.AsJSON {
+		return nil
+	}
+
+	return f.app.PrintJSONLine(Result{
+		Operation: f.id, Kind: f.request.Kind, Node: f.node, Mode: f.request.Mode, Result: outcome, Error: text,
+	})
+}
+
+// Result is the result of an operation, or its start with --no-wait.
+type Result struct {
+	Operation levels.OperationID     `json:"operation"`
+	Kind      levels.OperationKind   `json:"kind"`
+	Node      string                 `json:"node"`
+	Mode      levels.Mode            `json:"mode"`
+	Result    levels.OperationResult `json:"result"`
+	Error     string                 `json:"error,omitempty"`
+}
+
+// RequestText describes a request, such as "shutdown n1 (reboot)".
+func RequestText(r dbusapi.OperationRequest) string {
+	words := r.Kind.String() + cli.Optional(" ", string(r.Node))
+	if r.Mode != levels.ModeNone {
+		words += " (" + r.Mode.String() + ")"
+	}
+
+	return cli.Printable(words)
+}

@@ -1,0 +1,79 @@
+package render
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/eventlog"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// LogDocument is the output of cssc log.
+type LogDocument struct {
+	Entries  []levels.LogEntry `json:"entries"`
+	NotShown []cli.MissingNode `json:"not_shown"`
+}
+
+// ReadLog joins the logs of all nodes that answer. It fails only without the log of this node.
+func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
+	ctx, cancel := a.Limited(ctx, cli.HistoryTimeout)
+	defer cancel()
+	status, err := a.Status(ctx)
+	if err != nil {
+		return found, err
+	}
+	var ownErr error
+	answers, missing := cli.Collect(ctx, a, diagnose.Agents(status),
+		func(ctx context.Context, agent *cli.Agent, node levels.NodeID) ([]string, error) {
+			texts, err := agent.NodeLog(ctx, node, 0)
+			if node == status.Node {
+				ownErr = err
+			}
+
+			return texts, err
+		})
+	if ownErr != nil {
+		return found, ownErr
+	}
+	for _, one := range answers {
+		for _, text := range slices.Backward(one.Value) {
+			if entry := new(levels.LogEntry); json.Unmarshal([]byte(text), entry) == nil {
+				found.Entries = append(found.Entries, *entry)
+			}
+		}
+	}
+
+	return LogDocument{Entries: eventlog.Merge(found.Entries), NotShown: missing}, nil
+}
+
+// LogCell keeps the text of another node within its cell.
+func LogCell(text string) string { return strings.Join(strings.Fields(cli.Printable(text)), " ") }
+
+// LogLine formats an entry for a terminal.
+func LogLine(a *cli.App, entry levels.LogEntry, width int) string {
+	p, at, text := a.Paint(), entry.Time.Local().Format("15:04:05.000"), entry.Text
+	if entry.By != "" {
+		text += " (by " + strings.Replace(entry.By+" ", "uid 0 ", "root ", 1)
+		text = strings.TrimSpace(text) + ")"
+	}
+	if entry.Kind == levels.LogNodeLost || entry.Kind == levels.LogNodeBack { // in a partition, each side loses the other
+		if others := slices.DeleteFunc(slices.Clone(entry.SeenBy), func(n levels.NodeID) bool { return n == entry.Node }); len(others) > 0 {
+			text += " (seen by " + diagnose.JoinNodes(slices.Sorted(slices.Values(others)), ", ") + ")"
+		}
+	}
+	text = cli.Wrapped(LogCell(text), len(at)+2, width)
+	switch entry.Kind { //nolint:exhaustive // the others have no color
+	case levels.LogNodeLost, levels.LogNoMaster, levels.LogTwoMasters, levels.LogOutage, levels.LogFailure:
+		text = p.Bad(text)
+	case levels.LogMaster:
+		text = p.Strong(text)
+	case levels.LogServing:
+		text = p.Good(text)
+	}
+
+	return p.Dim(at) + "  " + text
+}

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/address"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/alert"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/attach"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/callback"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/check"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/checkpoint"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/failover"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/fence"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/history"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/install"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/insync"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/keys"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/node"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/operate"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/pause"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/report"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/sequence"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/service"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/status"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/version"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/witness"
+)
+
+// rootCommand lists the families.
+func rootCommand(a *cli.App) *cobra.Command {
+	root := cli.NewRoot(a, slices.Concat(
+		address.Commands(a),
+		alert.Commands(a),
+		attach.Commands(a),
+		callback.Commands(a),
+		check.Commands(a),
+		checkpoint.Commands(a),
+		config.Commands(a),
+		doctor.Commands(a),
+		failover.Commands(a),
+		fence.Commands(a),
+		history.Commands(a),
+		install.Commands(a),
+		insync.Commands(a),
+		keys.Commands(a),
+		migrate.Commands(a),
+		node.Commands(a),
+		operate.Commands(a),
+		pause.Commands(a),
+		report.Commands(a, rootCommand),
+		sequence.Commands(a),
+		service.Commands(a),
+		status.Commands(a),
+		version.Commands(a),
+		witness.Commands(a),
+	)...)
+	root.Args = cli.Subcommands(expectedCommand)
+	addHelp(root)
+
+	return root
+}
+
+// commandGroups has the commands of "cssc help --all", in their order.
+func commandGroups() []struct{ title, commands string } {
+	return []struct{ title, commands string }{
+		{"Set up", "init join token import service address node witness apply config verify keys migrate"},
+		{"Look", "status watch explain log check nodes doctor report version"},
+		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync checkpoint"},
+		{"Repair", "sync sequence failover merge voter"},
+		{"Levels and their runs", "members registrations operations events history plot blame"},
+		{"For packages and programs", "attach detach reload run-callback run-hooks completion help"},
+	}
+}

@@ -29,18 +29,16 @@ func ActionCommand(a *App, act Action) *cobra.Command {
 		Long:    act.Long,
 		Example: "  cssc " + act.Name,
 		Args:    Arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.WithAgent(cmd.Context(), act.Limit, func(ctx context.Context, agent *Agent) error {
-				if err := a.ConfirmPlan(ctx, yes, act.Name, act.Plan); err != nil {
-					return err
-				}
-				if err := act.Send(agent, ctx); err != nil {
-					return Prefixed(act.Name, err)
-				}
+		RunE: a.OnAgent(act.Limit, func(ctx context.Context, agent *Agent, _ []string) error {
+			if err := a.ConfirmPlan(ctx, yes, act.Name, act.Plan); err != nil {
+				return err
+			}
+			if err := act.Send(agent, ctx); err != nil {
+				return Prefixed(act.Name, err)
+			}
 
-				return a.PrintResult(ActionDocument{Action: act.Name}, "%s\n", act.Done)
-			})
-		},
+			return a.PrintResult(ActionDocument{Action: act.Name}, "%s\n", act.Done)
+		}),
 	}
 	if act.Plan != nil {
 		AddYesFlag(cmd, &yes)

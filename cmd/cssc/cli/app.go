@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
@@ -99,6 +100,14 @@ func (a *App) WithAgent(ctx context.Context, limit time.Duration, work func(cont
 	defer func() { _ = agent.Close() }()
 
 	return work(ctx, agent)
+}
+
+// OnAgent returns the RunE of a command whose whole work is WithAgent.
+func (a *App) OnAgent(limit time.Duration, work func(ctx context.Context, agent *Agent, args []string) error,
+) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		return a.WithAgent(cmd.Context(), limit, func(ctx context.Context, agent *Agent) error { return work(ctx, agent, args) })
+	}
 }
 
 // Ask is WithAgent for work that returns a value.

@@ -15,6 +15,24 @@ func AddYesFlag(cmd *cobra.Command, yes *bool) {
 	cmd.Flags().BoolVarP(yes, "yes", "y", false, "do not ask for confirmation")
 }
 
+// AddDryRunFlag adds --dry-run.
+func AddDryRunFlag(cmd *cobra.Command, isDryRun *bool) {
+	cmd.Flags().BoolVar(isDryRun, "dry-run", false, "print the plan and do nothing")
+}
+
+// AddLimitFlag adds --limit, and refuses a negative one.
+func AddLimitFlag(cmd *cobra.Command, limit *int, byDefault int, usage string) {
+	cmd.Flags().IntVarP(limit, "limit", "n", byDefault, usage)
+	NoCompletion(cmd, "limit")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if *limit < 0 {
+			return Usagef("%s: --limit %d: must not be negative", cmd.CommandPath(), *limit)
+		}
+
+		return nil
+	}
+}
+
 // AddReasonFlag adds --reason.
 func AddReasonFlag(cmd *cobra.Command, reason *string) {
 	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the log")
@@ -49,7 +67,7 @@ type OperationFlags struct {
 // Add defines the flags. A dangerous operation also gets --yes and --force.
 func (o *OperationFlags) Add(cmd *cobra.Command, dangerous bool) {
 	flags := cmd.Flags()
-	flags.BoolVar(&o.DryRun, "dry-run", false, "print the plan and do nothing")
+	AddDryRunFlag(cmd, &o.DryRun)
 	flags.BoolVar(&o.NoWait, "no-wait", false, "do not wait for the operation to finish")
 	AddReasonFlag(cmd, &o.Reason)
 	if dangerous {

@@ -17,7 +17,7 @@ import (
 )
 
 // maxEditAttempts bounds how often an edit is planned. Each attempt that is overtaken has let another operator's change through.
-const maxEditAttempts = 28
+const maxEditAttempts = 30
 
 // EditFlags are the flags that all edits have.
 type EditFlags struct {
@@ -33,6 +33,22 @@ func AddEditFlags(a *cli.App, cmd *cobra.Command, flags *EditFlags, forced strin
 	AddBaseFlag(a, cmd, &flags.base)
 	cli.AddYesFlag(cmd, &flags.Yes)
 	cmd.Flags().BoolVar(&flags.Force, "force", false, "proceed even if "+forced+"a node's cssc.toml was edited by hand")
+}
+
+// EditCommand completes a command that only makes an edit of its arguments. forced is as for AddEditFlags.
+func EditCommand(a *cli.App, forced string, cmd *cobra.Command, parse func(args []string) (edit.Edit, error)) *cobra.Command {
+	var flags EditFlags
+	AddEditFlags(a, cmd, &flags, forced)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		e, err := parse(args)
+		if err != nil {
+			return err
+		}
+
+		return Edit(cmd.Context(), a, e, flags)
+	}
+
+	return cmd
 }
 
 // Edit applies an edit to the agreed text. If another change comes first, it edits the new text, so that both take effect.

@@ -29,7 +29,6 @@ func addressArguments(cmd *cobra.Command, args []string) error {
 
 func addressAddCommand(a *cli.App) *cobra.Command {
 	var (
-		flags                         configure.EditFlags
 		role, link, level, label, mac string
 		fallback                      bool
 	)
@@ -45,17 +44,6 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 		Args: addressArguments,
 
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.AddAddress(args, edit.AddressFlags{
-				Role: role, Interface: cli.IfGiven(cmd, "interface", link), Level: cli.IfGiven(cmd, "level", level),
-				Fallback: cli.IfGiven(cmd, "fallback", fallback), Label: cli.IfGiven(cmd, "label", label), MAC: cli.IfGiven(cmd, "mac", mac),
-			})
-			if err != nil {
-				return err
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
 	cmd.Flags().StringVar(&role, "role", "", "the `ROLE` that has the address: master or vice (default master)")
 	cmd.Flags().StringVar(&link, "interface", "", "the `NAME` of the interface on every node (default: the one with its network)")
@@ -72,13 +60,16 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 
 		return cli.Map(all, func(one config.Interface) string { return one.Name })
 	}))
-	configure.AddEditFlags(a, cmd, &flags, "the address is in use, or ")
 
-	return cmd
+	return configure.EditCommand(a, "the address is in use, or ", cmd, func(args []string) (edit.Edit, error) {
+		return edit.AddAddress(args, edit.AddressFlags{
+			Role: role, Interface: cli.IfGiven(cmd, "interface", link), Level: cli.IfGiven(cmd, "level", level),
+			Fallback: cli.IfGiven(cmd, "fallback", fallback), Label: cli.IfGiven(cmd, "label", label), MAC: cli.IfGiven(cmd, "mac", mac),
+		})
+	})
 }
 
 func addressRemoveCommand(a *cli.App) *cobra.Command {
-	var flags configure.EditFlags
 	cmd := &cobra.Command{
 		Use:     "remove IP...",
 		Short:   "Remove an IP address from the cluster",
@@ -86,18 +77,11 @@ func addressRemoveCommand(a *cli.App) *cobra.Command {
 		Args:    addressArguments,
 
 		ValidArgsFunction: configure.CompleteNames(a, edit.AddressArray, edit.AddressesOf),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.RemoveAddress(args)
-			if err != nil {
-				return err
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
-	configure.AddEditFlags(a, cmd, &flags, "")
 
-	return cmd
+	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
+		return edit.RemoveAddress(args)
+	})
 }
 
 func addressListCommand(a *cli.App) *cobra.Command {

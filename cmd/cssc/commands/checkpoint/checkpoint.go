@@ -61,10 +61,8 @@ func checkpointGetCommand(a *cli.App) *cobra.Command {
 		Long: "Print the newest checkpoint of a service, or nothing if it has none. This works on every node, " +
 			"and the master confirms the answer.",
 		Example: "  cssc checkpoint get scheduler >state",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := cli.Ask(cmd.Context(), a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (levels.Checkpoint, error) {
-				return agent.Checkpoint(ctx, args[0])
-			})
+		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
+			found, err := agent.Checkpoint(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -74,7 +72,7 @@ func checkpointGetCommand(a *cli.App) *cobra.Command {
 			}
 
 			return a.PrintResult(Document{args[0], found.Version, found.Term, found.Data}, "%s", text)
-		},
+		}),
 	}
 }
 
@@ -119,19 +117,17 @@ func checkpointDeleteCommand(a *cli.App) *cobra.Command {
 		Short:   "Delete the checkpoint of a service",
 		Long:    "Delete the checkpoint of a service. Run it on the master.",
 		Example: "  cssc checkpoint delete scheduler",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.WithAgent(cmd.Context(), cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				status, err := agent.Status(ctx)
-				if err == nil {
-					_, err = agent.SetCheckpoint(ctx, args[0], status.Term, nil)
-				}
-				if err != nil {
-					return err
-				}
+		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
+			status, err := agent.Status(ctx)
+			if err == nil {
+				_, err = agent.SetCheckpoint(ctx, args[0], status.Term, nil)
+			}
+			if err != nil {
+				return err
+			}
 
-				return a.PrintResult(Document{Component: args[0]}, "%s has no checkpoint\n", cli.Printable(args[0]))
-			})
-		},
+			return a.PrintResult(Document{Component: args[0]}, "%s has no checkpoint\n", cli.Printable(args[0]))
+		}),
 	}
 }
 

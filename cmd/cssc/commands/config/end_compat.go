@@ -21,13 +21,11 @@ func configEndCompatCommand(a *cli.App) *cobra.Command {
 			"follows when it returns. cssc doctor lists the keys in force; those in cssc.toml stay.",
 		Example: "  cssc config end-compat --dry-run\n  cssc config end-compat",
 		Args:    cli.Arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				return endCompat(ctx, a, agent, flags)
-			})
-		},
+		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
+			return endCompat(ctx, a, agent, flags)
+		}),
 	}
-	cmd.Flags().BoolVar(&flags.DryRun, "dry-run", false, "print the plan and do nothing")
+	cli.AddDryRunFlag(cmd, &flags.DryRun)
 	cli.AddYesFlag(cmd, &flags.Yes)
 
 	return cmd

@@ -37,13 +37,11 @@ func mergeCommand(a *cli.App) *cobra.Command {
 			"its services, forgets its cluster, and joins this one. \"cssc status\" names the node on which to run it.",
 		Example: "  cssc merge --dry-run\n  cssc merge",
 		Args:    cli.Arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				return merge(ctx, a, agent, flags)
-			})
-		},
+		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
+			return merge(ctx, a, agent, flags)
+		}),
 	}
-	cmd.Flags().BoolVar(&flags.DryRun, "dry-run", false, "print the plan and do nothing")
+	cli.AddDryRunFlag(cmd, &flags.DryRun)
 	cmd.Flags().BoolVar(&flags.Force, "force", false, "keep the cluster of this node, although cssc status advises another one")
 	cli.AddYesFlag(cmd, &flags.Yes)
 

@@ -19,28 +19,21 @@ func fenceHistoryCommand(a *cli.App) *cobra.Command {
 		Short:   "Show the attempts of all nodes to switch a node, with each run of an agent",
 		Example: "  cssc fence history --limit 5",
 		Args:    cli.Arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if limit < 0 {
-				return cli.Usagef("cssc fence history: --limit %d: must not be negative", limit)
+		RunE: a.OnAgent(cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
+			status, err := agent.Status(ctx)
+			if err != nil {
+				return err
 			}
+			attempts, missing := render.ReadFenceAttempts(ctx, a, status, limit)
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			a.WarnMissing(missing)
 
-			return a.WithAgent(cmd.Context(), cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				status, err := agent.Status(ctx)
-				if err != nil {
-					return err
-				}
-				attempts, missing := render.ReadFenceAttempts(ctx, a, status, limit)
-				if err := ctx.Err(); err != nil {
-					return err
-				}
-				a.WarnMissing(missing)
-
-				return printAttempts(a, attempts)
-			})
-		},
+			return printAttempts(a, attempts)
+		}),
 	}
-	cmd.Flags().IntVarP(&limit, "limit", "n", cli.RecentRuns, "show at most this many `ATTEMPTS`; 0 shows all")
-	cli.NoCompletion(cmd, "limit")
+	cli.AddLimitFlag(cmd, &limit, cli.RecentRuns, "show at most this many `ATTEMPTS`; 0 shows all")
 
 	return cmd
 }

@@ -22,9 +22,6 @@ func eventsCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc events\n  cssc events --follow --json",
 		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if limit < 0 {
-				return cli.Usagef("cssc events: --limit %d: must not be negative", limit)
-			}
 			if follow {
 				return a.WithAgent(cmd.Context(), 0, func(ctx context.Context, agent *cli.Agent) error {
 					return followEvents(ctx, a, agent, limit)
@@ -39,8 +36,7 @@ func eventsCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events")
-	cmd.Flags().IntVarP(&limit, "limit", "n", 10, "start with the last `RUNS` runs of the history")
-	cli.NoCompletion(cmd, "limit")
+	cli.AddLimitFlag(cmd, &limit, 10, "start with the last `RUNS` runs of the history")
 
 	return cmd
 }

@@ -30,9 +30,6 @@ func historyCommand(a *cli.App) *cobra.Command {
 		Args:              cli.Arguments(0, "NODE", "RUN"),
 		ValidArgsFunction: completeNodeOrRun(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if limit < 0 {
-				return cli.Usagef("cssc history: --limit %d: must not be negative", limit)
-			}
 			choice, err := parseNodeAndRun(cmd, args)
 			if err != nil {
 				return err
@@ -50,9 +47,8 @@ func historyCommand(a *cli.App) *cobra.Command {
 			}
 		},
 	}
-	cmd.Flags().IntVarP(&limit, "limit", "n", 20, "show at most this many `RUNS`; 0 shows all")
+	cli.AddLimitFlag(cmd, &limit, 20, "show at most this many `RUNS`; 0 shows all")
 	cmd.Flags().BoolVar(&all, "all", false, "show the runs of every node")
-	cli.NoCompletion(cmd, "limit")
 
 	return cmd
 }

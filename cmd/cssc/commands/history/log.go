@@ -31,8 +31,6 @@ func logCommand(a *cli.App) *cobra.Command {
 			switch {
 			case err != nil:
 				return err
-			case limit < 0:
-				return cli.Usagef("cssc log: --limit %d: must not be negative", limit)
 			case since != "" && !cmd.Flags().Changed("limit"):
 				limit = 0
 			}
@@ -47,9 +45,9 @@ func logCommand(a *cli.App) *cobra.Command {
 			return printLog(a, found, omitted)
 		},
 	}
-	cmd.Flags().IntVarP(&limit, "limit", "n", 40, "show the newest `COUNT` entries; 0 = all")
+	cli.AddLimitFlag(cmd, &limit, 40, "show the newest `COUNT` entries; 0 = all")
 	cmd.Flags().StringVar(&since, "since", "", "show all entries since this `TIME`, such as 12h, 7d, yesterday or '2026-03-01 22:00'")
-	cli.NoCompletion(cmd, "limit", "since")
+	cli.NoCompletion(cmd, "since")
 
 	return cmd
 }

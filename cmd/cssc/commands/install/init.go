@@ -53,7 +53,7 @@ func (a installer) initCommand() *cobra.Command {
 			return showInit(a.App, result, dryRun)
 		},
 	}
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the plan and do nothing")
+	cli.AddDryRunFlag(cmd, &dryRun)
 	cmd.Flags().StringSliceVar(&witnesses, "witness", nil, "this `NODE` only votes, and runs no services")
 	cmd.Flags().Uint16Var(&port, "port", config.DefaultPort, "the `PORT` for cluster traffic, TCP and UDP")
 	cmd.Flags().StringVar(&twoNode, "two-node", "", "`MODE` of two nodes: hold (default), or available to fail over without data")

@@ -57,7 +57,7 @@ func (a installer) joinCommand() *cobra.Command {
 		},
 	}
 	set := cmd.Flags()
-	set.BoolVar(&flags.DryRun, "dry-run", false, "print the plan and do nothing")
+	cli.AddDryRunFlag(cmd, &flags.DryRun)
 	cli.AddYesFlag(cmd, &flags.Yes)
 	set.BoolVar(&flags.Force, "force", false, "leave another cluster, even as its master; the services of this node stop")
 	set.StringVar(&flags.token, "token", "", "the `TOKEN` that cssc init or cssc token has printed; - reads standard input")

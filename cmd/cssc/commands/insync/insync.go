@@ -75,16 +75,14 @@ func inSyncGetCommand(a *cli.App) *cobra.Command {
 		Example:           "  cssc insync get db",
 		Args:              cli.Arguments(1, "COMPONENT"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			members, err := cli.Ask(cmd.Context(), a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) ([]levels.NodeID, error) {
-				return agent.InSync(ctx, args[0])
-			})
+		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
+			members, err := agent.InSync(ctx, args[0])
 			if err != nil {
 				return err
 			}
 
 			return printMembers(a, args[0], members)
-		},
+		}),
 	}
 }
 
@@ -168,11 +166,9 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 		Example:           "  cssc insync delete db",
 		Args:              cli.Arguments(1, "COMPONENT"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				return deleteInSync(ctx, a, agent, args[0], yes)
-			})
-		},
+		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
+			return deleteInSync(ctx, a, agent, args[0], yes)
+		}),
 	}
 	cli.AddYesFlag(cmd, &yes)
 

@@ -96,7 +96,7 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 	cmd.Flags().StringArrayVar(&flags.checks, "check", nil, "require this `URL` to answer, in place of the open TCP ports; may be repeated")
 	cmd.Flags().BoolVar(&flags.acceptsLosses, "accept-losses", false, "proceed even if a part of the old configuration is lost")
 	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if a check fails, an address is in use, or --back is refused")
-	cmd.Flags().BoolVar(&flags.isDryRun, "dry-run", false, "print the plan and do nothing")
+	cli.AddDryRunFlag(cmd, &flags.isDryRun)
 	cli.NoCompletion(cmd, "check")
 	cli.AddReasonFlag(cmd, &flags.reason)
 	cli.AddYesFlag(cmd, &flags.yes)

@@ -25,10 +25,7 @@ func nodeCommand(a *cli.App) *cobra.Command {
 }
 
 func nodeAddCommand(a *cli.App) *cobra.Command {
-	var (
-		flags     configure.EditFlags
-		isWitness bool
-	)
+	var isWitness bool
 	cmd := &cobra.Command{
 		Use:   "add NAME=ADDRESS",
 		Short: "List another node, and print the command with which it joins",
@@ -39,26 +36,20 @@ func nodeAddCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Arguments(1, "NAME=ADDRESS"),
 
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.AddNode(args[0], cli.IfGiven(cmd, "witness", isWitness))
-			if err != nil {
-				return err
-			}
-			e.Invite = func(*tomltext.Document) (string, string) {
-				return joinCommandLine(a), "to let the node join, run there"
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
 	cmd.Flags().BoolVar(&isWitness, "witness", false, "let the node vote, but never take a role")
-	configure.AddEditFlags(a, cmd, &flags, "")
 
-	return cmd
+	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
+		e, err := edit.AddNode(args[0], cli.IfGiven(cmd, "witness", isWitness))
+		e.Invite = func(*tomltext.Document) (string, string) {
+			return joinCommandLine(a), "to let the node join, run there"
+		}
+
+		return e, err
+	})
 }
 
 func nodeRemoveCommand(a *cli.App) *cobra.Command {
-	var flags configure.EditFlags
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Stop a node's services and remove it from the cluster",
@@ -71,13 +62,11 @@ func nodeRemoveCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(status *levels.Status, node levels.NodeView) bool {
 			return !node.Self && node.Node != status.Master
 		})),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return configure.Edit(cmd.Context(), a, edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0]))), flags)
-		},
 	}
-	configure.AddEditFlags(a, cmd, &flags, "most of the remaining voters are unreachable, or ")
 
-	return cmd
+	return configure.EditCommand(a, "most of the remaining voters are unreachable, or ", cmd, func(args []string) (edit.Edit, error) {
+		return edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0]))), nil
+	})
 }
 
 // joinCommandLine returns the command with which a listed machine joins the cluster of this node. Without root it only warns.

@@ -29,11 +29,9 @@ func resumeCommand(a *cli.App) *cobra.Command {
 			"If there are any, this command lists them and asks first.",
 		Example: "  cssc resume",
 		Args:    cli.Arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				return resume(ctx, a, agent, yes)
-			})
-		},
+		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
+			return resume(ctx, a, agent, yes)
+		}),
 	}
 	cli.AddYesFlag(cmd, &yes)
 

@@ -45,7 +45,7 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&node, "node", "", "restart it only on this `NODE`")
-	cmd.Flags().BoolVar(&control.isDryRun, "dry-run", false, "print the plan and do nothing")
+	cli.AddDryRunFlag(cmd, &control.isDryRun)
 	cli.AddReasonFlag(cmd, &control.reason)
 	cli.SetCompletion(cmd, "node", cli.CompleteNodes(a, cli.AnyNode))
 
@@ -53,7 +53,6 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 }
 
 func serviceStopCommand(a *cli.App) *cobra.Command {
-	var flags configure.EditFlags
 	cmd := &cobra.Command{
 		Use:   "stop UNIT",
 		Short: "Stop a service on all nodes, without a failover",
@@ -64,18 +63,11 @@ func serviceStopCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: completeServices(a),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.StopService(listedName(cmd.Context(), a, args[0]), true)
-			if err != nil {
-				return err
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
-	configure.AddEditFlags(a, cmd, &flags, "")
 
-	return cmd
+	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
+		return edit.StopService(listedName(cmd.Context(), a, args[0]), true)
+	})
 }
 
 func serviceStartCommand(a *cli.App) *cobra.Command {

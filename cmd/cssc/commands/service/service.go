@@ -26,7 +26,6 @@ func serviceCommand(a *cli.App) *cobra.Command {
 
 func serviceAddCommand(a *cli.App) *cobra.Command {
 	var (
-		flags                     configure.EditFlags
 		roles                     []string
 		level, check, startPeriod string
 	)
@@ -42,16 +41,6 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 		Args: cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}
-			wanted.StartPeriod = cli.IfGiven(cmd, "start-period", startPeriod)
-			e, err := edit.AddService(args[0], wanted)
-			if err != nil {
-				return err
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
 	cmd.Flags().StringSliceVar(&roles, "role", nil,
 		"run it on the node with this `ROLE`: "+cli.OneOf(config.ServiceRoles())+" (default master)")
@@ -62,13 +51,16 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 	cli.SetCompletion(cmd, "level", cli.CompleteLevel(a, levels.Init, levels.Promote))
 	cli.NoCompletion(cmd, "check")
 	cli.NoCompletion(cmd, "start-period")
-	configure.AddEditFlags(a, cmd, &flags, "the check fails, or ")
 
-	return cmd
+	return configure.EditCommand(a, "the check fails, or ", cmd, func(args []string) (edit.Edit, error) {
+		wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}
+		wanted.StartPeriod = cli.IfGiven(cmd, "start-period", startPeriod)
+
+		return edit.AddService(args[0], wanted)
+	})
 }
 
 func serviceRemoveCommand(a *cli.App) *cobra.Command {
-	var flags configure.EditFlags
 	cmd := &cobra.Command{
 		Use:     "remove UNIT",
 		Short:   "Remove a service and its checks from the cluster",
@@ -76,18 +68,11 @@ func serviceRemoveCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: completeServices(a),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.RemoveService(args[0])
-			if err != nil {
-				return err
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
-	configure.AddEditFlags(a, cmd, &flags, "")
 
-	return cmd
+	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
+		return edit.RemoveService(args[0])
+	})
 }
 
 // completeServices offers the units of the agreed text.

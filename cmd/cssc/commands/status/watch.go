@@ -32,17 +32,15 @@ func watchCommand(a *cli.App) *cobra.Command {
 			"interrupted or --timeout expires.",
 		Example: "  cssc watch\n  cssc watch --json | jq .master",
 		Args:    cli.Arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.WithAgent(cmd.Context(), 0, func(ctx context.Context, agent *cli.Agent) error {
-				feed, stop := startOverviewFeed(ctx, a)
-				defer stop()
-				if !a.AsJSON && hasFullScreen(a) {
-					return showFullScreen(ctx, a, agent, feed)
-				}
+		RunE: a.OnAgent(0, func(ctx context.Context, agent *cli.Agent, _ []string) error {
+			feed, stop := startOverviewFeed(ctx, a)
+			defer stop()
+			if !a.AsJSON && hasFullScreen(a) {
+				return showFullScreen(ctx, a, agent, feed)
+			}
 
-				return (&watcher{app: a, agent: agent, feed: feed}).run(ctx)
-			})
-		},
+			return (&watcher{app: a, agent: agent, feed: feed}).run(ctx)
+		}),
 	}
 }
 

@@ -39,7 +39,6 @@ func witnessCommand(a *cli.App) *cobra.Command {
 }
 
 func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
-	var flags configure.EditFlags
 	cmd := &cobra.Command{
 		Use:   "add NAME=ADDRESS",
 		Short: "List a witness, and print the command that gives it its key",
@@ -50,19 +49,6 @@ func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
 		Args:    cli.Arguments(1, "NAME=ADDRESS"),
 
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.AddWitness(args[0], replaces)
-			if err != nil {
-				return err
-			}
-			e.Invite = func(text *tomltext.Document) (string, string) {
-				name, id := edit.WitnessOf(text)
-
-				return witnessCommandLine(a, name, id), "to let the witness vote, run there, with the --state of its server"
-			}
-
-			return configure.Edit(cmd.Context(), a, e, flags)
-		},
 	}
 	if replaces {
 		cmd.Use, cmd.Short = "replace NAME=ADDRESS", "Use another witness, or give the same one a new key"
@@ -70,13 +56,20 @@ func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
 			"key. The former witness need not answer, and its token becomes worthless."
 		cmd.Example = "  cssc witness replace w=192.0.2.10"
 	}
-	configure.AddEditFlags(a, cmd, &flags, "")
 
-	return cmd
+	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
+		e, err := edit.AddWitness(args[0], replaces)
+		e.Invite = func(text *tomltext.Document) (string, string) {
+			name, id := edit.WitnessOf(text)
+
+			return witnessCommandLine(a, name, id), "to let the witness vote, run there, with the --state of its server"
+		}
+
+		return e, err
+	})
 }
 
 func witnessRemoveCommand(a *cli.App) *cobra.Command {
-	var flags configure.EditFlags
 	cmd := &cobra.Command{
 		Use:     "remove [NAME]",
 		Short:   "Remove the witness and its vote",
@@ -85,13 +78,11 @@ func witnessRemoveCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Arguments(0, "NAME"),
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(_ *levels.Status, node levels.NodeView) bool { return node.Witness })),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return configure.Edit(cmd.Context(), a, edit.RemoveWitness(strings.TrimSpace(strings.Join(args, ""))), flags)
-		},
 	}
-	configure.AddEditFlags(a, cmd, &flags, "most of the remaining voters are unreachable, or ")
 
-	return cmd
+	return configure.EditCommand(a, "most of the remaining voters are unreachable, or ", cmd, func(args []string) (edit.Edit, error) {
+		return edit.RemoveWitness(strings.TrimSpace(strings.Join(args, ""))), nil
+	})
 }
 
 func witnessTokenCommand(a *cli.App) *cobra.Command {

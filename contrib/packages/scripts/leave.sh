@@ -5,7 +5,7 @@ leave_cluster() {
 	if systemctl --quiet is-active cssc-agent.service; then
 		case $(busctl --timeout=5 get-property org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager State 2>/dev/null) in
 		*'"down"'*) ;;
-		*) timeout 600 cssc shutdown --noboot --yes --reason "the package cssc-agent is removed" || stays "cssc shutdown --noboot did not end well" ;;
+		*) shut_down || stays "cssc shutdown --noboot did not end well" ;;
 		esac
 	elif systemctl --quiet is-active cssc-guard.service; then
 		# The agent does not run, so the master's services end with its lease.
@@ -18,6 +18,19 @@ leave_cluster() {
 	fi
 	systemctl --quiet stop cssc-agent.service cssc-guard.service || stays "cssc-agent.service does not stop"
 	systemctl --quiet stop cssc-address.service || true
+}
+
+# shut_down waits for its turn: the cluster runs one operation at a time, and other nodes may be removing the package too.
+shut_down() {
+	end=$(($(date +%s) + 600))
+	until { errors=$(timeout 600 cssc shutdown --noboot --yes --reason "the package cssc-agent is removed" 2>&1 >&4); } 4>&1; do
+		case $errors in
+		*"operation in progress"*) test "$(date +%s)" -ge "$end" || { sleep 1 && continue; } ;;
+		esac
+		echo "$errors" >&2
+		return 1
+	done
+	test -z "$errors" || echo "$errors" >&2
 }
 
 stays() {

@@ -37,6 +37,8 @@ type LogEntry struct {
 	Unit       string `json:"unit,omitempty"`
 	Term       Term   `json:"term,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
+	// Operation is the kind of the operation that has begun.
+	Operation string `json:"operation,omitempty"`
 	// Lost is the master whose loss has caused an election.
 	Lost NodeID `json:"lost,omitempty"`
 	// Since is when the services were last known to work, for LogMaster and LogServing. It is zero if that is not known.

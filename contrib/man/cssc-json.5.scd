@@ -353,7 +353,8 @@ _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
 
 *entries* has the oldest first. *kind* is _master_, _no-master_, _two-masters_, _outage_, _serving_, _node-lost_, _node-left_,
 _node-back_, _boot_, _failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
-*time* is by the clock of the first node in *seen_by*. *lost* is the master whose loss has caused an election, and *since* the time
+*time* is by the clock of the first node in *seen_by*. *operation* is the kind of an operation that has begun.
+*lost* is the master whose loss has caused an election, and *since* the time
 when the services were last known to work. *not_shown* has the nodes that did not answer.
 
 ; schema: log
@@ -367,6 +368,7 @@ entries[].node                                 string, optional
 entries[].unit                                 string, optional
 entries[].term                                 number, optional
 entries[].generation                           number, optional
+entries[].operation                            string, optional
 entries[].lost                                 string, optional
 entries[].since                                string, optional
 entries[].seen_by[]                            string

@@ -41,7 +41,8 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 
 // OfOperation returns the entry for the start of an operation on a node, without its time.
 func OfOperation(node levels.NodeID, operation levels.OperationView, by string) levels.LogEntry {
-	entry := levels.LogEntry{Kind: levels.LogOperation, Node: node, By: by, Text: operationText(node, operation)}
+	entry := levels.LogEntry{Kind: levels.LogOperation, Node: node, By: by, Operation: operation.Kind.String()}
+	entry.Text = operationText(node, operation)
 	if by == levels.ByFailedMember {
 		entry.By = "cssc"
 	}

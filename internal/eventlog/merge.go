@@ -2,7 +2,6 @@ package eventlog
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -55,10 +54,8 @@ func isSame(first, other *levels.LogEntry) bool {
 	if isOfMastership(first) {
 		return first.Node == other.Node && first.Term == other.Term
 	}
-	if first.Kind == levels.LogOperation && first.By != "" { // the requesting node does not know the successor of a switchover
-		verb, _, _ := strings.Cut(first.Text, " ")
-
-		return first.Node == other.Node && first.By == other.By && strings.HasPrefix(other.Text, verb)
+	if first.Operation != "" && first.Operation == other.Operation { // the requesting node does not know the successor of a switchover
+		return first.Node == other.Node && first.By == other.By
 	}
 
 	return first.Text == other.Text

@@ -3,6 +3,7 @@ package eventlog
 import (
 	"fmt"
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ func TestMergeShowsEachEventOnce(t *testing.T) {
 		return levels.LogEntry{Kind: levels.LogMaster, Node: "n2", Term: term, Text: text}
 	}
 	requested := func(text string) levels.LogEntry {
-		return levels.LogEntry{Kind: levels.LogOperation, Node: "n2", By: "ada on n3", Text: text}
+		return levels.LogEntry{Kind: levels.LogOperation, Node: "n2", By: "ada on n3", Operation: strings.Fields(text)[0], Text: text}
 	}
 	lost, back := levels.LogEntry{Kind: levels.LogNodeLost, Text: "lost"}, levels.LogEntry{Kind: levels.LogNodeBack, Text: "back"}
 	applied := levels.LogEntry{Kind: levels.LogConfiguration, Generation: 7, Text: "applied"}

@@ -652,7 +652,8 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
-	of a standby prevents only an automatic handover to it. A master whose _init_ or _promote_ is held by a unit keeps its role. Set after 0.1 and 0.2.
+	of a standby prevents only an automatic handover to it, and does not fail *cssc switchover*. A master
+	whose _init_ or _promote_ is held by a unit keeps its role. Set after 0.1 and 0.2.
 
 *ignore_restart_loops*
 	A unit that systemd keeps restarting has not failed. Set after 0.1 and 0.2.

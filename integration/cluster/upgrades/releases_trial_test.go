@@ -189,6 +189,9 @@ func (c *releasedCluster) switchover(to *lab.Node) string {
 	if err != nil {
 		c.T.Fatalf("switchover: %v\n%s", err, output)
 	}
+	if code != 0 {
+		c.T.Logf("the switchover to %s exits with %d:\n%s", to.Name, code, output)
+	}
 	roles, after := c.settle()
 	c.WaitServedBy(roles.Master)
 	for name := range after {

@@ -36,6 +36,7 @@ const (
 	ReturnNeedsVoters        = "%s%s cannot become master after this while there is no answer from %s; only if that is off and stays off, run %s on %[2]s: cssc failover --fenced %[5]s"
 	JoinFromOther            = "cssc shutdown --noboot && cssc voter forget && cssc start" // the shutdown comes first, because a master does not forget its cluster
 	VotesLost                = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset"
+	OthersKnowWhy            = "this node has no vote; to see why the others elect no master, run on %s: cssc status"
 	OrOnlyCopy               = "; if it has the only good copy of replicated data, run here instead: cssc failover --accept-data-loss"
 	FormAgain                = "form the cluster again with the remaining votes: cssc voter reset"
 	ConfirmOneOff            = "only if %s is off and stays off: cssc failover --fenced %[1]s"

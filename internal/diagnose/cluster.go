@@ -118,7 +118,7 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	} else if unseen := NodeNames(status.Nodes, IsUnseen); enough && status.WhyKind == levels.ProblemNoVote && len(unseen) > 0 {
 		text = "this node has no vote yet, and has not heard from " + JoinNodes(unseen, ", ")
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
-		text = advice.VotesLost + onlyCopyAdvice(status)
+		text = noVoteAdvice(status)
 	} else if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; to find the cause: cssc doctor",
 			status.VotersHeard, status.Voters)
@@ -218,11 +218,16 @@ func deadDiskAdvice(status *levels.Status) string {
 	return "; if a disk cannot be repaired, switch that node off"
 }
 
-// onlyCopyAdvice is for a node that has lost its cluster state, and so cannot know whether it was the only one in sync.
-func onlyCopyAdvice(status *levels.Status) string {
-	if !FindNode(status.Nodes, status.Node).Eligible {
-		return ""
+// noVoteAdvice is for a node that has lost its cluster state, and so knows of no pause and no in-sync set. It guesses only if too few
+// other nodes have that state to name the way out.
+func noVoteAdvice(status *levels.Status) string {
+	informed := NodeNames(Agents(status), func(n levels.NodeView) bool { return n.Alive && n.Vote && !n.Self && n.State == levels.StateUp })
+	switch {
+	case 2*len(informed) > status.Voters:
+		return fmt.Sprintf(advice.OthersKnowWhy, informed[0])
+	case !FindNode(status.Nodes, status.Node).Eligible:
+		return advice.VotesLost
+	default:
+		return advice.VotesLost + advice.OrOnlyCopy
 	}
-
-	return advice.OrOnlyCopy
 }

@@ -282,6 +282,23 @@ func TestPlanHasTheWarningsAboutFenceDevices(t *testing.T) {
 	}, withFiles)
 }
 
+func TestFailoverAfterABootWaitsForTheFirstAnswers(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		machines := c.machines()
+		machines.cut("n1")
+		machines.cut("n2")
+		c.network.isolate("n2")
+		machines.boot("n2")
+		c.nodes["n2"].waitStatus("a qualified node", func(s *levels.Status) bool { return s.Qualified })
+		time.Sleep(testLease / 4)
+		time.AfterFunc(testLease/2, c.network.heal)
+		if err := c.confirmOff("n2", "n1"); err != nil {
+			c.t.Errorf("n3 runs, but the statement about n1 is refused: %v", err)
+		}
+	}, withFiles)
+}
+
 func TestFailoverAsksTheFenceDeviceFirst(t *testing.T) {
 	for name, c := range map[string]struct {
 		state     levels.FenceState

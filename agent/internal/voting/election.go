@@ -28,8 +28,8 @@ type Election struct {
 	records Records
 	// active is the lease for CheckLease.
 	active atomic.Pointer[election.Lease]
-	// wake is the time of the machine's next step.
-	wake election.Instant
+	// wake is the time of the machine's next step. acquaintedAt is when each node that runs has answered its first queries.
+	wake, acquaintedAt election.Instant
 	// The fields sent… hold the newest events of their kind.
 	sentReadiness election.ReadinessChanged
 	sentLeft      []levels.NodeID
@@ -51,7 +51,7 @@ func New(c *core.Core, records Records, step func(election.Event) error) *Electi
 func (e *Election) Start(options election.Options) {
 	options.ViceLease, options.FenceRight = e.savedLease(e.records.Vice), e.savedLease(e.records.FenceRight)
 	e.sentReadiness.Readiness, e.serving = options.Readiness, options.Serving || options.Lease.Term != 0
-	e.Machine = election.New(options)
+	e.Machine, e.acquaintedAt = election.New(options), options.Now.Add(2*options.Config.Lease)
 }
 
 // Ignores reports whether the event is a message of another cluster than Target.

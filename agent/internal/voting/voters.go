@@ -72,7 +72,9 @@ func (e *Election) Request(ctx context.Context, event election.Event, what, by s
 		isFinal := false
 		if err := e.Tasks.Do(ctx, func() {
 			refusal = e.Step(event)
-			if isFinal = !errors.Is(refusal, election.ErrPending) || time.Now().After(end); isFinal {
+			isEarly := errors.Is(refusal, election.ErrSilent) && e.Now < e.acquaintedAt // the refusal would call running nodes silent
+			isPending := isEarly || errors.Is(refusal, election.ErrPending)
+			if isFinal = !isPending || time.Now().After(end); isFinal {
 				e.LogRequest(what, by, refusal)
 			}
 		}); err != nil {

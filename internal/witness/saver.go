@@ -27,6 +27,22 @@ type saver struct {
 	savedVoter election.VoterID
 	saves      uint64
 	disk       Disk
+	// candidate is the last node that has asked for a pre-vote. It counts as waiting until candidateUntil.
+	candidate      election.NodeID
+	candidateUntil election.Instant
+}
+
+// watchCandidate tests the disk once a lease while a master lives beside a candidate that does not hear it. That master may let go, and
+// nobody would be elected again with a failed disk. An ordinary takeover has no such renewals, so no test delays its vote.
+func (v *Voter) watchCandidate(m *election.Message) {
+	const leases = 3 // a refused candidate asks again when the promise to the master would end
+	isContested := m.From != v.candidate && v.now < v.candidateUntil
+	switch {
+	case m.Kind == election.KindPreVote:
+		v.candidate, v.candidateUntil = m.From, v.now.Add(leases*v.config.Lease)
+	case m.Kind == election.KindRenew && isContested && v.disk == DiskWorks:
+		v.saveAt = min(v.saveAt, v.savingSince.Add(v.config.Lease))
+	}
 }
 
 // slowAt is when the running save has taken so long that an election may fail.

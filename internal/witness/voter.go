@@ -182,6 +182,7 @@ func (v *Voter) receiveMessage(s *session, f *Frame) {
 	if m.From != s.hello.Node || isBallot && v.isEarly() || !v.route(s, m.Cluster) {
 		return
 	}
+	v.watchCandidate(m)
 	result := v.machine.Step(v.now, election.Received{Message: *m})
 	if state := v.machine.State(); m.Cluster == state.Cluster {
 		s.isMember = m.Cluster != 0 // the message may have made it one

@@ -187,6 +187,25 @@ func TestVoterReportsItsDiskBeforeAVoteNeedsIt(t *testing.T) {
 	}
 }
 
+func TestVoterTestsItsDiskWhileTheMasterCouldLetGo(t *testing.T) {
+	t.Parallel()
+	g := newGate("n1", "the key of the cluster")
+	r := followingRig(t, g)
+	r.send(1, renewal(g, 2))
+	r.send(2, g.Outgoing(message(election.KindProbe, "n2", 3, 3))) // the voter saves that name
+	r.disk = DiskFull
+	for round := range election.Round(3) {
+		r.pass(time.Second)
+		r.send(1, renewal(g, 3+round))
+	}
+	if r.send(2, g.Outgoing(message(election.KindPreVote, "n2", 3, 4))); r.voter.Status().Disk != DiskWorks {
+		t.Error("a renewal or a pre-vote alone has caused a save")
+	}
+	if r.send(1, renewal(g, 6)); r.voter.Status().Disk != DiskFull {
+		t.Errorf("beside a master and a candidate, the disk %v", r.voter.Status().Disk)
+	}
+}
+
 func TestCopyOfTheClusterDoesNotDisplaceAMember(t *testing.T) {
 	t.Parallel()
 	g := newGate("n1", "the key of the cluster")

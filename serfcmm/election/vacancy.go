@@ -108,16 +108,16 @@ func (p *peer) lacksDisk() bool { return p.cannotSave || p.resignation == Resign
 
 // twinHeardAt returns the time of the other node's last message that promises a master, or 0. Without a master that takes an answer,
 // because a node that does not hear this one gives no vote. Nor does one that has lost its state, or whose disk fails. A node that can
-// save goes first.
+// save goes first, unless clients reach only this one.
 func (m *Machine) twinHeardAt() Instant {
 	switch p := m.peers[m.Twin()]; {
 	case p.cluster != 0, p.hasRecord && m.knowsMaster():
 		return p.lastMessageAt
 	case !p.hasRecord:
 		return 0
-	case m.isUnsaved():
+	case m.isUnsaved() && (m.readiness.isUnreachable() || !p.readiness.isUnreachable()):
 		return min(p.lastMessageAt, m.freeSince.Add(time.Duration(1+m.position(m.config.Self))*m.config.Lease/2))
-	case p.lacksDisk():
+	case m.isUnsaved(), p.lacksDisk():
 		return min(p.lastMessageAt, m.freeSince)
 	default:
 		return max(min(p.lastMessageAt, m.freeSince), p.reportedAt)

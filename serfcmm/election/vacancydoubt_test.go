@@ -183,3 +183,17 @@ func TestMasterWithoutALinkLeavesTheRoleToANodeWithoutADisk(t *testing.T) {
 	p.probe(3*pairLease, election.FoundNoLink, election.FoundVacant)
 	p.requireMasters("n2")
 }
+
+func TestNodeWithoutADiskGivesWayOnlyToAReachableOne(t *testing.T) {
+	t.Parallel()
+	for want, first := range map[string]election.Readiness{"": fit(), "n2": withoutGateway()} {
+		p := newTwins(t, provenMark)
+		p.breakDisk()
+		p.mustStep("n1", election.ReadinessChanged{Readiness: first})
+		p.release("n1", election.ReleaseRequested{LetsGo: true})
+		p.probe(3*pairLease/4, election.FoundNoLink, election.FoundVacant)
+		p.requireMasters("")
+		p.probe(3*pairLease/4, election.FoundNoLink, election.FoundVacant)
+		p.requireMasters(want)
+	}
+}

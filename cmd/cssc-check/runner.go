@@ -104,11 +104,11 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 	case unit.ActiveState == "active" || unit.ActiveState == "reloading" || unit.ActiveState == "refreshing":
 		into.UnitStarted, into.IsReloading, into.CPUTime = time.Now().Add(-unit.Age), unit.ActiveState != "active", unit.CPUTime
 	case strings.HasPrefix(unit.SubState, "auto-restart"):
-		into.Failure, into.UnitStarted = name+" has exited and waits for its restart", time.Time{}
+		into.Failure, into.UnitStarted, into.HasExited = name+" has exited and waits for its restart", time.Time{}, true
 	case unit.LoadState == "not-found" && !order.IsMember:
 		into.Failure = name + " does not exist; correct the unit of the check"
 	case unit.ActiveState == "failed" && !order.IsMember:
-		into.Failure, into.UnitStarted = name+" has failed", time.Time{}
+		into.Failure, into.UnitStarted, into.HasExited = name+" has failed", time.Time{}, true
 	default:
 		into.Idle = name + " is " + unit.ActiveState
 	}

@@ -24,6 +24,8 @@ type Attempt struct {
 	UnitStarted time.Time
 	// IsReloading means that the unit is busy with a reload, whose time systemd limits.
 	IsReloading bool
+	// HasExited means that the unit has no process, so it is not at work, whatever this attempt and earlier ones have seen.
+	HasExited bool
 	// CPUTime is what the unit has used so far, or 0 if that was not read.
 	CPUTime time.Duration
 }
@@ -52,7 +54,9 @@ func New(order checkwire.Order) *Machine {
 // Step counts an attempt.
 func (m *Machine) Step(a Attempt) {
 	isRestarted := !m.attemptedAt.IsZero() && a.UnitStarted.After(m.attemptedAt)
-	if a.Kind == "" && m.cpuTime > 0 && a.CPUTime > m.cpuTime { // it may obey SIGTERM, and save its data
+	if a.HasExited {
+		a.Kind, m.result.Failure = "", ""
+	} else if a.Kind == "" && m.cpuTime > 0 && a.CPUTime > m.cpuTime { // it may obey SIGTERM, and save its data
 		a.Kind = levels.CheckBusy
 	}
 	if m.attemptedAt, m.cpuTime = a.At, a.CPUTime; a.Idle != "" {

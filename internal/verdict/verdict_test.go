@@ -11,7 +11,8 @@ import (
 )
 
 // play steps the machine once a second. "+" passes, "-" gets no answer, "b" a 502, "r" none during a reload, "." finds the unit stopped,
-// and "S" is a start of the unit before the next attempt. The result has the first letter of each state, or "b" for a failed backend.
+// "x" finds it crashed, and "S" is a start of the unit before the next attempt. The result has the first letter of each state, "b" for a
+// failed backend, or "c" for a failed command.
 func play(order checkwire.Order, attempts string) (states string, last checkwire.Result) {
 	order.Check = config.HealthCheck{Unit: "a.service", Fall: 3, Rise: 2, StartPeriod: 4 * time.Second}
 	m, next := New(order), Attempt{At: time.Unix(1000, 0)}
@@ -23,8 +24,9 @@ func play(order checkwire.Order, attempts string) (states string, last checkwire
 			continue
 		}
 		next.At, next.Idle, next.IsReloading = next.At.Add(time.Second), map[rune]string{'.': "off"}[step], step == 'r'
-		next.Failure = map[rune]string{'-': "refused", 'r': "timeout", 'b': "502"}[step]
-		next.Kind = map[rune]levels.CheckFailure{'b': levels.CheckBackendFailed}[step]
+		next.Failure = map[rune]string{'-': "refused", 'r': "timeout", 'b': "502", 'x': "exited"}[step]
+		next.Kind = map[rune]levels.CheckFailure{'b': levels.CheckBackendFailed, 'x': levels.CheckCommandFailed}[step]
+		next.HasExited = step == 'x'
 		m.Step(next)
 		letters = append(letters, (string(m.Result().Failure) + string(m.Result().State))[0])
 	}
@@ -50,6 +52,8 @@ func TestVerdict(t *testing.T) {
 		{"a reload is no failure", "+rrrrrr---", "pppuuuuuuf"},
 		{"one answer among the failures is no silence", "+-b-", "pppb"},
 		{"a proxy that falls silent needs fall failures", "+bbb--b---", "pppbbbbbbf"},
+		{"a unit that has exited is not at work", "+bxx", "pppf"},
+		{"an exit ends the work at once", "+bbbx", "pppbf"},
 	} {
 		if got, _ := play(checkwire.Order{StartTimeout: 8 * time.Second}, c.attempts); got != c.states {
 			t.Errorf("%s: %s gives %s, want %s", c.name, c.attempts, got, c.states)

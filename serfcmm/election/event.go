@@ -121,7 +121,7 @@ type (
 	SuspectsChanged struct{ Suspects []Suspect }
 	// SuspectStopped reports a suspect's answer to a question of this master: nothing of the role runs there.
 	SuspectStopped struct{ Suspect Suspect }
-	// PauseWaived ends the pause of this node without a write. The other nodes stay bound until it resigns.
+	// PauseWaived ends the pause of this node without a write. The other nodes learn of it from its renewals or its resignation.
 	PauseWaived struct{}
 	// Rejected reports that a listed node runs and does not admit this one. The other fields describe that node, if it has told them.
 	Rejected struct {

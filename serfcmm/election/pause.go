@@ -10,8 +10,8 @@ import (
 
 // A pause is a long promise to one node. It is a clause of the value, so it is saved, ordered and inherited with that:
 //
-//   - A node that stores a pause supports no other node until its own count of the time has ended, or a newer value has replaced the
-//     pause. No release ends it, and no new term of the same node.
+//   - A node that stores a pause supports no other node until its own count of the time has ended, a newer value has replaced the
+//     pause, or the master has given it back. No release ends it, and no new term of the same node.
 //   - Each promise states how long its voter is still bound. The lease lasts as long as a quorum has stated for the present pause.
 //   - The master returns to the short lease before it saves a value that ends or replaces the pause.
 
@@ -143,6 +143,11 @@ func (m *Machine) followPause(renewal Message) {
 	}
 }
 
+// givesPauseBack reports whether the master has the pause in its value, and has returned to the short lease nevertheless. Rule 23.
+func (m *Machine) givesPauseBack(renewal Message) bool {
+	return m.IsPaused() && renewal.Released == renewal.Term && renewal.Stamp == m.state.Value.Stamp
+}
+
 // pausePromise is the lease that a voter's count of a pause supports.
 type pausePromise struct {
 	id    uint64
@@ -251,7 +256,7 @@ func (m *Machine) pausedVice() NodeID {
 	return ""
 }
 
-// waivePause ends the count of this node's own pause. No voter is free before it has heard this node resign. Rule 23.
+// waivePause ends the count of this node's own pause. Its next renewals free the voters, or else its resignation does. Rule 23.
 func (m *Machine) waivePause() error {
 	if !m.hasOwnPause() {
 		return requestError("end the pause", ErrNotMaster, "the pause is not for this node")
@@ -260,6 +265,7 @@ func (m *Machine) waivePause() error {
 		return err
 	}
 	m.endPause("this node cannot save a resume, and gives its pause up")
+	m.renewNow()
 
 	return nil
 }

@@ -135,8 +135,8 @@ func (p *smallCluster) requireLongLease(want bool) {
 	}
 }
 
-// Goal: a master that waives its pause returns to the short lease at once, and its voters stay bound until it has resigned.
-func TestWaivedPauseEndsWithTheResignation(t *testing.T) {
+// Goal: a master that waives its pause returns to the short lease at once, and frees its voters, so that they survive its loss.
+func TestWaiverFreesTheVoters(t *testing.T) {
 	t.Parallel()
 	p := newSavingCluster(t, false, "n2", "n3")
 	p.write(pauseMark)
@@ -149,11 +149,38 @@ func TestWaivedPauseEndsWithTheResignation(t *testing.T) {
 	p.requireLongLease(true)
 	p.mustStep("n1", election.PauseWaived{})
 	p.requireLongLease(false)
-	if p.run(2 * pairLease); !p.machines["n2"].IsPaused() {
-		t.Error("n2 is free before the resignation")
-	}
-	p.giveUp()
+	p.run(pairLease / 4)
+	p.switchOff("n1")
 	p.requireMaster("n2", 2*pairLease)
+}
+
+// Goal: a renewal without the pause frees a voter only if it is the newest one. The master's next process may rely on the pause again.
+func TestLateWaiverFreesNoVoter(t *testing.T) {
+	t.Parallel()
+	voter := startPausedVoter(nil, 1, second)
+	now := second
+	renew := func(round election.Round, released election.Term, echo uint64) []election.Message {
+		now += 10 * second // the voter forgets the silent master
+		renewal := question(election.KindRenew, "n1", 5)
+		renewal.Record = voter.State().Record.RecordNumber
+		renewal.Votes = []election.VoteShare{{ID: 1, Votes: 1}, {ID: 2, Votes: 1}, {ID: 3, Votes: 1}}
+		renewal.Stamp, renewal.Round, renewal.Released, renewal.Echo = voter.Value().Stamp, round, released, echo
+
+		messages := sent(voter.Step(now, election.Received{Message: renewal}))
+
+		return slices.DeleteFunc(messages, func(m election.Message) bool { return m.Kind != election.KindPromise })
+	}
+	answers := renew(1, 5, 0)
+	if len(answers) == 0 || answers[0].Echo == 0 || !voter.IsPaused() {
+		t.Fatalf("without the echo: got %+v, paused %t; want a request for it", answers, voter.IsPaused())
+	}
+	renew(3, 0, 0)
+	if renew(2, 5, answers[0].Echo); !voter.IsPaused() {
+		t.Error("a late renewal has ended the pause")
+	}
+	if renew(4, 5, answers[0].Echo); voter.IsPaused() {
+		t.Error("the newest renewal has not ended the pause")
+	}
 }
 
 // Goal: the voters change in a pause, and the lease is short from before their save until the new ones have answered.

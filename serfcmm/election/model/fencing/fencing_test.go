@@ -75,7 +75,7 @@ func scenarios() []scenario {
 		{
 			name: "retired pause", explore: three, setup: setup{terms: 2, versions: 4, pause: true, retire: true, goal: retiredStep},
 			quick: number{2, 2},
-			flaws: []flaw{pausedResigns},
+			flaws: []flaw{pausedResigns, lateWaiver},
 		},
 		{
 			name: "stuck in a pause", explore: three,

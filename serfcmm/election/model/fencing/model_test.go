@@ -72,6 +72,7 @@ const (
 	pausedResigns      flaw = "19 a node resigns during its own pause"
 	stuckIsRetired     flaw = "19 a node that cannot stop is retired without a power-off"
 	stuckMasterResigns flaw = "23 a master resigns as stuck while it has its lease"
+	lateWaiver         flaw = "23 a renewal that a later one has overtaken ends the pause"
 	probeBeforeVote    flaw = "20 an answer to a probe from before the last vote counts"
 	bothInherit        flaw = "20 an answer to a probe from before the own resignation counts"
 	probeOfMaster      flaw = "20 an answer to a probe from the own mastership counts"
@@ -139,7 +140,7 @@ func (f flaw) filter(v violation) violation {
 	switch f {
 	case anybodyFences, voteKeepsRight, changeAtOnce, replaceAtOnce, restartForgets, voteForThird, pauseInMemory,
 		masterResigns, candidateResigns, tornResigns, resignedFences, probeBeforeVote, bothInherit, probeOfMaster, otherRecord,
-		thirdElects, namedSuffices, ownFileOnly, laterPause, fallbackUnstored:
+		thirdElects, namedSuffices, ownFileOnly, laterPause, lateWaiver, fallbackUnstored:
 		want = twoMasters
 	case endlessRight, savedRight, commitAtOnce, olderStamp, savedFallback, resignedFallsBack, voteKeepsFallback, fallbackOnTie,
 		fallbackBesideThird:

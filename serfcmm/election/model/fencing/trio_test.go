@@ -16,7 +16,7 @@ type mastership struct {
 	short, long uint8 // promises for a lease, and until the end of the pause
 	isStored    bool  // a quorum has the present record
 	waited      uint8 // ticks since the election
-	hasWaived   bool  // the present pause, in memory; no other node learns of it
+	hasWaived   bool  // the present pause, in memory
 }
 
 type trioNode struct {
@@ -40,6 +40,8 @@ type trioMessage struct {
 	record      trioRecord
 	voter       id
 	short, long bool
+	// frees has a bit for each voter whose count a renewal ends: its master is not paused, and the voter has had no later one.
+	frees uint8
 }
 
 //nolint:recvcheck // the search calls moves and check on a copy
@@ -139,7 +141,11 @@ func (s *trio) receive(c *setup, i id, m trioMessage) trioMessage {
 	}
 	s.store(c, i, m.record, m.long)
 	n.promise(c, m.record.master, m.record.term)
-	m.voter, m.short = i, true
+	n.isPaused = n.isPaused && m.frees&(1<<i) == 0
+	if c.flaw != lateWaiver {
+		s.late.frees &^= 1 << i
+	}
+	m.voter, m.short, m.frees = i, true, 0
 
 	return m
 }
@@ -277,6 +283,9 @@ func (s *trio) renewals(c *setup, i, j id, move trioMove) {
 	}
 	if n.isMaster {
 		m := trioMessage{record: n.record, long: n.isPaused && !n.hasWaived}
+		if n.record.hasPause && !m.long {
+			m.frees = 1<<nodeA | 1<<nodeB | 1<<nodeC
+		}
 		exchange(m, "$2 answers a renewal of $1", "$2 receives a renewal of $1", "$2 answers $1; the answer is delayed")
 		move(true, "a renewal of $1 is delayed", func(t *trio, _ *trioNode) { t.late = m })
 	}
@@ -364,7 +373,11 @@ func (s *trio) retiring(c *setup, move trioMove) {
 		giveUpPause(t)
 		n.hasWaived, n.long = true, 0
 	})
-	move(n.hasWaived, "the agent of A restarts", func(_ *trio, n *trioNode) { n.hasWaived = false })
+	move(n.hasWaived, "the agent of A restarts", func(t *trio, n *trioNode) {
+		if n.hasWaived = false; t.late.voter != nobody { // it answers a round of the last process
+			t.late = trioMessage{}
+		}
+	})
 	move(true, "A is off, as an operator or a device confirms", func(t *trio, n *trioNode) {
 		giveUpPause(t)
 		n.mastership, n.runs = mastership{}, false

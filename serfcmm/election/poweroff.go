@@ -121,7 +121,7 @@ func (m *Machine) suspectTarget() target {
 func (m *Machine) stuckVoter() Identity {
 	for _, id := range m.config.Fenceable {
 		isCurrent := m.isPresent(id) || m.powerOff.attempt.Node == id // else the silence after the power-off would cancel its attempt
-		if m.resignationOf(id) != ResignsStuck || !isCurrent || !m.readiness.servesAnything() {
+		if m.resignationOf(id) != ResignsStuck || !isCurrent || !m.readiness.mayReplace(m.peers[id].readiness) {
 			continue
 		}
 		if voter := (Identity{id, m.peers[id].voter}); m.Retirement(voter, m.state.Record.Term) != EvidenceReport { // else it boots already

@@ -103,7 +103,7 @@ func (m *Machine) yieldIfStuck() {
 		}
 		other := m.peers[id].readiness
 
-		wouldPowerOff := m.peers[id].features >= featureResignation && other.Qualified && other.servesAnything()
+		wouldPowerOff := m.peers[id].features >= featureResignation && other.Qualified && other.mayReplace(m.readiness)
 
 		return wouldPowerOff && (!m.progress.Ready || m.readiness.servesWorseThan(other))
 	}

@@ -158,6 +158,17 @@ func TestStuckMasterIsPoweredOff(t *testing.T) {
 	}
 }
 
+func TestSilentGatewayDoesNotProtectAStuckMaster(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2")
+	p.mustStep("n2", election.ReadinessChanged{Readiness: withoutGateway()})
+	p.run(pairLease)
+	p.mustStep("n1", election.ReadinessChanged{Readiness: withoutGateway(), CannotStop: true})
+	p.requireMaster("", 3*pairLease)
+	p.confirmPowerOff()
+	p.requireMaster("n2", 2*pairLease)
+}
+
 // Goal: of three voters only the vice powers a stuck master off, and the confirmation lets the others elect at once.
 func TestOneNodePowersOffAStuckMaster(t *testing.T) {
 	t.Parallel()

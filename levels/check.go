@@ -104,7 +104,7 @@ func (m *Machine) answeredPorts() (bits uint8) {
 }
 
 // mayShareSilence reports whether the fault is that of a port, and nothing shows that the peer's is better. It may know nobody to ask, or
-// run a version that does not ask.
+// run a version that does not ask. An unheard peer cannot tell, and has asked nobody if it was out of service at its last message.
 func (m *Machine) mayShareSilence(peer *PeerState, fault *localFault) bool {
-	return m.portBit(fault.check.Name)&^peer.Standing.Answered != 0
+	return !peer.MayClaim && m.portBit(fault.check.Name)&^peer.Standing.Answered != 0
 }

@@ -59,7 +59,7 @@ func (m *Machine) endLettingGo() { m.lettingGoUntil = 0 }
 // it does not. That is never so if either of them needs the vote of the other.
 func (m *Machine) MayClaim(id NodeID) bool {
 	p := m.peers[id]
-	isCandidate := p != nil && m.mayPromote(id) && !p.isRuledOut() // else the services would stop in vain
+	isCandidate := p != nil && m.mayPromote(id) && !m.isRuledOut(id) // else the services would stop in vain
 	if !isCandidate || !m.isMaster() || m.IsPaused() {
 		return false
 	}
@@ -72,12 +72,12 @@ func (m *Machine) MayClaim(id NodeID) bool {
 	return m.isElectorate(hears) && m.isQuorum(votes)
 }
 
-// isRuledOut reports whether the node is known to take no role.
-func (p *peer) isRuledOut() bool {
-	isLocked := p.lastMessageAt != 0 && !p.readiness.Qualified && !p.readiness.InBackoff
-	isGone := p.isOff || p.leaving || p.removed
+// isRuledOut reports whether the node is known to take no role. A silent one may have been started or unlocked since its last message.
+func (m *Machine) isRuledOut(id NodeID) bool {
+	p := m.peers[id]
+	declines := p.leaving || !p.readiness.Qualified && !p.readiness.InBackoff
 
-	return isLocked || isGone
+	return p.isOff || p.removed || declines && m.isPresent(id)
 }
 
 // HasCandidate reports whether another node that has answered within a lease could follow this master.

@@ -141,6 +141,19 @@ func TestNoNodeClaimsWithoutAProofOrInAPause(t *testing.T) {
 	}
 }
 
+func TestLockedNodeMayClaimOnceItIsSilent(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.lock("n2")
+	if p.run(pairLease); p.machines["n1"].MayClaim("n2") {
+		t.Error("n2 may claim the role while it says that it is locked")
+	}
+	p.isCut = true
+	if p.probe(3*pairLease, election.FoundVacant, election.FoundOccupied); !p.machines["n1"].MayClaim("n2") {
+		t.Error("n2 may not claim the role, although it may have been unlocked unheard")
+	}
+}
+
 // Goal: a node that receives nothing neither deposes the master, nor keeps the other one from following it.
 func TestDeafNodeHoldsNobodyBack(t *testing.T) {
 	t.Parallel()

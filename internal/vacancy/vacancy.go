@@ -77,10 +77,13 @@ func unansweredText(known agreed.Probe) string {
 		"if the network does not pass these requests, use a witness or fence devices"
 }
 
-// Judge returns what the result of a probe for a silent node means, and whether that node itself has answered.
+// Judge returns what the result of a probe for a silent node means, and whether that node itself has answered. An answer counts as a
+// passed test, because no other test runs while the nodes are out of touch.
 func (t *Test) Judge(known agreed.Probe, checks []levels.CheckView, result addressunit.ProbeResult) (_ election.Finding, isTwin bool) {
 	switch {
 	case result.User != "" && result.User != known.Stranger:
+		t.flaw = ""
+
 		return election.FoundOccupied, result.User == t.twin
 	case result.User != "", result.Doubt != "":
 		return election.FoundDoubtful, false

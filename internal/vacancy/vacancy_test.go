@@ -83,6 +83,10 @@ func TestJudge(t *testing.T) {
 	if got, _ := test.Judge(known, nil, answerOf("")); got != election.FoundDoubtful {
 		t.Errorf("got %v after a failed test", got)
 	}
+	test.Judge(known, nil, answerOf(twin))
+	if got, _ := test.Judge(known, nil, answerOf("")); got != election.FoundVacant {
+		t.Errorf("got %v after the master has answered again", got)
+	}
 }
 
 func TestOnlyACheckOfTheNetworkThatCanPassCastsDoubt(t *testing.T) {

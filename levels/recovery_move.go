@@ -198,6 +198,9 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 		return at
 	}
 	noticed := since.Add(m.checkTiming(fault).FallLag)
+	if peer.AbleSince > since { // an agent that was stopped returns with its old verdicts
+		noticed = max(noticed, peer.AbleSince.Add(m.checkTiming(fault).RiseLag))
+	}
 	if fault.handicap <= handicapHalfService || m.state.Config.Compat.Has(CompatDelayMoves) {
 		noticed = noticed.Add(settleTime)
 	}

@@ -178,7 +178,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	locks, heir := []string{fmt.Sprintf(advice.LockByForce, report.Node)}, levels.NodeID("")
 	for i := range report.Nodes {
 		switch node := &report.Nodes[i]; {
-		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp:
+		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp && !r.Facts.WitnessHasCandidate:
 		case len(node.OutOfSync) > 0:
 			heir = cmp.Or(heir, node.Node)
 		case !node.Qualified:

@@ -29,6 +29,8 @@ var nodePattern = regexp.MustCompile(`\bn\d\b`)
 type advice struct {
 	machine *machine
 	step    history.Step
+	// switchOff is the machine that the text says to switch off first, or nil.
+	switchOff *machine
 }
 
 func (a advice) String() string { return a.machine.name + "# " + a.step.String() }
@@ -40,7 +42,12 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 		"voter ", "voter-", "service start ", "service-start unit=")
 	for _, match := range commandPattern.FindAllStringSubmatch(text, -1) {
 		fields := strings.Fields(toStep.Replace(match[2] + match[3]))
-		next := advice{cmp.Or(s.world.machine(strings.TrimPrefix(match[1], "on ")), m), history.Step{Kind: fields[0], Words: fields[1:]}}
+		next := advice{
+			machine: cmp.Or(s.world.machine(strings.TrimPrefix(match[1], "on ")), m), step: history.Step{Kind: fields[0], Words: fields[1:]},
+		}
+		if strings.Contains(text, "switch it off, then "+match[0]) {
+			next.switchOff = s.world.machine(next.step.Option("fenced"))
+		}
 		switch {
 		case match[1] == "there":
 			next.machine = cmp.Or(s.world.machine(nodePattern.FindString(text)), m)
@@ -114,6 +121,13 @@ func (s *session) tryCommands() {
 		})
 		if i < 0 || s.isDone() {
 			break
+		}
+		if off := list[i].switchOff; off != nil && off.system != nil {
+			j.noteFault()
+			off.powerOff()
+			s.world.await(j.calmTime(), s.isDone)
+
+			continue
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)

@@ -55,6 +55,10 @@ func (m *machine) talksTo(other *machine) bool {
 	return m.agent() != nil && other.agent() != nil && (m == other || m.listener() != nil && other.listener() != nil) && m.hasClearLink(other)
 }
 
+func (m *machine) isCutOff() bool {
+	return m.world.find(func(other *machine) bool { return other != m && other.talksTo(m) }) == nil
+}
+
 // reference returns the settings of the newest generation of cssc.toml on any disk. They are nil if no disk has one.
 func (j *judge) reference() history.Settings {
 	newest := j.world.machines[0]
@@ -92,7 +96,7 @@ func (j *judge) hasMajority(m *machine) bool {
 	switch {
 	case m.agent() == nil || s == nil || s["nodes"] == m.name:
 		return m.agent() != nil && s != nil
-	case j.ever["available"] && !m.hasLease() && j.world.find(func(other *machine) bool { return other != m && other.talksTo(m) }) == nil:
+	case j.ever["available"] && !m.hasLease() && m.isCutOff():
 		return false // even a sole voter needs a probe
 	case len(voters) == 0: // the founding takes all nodes, with one file
 		return j.world.find(func(other *machine) bool {
@@ -155,8 +159,8 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 // couldServe reports whether cssc could let the machine serve, without an operator and without a risk.
 func (j *judge) couldServe(m *machine, service string) bool {
 	o := &j.world.operator
-	if !j.isHealthy(m, service) || o.mayBePaused() || o.nodes[m.index].lock != lockClear || o.nodes[m.index].mayHaveLeft ||
-		m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
+	if !j.isHealthy(m, service) || o.mayBePaused() || o.hasMissedResume(m) || o.nodes[m.index].lock != lockClear ||
+		o.nodes[m.index].mayHaveLeft || m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
 		return false
 	}
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) {

@@ -260,7 +260,7 @@ func (s shell) resume(ctx context.Context) error {
 		return err
 	})
 	if err == nil && s.pausedUntil == before {
-		s.pausedUntil = 0
+		s.noteResume()
 	}
 
 	return err

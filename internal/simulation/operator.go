@@ -57,6 +57,8 @@ type nodeOrders struct {
 	locksOpen int
 	// mayHaveLeft reports a shutdown, after which the node was neither booted nor started.
 	mayHaveLeft bool
+	// pausedUntil is the end of a pause whose resume no other node could pass on to this one.
+	pausedUntil time.Duration
 	// absence is nil unless the node was declared off, and has not been in contact with a member since.
 	absence *absence
 }
@@ -73,6 +75,21 @@ func (o *operator) facts() []string {
 }
 
 func (o *operator) mayBePaused() bool { return o.world.now() < o.pausedUntil }
+
+// noteResume ends the pause, except on the nodes that are cut off.
+func (o *operator) noteResume() {
+	for _, m := range o.world.machines {
+		if m.isCutOff() {
+			o.nodes[m.index].pausedUntil = max(o.nodes[m.index].pausedUntil, o.pausedUntil)
+		}
+	}
+	o.pausedUntil = 0
+}
+
+// hasMissedResume reports whether the machine was cut off at a resume, still is, and has the pause on its disk.
+func (o *operator) hasMissedResume(m *machine) bool {
+	return o.world.now() < o.nodes[m.index].pausedUntil && m.isCutOff() && m.state.vote != nil && m.state.vote.Pause.End != 0
+}
 
 func (o *operator) noteBoot(m *machine) { o.nodes[m.index].mayHaveLeft = false }
 

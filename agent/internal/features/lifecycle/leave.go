@@ -1,7 +1,9 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
@@ -19,10 +21,15 @@ type leavePart struct {
 	// votesFor is the master that needs the vote; leaveAt is the time at which the node leaves anyway.
 	votesFor levels.NodeID
 	leaveAt  levels.Instant
+	// abandonAt is when this node stops waiting for a master that shows no shutdown of all nodes, or 0.
+	abandonAt levels.Instant
 }
 
 // leaveLeases bounds, in leases, how long a leaving node waits until the master can do without its vote.
 const leaveLeases = 4
+
+// abandonDelay outlasts the time that gossip needs to show that a shutdown of all nodes has begun.
+const abandonDelay = 10 * time.Second
 
 // endShutdown ends a shutdown, at once or when the vote is no longer needed.
 func (f *Feature) endShutdown(action levels.LeaveCluster) {
@@ -47,7 +54,7 @@ func (p *leavePart) begin(action levels.LeaveCluster) bool {
 	if p.pending != nil || p.Facts.IsLeaving {
 		return false
 	}
-	p.pending, p.votesFor = &action, p.Election.Master()
+	p.pending, p.votesFor, p.abandonAt = &action, p.Election.Master(), 0
 	p.leaveAt = p.Clock().Add(p.Config().Shutdown.Timeout)
 	if !action.KeepVoting {
 		p.leaveAt = p.Clock().Add(leaveLeases * p.Config().Mastership.Lease)
@@ -79,7 +86,21 @@ func (p *leavePart) stayUp() {
 }
 
 func (p *leavePart) deadline() levels.Instant {
-	return timers.If(p.pending != nil && !p.Role.WaitsForSystemd(), p.leaveAt)
+	return timers.If(p.pending != nil && !p.Role.WaitsForSystemd(), p.leaveAt.Earlier(p.abandonAt))
+}
+
+// followMaster makes the shutdown an ordinary one if the shutdown of all nodes has failed. The master then goes on serving, and this
+// node would wait for it until shutdown.timeout.
+func (p *leavePart) followMaster() {
+	now, master := p.Clock(), p.GossipState(p.Election.Master())
+	isServing := master.Alive && master.State == levels.StateUp && master.Operation != levels.OperationClusterShutdown
+	if !p.pending.KeepVoting || !isServing {
+		p.abandonAt = 0
+	} else if p.abandonAt = cmp.Or(p.abandonAt, now.Add(abandonDelay)); now >= p.abandonAt {
+		p.pending.KeepVoting, p.abandonAt = false, 0
+		p.leaveAt = now.Add(leaveLeases * p.Config().Mastership.Lease)
+		p.Role.SendReadiness()
+	}
 }
 
 // endWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
@@ -87,6 +108,7 @@ func (p *leavePart) endWhenFree() {
 	if p.pending == nil {
 		return
 	}
+	p.followMaster()
 	if p.Role.MustStay() {
 		p.leaveAt = max(p.leaveAt, p.Clock().Add(leaveLeases*p.Config().Mastership.Lease))
 		p.shutdown.endWithoutLeaving(*p.pending)

@@ -47,6 +47,7 @@ func (l *loop) describe() *host.Report {
 			describe(report)
 		}
 	}
+	l.Role.ExplainDelay(report.Status)
 	report.Diagnosis = report.Found.List(view.Node)
 	report.Problems = append([]string{}, levels.ProblemTexts(report.Diagnosis)...)
 	reported, isReported := l.Roster.ReportedOutage(report.Master)

@@ -1,6 +1,7 @@
 package mastership
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -58,6 +59,8 @@ type Hold struct {
 	Yields Yields
 	// Problem is what the other nodes show beside this one. It is zero for a wait that is usual.
 	Problem levels.Problem
+	// Wait says in this node's status why a hold on Start without a problem delays the role, as in "first loads its configuration".
+	Wait string
 }
 
 // Holds are all holds of one moment.
@@ -73,6 +76,15 @@ func (holds Holds) blocked() (steps Steps) {
 
 // Block reports whether a hold blocks a step.
 func (holds Holds) Block(step Steps) bool { return holds.blocked()&step != 0 }
+
+// StartDelay says why an elected node does not start the role, or is empty.
+func (holds Holds) StartDelay() string {
+	if at := slices.IndexFunc(holds, func(hold Hold) bool { return hold.Blocks&Start != 0 }); at >= 0 {
+		return cmp.Or(holds[at].Problem.Text, holds[at].Wait)
+	}
+
+	return ""
+}
 
 // BarsTakeover reports whether a node that shows a problem of this kind does not take over from a master. Of a hold, only the problem
 // reaches the other nodes, so a new one that lasts and blocks Stand, Start or Promote needs its kind here.

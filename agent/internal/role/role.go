@@ -3,6 +3,7 @@
 package role
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -84,6 +85,14 @@ func (r *Role) Reason() levels.Problem {
 	return append(r.holds(),
 		mastership.Hold{Problem: clusterview.DescribeLocal(r.View, r.backoffText, nil)}, mastership.Hold{Problem: r.Disk.VoteProblem()},
 	).Reason()
+}
+
+// ExplainDelay gives a status without a master its reason if this node is elected, and has not started the role. The election then has none.
+func (r *Role) ExplainDelay(status *levels.Status) {
+	if status.Master == "" && status.Why == "" && r.IsElected() {
+		status.Why = "no master: this node is elected, and " + cmp.Or(r.holds().StartDelay(), "is about to start the role")
+		status.WhyKind = levels.ProblemNoMaster
+	}
 }
 
 // backoffText is the end of a back-off as a time of day.

@@ -162,7 +162,7 @@ func (p *filePart) hold() mastership.Hold {
 	case !p.holdsMaster():
 		return mastership.Hold{}
 	case !p.hasFailed():
-		return mastership.Hold{Blocks: mastership.Start}
+		return mastership.Hold{Blocks: mastership.Start, Wait: "first loads the agreed configuration"}
 	default:
 		return mastership.Hold{
 			Blocks: mastership.Start | mastership.Stand, Keeps: mastership.KeepsMaster, Yields: mastership.YieldsNow,

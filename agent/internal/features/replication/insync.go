@@ -263,7 +263,8 @@ func (p *inSyncPart) holdsMaster() bool { return p.mustReset() || !p.Election.Ma
 // hold yields if this node is elected without the data, and has forgotten the operator's permission in a restart.
 func (p *inSyncPart) hold() (hold mastership.Hold) {
 	if p.Role.IsElected() && p.holdsMaster() {
-		if hold.Blocks = mastership.Start; !p.Election.Machine.HasAcceptedLoss() {
+		hold.Blocks, hold.Wait = mastership.Start, "waits until the in-sync sets list it"
+		if !p.Election.Machine.HasAcceptedLoss() {
 			hold.Yields = mastership.YieldsNow
 		}
 	}

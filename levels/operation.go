@@ -45,7 +45,8 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 
 		return nil
 	}
-	if m.isUnlockBesideStart(ev) {
+	isBesideStart := m.changesLockBesideStart(ev)
+	if isBesideStart {
 		defer func() { m.state.Operation = running }()
 	} else if running != nil {
 		m.finishOperation(ResultCanceled, fmt.Sprintf("replaced by operation %d, %v by %s", op.ID, op.Kind, op.By))
@@ -56,6 +57,10 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 	m.result.ID = uint64(op.ID)
 	m.emit(ReportOperationStarted{Operation: m.operationView(op)})
 	m.beginOperation(ev)
+	if isBesideStart && ev.Kind == OperationDisqualify { // init has not begun, so there is nothing to stop
+		m.setQualified(false)
+		m.finishOperation(ResultDone, "")
+	}
 
 	return nil
 }

@@ -63,7 +63,7 @@ func obstacle(kind ProblemKind, text string, commands ...string) []Problem {
 // replace it.
 func (m *Machine) conflictingOperation(ev OperationRequested) string {
 	running := m.state.Operation
-	if running == nil || m.isUnlockBesideStart(ev) {
+	if running == nil || m.changesLockBesideStart(ev) {
 		return ""
 	}
 	if ev.Kind == OperationShutdown && (running.Kind != OperationShutdown || running.AwaitsStandbys || ev.isForced()) {
@@ -80,12 +80,13 @@ func (m *Machine) conflictingOperation(ev OperationRequested) string {
 		running.ID, running.Kind, running.By, m.now.Sub(running.Started), step, advice)
 }
 
-// isUnlockBesideStart reports whether the request unlocks a node whose start still waits, perhaps for the master that the lock prevents.
-// Such an unlock ends at once, and the start continues.
-func (m *Machine) isUnlockBesideStart(ev OperationRequested) bool {
+// changesLockBesideStart reports whether the request unlocks a node whose start still waits, perhaps for the master that the lock
+// prevents, or applies a lock that the node has missed. Such a request ends at once, and the start continues.
+func (m *Machine) changesLockBesideStart(ev OperationRequested) bool {
 	running := m.state.Operation
+	changesLock := ev.Kind == OperationQualify || ev.Kind == OperationDisqualify && ev.By == ByClusterState
 
-	return ev.Kind == OperationQualify && running != nil && running.Kind == OperationStart && m.state.State == StateJoining
+	return changesLock && running != nil && running.Kind == OperationStart && m.state.State == StateJoining
 }
 
 // validateArguments checks the arguments, independent of the state.

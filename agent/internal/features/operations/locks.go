@@ -3,6 +3,7 @@ package operations
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -34,9 +35,15 @@ func changesLock(kind levels.OperationKind) bool {
 	return kind == levels.OperationDisqualify || kind == levels.OperationQualify
 }
 
-// reconcileLock runs between the operations of this node.
+// reconcileLock runs between the operations of this node. A forgotten lock does not wait for the end of a start, because that start
+// may be waiting for the master that the lock prevents.
 func (f *Feature) reconcileLock(now levels.Instant) {
-	f.locks.reconcile(now, f.Startup.AcceptsRequests && inProgress(f.View).ID == 0 && f.OwnText() == "")
+	running := inProgress(f.View)
+	isIdle := running.ID == 0 && f.OwnText() == ""
+	if running.Kind == levels.OperationStart && f.View.State == levels.StateJoining && f.locks.isForgotten() {
+		isIdle = len(slices.Collect(f.requestedOperations)) == 0
+	}
+	f.locks.reconcile(now, f.Startup.AcceptsRequests && isIdle)
 }
 
 func (p *lockPart) local() agreed.LocalLock {

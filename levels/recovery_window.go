@@ -110,7 +110,8 @@ func (m *Machine) prolongInterruption() {
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
 	isInPause := m.state.IsPaused && interruption.Until != 0
-	if interruption.IsActive || interruption.HasJob || isInPause || slices.ContainsFunc(interruption.Units, isAway) {
+	hasJob := interruption.HasJob && slices.ContainsFunc(interruption.Units, m.hasEnded) // nothing reports the end of a removed unit's job
+	if interruption.IsActive || hasJob || isInPause || slices.ContainsFunc(interruption.Units, isAway) {
 		m.noteInterruption()
 	}
 }

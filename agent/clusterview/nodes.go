@@ -70,6 +70,8 @@ func (b *builder) why(nodes []levels.NodeView) (string, levels.Problem) {
 		return "no master; this node is no candidate: " + local.Text + b.pauseEffect(), local
 	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified:
 		return "no master; this node is no candidate: " + local.Text, local
+	case local.Kind == levels.ProblemConfigNotInstalled && b.lacksQuorumAsServer(nodes): // it would refuse the failover that the election names
+		return "no master; this node is no candidate: " + local.Text, local
 	case paused != "":
 		return paused, levels.NewProblem(levels.ProblemNoMaster, paused)
 	case b.Election.Why != "":
@@ -79,6 +81,12 @@ func (b *builder) why(nodes []levels.NodeView) (string, levels.Problem) {
 	default:
 		return "", levels.Problem{}
 	}
+}
+
+// lacksQuorumAsServer reports whether this node is eligible, and has neither a master nor a majority.
+func (b *builder) lacksQuorumAsServer(nodes []levels.NodeView) bool {
+	return b.Election.Cause == election.CauseNoQuorum && b.Election.Master == "" &&
+		slices.ContainsFunc(nodes, func(node levels.NodeView) bool { return node.Self && node.Eligible })
 }
 
 func causeKind(cause election.Cause) levels.ProblemKind {

@@ -29,6 +29,9 @@ func (p *filePart) failure() string {
 // report sets the problem of a node whose active configuration is not the agreed one.
 func (p *filePart) report(found *problems.Registry) {
 	switch {
+	case p.err != nil && p.isRemoved():
+		found.Set(topicInstall, levels.ProblemConfigNotInstalled, fmt.Sprintf("generation %d of the configuration has removed this node; "+
+			"run here: systemctl disable --now cssc-agent", p.Register.Stored().Configuration.Generation), "cssc config show")
 	case p.err != nil:
 		found.Set(topicInstall, levels.ProblemConfigNotInstalled, p.failure()+"; the agent tries again", "cssc config show")
 	case p.isRunning || p.isOutstanding() || p.Config().ClusterOfOne() || p.generation() == 0 || p.installed.Digest == "":
@@ -41,6 +44,13 @@ func (p *filePart) report(found *problems.Registry) {
 			"of the cluster; load the same text on the other nodes, or run: %s; to see the agreed text: cssc config show",
 			p.installed.Generation, applyOwnFile), applyOwnFile, "cssc config show")
 	}
+}
+
+// isRemoved reports whether the stored configuration lists other nodes, and not this one.
+func (p *filePart) isRemoved() bool {
+	listed := p.Register.Stored().Configuration.Addresses
+
+	return len(listed) > 0 && len(listed[p.Self()]) == 0
 }
 
 // loadedGeneration returns the earlier generation whose text this node has loaded, as after a restore of /etc, or 0.

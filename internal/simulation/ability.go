@@ -134,12 +134,23 @@ func (j *judge) canVote(voter, candidate *machine) bool {
 		(isListed || voter.isWitness() && voter.isMemberWith(candidate))
 }
 
+// knowsItsRemoval reports whether the cluster state on the machine's disk has a later configuration than its file, without the machine.
+func (m *machine) knowsItsRemoval() bool {
+	if m.state.vote == nil {
+		return false
+	}
+	state, err := agreed.Decode(m.state.vote.Value)
+	c := &state.Configuration
+
+	return err == nil && c.Generation > m.state.applied.Generation && len(c.Addresses) > 0 && len(c.Addresses[m.id()]) == 0
+}
+
 // isHealthy reports whether the machine has all that it needs to run a service.
 func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
 		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() ||
-		m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
+		m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() || m.knowsItsRemoval() {
 		return false
 	}
 	if own.Has("address") && m.findsStranger(history.MasterAddress) && !m.system.holds(history.MasterAddress) {

@@ -36,7 +36,7 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 	isFree := o.nodes[m.index].lock == lockClear && !o.nodes[m.index].mayHaveLeft && !m.system.isPreparing && !m.system.process.hasLeft()
 
 	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
-		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() &&
+		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() &&
 		o.world.now() > other.offAt+2*j.longestLease+time.Second
 }
 

@@ -12,6 +12,9 @@ import (
 
 var errNoFile = fmt.Errorf("%w: the node has no cssc.toml", levels.ErrInvalid)
 
+// errNeedsSet is the operator's own refusal. cssc learns that a service needs an in-sync set only when that service first asks for one.
+var errNeedsSet = fmt.Errorf(`%w: the database does not work with two_node = "available"`, levels.ErrInvalid)
+
 // numbered returns settings under a new number.
 func (o *operator) numbered(settings history.Settings) history.Settings {
 	o.edits++
@@ -29,6 +32,9 @@ func (s shell) apply(ctx context.Context) error { return s.applyChanges(ctx, s.s
 func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 	if s.process.settings() == nil {
 		return errNoFile
+	}
+	if next := s.process.settings().With(changes...); next.Has("available") && next.Has(database) && !s.process.knowsSet() {
+		return errNeedsSet
 	}
 	request := levels.ApplyRequest{Force: s.step.Has("force")}
 	if s.world.judge.initial.Has("old_tool") { // the file of a node that lags would add or remove the addresses without a move

@@ -117,6 +117,11 @@ func (p *primary) change(ctx context.Context, verb levels.InSyncVerb, nodes []le
 	return true
 }
 
+// knowsSet reports whether the machine's cluster state has the database's in-sync set.
+func (m *machine) knowsSet() bool {
+	return m.state.vote != nil && m.state.vote.Value.Serial != 0 && !m.knowsNoSet()
+}
+
 // knowsNoSet reports whether the machine has a cluster state from before the database's first in-sync set.
 func (m *machine) knowsNoSet() bool {
 	vote := m.state.vote

@@ -111,7 +111,8 @@ func (s shell) removeNode(ctx context.Context) error {
 	return s.applyChanges(ctx, "nodes="+strings.Join(nodes, ","))
 }
 
-// join takes the token of the master, or else of another member. A new node, and any with the flag force, first leaves its cluster.
+// join takes the token of the master, or else of another member, or of the one that a refusal names. A new node, and any with the flag
+// force, first leaves its cluster.
 func (s shell) join(ctx context.Context) error {
 	m, w := s.process.machine, s.world
 	isMember := func(other *machine) bool {
@@ -136,11 +137,16 @@ func (s shell) join(ctx context.Context) error {
 			return err
 		}
 	}
-	err := s.call(func() error {
+	join := func() error {
 		_, err := s.process.agent.Join(ctx, request)
 
 		return err
-	})
+	}
+	err := s.call(join)
+	if _, name, isNamed := strings.Cut(fmt.Sprint(err), "join with the token of "); isNamed && isMember(w.machine(name)) {
+		m.etc.keys, request.Address = w.machine(name).etc.keys, history.AddressOf(name)
+		err = s.call(join)
+	}
 	if mustLeave && !hadNoEffect(err) {
 		w.after(restartDelay*10, func() { s.begin(m, history.Step{Kind: "start"}) })
 	}

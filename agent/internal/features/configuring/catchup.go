@@ -175,8 +175,10 @@ func (f *Feature) fetchFile(ctx context.Context, address string, request peerwir
 // needs the node table by which this node admits it.
 func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request peerwire.FileRequest) (peerwire.FileResponse, error) {
 	var answer peerwire.FileResponse
+	var outdatedBy election.NodeID
 	if err := f.Tasks.Do(ctx, func() {
 		c := f.Config()
+		outdatedBy = f.Election.Machine.State().OutdatedBy
 		answer = peerwire.FileResponse{Generation: f.files.generation(), Cluster: store.HexID(f.Election.Machine.View().Cluster), Hash: c.Hash}
 		switch text, isKnown := f.files.installedText(); {
 		case request.Joining:
@@ -194,7 +196,7 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 		answer.Mode = files.Mode()
 	}
 	if request.Joining {
-		if err := checkJoiner(f.Status(), from); err != nil {
+		if err := checkJoiner(f.Status(), from, outdatedBy); err != nil {
 			return peerwire.FileResponse{}, err
 		}
 	}
@@ -202,11 +204,14 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	return answer, nil
 }
 
-func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
+func checkJoiner(status *levels.Status, joiner levels.NodeID, outdatedBy election.NodeID) error {
 	if status == nil {
 		return core.ErrJustStarted
 	}
 	switch at := slices.IndexFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == joiner }); {
+	case outdatedBy != "": // the new node would get keys that the cluster no longer accepts
+		return fmt.Errorf("%w: the cluster has continued without %s, and has other keys; join with the token of %s",
+			levels.ErrRefused, status.Node, outdatedBy)
 	case at < 0:
 		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(
 			"no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again",

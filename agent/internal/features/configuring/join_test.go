@@ -16,7 +16,7 @@ func TestNameOfALiveNodeCannotJoin(t *testing.T) {
 	t.Parallel()
 	status := &levels.Status{Nodes: []levels.NodeView{{Node: "off"}, {Node: "live", Alive: true}, {Node: "other", Alive: true, OtherCluster: true}}}
 	for name, want := range map[levels.NodeID]error{"off": nil, "other": nil, "live": levels.ErrRefused, "unlisted": levels.ErrRefused} {
-		if err := checkJoiner(status, name); !errors.Is(err, want) {
+		if err := checkJoiner(status, name, ""); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", name, err, want)
 		}
 	}
@@ -31,7 +31,7 @@ func TestRejectionsOfAllReleasesCount(t *testing.T) {
 		return err
 	}
 	refusal := func(text string) error { return received(peerwire.Refusal{Kind: "refused", Text: "refused: " + text}) }
-	_, current := peer.DecodeResponse[struct{}]("n", peer.EncodeResponse(nil, checkJoiner(&levels.Status{}, "n4")))
+	_, current := peer.DecodeResponse[struct{}]("n", peer.EncodeResponse(nil, checkJoiner(&levels.Status{}, "n4", "")))
 	of02 := refusal(`no node "n4" is in the node table; add it to the file, run "cssc apply FILE" on a member, then join again`)
 	of03 := refusal(`no node "n4" is in the node table; run on a member: cssc node add n4=ADDRESS; then join again`)
 	asked := []config.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}

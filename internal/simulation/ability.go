@@ -214,7 +214,7 @@ func (j *judge) couldClaim(m *machine) bool {
 	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
 		holder := m.otherHolder(address)
 
-		return holder != nil && !j.mustLetGo(holder) || m.findsStranger(address)
+		return holder != nil && (holder.holdsByOldTool() || !j.mustLetGo(holder)) || m.findsStranger(address)
 	})
 }
 

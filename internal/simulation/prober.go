@@ -44,10 +44,12 @@ func (p *process) probe(address string, result *addressunit.ProbeResult) {
 	}
 }
 
-// otherHolder returns another node that has the address in the machine's part of the network, or nil.
+// otherHolder returns another node that has the address in the machine's part of the network, by either tool, or nil.
 func (m *machine) otherHolder(address string) *machine {
 	return m.world.find(func(other *machine) bool {
-		return other != m && other.isRunning() && other.system.holds(address) && m.sharesNetworkWith(other, portOf(address))
+		holds := other.isRunning() && other.system.holds(address) || address == history.MasterAddress && other.holdsByOldTool()
+
+		return other != m && holds && m.sharesNetworkWith(other, portOf(address))
 	})
 }
 

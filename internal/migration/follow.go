@@ -52,6 +52,13 @@ func (s *Sight) Claims() (count int) {
 	return count
 }
 
+// MayHaveSilentHolder reports whether a node does not answer, and the old tool runs on none of the others.
+func (s *Sight) MayHaveSilentHolder() bool {
+	isActive := func(r *Report) bool { return r != nil && r.IsActive() }
+
+	return slices.Contains(s.Others, nil) && !s.Own.IsActive() && !slices.ContainsFunc(s.Others, isActive)
+}
+
 // Follow returns what makes the old tool of a node match the configuration.
 func Follow(s *Sight) Duty {
 	switch {

@@ -18,7 +18,7 @@ const (
 	// Verify waits until the old tool has ended and the service answers.
 	Verify Action = "verify"
 	// Revert applies the previous configuration, and waits until the nodes have removed the addresses. It needs a quorum even if
-	// nothing changes, so its success proves that no node can have them.
+	// nothing changes, so afterwards only a silent node with two_node = "available" can have them.
 	Revert Action = "revert"
 )
 

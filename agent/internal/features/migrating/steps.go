@@ -38,6 +38,10 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 	case action == migration.Retire && record.Phase == migration.Open:
 		return f.retire(ctx, tool)
 	case action == migration.Restore && record.Phase != migration.Done:
+		if err := f.requireNoSilentHolder(ctx, tool, saved); err != nil {
+			return err
+		}
+
 		return f.restore(ctx, tool, true)
 	case action == migration.Finish && !record.IsBack:
 		if err := f.retire(ctx, tool); err != nil { // this node may just have returned
@@ -55,6 +59,18 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 	}
 
 	return f.save(&record)
+}
+
+// requireNoSilentHolder keeps the old tool from taking the addresses beside a node that has missed the way back. With
+// two_node = "available", such a node serves without a majority.
+func (f *Feature) requireNoSilentHolder(ctx context.Context, tool migration.Tool, record *migration.Record) error {
+	sight, err := (&follower{Feature: f}).look(ctx, tool, record)
+	if err != nil || !sight.MayHaveSilentHolder() || f.ports.IsVacant(ctx, record.Addresses) {
+		return err
+	}
+
+	return fmt.Errorf("%w: a node does not answer, and may still have the addresses; bring it back or switch it off, then run: "+
+		"cssc migrate %s --back", levels.ErrRefused, tool.Name)
 }
 
 // begin saves what restore needs. A request can thus start only a service that this agent has seen running.

@@ -362,7 +362,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	Each recorded outage ends with "_NODE_ serves", or names the service whose stop has ended it. The entry has the length of the gap only if
 	the master's agent saw the gap begin. An operation, a pause or the start of a service is recorded on the node that runs it, and on the one
-	where it was requested.
+	where it was requested. A warning names each node whose entries are missing, also after its replacement or removal.
 
 	*-n*, *--limit* _COUNT_
 		Show the newest _COUNT_ entries; 0 shows all. Default: 40.

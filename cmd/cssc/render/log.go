@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
@@ -16,6 +17,8 @@ import (
 type LogDocument struct {
 	Entries  []levels.LogEntry `json:"entries"`
 	NotShown []cli.MissingNode `json:"not_shown"`
+	// MissingUntil is the result of eventlog.MissingUntil.
+	MissingUntil map[levels.NodeID]time.Time `json:"-"`
 }
 
 // ReadLog joins the logs of all nodes that answer. It fails only without the log of this node.
@@ -46,8 +49,10 @@ func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
 			}
 		}
 	}
+	found.Entries, found.NotShown = eventlog.Merge(found.Entries), missing
+	found.MissingUntil = eventlog.MissingUntil(found.Entries, cli.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node }))
 
-	return LogDocument{Entries: eventlog.Merge(found.Entries), NotShown: missing}, nil
+	return found, nil
 }
 
 // LogCell keeps the text of another node within its cell.

@@ -40,6 +40,7 @@ func TestTrialFirstYear(t *testing.T) {
 	s.awaitPage(harness.SettleLimit, first)
 	s.AwaitOutput(s.witness, "cssc log", "after the loss of "+second.Name)
 	s.run(s.witness, "cssc node remove "+second.Name)
+	s.AwaitOutput(s.witness, "cssc log 2>&1", "what only "+second.Name+" has seen until")
 	added := s.Require(first, "cssc node add "+second.Name+"="+second.Address, 0)
 	fixture.Unconfigure(t, second)
 	harness.RunOnHost(t, "rm", "-r", second.Root()+"/var/lib/cssc")

@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -94,6 +95,12 @@ func parseAge(text string) (age time.Duration, isAge bool) {
 func printLog(a *cli.App, found render.LogDocument, omitted int) error {
 	for _, node := range found.NotShown {
 		a.PrintWarning(fmt.Sprintf("what only %s has seen is missing: %s", node.Node, node.Reason))
+	}
+	for _, node := range slices.Sorted(maps.Keys(found.MissingUntil)) {
+		if until := found.MissingUntil[node]; len(found.Entries) > 0 && !until.Before(found.Entries[0].Time) {
+			a.PrintWarning(fmt.Sprintf("what only %s has seen until %s is missing: it was replaced or removed, or its log was full",
+				node, until.Local().Format(time.DateTime)))
+		}
 	}
 	if a.AsJSON || !a.TerminalOut || len(found.Entries) == 0 {
 		g := &cli.Grid{Header: []string{"TIME", "KIND", "SEEN BY", "BY", "EVENT"}}

@@ -89,6 +89,8 @@ func expectedCommand(name string) string {
 		return "restart a service: cssc service restart UNIT"
 	case "poweroff", "halt":
 		return "stop the services of this node in order first: cssc shutdown --" + name
+	case "top", "mon", "monitor":
+		return "follow the state of the cluster: cssc watch"
 	case "logs", "journal", "why", "last":
 		return "what has happened in the cluster: cssc log"
 	case "replace":

@@ -40,7 +40,7 @@ func alertCommand(a *cli.App) *cobra.Command {
 func testAlert(ctx context.Context, a *cli.App, name string) error {
 	loaded, err := config.Load(names.ConfigDir)
 	if err != nil {
-		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err), "check the configuration: cssc verify")
+		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err))
 	}
 	alerts := loaded.Alerts
 	at := slices.Index(alertNames(alerts), name)

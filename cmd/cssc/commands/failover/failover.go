@@ -34,7 +34,9 @@ func failoverCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if fenced == "" && !acceptsLoss {
-				return cli.Fail(cli.Usage, errors.New("cssc failover: --fenced NODE is missing"), "usage: "+cmd.UseLine())
+				return cli.Fail(cli.Usage, errors.New("cssc failover: --fenced NODE is missing"),
+					"to move the master role while the master runs: cssc switchover",
+					"only for a node that is off and stays off: "+cmd.UseLine())
 			}
 
 			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {

@@ -111,7 +111,7 @@ func inviteWitness(name levels.NodeID, id string) (witnessInvitation, error) {
 	c, err := activeconfig.Load(names.RunDir, names.ConfigDir)
 	switch {
 	case err != nil:
-		return witnessInvitation{}, cli.Fail(cli.Refused, fmt.Errorf("witness token: %w", err), "check the configuration: cssc verify")
+		return witnessInvitation{}, cli.Fail(cli.Refused, fmt.Errorf("witness token: %w", err))
 	case id == "" && !c.Witness.IsListed():
 		return witnessInvitation{}, cli.Fail(cli.Refused, errors.New("witness token: the cluster has no witness"),
 			"add one: cssc witness add NAME=ADDRESS")

@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // slowStart is a systemd with slow starts and immediate stops.
 type slowStart struct {
-	Units
+	idleUnits
 
 	seen chan string // never full
 }
@@ -46,7 +47,7 @@ func TestEmptyPlainTargetsKeepTheirOrder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				units := slowStart{seen: make(chan string, 3)}
-				l := New(Options{Ports: Ports{Units: units}}).loop
+				l := New(Options{Ports: Ports{Units: port.Units(units)}}).loop
 				l.Units.Members = map[levels.Target][]string{levels.ReadyTarget(): c.members}
 				l.Shared.Config.Store(&config.Config{})
 				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
@@ -64,10 +65,6 @@ func TestEmptyPlainTargetsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-func (u slowStart) Unstartable(context.Context, []string) (map[string]string, error) {
-	return map[string]string{}, nil
-}
-
 // Members reports each call.
 func (u slowStart) Members(context.Context) (map[levels.Target][]string, error) {
 	u.seen <- "looked"
@@ -76,7 +73,7 @@ func (u slowStart) Members(context.Context) (map[levels.Target][]string, error) 
 }
 
 // silentSystem is a logind that never responds.
-type silentSystem struct{ System }
+type silentSystem struct{ idleSystem }
 
 func (silentSystem) Running(context.Context, string) (bool, error) { return true, nil }
 func (silentSystem) CanSoftReboot(context.Context) (bool, error)   { return true, nil }
@@ -89,7 +86,7 @@ func (silentSystem) PreparingForShutdown(context.Context) (bool, error) { return
 func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := slowStart{seen: make(chan string, 2)}
-		l := New(Options{Ports: Ports{Units: units, System: silentSystem{}}}).loop
+		l := New(Options{Ports: Ports{Units: port.Units(units), System: port.System(silentSystem{})}}).loop
 		l.Startup.AcceptsRequests, l.View = true, &levels.View{}
 		l.Shared.Config.Store(&config.Config{})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
@@ -107,7 +104,7 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := &recordedOrders{}
-		l := New(Options{Ports: Ports{Units: units}}).loop
+		l := New(Options{Ports: Ports{Units: port.Units(units)}}).loop
 		l.Levels = levels.New(levels.Options{})
 		l.Shared.Config.Store(&config.Config{})
 		began := time.Now()
@@ -142,7 +139,7 @@ func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 
 // recordedOrders records the requests to systemd.
 type recordedOrders struct {
-	Units
+	idleUnits
 
 	mu   sync.Mutex
 	said []string
@@ -154,10 +151,6 @@ func (r *recordedOrders) say(verb string, target levels.Target) ([]levels.Member
 	r.said = append(r.said, verb+" "+target.String())
 
 	return nil, nil
-}
-
-func (r *recordedOrders) Unstartable(context.Context, []string) (map[string]string, error) {
-	return map[string]string{}, nil
 }
 
 func (r *recordedOrders) text() string {

@@ -12,6 +12,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -57,6 +59,7 @@ func (idleSystem) CanSoftReboot(context.Context) (bool, error)         { return 
 func (idleSystem) Inhibitors(context.Context) ([]string, error)        { return nil, nil }
 func (idleSystem) Stopping(context.Context) (bool, error)              { return false, nil }
 func (idleSystem) Inhibit(context.Context) error                       { return nil }
+func (idleSystem) HasStopJob(context.Context, string) (bool, error)    { return false, nil }
 func (idleSystem) Release() error                                      { return nil }
 func (idleSystem) InhibitDelay(context.Context) (time.Duration, error) { return time.Hour, nil }
 func (i idleSystem) ShutdownAnnounced() <-chan levels.Mode             { return i.silence }
@@ -90,8 +93,25 @@ func (idleUnits) StatusTexts(context.Context, []string) (map[string]string, erro
 
 func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { return nil, nil }
 
+func (idleUnits) SetCompat(levels.Compat)                                         {}
+func (idleUnits) Restart(context.Context, string) error                           { return nil }
+func (idleUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }
+func (idleUnits) Probe(context.Context, string, bool) (bool, string, error)       { return false, "", nil }
+func (idleUnits) StartedResources(context.Context, []string) ([]string, error)    { return nil, nil }
+func (idleUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
+
+func (idleUnits) TypedUnstartable(context.Context, []string) ([]levels.Problem, error) {
+	return nil, nil
+}
+
+func (idleUnits) InspectServices(context.Context, serviceunit.List, []string) (map[string]serviceunit.State, error) {
+	return map[string]serviceunit.State{}, nil
+}
+
 type noRoleFiles struct{}
 
+func (noRoleFiles) SetEnvironment([]string) error            { return nil }
+func (noRoleFiles) SetNonlocalBind(string, bool) error       { return nil }
 func (noRoleFiles) Create() (isNew bool, err error)          { return false, nil }
 func (noRoleFiles) Set(levels.Role, bool) error              { return nil }
 func (noRoleFiles) RecordGenerated() (isNew bool, err error) { return false, nil }
@@ -120,7 +140,8 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 	start := time.Now()
 	bus.agent = New(Options{
 		Ports: Ports{
-			Units: idleUnits{make(chan struct{})}, RoleFiles: noRoleFiles{}, System: idleSystem{make(chan levels.Mode)}, Bus: bus, Store: counted,
+			Units: port.Units(idleUnits{make(chan struct{})}), RoleFiles: port.RoleFiles(noRoleFiles{}),
+			System: port.System(idleSystem{make(chan levels.Mode)}), Bus: bus, Store: port.Store(counted),
 			Clock:      func() levels.Instant { return levels.Instant(time.Since(start)) + 1 },
 			LeaseClock: func() election.Instant { return election.Instant(time.Since(start)) + 1 },
 		},

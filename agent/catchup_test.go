@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -93,7 +94,7 @@ func (p *losingPeers) Call(ctx context.Context, node levels.NodeID, data []byte)
 // on makes p the connection of a node.
 func (p *losingPeers) on(node election.NodeID) func(*cluster) {
 	return func(c *cluster) {
-		c.network.wrap = func(peers *fakePeers) Peers {
+		c.network.wrap = func(peers *fakePeers) port.Peers {
 			if peers.self != node {
 				return peers
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -71,7 +72,7 @@ func (p distantPeers) Call(ctx context.Context, node levels.NodeID, data []byte)
 }
 
 func withDistantN3(c *cluster) {
-	c.network.wrap = func(p *fakePeers) Peers {
+	c.network.wrap = func(p *fakePeers) port.Peers {
 		if p.self == "n3" {
 			return distantPeers{p}
 		}

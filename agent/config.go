@@ -15,9 +15,7 @@ func (l *loop) setConfig(next *config.Config) {
 	if l.ports.Endpoints != nil {
 		l.ports.Endpoints.Listen(next.Endpoints.Listen)
 	}
-	if units, ok := l.ports.Units.(interface{ SetCompat(keys levels.Compat) }); ok {
-		units.SetCompat(next.Levels.Compat)
-	}
+	l.ports.Units.SetCompat(next.Levels.Compat)
 }
 
 // applyConfig makes a configuration the active one of a running agent.

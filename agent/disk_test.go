@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/disk"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -257,7 +258,7 @@ func runDiskTest(t *testing.T, scenario func(c *cluster, disks map[levels.NodeID
 		for id, w := range c.nodes {
 			disks[id] = &testDisk{}
 			w.dialChecker = func(context.Context) (net.Conn, error) { return nil, errors.New("no check is configured") }
-			w.wrapStore = func(s *faultyStore) Store {
+			w.wrapStore = func(s *faultyStore) port.Store {
 				disks[id].faultyStore = s
 
 				return disks[id]
@@ -478,7 +479,7 @@ func FuzzReplay(f *testing.F) {
 		if err != nil {
 			return
 		}
-		l := New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: saved}}).loop
+		l := New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: port.Store(saved)}}).loop
 		if _, err := l.Disk.Replay(boot, levels.DefaultConfig("n1")); err != nil {
 			t.Log(err) // restoreMachine then starts with a new machine
 		}

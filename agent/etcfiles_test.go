@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -17,7 +18,7 @@ import (
 // etcFiles are the configuration files of a node. They can end the agent before or after a replacement.
 type etcFiles struct{ w *testEnv }
 
-func (t *testEnv) files() ConfigFiles {
+func (t *testEnv) files() port.ConfigFiles {
 	if t.etc == "" {
 		return nil
 	}
@@ -58,6 +59,15 @@ func (f etcFiles) KeepEdit(text string) (string, error) {
 	path := filepath.Join(f.w.etc, "cssc.toml.edited-"+config.SharedDigest(text))
 
 	return path, os.WriteFile(path, []byte(text), 0o600)
+}
+
+func (f etcFiles) KeepLost(text string) (string, error)                   { return f.KeepEdit(text) }
+func (etcFiles) Mode() os.FileMode                                        { return 0o600 }
+func (etcFiles) Restrict(os.FileMode) error                               { return nil }
+func (etcFiles) MissingAddresses(context.Context, config.Config) []string { return nil }
+
+func (etcFiles) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
+	return nil, nil
 }
 
 func (f etcFiles) KeptEdits() []string {

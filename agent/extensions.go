@@ -6,8 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Peers, Units and ConfigFiles are released interfaces and cannot gain methods, so later ones are optional extensions. Without those
-// that report the kinds of problems, texts count as those of an earlier release.
+// The released ports cannot gain methods, so 0.3 and 0.4 added these extensions. Only compat.go looks for them.
 
 // TypedPeers is an optional extension of Peers.
 type TypedPeers interface {
@@ -43,4 +42,12 @@ type EditableFiles interface {
 	// KeepEdit saves a text beside cssc.toml, synced, and returns its path. KeptEdits returns those that still exist.
 	KeepEdit(text string) (string, error)
 	KeptEdits() []string
+}
+
+// PortProber is an optional extension of Peers. Without it, the agent finds no closed port.
+type PortProber interface {
+	// ProbePort reports whether a node accepts TCP connections of this one. isKnown is false if it answers no datagrams either.
+	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)
+	// HasAccepted reports at once whether a TCP connection has arrived at this node since it opened its port.
+	HasAccepted() bool
 }

@@ -143,6 +143,20 @@ func (f *fakeUnits) Unstartable(_ context.Context, units []string) (map[string]s
 	return broken, nil
 }
 
+func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list []levels.Problem, _ error) {
+	reasons, err := f.Unstartable(ctx, units)
+	for unit, reason := range reasons {
+		list = append(list, levels.LegacyProblem(reason).WithUnit(unit))
+	}
+
+	return list, err
+}
+
+func (*fakeUnits) SetCompat(levels.Compat)                                         {}
+func (*fakeUnits) Restart(context.Context, string) error                           { return errors.ErrUnsupported }
+func (*fakeUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }
+func (*fakeUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
+
 func (f *fakeUnits) Changed() <-chan struct{} { return f.changed }
 
 func (f *fakeUnits) Reloads() <-chan bool { return f.reloading }
@@ -252,6 +266,8 @@ func (f *fakeRoleFiles) Set(role levels.Role, exists bool) error {
 	return nil
 }
 
+func (*fakeRoleFiles) SetNonlocalBind(string, bool) error { return nil }
+
 // fakeSystem is logind and PID 1.
 type fakeSystem testEnv
 
@@ -325,6 +341,8 @@ func (f *fakeSystem) InhibitDelay(context.Context) (time.Duration, error) {
 
 	return f.window, nil
 }
+
+func (*fakeSystem) HasStopJob(context.Context, string) (bool, error) { return false, nil }
 
 func (f *fakeSystem) ShutdownAnnounced() <-chan levels.Mode { return f.announced }
 

@@ -4,17 +4,16 @@ import (
 	"context"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/core"
-	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // gossipLink is the connection to the other nodes, and what was last passed between it and the levels.
 type gossipLink struct {
-	peers     Peers
+	peers     port.Peers
 	published levels.GossipState
 	// roleHolders is what the levels have received, for the master and the vice in roleHolderIDs, and for that version of gossip.
 	roleHolders   levels.RoleHoldersObserved
@@ -38,18 +37,12 @@ func (l *loop) connect(c config.Config, vote *election.State) error {
 		return err
 	}
 	l.gossip.peers = peers
-	l.Shared.Network.Store(new(core.Network(peers)))
+	l.Shared.Network.Store(&peers)
 	l.Tasks.Go(func(ctx context.Context) {
 		err := peers.Run(ctx)
 		l.Tasks.Send(ctx, func() { l.Problems.Check("peers", levels.ProblemTaskFailed, err) })
 	})
-	l.Tasks.Go(func(ctx context.Context) {
-		l.Peers.Serve(ctx, func(ctx context.Context) (peer.Request, error) {
-			request, err := peers.Requests(ctx)
-
-			return peer.Request(request), err
-		})
-	})
+	l.Tasks.Go(func(ctx context.Context) { l.Peers.Serve(ctx, peers.Requests) })
 
 	return nil
 }
@@ -130,11 +123,11 @@ func runningLevel(view *levels.View) levels.Position {
 }
 
 // noPeers implements what the loop uses of Peers in a cluster of one.
-type noPeers struct{ Peers }
+type noPeers struct{ port.Peers }
 
 func (noPeers) Send(election.Message)             {}
 func (noPeers) Received() <-chan election.Message { return nil }
 func (noPeers) PublishState(levels.GossipState)   {}
 func (noPeers) Changed() <-chan struct{}          { return nil }
-func (noPeers) Problems() []string                { return nil }
+func (noPeers) TypedProblems() []levels.Problem   { return nil }
 func (noPeers) Reconfigure(config.Config) error   { return nil }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,7 +29,7 @@ type fakeKeyrings struct {
 	random  *rand.Rand
 }
 
-// keyringPeers adds KeyringPeers to fakePeers.
+// keyringPeers adds a keyring to fakePeers.
 type keyringPeers struct {
 	*fakePeers
 
@@ -36,6 +37,8 @@ type keyringPeers struct {
 }
 
 const secretPrefix = "secret-"
+
+func (p keyringPeers) Keyring() port.Keyring { return p }
 
 func (p keyringPeers) NewKey() (secret, fingerprint string) {
 	p.files.mu.Lock()
@@ -96,7 +99,7 @@ func runKeyTest(t *testing.T, first []string, scenario func(c keyCluster), prepa
 		scenario(keyCluster{c, files})
 	}, func(c *cluster) {
 		files.t = c.t
-		c.network.wrap = func(peers *fakePeers) Peers { return keyringPeers{peers, files} }
+		c.network.wrap = func(peers *fakePeers) port.Peers { return keyringPeers{peers, files} }
 		for id := range c.nodes {
 			files.rings[id] = first
 		}

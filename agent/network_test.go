@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -29,8 +30,8 @@ type network struct {
 	news   map[election.NodeID]chan struct{} // of capacity 1, never closed
 	// stuck holds gossip states that replace the present ones.
 	stuck map[levels.NodeID]levels.GossipState
-	// wrap adds optional extensions to the connection of a node. It can be nil.
-	wrap func(*fakePeers) Peers
+	// wrap changes the connection of a node. It can be nil.
+	wrap func(*fakePeers) port.Peers
 	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
 	// For a datagram, the address of the receiver suffices.
 	tables       map[election.NodeID]map[election.NodeID]string
@@ -73,10 +74,10 @@ func (t *testEnv) newPeers(c config.Config) (Peers, error) {
 	t.network.setTable(c)
 	peers := &fakePeers{network: t.network, self: self, box: t.network.boxes[self]}
 	if t.network.wrap != nil {
-		return t.network.wrap(peers), nil
+		return port.Peers(t.network.wrap(peers)), nil
 	}
 
-	return peers, nil
+	return port.Peers(peers), nil
 }
 
 // setTable records the addresses of a node's configuration. The caller holds the lock.
@@ -186,7 +187,15 @@ func (p *fakePeers) Changed() <-chan struct{} {
 	return p.news[p.self]
 }
 
-func (p *fakePeers) Problems() []string { return nil }
+func (*fakePeers) PublishNotice([]byte)                                            {}
+func (*fakePeers) ProbePort(context.Context, levels.NodeID) (isOpen, isKnown bool) { return true, true }
+func (*fakePeers) HasAccepted() bool                                               { return true }
+
+// Keyring is nil, because only keyringPeers has keys.
+func (*fakePeers) Keyring() port.Keyring { return nil }
+
+func (*fakePeers) TypedProblems() []levels.Problem { return nil }
+func (p *fakePeers) Problems() []string            { return nil }
 func (p *fakePeers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
 	return nil, nil
 }

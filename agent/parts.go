@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/disk"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -30,7 +31,7 @@ type loop struct {
 
 	features features
 	options  Options
-	ports    Ports
+	ports    completePorts
 	timers   *timers.Table
 	gossip   gossipLink
 	// wake is the time of the next step of the levels.
@@ -46,9 +47,11 @@ type loop struct {
 
 // newLoop connects the parts, each of which uses only those before it.
 func newLoop(options Options) *loop {
-	ports := options.Ports
-	l := &loop{Host: &host.Host{}, options: options, ports: ports}
-	l.Core = l.newCore()
+	l := &loop{Host: &host.Host{}, options: options}
+	log := journal.Writer{Handler: options.Journal, Notes: &journal.Notes{}}
+	l.ports = complete(options.Ports, log, func() *config.Config { return l.Config() })
+	l.Core = l.newCore(log)
+	ports := &l.ports
 	l.Election = voting.New(l.Core, voting.Records{Master: ports.Lease, Vice: ports.ViceLease, FenceRight: ports.FenceRight}, l.stepElection)
 	l.Register = register.New(l.Election)
 	l.Roster = roster.New(l.Register, func() levels.Problem { return l.Role.Reason() }, l.annotate)
@@ -58,26 +61,24 @@ func newLoop(options Options) *loop {
 	l.Add(host.Hooks{Hold: l.Restart.Hold})
 	l.ApplyConfig = l.applyConfig
 	l.ServeStatus()
-	l.features = addFeatures(l.Host, &options)
+	l.features = addFeatures(l.Host, ports, &options)
 
 	return l
 }
 
 func (l *loop) restartPorts() restart.Ports {
-	jobs, _ := l.ports.System.(restart.Jobs)
-
-	return restart.Ports{Jobs: jobs, Start: func(ctx context.Context, request levels.OperationRequested) error {
+	return restart.Ports{System: l.ports.System, Start: func(ctx context.Context, request levels.OperationRequested) error {
 		_, _, err := l.features.operations.Start(ctx, request)
 
 		return err
 	}}
 }
 
-func (l *loop) newCore() *core.Core {
+func (l *loop) newCore(log journal.Writer) *core.Core {
 	options, ports := &l.options, &l.ports
 	c := &core.Core{
 		Version: options.Version, Incarnation: options.Incarnation, Clock: ports.Clock, LeaseClock: ports.LeaseClock,
-		Journal: journal.Writer{Handler: options.Journal, Notes: &journal.Notes{}}, Problems: problems.New(),
+		Journal: log, Problems: problems.New(),
 		Inbox: make(chan core.Request, core.InboxSize), Codec: store.NewCodec(),
 	}
 	c.Shared.IsStale.Store(true) // the first status is not published yet

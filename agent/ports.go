@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -112,22 +113,16 @@ type Peers interface {
 	Join(ctx context.Context) error
 }
 
-// PortProber is an optional extension of Peers. Without it, the agent finds no closed port.
-type PortProber interface {
-	// ProbePort reports whether a node accepts TCP connections of this one. isKnown is false if it answers no datagrams either.
-	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)
-	// HasAccepted reports at once whether a TCP connection has arrived at this node since it opened its port.
-	HasAccepted() bool
-}
-
 // PeerRequest is a request of another node. Respond may be called once. It waits no longer than the other node.
-type PeerRequest struct {
-	From levels.NodeID
-	// Outside means that the sender need not be in the node table. From is then its own claim.
-	Outside bool
-	Data    []byte
-	Respond func(answer []byte) error
-}
+// Outside means that the sender need not be in the node table. From is then its own claim.
+//
+//	struct {
+//		From    levels.NodeID
+//		Outside bool
+//		Data    []byte
+//		Respond func(answer []byte) error
+//	}
+type PeerRequest = port.PeerRequest
 
 // LeaseRecord contains the end of the lease of the master or the vice, for cssc-guard, cssc-address and the next agent. It is
 // implemented by lease.Writer.

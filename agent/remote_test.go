@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -395,7 +396,7 @@ func TestUnknownRequestsAreRejectedWithReason(t *testing.T) {
 	})
 }
 
-type noHistory struct{ Store }
+type noHistory struct{ port.Store }
 
 func (noHistory) HistoryDocuments(int) ([]string, error) { return nil, nil }
 
@@ -408,13 +409,13 @@ func FuzzPeerRequest(f *testing.F) {
 	} {
 		f.Add([]byte(text))
 	}
-	l := New(Options{Incarnation: "boot-1", Version: "test", Ports: Ports{Store: noHistory{}, Clock: BootClock, LeaseClock: NewLeaseClock()}}).loop
+	l := New(Options{Incarnation: "boot-1", Version: "test", Ports: Ports{Store: port.Store(noHistory{}), Clock: BootClock, LeaseClock: NewLeaseClock()}}).loop
 	l.Shared.Config.Store(&config.Config{})
 	l.Shared.Status.Store(&levels.Status{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		answer := l.Peers.Answer(ctx, peer.Request{From: "n2", Data: data})
+		answer := l.Peers.Answer(ctx, PeerRequest{From: "n2", Data: data})
 		_, err := peer.DecodeResponse[json.RawMessage]("n1", answer)
 		if err != nil && (!peer.IsAnswer(err) || strings.ContainsFunc(err.Error(), unicode.IsControl)) {
 			t.Errorf("%q is answered %q: %v", data, answer, err)
@@ -431,7 +432,7 @@ func TestStateBeforeTheFirstStatusIsUnknown(t *testing.T) {
 	stop()
 	l := New(Options{}).loop
 	l.Shared.Config.Store(&config.Config{})
-	data := l.Peers.Answer(ctx, peer.Request{From: "n2", Data: []byte(`{"version":1,"ask":"operation-state","body":{"id":1}}`)})
+	data := l.Peers.Answer(ctx, PeerRequest{From: "n2", Data: []byte(`{"version":1,"ask":"operation-state","body":{"id":1}}`)})
 	if answer, err := peer.DecodeResponse[json.RawMessage]("n1", data); !errors.Is(err, levels.ErrTryAgain) {
 		t.Errorf("state = %v, %v, want ErrTryAgain", answer, err)
 	}

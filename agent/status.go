@@ -35,7 +35,7 @@ func (l *loop) describe() *host.Report {
 	}}
 	l.Role.Describe(view, report.Found)
 	report.Found.ApplyPeerDisks(shown.Nodes)
-	for _, problem := range peerProblems(l.gossip.peers) {
+	for _, problem := range l.gossip.peers.TypedProblems() {
 		report.Found.Put("peers: "+problem.Text, problem)
 	}
 	if l.ports.Endpoints != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -90,8 +91,10 @@ type testEnv struct {
 	witness    witness.Link
 	// dialChecker is nil in tests without checks.
 	dialChecker func(context.Context) (net.Conn, error)
+	// wrapPorts, unless nil, returns the ports that the agent gets.
+	wrapPorts func(Ports) Ports
 	// wrapStore, unless nil, returns the store that the agent gets.
-	wrapStore func(*faultyStore) Store
+	wrapStore func(*faultyStore) port.Store
 	// etc is the directory of the configuration files. If it is empty, config is used.
 	etc string
 	// newKeys and badKeyring are the result of etcFiles.HasNewKeys.
@@ -315,14 +318,15 @@ func (t *testEnv) startAgent() *agentProcess {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &agentProcess{w: t, stop: stop, result: make(chan error, 1), ready: make(chan struct{})}
 	disk := t.newStore()
-	saved := Store(disk)
+	saved := port.Store(disk)
 	if t.wrapStore != nil {
 		saved = t.wrapStore(disk)
 	}
-	r.agent = New(Options{
+	options := Options{
 		Ports: Ports{
-			Units: (*fakeUnits)(t), RoleFiles: (*fakeRoleFiles)(t), System: (*fakeSystem)(t), Bus: (*fakeBus)(t), Store: saved,
-			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: t.files(), AskAt: t.askAt,
+			Units: port.Units((*fakeUnits)(t)), RoleFiles: port.RoleFiles((*fakeRoleFiles)(t)), System: port.System((*fakeSystem)(t)),
+			Bus: (*fakeBus)(t), Store: port.Store(saved),
+			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: port.ConfigFiles(t.files()), AskAt: t.askAt,
 			Notify: (*fakeNotify)(t), Clock: t.clock, LeaseClock: t.leaseClock, DialChecker: t.dialChecker,
 			Watchdog: t.watchdog, Fence: t.fence, FenceRight: t.fenceRight, Witness: t.witness,
 		},
@@ -348,7 +352,11 @@ func (t *testEnv) startAgent() *agentProcess {
 			return t.digest
 		},
 		FirstTag: 1000, BusReady: r.ready, WatchdogInterval: 9 * time.Second,
-	})
+	}
+	if t.wrapPorts != nil {
+		options.Ports = t.wrapPorts(options.Ports)
+	}
+	r.agent = New(options)
 	t.mu.Lock()
 	t.agent = r.agent
 	t.mu.Unlock()

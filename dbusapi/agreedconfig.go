@@ -2,7 +2,6 @@ package dbusapi
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -10,17 +9,6 @@ import (
 
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// ConfigBackend is the optional part of a Backend that keeps an agreed configuration. Without it, the methods of the same
-// names return ErrUnknownCall, as an agent of version 0.2 does.
-type ConfigBackend interface {
-	// ApplyConfiguration is Apply with the generations. It returns when a quorum has saved the text.
-	ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error)
-	// ConfigHistory returns the agreed text and the earlier ones.
-	ConfigHistory(ctx context.Context) (levels.ConfigHistory, error)
-	// Rollout returns how far each node is with a generation.
-	Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error)
-}
 
 // configRow is a levels.ConfigEntry on the bus.
 type configRow struct {
@@ -36,33 +24,21 @@ type rolloutRow struct {
 	Detail      string
 }
 
-// withConfigBackend returns the preparation of a method that needs a ConfigBackend.
-func (s *Server) withConfigBackend(prepare func(ConfigBackend, *call) (preparedCall, error)) preparer {
-	return func(c *call) (preparedCall, error) {
-		backend, ok := s.backend.(ConfigBackend)
-		if !ok {
-			return preparedCall{}, fmt.Errorf("call %s: %w: this agent keeps no agreed configuration", c.member, ErrUnknownCall)
-		}
-
-		return prepare(backend, c)
-	}
-}
-
 func configurationOptions() []option { return []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}} }
 
-func prepareApplyConfiguration(backend ConfigBackend, c *call) (preparedCall, error) {
+func (s *Server) prepareApplyConfiguration(c *call) (preparedCall, error) {
 	return prepareApplyWith(c, configurationOptions(), func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
-		applied, err := backend.ApplyConfiguration(ctx, request)
+		applied, err := s.backend.ApplyConfiguration(ctx, request)
 
 		return []any{convert(applied.Plan, printable), applied.Base, applied.Generation}, err
 	})
 }
 
-func prepareConfigHistory(backend ConfigBackend, _ *call) (preparedCall, error) {
+func (s *Server) prepareConfigHistory(_ *call) (preparedCall, error) {
 	return preparedCall{
 		details: map[string]string{"operation": "config-history"},
 		run: func(ctx context.Context) ([]any, error) {
-			history, err := backend.ConfigHistory(ctx)
+			history, err := s.backend.ConfigHistory(ctx)
 
 			return []any{convert(history.Entries, newConfigRow), history.Confirmed}, err
 		},
@@ -77,11 +53,11 @@ func newConfigRow(entry levels.ConfigEntry) configRow {
 	}
 }
 
-func prepareRollout(backend ConfigBackend, c *call) (preparedCall, error) {
+func (s *Server) prepareRollout(c *call) (preparedCall, error) {
 	generation := c.body[0].(uint64)
 
 	return slowCall(func(ctx context.Context) ([]rolloutRow, error) {
-		nodes, err := backend.Rollout(ctx, generation)
+		nodes, err := s.backend.Rollout(ctx, generation)
 
 		return convert(nodes, func(n levels.NodeRollout) rolloutRow {
 			return rolloutRow{printable(string(n.Node)), printable(string(n.State)), n.Generation, printable(n.Detail)}

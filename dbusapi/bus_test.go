@@ -17,6 +17,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
+	"github.com/cssc-ha/cssc/internal/port/busport"
 )
 
 // testTimeout bounds every wait in a test.
@@ -112,7 +113,7 @@ type runningServer struct {
 // serve starts a server for the agent. Another server may have used the agent before.
 func (b *testBus) serve(tb testing.TB, agent *fakeAgent) *runningServer {
 	tb.Helper()
-	server := New(Options{Backend: agent, Logger: testLogger(tb), Address: b.address})
+	server := New(Options{Backend: busport.Backend(agent), Logger: testLogger(tb), Address: b.address})
 	agent.mu.Lock()
 	agent.server = server
 	agent.publish(nil)

@@ -13,27 +13,18 @@ import (
 // EventCheckpointChanged has the fields component and version, which is 0 after a deletion. Quick changes may give one event.
 const EventCheckpointChanged = "CheckpointChanged"
 
-// CheckpointBackend is the optional part of a Backend that keeps checkpoints. Without it, their methods return ErrUnknownCall, as an
-// agent of version 0.3 does.
-type CheckpointBackend interface {
-	// Checkpoint returns the checkpoint of a component as the master confirms it.
-	Checkpoint(ctx context.Context, component string) (levels.Checkpoint, error)
-	// SetCheckpoint replaces or deletes it as the master of the term, and returns its version.
-	SetCheckpoint(ctx context.Context, component string, term levels.Term, data []byte) (uint64, error)
-}
-
-func prepareGetCheckpoint(backend CheckpointBackend, component string, _ *call) (preparedCall, error) {
+func (s *Server) prepareGetCheckpoint(component string, _ *call) (preparedCall, error) {
 	return preparedCall{
 		details: map[string]string{"component": component},
 		run: func(ctx context.Context) ([]any, error) {
-			found, err := backend.Checkpoint(ctx, component)
+			found, err := s.backend.Checkpoint(ctx, component)
 
 			return []any{found.Data, found.Version, uint64(found.Term)}, err
 		},
 	}, nil
 }
 
-func prepareSetCheckpoint(backend CheckpointBackend, component string, c *call) (preparedCall, error) {
+func (s *Server) prepareSetCheckpoint(component string, c *call) (preparedCall, error) {
 	term, data := levels.Term(c.body[1].(uint64)), slices.Clone(c.body[2].([]byte))
 	if err := checkCheckpoint(component, data); err != nil {
 		return preparedCall{}, err
@@ -42,7 +33,7 @@ func prepareSetCheckpoint(backend CheckpointBackend, component string, c *call) 
 	return preparedCall{
 		details: map[string]string{"component": component},
 		run: func(ctx context.Context) ([]any, error) {
-			return result(backend.SetCheckpoint(ctx, component, term, data))
+			return result(s.backend.SetCheckpoint(ctx, component, term, data))
 		},
 	}, nil
 }

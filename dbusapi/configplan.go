@@ -2,17 +2,9 @@ package dbusapi
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// PlanBackend is the optional part of a Backend that says what each line of a plan means. Without it, PlanConfiguration returns
-// ErrUnknownCall, as an agent of version 0.3 does.
-type PlanBackend interface {
-	// PlanConfiguration is a dry run of ApplyConfiguration.
-	PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error)
-}
 
 // configStepRow is a levels.ConfigStep on the bus.
 type configStepRow struct {
@@ -22,14 +14,9 @@ type configStepRow struct {
 }
 
 func (s *Server) preparePlanConfiguration(c *call) (preparedCall, error) {
-	backend, ok := s.backend.(PlanBackend)
-	if !ok {
-		return preparedCall{}, fmt.Errorf("call %s: %w: this agent has only the lines of a plan", c.member, ErrUnknownCall)
-	}
-
 	return prepareApplyWith(c, configurationOptions(), func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
 		request.DryRun = true
-		plan, err := backend.PlanConfiguration(ctx, request)
+		plan, err := s.backend.PlanConfiguration(ctx, request)
 
 		return []any{convert(plan.Steps, func(step levels.ConfigStep) configStepRow {
 			nodes := convert(step.Nodes, func(node levels.NodeID) string { return printable(string(node)) })

@@ -10,32 +10,19 @@ import (
 // maxFenceMethod bounds the number of a method in a call.
 const maxFenceMethod = 1 << 16
 
-// FenceBackend is the optional part of a Backend that uses fence devices. Without it, its methods return ErrUnknownCall, as an
-// agent of version 0.2 does.
-type FenceBackend interface {
-	// Fence begins the request. It returns the ID of its attempt in FenceHistory, or 0 for a check or a dry run.
-	Fence(ctx context.Context, request levels.FenceRequest) (uint64, error)
-	// FenceHistory returns the newest attempts that a node has made first, as JSON documents of levels.FenceAttempt. An empty
-	// name means this node, and a limit of 0 all that fit into one response.
-	FenceHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error)
-}
-
-func (s *Server) withFenceBackend(prepare func(FenceBackend, levels.NodeID, *call) (preparedCall, error)) preparer {
+// ofNode returns the preparation of a method whose first argument is a node.
+func ofNode(prepare func(levels.NodeID, *call) (preparedCall, error)) preparer {
 	return func(c *call) (preparedCall, error) {
-		backend, ok := s.backend.(FenceBackend)
-		if !ok {
-			return preparedCall{}, fmt.Errorf("call %s: %w: this agent uses no fence devices", c.member, ErrUnknownCall)
-		}
 		node, err := parseNode(c.body[0].(string))
 		if err != nil {
 			return preparedCall{}, fmt.Errorf("call %s: %w", c.member, err)
 		}
 
-		return prepare(backend, node, c)
+		return prepare(node, c)
 	}
 }
 
-func prepareFence(backend FenceBackend, node levels.NodeID, c *call) (preparedCall, error) {
+func (s *Server) prepareFence(node levels.NodeID, c *call) (preparedCall, error) {
 	request := levels.FenceRequest{
 		Node: node, Action: levels.FenceAction(c.body[1].(string)), Method: int(min(c.body[2].(uint32), maxFenceMethod)),
 		DryRun: c.body[3].(uint64)&FlagDryRun != 0,
@@ -50,15 +37,15 @@ func prepareFence(backend FenceBackend, node levels.NodeID, c *call) (preparedCa
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 
-			return result(backend.Fence(ctx, request))
+			return result(s.backend.Fence(ctx, request))
 		},
 	}, nil
 }
 
-func prepareFenceHistory(backend FenceBackend, node levels.NodeID, c *call) (preparedCall, error) {
+func (s *Server) prepareFenceHistory(node levels.NodeID, c *call) (preparedCall, error) {
 	limit := int(min(c.body[1].(uint32), maxHistoryLimit))
 
-	return slowCall(func(ctx context.Context) ([]string, error) { return backend.FenceHistory(ctx, node, limit) }), nil
+	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.FenceHistory(ctx, node, limit) }), nil
 }
 
 // Fence begins a check of all fence devices, a test of a node's wiring, or a power-on. It returns the ID of the attempt in

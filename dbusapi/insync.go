@@ -10,17 +10,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// InSyncBackend is the optional part of a Backend that keeps in-sync sets. Without it, their methods return ErrUnknownCall, as an
-// agent of version 0.2 does.
-type InSyncBackend interface {
-	// InSync returns the members of a set as the master confirms them, or none if there is no set.
-	InSync(ctx context.Context, component string) ([]levels.NodeID, error)
-	// ChangeInSync returns the members after the change, when no node outside them can be promoted any more.
-	ChangeInSync(ctx context.Context, change levels.InSyncChange) ([]levels.NodeID, error)
-	// ReportReplicas replaces what the service on this node has reported about a component.
-	ReportReplicas(ctx context.Context, component string, reports []levels.ReplicaReport) error
-}
-
 // Options of Failover.
 const (
 	optionAcceptLoss = "accept-data-loss"
@@ -34,37 +23,29 @@ type replicaRow struct {
 	State, Obstacle string
 }
 
-func (s *Server) withInSyncBackend(prepare func(InSyncBackend, string, *call) (preparedCall, error)) preparer {
-	return ofComponent(s, "in-sync sets", prepare)
-}
-
-// ofComponent returns the preparation of a method that needs an optional part of the backend. Its first argument is a component.
-func ofComponent[B any](s *Server, what string, prepare func(B, string, *call) (preparedCall, error)) preparer {
+// ofComponent returns the preparation of a method whose first argument is a component.
+func ofComponent(prepare func(string, *call) (preparedCall, error)) preparer {
 	return func(c *call) (preparedCall, error) {
-		backend, ok := s.backend.(B)
-		if !ok {
-			return preparedCall{}, fmt.Errorf("call %s: %w: this agent keeps no %s", c.member, ErrUnknownCall, what)
-		}
 		component := c.body[0].(string)
 		if err := checkComponent(component); err != nil {
 			return preparedCall{}, fmt.Errorf("call %s: %w", c.member, err)
 		}
 
-		return prepare(backend, component, c)
+		return prepare(component, c)
 	}
 }
 
-func prepareGetInSync(backend InSyncBackend, component string, _ *call) (preparedCall, error) {
+func (s *Server) prepareGetInSync(component string, _ *call) (preparedCall, error) {
 	return slowCall(func(ctx context.Context) ([]string, error) {
-		members, err := backend.InSync(ctx, component)
+		members, err := s.backend.InSync(ctx, component)
 
 		return convertNames[string](members), err
 	}), nil
 }
 
 // prepareInSyncChange returns the preparation of AddInSync or RemoveInSync.
-func prepareInSyncChange(verb levels.InSyncVerb) func(InSyncBackend, string, *call) (preparedCall, error) {
-	return func(backend InSyncBackend, component string, c *call) (preparedCall, error) {
+func (s *Server) prepareInSyncChange(verb levels.InSyncVerb) func(string, *call) (preparedCall, error) {
+	return func(component string, c *call) (preparedCall, error) {
 		change := levels.InSyncChange{Verb: verb, Component: component, Term: levels.Term(c.body[1].(uint64))}
 		for _, name := range c.body[2].([]string) {
 			if name == "" || len(name) > MaxNodeName {
@@ -77,7 +58,7 @@ func prepareInSyncChange(verb levels.InSyncVerb) func(InSyncBackend, string, *ca
 			details: map[string]string{"component": component, "operation": "insync-" + string(verb)},
 			run: func(ctx context.Context) ([]any, error) {
 				change.By = callerText(ctx)
-				members, err := backend.ChangeInSync(ctx, change)
+				members, err := s.backend.ChangeInSync(ctx, change)
 
 				return result(convertNames[string](members), err)
 			},
@@ -85,21 +66,21 @@ func prepareInSyncChange(verb levels.InSyncVerb) func(InSyncBackend, string, *ca
 	}
 }
 
-func prepareDeleteInSync(backend InSyncBackend, component string, c *call) (preparedCall, error) {
+func (s *Server) prepareDeleteInSync(component string, c *call) (preparedCall, error) {
 	change := levels.InSyncChange{Verb: levels.InSyncDelete, Component: component, Term: levels.Term(c.body[1].(uint64))}
 
 	return preparedCall{
 		details: map[string]string{"component": component, "operation": "insync-delete"},
 		run: func(ctx context.Context) ([]any, error) {
 			change.By = callerText(ctx)
-			_, err := backend.ChangeInSync(ctx, change)
+			_, err := s.backend.ChangeInSync(ctx, change)
 
 			return nil, err
 		},
 	}, nil
 }
 
-func prepareReportReplicas(backend InSyncBackend, component string, c *call) (preparedCall, error) {
+func (s *Server) prepareReportReplicas(component string, c *call) (preparedCall, error) {
 	reports, err := parseReplicas(c.body[1])
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("report the replicas of %s: %w", component, err)
@@ -107,7 +88,9 @@ func prepareReportReplicas(backend InSyncBackend, component string, c *call) (pr
 
 	return preparedCall{
 		details: map[string]string{"component": component},
-		run:     func(ctx context.Context) ([]any, error) { return nil, backend.ReportReplicas(ctx, component, reports) },
+		run: func(ctx context.Context) ([]any, error) {
+			return nil, s.backend.ReportReplicas(ctx, component, reports)
+		},
 	}, nil
 }
 

@@ -7,19 +7,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// MergeBackend is the optional part of a Backend that merges clusters. Without it, MergeNode returns ErrUnknownCall.
-type MergeBackend interface {
-	// MergeNode makes a node of another cluster join that of this node. It returns when the node has begun to stop its services.
-	MergeNode(ctx context.Context, request levels.MergeRequest) error
-}
-
 func (s *Server) prepareMerge(c *call) (preparedCall, error) {
 	node, flags := c.body[0].(string), c.body[1].(uint64)
-	backend, ok := s.backend.(MergeBackend)
-	switch {
-	case !ok:
-		return preparedCall{}, fmt.Errorf("call %s: %w: this agent cannot merge clusters", c.member, ErrUnknownCall)
-	case node == "":
+	if node == "" {
 		return preparedCall{}, fmt.Errorf("merge: %w: the node is missing", levels.ErrInvalid)
 	}
 	if err := checkText("node", node, MaxMessage); err != nil {
@@ -29,7 +19,7 @@ func (s *Server) prepareMerge(c *call) (preparedCall, error) {
 	return preparedCall{
 		details: map[string]string{"operation": "merge", "node": node}, isSlow: true,
 		run: func(ctx context.Context) ([]any, error) {
-			return nil, backend.MergeNode(ctx, levels.MergeRequest{Node: levels.NodeID(node), DryRun: flags&FlagDryRun != 0, By: callerText(ctx)})
+			return nil, s.backend.MergeNode(ctx, levels.MergeRequest{Node: levels.NodeID(node), DryRun: flags&FlagDryRun != 0, By: callerText(ctx)})
 		},
 	}, nil
 }

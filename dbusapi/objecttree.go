@@ -21,7 +21,7 @@ type objectTree struct {
 	texts map[string]string
 }
 
-func newObjectTree(server *Server) (*objectTree, error) {
+func newObjectTree(server *Server, manager []method) (*objectTree, error) {
 	s := &objectTree{server: server, methods: map[string]*method{}, permissions: permissions(), texts: map[string]string{}}
 	for _, name := range []string{ManagerInterface, NodeInterface, OperationInterface, RegistrationInterface} {
 		text, err := interfaceText(name)
@@ -30,7 +30,7 @@ func newObjectTree(server *Server) (*objectTree, error) {
 		}
 		s.texts[name] = text
 	}
-	for _, m := range append(server.managerMethods(), s.standardMethods()...) {
+	for _, m := range append(manager, s.standardMethods()...) {
 		s.methods[m.iface+"."+m.name] = &m
 	}
 

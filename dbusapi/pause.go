@@ -10,27 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// PauseBackend is the optional part of a Backend that pauses the cluster. Without it, Pause and Resume return ErrUnknownCall, as an
-// agent of version 0.2 does.
-type PauseBackend interface {
-	// Pause returns when a quorum has stored the pause.
-	Pause(ctx context.Context, request levels.PauseRequest) (levels.PauseResult, error)
-	// Resume ends the pause, and reports whether there was one. by names the caller.
-	Resume(ctx context.Context, by string) (bool, error)
-}
-
-func (s *Server) withPauseBackend(prepare func(PauseBackend, *call) (preparedCall, error)) preparer {
-	return func(c *call) (preparedCall, error) {
-		backend, ok := s.backend.(PauseBackend)
-		if !ok {
-			return preparedCall{}, fmt.Errorf("call %s: %w: this agent cannot pause the cluster", c.member, ErrUnknownCall)
-		}
-
-		return prepare(backend, c)
-	}
-}
-
-func preparePause(backend PauseBackend, c *call) (preparedCall, error) {
+func (s *Server) preparePause(c *call) (preparedCall, error) {
 	usec := c.body[0].(uint64)
 	if usec < uint64(levels.MinPause/time.Microsecond) || usec > uint64(levels.MaxPause/time.Microsecond) {
 		return preparedCall{}, fmt.Errorf("pause: %w: %d microseconds, want one second to 24 hours", levels.ErrInvalid, usec)
@@ -48,17 +28,17 @@ func preparePause(backend PauseBackend, c *call) (preparedCall, error) {
 		details: map[string]string{"operation": "pause"},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
-			paused, err := backend.Pause(ctx, request)
+			paused, err := s.backend.Pause(ctx, request)
 
 			return []any{uint64(max(paused.Until.UnixMicro(), 0)), convertNames[string](paused.Missed)}, err
 		},
 	}, nil
 }
 
-func prepareResume(backend PauseBackend, _ *call) (preparedCall, error) {
+func (s *Server) prepareResume(_ *call) (preparedCall, error) {
 	return preparedCall{
 		details: map[string]string{"operation": "resume"},
-		run:     func(ctx context.Context) ([]any, error) { return result(backend.Resume(ctx, callerText(ctx))) },
+		run:     func(ctx context.Context) ([]any, error) { return result(s.backend.Resume(ctx, callerText(ctx))) },
 	}, nil
 }
 

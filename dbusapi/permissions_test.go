@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -117,7 +118,7 @@ func reading() map[string][]any {
 }
 
 func TestEveryMethodHasAPermissionAndASampleCall(t *testing.T) {
-	served := New(Options{Backend: newFakeAgent()}).objects.methods
+	served := New(Options{Backend: busport.Backend(newFakeAgent())}).objects.methods
 	if got, want := keys(permissions()), keys(served); got != want {
 		t.Errorf("permissions lists\n%s\nwant\n%s", got, want)
 	}
@@ -184,7 +185,7 @@ func TestMethodWithoutPermissionIsDeniedToRoot(t *testing.T) {
 
 // TestOtherObjectsOnlyShow checks that no property is writable, and that only the Manager has methods.
 func TestOtherObjectsOnlyShow(t *testing.T) {
-	for name, text := range New(Options{Backend: newFakeAgent()}).objects.texts {
+	for name, text := range New(Options{Backend: busport.Backend(newFakeAgent())}).objects.texts {
 		var described struct {
 			Methods    []struct{} `xml:"method"`
 			Properties []struct {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,7 +28,7 @@ type Options struct {
 // concurrent use. Publish, Invoke and NotifyCanceled never block; signals keep the order of their
 // calls.
 type Server struct {
-	backend Backend
+	backend busport.Backend
 	log     *slog.Logger
 	address string
 	objects *objectTree
@@ -58,8 +59,9 @@ type Server struct {
 // New returns a server that does nothing before Run. It panics if the embedded interface files are
 // not valid; a test prevents that.
 func New(options Options) *Server {
+	backend, lacks := completeBackend(options.Backend)
 	s := &Server{
-		backend:        options.Backend,
+		backend:        backend,
 		log:            cmp.Or(options.Logger, slog.New(slog.DiscardHandler)),
 		address:        options.Address,
 		privileged:     privileged,
@@ -68,7 +70,7 @@ func New(options Options) *Server {
 		watchedClients: map[levels.ClientID]bool{},
 		qualified:      map[levels.NodeID]bool{},
 	}
-	tree, err := newObjectTree(s)
+	tree, err := newObjectTree(s, refuseLacking(s.managerMethods(), lacks))
 	if err != nil {
 		panic("dbusapi: " + err.Error())
 	}

@@ -15,18 +15,7 @@ const flagRestart uint64 = 1
 // maxUnitName is the limit of systemd.
 const maxUnitName = 255
 
-// ServiceBackend is the optional part of a Backend that starts single units. Without it, StartService returns ErrUnknownCall, as an
-// agent of version 0.3 does.
-type ServiceBackend interface {
-	// StartService returns when the status of the node shows the result.
-	StartService(ctx context.Context, request levels.ServiceRequest) error
-}
-
 func (s *Server) prepareStartService(c *call) (preparedCall, error) {
-	backend, ok := s.backend.(ServiceBackend)
-	if !ok {
-		return preparedCall{}, fmt.Errorf("call %s: %w: this agent cannot start single units", c.member, ErrUnknownCall)
-	}
 	request := levels.ServiceRequest{Unit: c.body[1].(string), Restart: c.body[2].(uint64)&flagRestart != 0}
 	values, err := decodeOptions(c.body[3].(map[string]dbus.Variant), []option{{"reason", "s"}})
 	if err == nil {
@@ -47,7 +36,7 @@ func (s *Server) prepareStartService(c *call) (preparedCall, error) {
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 
-			return nil, backend.StartService(ctx, request)
+			return nil, s.backend.StartService(ctx, request)
 		},
 	}, nil
 }

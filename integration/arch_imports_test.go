@@ -67,14 +67,14 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
-		"internal/compatfiles", "internal/migration", "internal/outdated", "internal/witness", "x/sys",
+		"internal/compatfiles", "internal/migration", "internal/outdated", "internal/port", "internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/migration", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
-		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
+		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/port/busport", "godbus"}},
 
 		"agent":              {imports: ofAgent},
 		"agent/internal/...": {imports: ofAgent},
@@ -83,6 +83,9 @@ func rules() map[string]rule {
 
 		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
 		"internal/mastership/...": {std: pure, imports: []string{"levels", "serfcmm/election"}},
+
+		"internal/port":         {imports: []string{"levels", "serfcmm/election", "agent/config", "agent/store", "internal/compatfiles", "internal/serviceunit"}},
+		"internal/port/busport": {imports: []string{"levels"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},

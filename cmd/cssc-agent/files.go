@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -30,11 +29,6 @@ type configFiles struct {
 	// handedOver, unless nil, returns the addresses of a migration.
 	handedOver func() []netip.Addr
 }
-
-var (
-	_ agent.ConfigFiles   = configFiles{}
-	_ agent.EditableFiles = configFiles{}
-)
 
 func (f configFiles) main() string { return filepath.Join(f.dir, names.ConfigName) }
 

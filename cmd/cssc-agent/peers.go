@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -25,11 +26,8 @@ type peers struct {
 	witness witnessKeys
 }
 
-var (
-	_ agent.PortProber   = peers{}
-	_ agent.TypedPeers   = peers{}
-	_ agent.KeyringPeers = peers{}
-)
+// Keyring returns the peers themselves.
+func (p peers) Keyring() port.Keyring { return p }
 
 // machineName returns a digest of the machine ID for state files; it is empty without a machine ID.
 func machineName() string {
@@ -62,7 +60,7 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 		keys := witnessKeys{n.witness, c.Security.Keyring}
 		keys.load(nil)
 
-		return peers{made, keys}, nil
+		return port.Peers(peers{made, keys}), nil
 	}
 }
 

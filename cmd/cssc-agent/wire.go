@@ -27,6 +27,8 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/internal/witness/link"
 	"github.com/cssc-ha/cssc/levels"
@@ -162,15 +164,16 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	}
 	backend := &backend{}
 	n.witness = link.New(filepath.Join(s.stateDir, names.WitnessKeysName), n.log)
-	n.server = dbusapi.New(dbusapi.Options{Backend: backend, Logger: n.log, Address: s.bus})
+	n.server = dbusapi.New(dbusapi.Options{Backend: busport.Backend(backend), Logger: n.log, Address: s.bus})
 	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{backend, n.peerNode.Load}, Log: n.log})
 	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.agent.MigratingAddresses() }}
 	n.agent = agent.New(agent.Options{
 		Ports: agent.Ports{
-			Units: n.driver, RoleFiles: units.RoleFiles{RunDir: s.runDir}, System: n.system, NewPeers: n.newPeers(s),
-			Lease: masterLease, ViceLease: viceLease, Bus: &busAdapter{n.server, n.endpointServer}, Store: state, Endpoints: n.endpointServer,
+			Units: port.Units(n.driver), RoleFiles: port.RoleFiles(units.RoleFiles{RunDir: s.runDir}), System: port.System(n.system),
+			Store: port.Store(state), NewPeers: n.newPeers(s),
+			Lease: masterLease, ViceLease: viceLease, Bus: &busAdapter{n.server, n.endpointServer}, Endpoints: n.endpointServer,
 			FenceRight: fenceRight, Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
-			Files: validatingFiles{files, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
+			Files: port.ConfigFiles(validatingFiles{files, n.system, s.runDir}), AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
@@ -251,14 +254,3 @@ func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 
 // backend passes the agent to its servers, which must exist before it.
 type backend struct{ *agent.Agent }
-
-var (
-	_ agent.TypedUnits      = (*units.Driver)(nil)
-	_ dbusapi.ConfigBackend = (*backend)(nil)
-	_ dbusapi.CompatBackend = (*backend)(nil)
-	_ dbusapi.PlanBackend   = (*backend)(nil)
-	_ dbusapi.PauseBackend  = (*backend)(nil)
-	_ dbusapi.MergeBackend  = (*backend)(nil)
-
-	_ dbusapi.CheckpointBackend = (*backend)(nil)
-)

@@ -23,6 +23,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -129,7 +130,7 @@ func (s *scriptEnv) stopBus() {
 }
 
 func (s *scriptEnv) startAgent(address string) error {
-	server := dbusapi.New(dbusapi.Options{Backend: s.agent, Address: address})
+	server := dbusapi.New(dbusapi.Options{Backend: busport.Backend(s.agent), Address: address})
 	s.agent.mu.Lock()
 	s.agent.server = server
 	s.agent.mu.Unlock()

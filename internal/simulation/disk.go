@@ -249,6 +249,12 @@ func (s storePort) SaveStandby(components map[string]store.Standby) error {
 }
 
 // No decision reads the history of runs, so it is not kept.
+// No history and no log is kept, and no disk becomes full.
+func (storePort) AppendLog([]string) error                  { return nil }
+func (storePort) LogDocuments() ([]string, error)           { return nil, nil }
+func (storePort) IsRunFull() bool                           { return false }
+func (storePort) IsStateFull() bool                         { return false }
+func (storePort) SetReserve(bool)                           {}
 func (storePort) AppendHistory(store.HistoryEntry) error    { return nil }
 func (storePort) History(int) ([]store.HistoryEntry, error) { return nil, nil }
 func (storePort) HistoryDocuments(int) ([]string, error)    { return nil, nil }

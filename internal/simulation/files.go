@@ -3,10 +3,12 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
@@ -74,7 +76,18 @@ func (f filesPort) HasNewKeys(string) (bool, error) {
 
 func (f filesPort) Read() (string, error) { return read(f.p, func() string { return f.p.etc.text }) }
 
-func (filesPort) CheckReplace(string) error { return nil }
+// A simulated node has no permissions and no compat files, and it has its addresses and what its resources need.
+func (filesPort) CheckReplace(string) error                                { return nil }
+func (filesPort) Mode() fs.FileMode                                        { return 0 }
+func (filesPort) Restrict(fs.FileMode) error                               { return nil }
+func (filesPort) WriteCompat(compatfiles.Texts) error                      { return nil }
+func (filesPort) CompatMark() string                                       { return "" }
+func (filesPort) SetCompatMark(string) error                               { return nil }
+func (filesPort) MissingAddresses(context.Context, config.Config) []string { return nil }
+
+func (filesPort) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
+	return nil, nil
+}
 
 func (f filesPort) KeepEdit(text string) (string, error) { return f.keep(".edited-", text) }
 func (f filesPort) KeepLost(text string) (string, error) { return f.keep(".lost-", text) }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
+	agentport "github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -56,7 +57,7 @@ func (p *process) newPeers(c config.Config) (agent.Peers, error) {
 		return nil
 	})
 
-	return n, err
+	return agentport.Peers(n), err
 }
 
 func (n *peers) setTable(c *config.Config) {
@@ -84,6 +85,8 @@ func (*peers) Run(ctx context.Context) error {
 
 func (n *peers) Received() <-chan election.Message { return n.received }
 func (n *peers) Changed() <-chan struct{}          { return n.changed }
+func (n *peers) Keyring() agentport.Keyring        { return n }
+func (*peers) TypedProblems() []levels.Problem     { return nil }
 func (*peers) Problems() []string                  { return nil }
 
 func (n *peers) Send(message election.Message) {

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/alert"
+	agentport "github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -181,8 +182,9 @@ func (p *process) options() agent.Options {
 	close(ready)
 	options := agent.Options{
 		Ports: agent.Ports{
-			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p}, Bus: busPort{p}, Store: storePort{p},
-			Files: filesPort{p}, Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p}, Addresses: proberPort{p},
+			Units: agentport.Units(unitsPort{p}), RoleFiles: agentport.RoleFiles(roleFilesPort{p}), System: agentport.System(systemPort{p}),
+			Store: agentport.Store(storePort{p}), Files: agentport.ConfigFiles(filesPort{p}), Bus: busPort{p},
+			Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p}, Addresses: proberPort{p},
 			Witness: p.newWitnessLink(), NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},

@@ -211,6 +211,9 @@ const reloadTime = 80 * time.Millisecond
 // roleFilesPort writes the files of the roles and the environment file.
 type roleFilesPort struct{ p *process }
 
+// SetNonlocalBind does nothing, because no simulated service binds an address.
+func (roleFilesPort) SetNonlocalBind(string, bool) error { return nil }
+
 func (r roleFilesPort) Create() (bool, error) {
 	return read(r.p, func() bool {
 		isNew := r.p.run.roles == nil

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -56,7 +57,7 @@ type Core struct {
 		Status atomic.Pointer[levels.Status]
 		// IsStale reports that Status is out of date.
 		IsStale atomic.Bool
-		Network atomic.Pointer[Network]
+		Network atomic.Pointer[port.Peers]
 	}
 	// Inbox takes requests to the loop. Its capacity limits the cost of a flood. It is never closed.
 	Inbox chan Request
@@ -75,15 +76,6 @@ type Startup struct {
 // MustResume reports whether restored levels have yet to issue their outstanding work again.
 func (s Startup) MustResume() bool { return s.IsRestored && !s.IsResumed }
 
-// Network is the part of agent.Peers that is not the loop's own.
-type Network interface {
-	GossipStates() []levels.GossipState
-	Call(ctx context.Context, node levels.NodeID, request []byte) ([]byte, error)
-	Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error)
-	Leave(ctx context.Context) error
-	Join(ctx context.Context) error
-}
-
 // Config returns the active configuration, or nil before the start.
 func (c *Core) Config() *config.Config { return c.Shared.Config.Load() }
 
@@ -101,7 +93,7 @@ func (c *Core) WaitPublished(ctx context.Context) {
 }
 
 // Network returns the connection to the other nodes, or nil in a cluster of one.
-func (c *Core) Network() Network {
+func (c *Core) Network() port.Peers {
 	if network := c.Shared.Network.Load(); network != nil {
 		return *network
 	}

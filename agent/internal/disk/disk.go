@@ -12,8 +12,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
@@ -25,19 +25,9 @@ const (
 	RetryInterval = time.Second
 )
 
-// Store writes the files. It is implemented by store.Store, which documents the methods.
-type Store interface {
-	Append(events []store.LoggedEvent) error
-	Snapshot(state *store.BootState) error
-	SaveDurable(state *store.DurableState) error
-	SaveVote(state *election.State) error
-	AppendHistory(entry store.HistoryEntry) error
-	History(limit int) ([]store.HistoryEntry, error)
-}
-
 // State holds what is saved, and what could not be saved yet. The loop owns it, and first calls Open, then Replay or NewMachine.
 type State struct {
-	store       Store
+	store       port.Store
 	clock       func() levels.Instant
 	problems    *problems.Registry
 	tasks       *tasks.Runner
@@ -71,7 +61,7 @@ type State struct {
 }
 
 // New returns the state of a boot.
-func New(to Store, clock func() levels.Instant, registry *problems.Registry, runner *tasks.Runner, incarnation string) *State {
+func New(to port.Store, clock func() levels.Instant, registry *problems.Registry, runner *tasks.Runner, incarnation string) *State {
 	return &State{store: to, clock: clock, problems: registry, tasks: runner, incarnation: incarnation, failed: map[string]func(){}}
 }
 

@@ -24,9 +24,6 @@ const (
 	minHangTimeout = 10 * time.Second
 )
 
-// prober is an optional extension of Store.
-type prober interface{ ProbeVote() error }
-
 // health is what the tests have shown.
 type health struct {
 	// saveLimit is the longest save that the lease allows. It is zero in a cluster of one, which needs no test.
@@ -67,8 +64,7 @@ func (h *health) hangDeadline(test diskTest) levels.Instant {
 // ProbeDeadline is the time of the next Probe.
 func (d *State) ProbeDeadline() levels.Instant {
 	h := &d.health
-	_, canProbe := d.store.(prober)
-	next := timers.If(canProbe && h.probe.started == 0, h.probeAt)
+	next := timers.If(h.probe.started == 0, h.probeAt)
 
 	return timers.If(h.saveLimit != 0, min(next, h.hangDeadline(h.save), h.hangDeadline(h.probe)))
 }
@@ -82,8 +78,8 @@ func (d *State) Probe(now levels.Instant) {
 			d.reportHealth()
 		}
 	}
-	if disk, canProbe := d.store.(prober); canProbe && h.probe.started == 0 && now >= h.probeAt {
-		d.runTest(&h.probe, disk.ProbeVote, func(error) {})
+	if h.probe.started == 0 && now >= h.probeAt {
+		d.runTest(&h.probe, d.store.ProbeVote, func(error) {})
 	}
 }
 

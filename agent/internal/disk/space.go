@@ -8,13 +8,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// gauge is an optional extension of Store.
-type gauge interface {
-	IsRunFull() bool
-	IsStateFull() bool
-	SetReserve(isHeld bool)
-}
-
 // runSpace is the space in /run. A standby holds a reserve there, so that it can take over when the rest is full.
 type runSpace struct {
 	// isFull is measured again at measureAt. An idle node writes nothing that would show it.
@@ -51,9 +44,9 @@ func (d *State) measureState() (hasChanged bool) {
 	hasChanged, s.isReported = isFull != s.isReported, isFull
 	d.problems.SetIf(isFull, "state space", levels.ProblemStateUnwritable,
 		"/var/lib/cssc is full, so the agent may be unable to save its state; free some space")
-	if disk, canMeasure := d.store.(gauge); canMeasure && s.isMeasuring.CompareAndSwap(false, true) {
+	if s.isMeasuring.CompareAndSwap(false, true) {
 		d.tasks.Go(func(context.Context) {
-			s.isFull.Store(disk.IsStateFull())
+			s.isFull.Store(d.store.IsStateFull())
 			s.isMeasuring.Store(false)
 		})
 	}
@@ -65,12 +58,10 @@ func (d *State) measureState() (hasChanged bool) {
 func (d *State) measureRun(now levels.Instant) (hasChanged bool) {
 	wasFull := d.space.isFull
 	d.space.measureAt = now.Add(recheckInterval)
-	if run, canMeasure := d.store.(gauge); canMeasure {
-		if !d.space.isMaster && d.health.saveLimit != 0 {
-			run.SetReserve(true)
-		}
-		d.space.isFull = run.IsRunFull()
+	if !d.space.isMaster && d.health.saveLimit != 0 {
+		d.store.SetReserve(true)
 	}
+	d.space.isFull = d.store.IsRunFull()
 	d.reportSpace()
 
 	return d.space.isFull != wasFull
@@ -81,8 +72,8 @@ func (d *State) SetMaster(isMaster bool) {
 	if isMaster == d.space.isMaster {
 		return
 	}
-	if run, hasReserve := d.store.(gauge); hasReserve && isMaster {
-		run.SetReserve(false)
+	if isMaster {
+		d.store.SetReserve(false)
 	}
 	d.space.isMaster = isMaster
 	d.reportSpace()

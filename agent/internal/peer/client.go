@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,14 +40,6 @@ type served struct {
 	handle            func(ctx context.Context, from levels.NodeID, body []byte) (any, error)
 }
 
-// Request is agent.PeerRequest.
-type Request struct {
-	From    levels.NodeID
-	Outside bool
-	Data    []byte
-	Respond func(answer []byte) error
-}
-
 // New returns a client without methods.
 func New(options Options) *Client { return &Client{options: options, methods: map[string]served{}} }
 
@@ -62,7 +55,7 @@ func (c *Client) Messages(name string) (request, response any) {
 }
 
 // Serve handles the requests of other nodes until ctx ends or next fails.
-func (c *Client) Serve(ctx context.Context, next func(context.Context) (Request, error)) {
+func (c *Client) Serve(ctx context.Context, next func(context.Context) (port.PeerRequest, error)) {
 	slots := make(chan struct{}, maxConcurrentResponses)
 	jobs := peerJobs{jobs: map[string]*peerJob{}}
 	defer jobs.work.Wait()
@@ -89,7 +82,7 @@ func (c *Client) Serve(ctx context.Context, next func(context.Context) (Request,
 }
 
 // Answer returns the response to a request.
-func (c *Client) Answer(ctx context.Context, request Request) []byte {
+func (c *Client) Answer(ctx context.Context, request port.PeerRequest) []byte {
 	var received peerwire.Request
 	if err := json.Unmarshal(request.Data, &received); err != nil {
 		return EncodeResponse(nil, fmt.Errorf("%w: the request cannot be read: %s", levels.ErrInvalid, err.Error()))

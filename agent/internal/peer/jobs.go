@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -49,7 +50,7 @@ type peerJob struct {
 }
 
 // respond returns the response of handle to a request, or errPending for a job that continues. Jobs end with ctx.
-func (p *peerJobs) respond(ctx context.Context, request Request, handle func(context.Context) []byte) []byte {
+func (p *peerJobs) respond(ctx context.Context, request port.PeerRequest, handle func(context.Context) []byte) []byte {
 	var received peerwire.Request
 	if json.Unmarshal(request.Data, &received) != nil || received.Job == "" || request.Outside {
 		ctx, cancel := context.WithTimeout(ctx, ResponseTimeout)

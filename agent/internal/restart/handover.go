@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -24,14 +25,9 @@ const (
 	handoverStopTimeout = 9 * time.Second
 )
 
-// Jobs is an optional extension of agent.System. It is implemented by units.System.
-type Jobs interface {
-	HasStopJob(ctx context.Context, unit string) (bool, error)
-}
-
-// Ports are what a handover needs. Without Jobs there is none.
+// Ports are what a handover needs.
 type Ports struct {
-	Jobs Jobs
+	System port.System
 	// Start requests an operation like an operator would, and returns when it has begun.
 	Start func(ctx context.Context, request levels.OperationRequested) error
 }
@@ -48,7 +44,7 @@ func (h handover) deadline() levels.Instant { return timers.If(h.until != 0, h.u
 func (r *Restart) mayHandOver() bool {
 	machine := r.Election.Machine
 
-	return r.ports.Jobs != nil && machine.Twin() != "" && !machine.IsPaused() && r.role.IsMaster() && r.View.State == levels.StateUp
+	return machine.Twin() != "" && !machine.IsPaused() && r.role.IsMaster() && r.View.State == levels.StateUp
 }
 
 func (r *Restart) beginHandover() {
@@ -77,7 +73,7 @@ func (r *Restart) hasStopJob(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, jobsTimeout)
 	defer cancel()
 
-	return r.ports.Jobs.HasStopJob(ctx, names.AgentUnit)
+	return r.ports.System.HasStopJob(ctx, names.AgentUnit)
 }
 
 // Hold asks the successor to do without the vote of this node, on which its first lease rests.

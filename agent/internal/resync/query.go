@@ -3,13 +3,13 @@ package resync
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -22,16 +22,6 @@ const (
 	// timePerUnit is added to Timeout for each member and each configured unit.
 	timePerUnit = 100 * time.Millisecond
 )
-
-// Units is what a resync uses of agent.Units.
-type Units interface {
-	Members(ctx context.Context) (map[levels.Target][]string, error)
-	Unstartable(ctx context.Context, units []string) (map[string]string, error)
-	Lost(ctx context.Context, expected []levels.Target) ([]levels.Target, error)
-	Active(ctx context.Context, units []string) (map[string]bool, error)
-	Ended(ctx context.Context, units []string) ([]levels.Member, error)
-	StatusTexts(ctx context.Context, services []string) (map[string]string, error)
-}
 
 // Query is one resync. The loop and the features fill in what to ask, a task runs it, and the loop applies the answers.
 type Query struct {
@@ -71,12 +61,12 @@ func (q *Query) Limit(c *config.Config, known map[levels.Target][]string) time.D
 }
 
 // Run asks systemd. limit is the result of Limit.
-func (q *Query) Run(ctx context.Context, units Units, c *config.Config, limit time.Duration) {
+func (q *Query) Run(ctx context.Context, units port.Units, c *config.Config, limit time.Duration) {
 	q.queryUnits(ctx, units, limit-QueryTimeout)
 	q.queryMissing(ctx, units, c)
 }
 
-func (q *Query) queryUnits(ctx context.Context, units Units, limit time.Duration) {
+func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit) // a slow PID 1 needs seconds to list all targets
 	defer cancel()
 	missing, err := units.Unstartable(ctx, []string{q.Marker}) // first, so that the members are not older than the marker
@@ -87,7 +77,7 @@ func (q *Query) queryUnits(ctx context.Context, units Units, limit time.Duration
 		q.Lost, q.Err = units.Lost(ctx, q.Expected)
 	}
 	if q.Err == nil {
-		q.Unstartable, q.Err = unstartableUnits(ctx, units, MemberUnits(q.Members))
+		q.Unstartable, q.Err = units.TypedUnstartable(ctx, MemberUnits(q.Members))
 	}
 	if q.Err == nil && len(q.Suspects) > 0 {
 		q.Active, _ = units.Active(ctx, q.Suspects) // the next resync tries again
@@ -101,13 +91,13 @@ func (q *Query) queryUnits(ctx context.Context, units Units, limit time.Duration
 }
 
 // queryMissing finds the listed services among the unstartable members, and gives their problems the advice that fits.
-func (q *Query) queryMissing(ctx context.Context, units Units, c *config.Config) {
+func (q *Query) queryMissing(ctx context.Context, units port.Units, c *config.Config) {
 	names := config.ChangedServices(nil, c.NodeServices())
 	if q.Err != nil || len(q.Unstartable) == 0 || len(names) == 0 {
 		return
 	}
 	var states map[string]serviceunit.State
-	states, q.Err = InspectServices(ctx, units, c, names)
+	states, q.Err = units.InspectServices(ctx, activeconfig.Services(c), names)
 	for _, name := range names {
 		state := states[name]
 		if i := slices.IndexFunc(q.Unstartable, func(p levels.Problem) bool { return p.Unit == state.Unit }); i >= 0 {
@@ -116,21 +106,6 @@ func (q *Query) queryMissing(ctx context.Context, units Units, c *config.Config)
 			q.Missing = append(q.Missing, levels.Member{Unit: state.Unit, Reason: reason})
 		}
 	}
-}
-
-// serviceInspector is the part of [Units] that [[service]] needs.
-type serviceInspector interface {
-	InspectServices(ctx context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error)
-}
-
-// InspectServices returns what systemd knows of the named units under a configuration.
-func InspectServices(ctx context.Context, units Units, c *config.Config, names []string) (map[string]serviceunit.State, error) {
-	inspector, ok := units.(serviceInspector)
-	if !ok {
-		return nil, fmt.Errorf("%w: this agent cannot attach services", levels.ErrRefused)
-	}
-
-	return inspector.InspectServices(ctx, activeconfig.Services(c), names)
 }
 
 // MemberUnits returns the units of all targets, sorted.

@@ -8,11 +8,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// environmentSetter is an optional part of [Files]. It writes the environment file that cssc-units(7) describes.
-type environmentSetter interface {
-	SetEnvironment(environment []string) error
-}
-
 // roleEnvironment is everything on which the environment file depends.
 type roleEnvironment struct {
 	levels.Info
@@ -48,13 +43,12 @@ func (e roleEnvironment) hostOf(node levels.NodeID) string {
 
 // updateEnvironment writes the environment file if a value has changed. An error does not stop units that do not read it.
 func (r *Role) updateEnvironment() {
-	setter, ok := r.files.port.(environmentSetter)
 	wanted := roleEnvironment{Info: r.Levels.UnitInfo(), config: r.Config()}
 	wanted.State = 0 // not in the file
-	if !ok || wanted == r.files.environment {
+	if wanted == r.files.environment {
 		return
 	}
-	err := setter.SetEnvironment(wanted.variables())
+	err := r.files.port.SetEnvironment(wanted.variables())
 	r.Problems.Check("role environment", levels.ProblemStateUnwritable, err)
 	if r.files.environment = wanted; err != nil {
 		r.files.environment = roleEnvironment{}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -12,15 +13,9 @@ import (
 // callConditions loads the conditions of the units on the files of the roles.
 const callConditions = "conditions"
 
-// Files is what the role uses of agent.RoleFiles.
-type Files interface {
-	Create() (isNew bool, err error)
-	Set(role levels.Role, exists bool) error
-}
-
 // roleFiles keeps a file for each role while its units may start here. systemd starts none of them without it.
 type roleFiles struct {
-	port Files
+	port port.RoleFiles
 
 	// exists holds what is known of the files; the others are written at the next update.
 	exists map[levels.Role]bool

@@ -7,18 +7,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 )
 
-// nonlocalBinder is an optional part of [Files]. It lets programs bind addresses that the node does not have.
-type nonlocalBinder interface {
-	SetNonlocalBind(family string, isAllowed bool) error
-}
-
 // updateNonlocalBind lets services bind an address of their role before its level, while a run or a sync starts them. The setting
 // applies to the whole node, where other programs rely on the error, so it does not stay.
 func (r *Role) updateNonlocalBind() {
-	binder, ok := r.files.port.(nonlocalBinder)
-	if !ok {
-		return
-	}
 	role, c := r.Levels.StartingRole(), r.Config()
 	for _, family := range []string{"ipv4", "ipv6"} {
 		isWanted := role.Leads() && c.AllowsNonlocalBind() && slices.ContainsFunc(c.Addresses, func(a config.Address) bool {
@@ -33,7 +24,7 @@ func (r *Role) updateNonlocalBind() {
 			r.files.nonlocalBind = map[string]bool{}
 		}
 		r.files.nonlocalBind[family] = isWanted
-		if err := binder.SetNonlocalBind(family, isWanted); err != nil {
+		if err := r.files.port.SetNonlocalBind(family, isWanted); err != nil {
 			r.Journal.Log(journal.Problem, "problem", err.Error()+
 				"; if a service binds an [[address]], set level = 0 for that address and start the service at a higher level")
 		}

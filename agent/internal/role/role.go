@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -44,7 +45,7 @@ type Role struct {
 }
 
 // New returns the role of a new agent.
-func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files Files,
+func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files port.RoleFiles,
 	holds func(mastership.Holds) mastership.Holds,
 ) *Role {
 	return &Role{

@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -36,7 +37,7 @@ type Units struct {
 	*core.Core
 
 	// Port is safe for concurrent use.
-	Port Port
+	Port port.Units
 	// Members is nil until systemd has listed them. Only SetMembers assigns it and Missing.
 	Members map[levels.Target][]string
 	// Missing are the listed services that systemd cannot start.
@@ -69,17 +70,9 @@ type delayedStart struct {
 	canceled chan struct{}
 }
 
-// Port is what the parts of the agent use of agent.Units.
-type Port interface {
-	resync.Units
-	Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error)
-	Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error)
-	Reload(ctx context.Context) error
-}
-
 // New returns units that the agent manages.
-func New(c *core.Core, port Port) *Units {
-	u := &Units{Core: c, Port: port, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
+func New(c *core.Core, units port.Units) *Units {
+	u := &Units{Core: c, Port: units, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
 	u.Manage()
 
 	return u
@@ -295,19 +288,9 @@ func (u *Units) runUnitTask(id levels.TaskID, target levels.Target, named []stri
 	})
 }
 
-// progressWatcher is an optional part of [Port]. It reports the services of a task that may extend their time limit.
-type progressWatcher interface {
-	WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func())
-}
-
 // watchProgress passes the progress of a task to the machine and calls extend for it, until end is called. It runs in the task.
 func (u *Units) watchProgress(ctx context.Context, id levels.TaskID, extend func()) (end func()) {
-	watcher, ok := u.Port.(progressWatcher)
-	if !ok {
-		return func() {}
-	}
-
-	return watcher.WatchProgress(id, func(progress levels.TaskProgressed) {
+	return u.Port.WatchProgress(id, func(progress levels.TaskProgressed) {
 		extend()
 		progress.ShutdownTimeout = u.Config().Shutdown.Timeout
 		u.Tasks.Send(ctx, func() { u.Push(progress) })

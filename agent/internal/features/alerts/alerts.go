@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -24,12 +25,6 @@ const (
 	alertTopic      = "alert: "
 	alertStateTopic = "state of the alerts"
 )
-
-// alertStore is an optional extension of agent.Store. Without it, a restarted agent reports its problems again.
-type alertStore interface {
-	LoadAlerts() (alerts []byte, isSameBoot bool, err error)
-	SaveAlerts(alerts []byte) error
-}
 
 // Runner runs the command or unit of an alert until its end.
 type Runner interface {
@@ -41,7 +36,7 @@ type feature struct {
 
 	runner Runner
 	// store can be nil.
-	store alertStore
+	store port.Store
 
 	machines map[string]*alert.Machine
 	// seenStatus and seenConfig are the inputs of the last step, wake is the time of the next.
@@ -56,19 +51,15 @@ type feature struct {
 	saving sync.Mutex
 }
 
-// Add adds the feature. Without a runner, no alert runs. saved is agent.Store.
-func Add(h *host.Host, runner Runner, saved any) {
-	f := &feature{Host: h, runner: runner}
-	f.store, _ = saved.(alertStore)
+// Add adds the feature. Without a runner, no alert runs.
+func Add(h *host.Host, runner Runner, saved port.Store) {
+	f := &feature{Host: h, runner: runner, store: saved}
 	h.Add(host.Hooks{Start: f.restore, Follow: f.follow, Deadline: f.deadline})
 }
 
 // restore loads the state of the previous agent. An unreadable state costs at most a repeated alert.
 func (f *feature) restore() {
 	f.machines, f.wake, f.saved = map[string]*alert.Machine{}, timers.Never, []byte("{}")
-	if f.store == nil {
-		return
-	}
 	var states map[string]alert.State
 	text, isSameBoot, err := f.store.LoadAlerts()
 	if err == nil && text != nil {
@@ -154,7 +145,7 @@ func (f *feature) save() {
 		states[name] = machine.State()
 	}
 	text, err := json.Marshal(states)
-	if f.store == nil || err != nil || bytes.Equal(text, f.saved) {
+	if err != nil || bytes.Equal(text, f.saved) {
 		return
 	}
 	if f.saved = text; f.unsaved.Swap(&text) != nil {

@@ -70,22 +70,14 @@ func (p *prerequisite) interval() time.Duration {
 	}
 }
 
-// changeStore is implemented by an agent.Store that lets the next agent process finish an interrupted change of the configuration.
-type changeStore interface {
-	SavePreviousConfig(c *config.Config) error
-	LoadPreviousConfig() (config.Config, error)
-}
-
 // succeed records the configuration that the units of the previous agent process were started with, if next changes them.
 // saved is the last one that it has saved, possibly in the middle of a reload.
 func (p *activationPart) succeed(saved, next config.Config) {
 	if changesRoleUnits(saved, next) {
 		p.previous = &saved
 	}
-	if changes, ok := p.ports.Store.(changeStore); ok {
-		if replaced, err := changes.LoadPreviousConfig(); err == nil && changesRoleUnits(replaced, next) {
-			p.previous = &replaced
-		}
+	if replaced, err := p.ports.Store.LoadPreviousConfig(); err == nil && changesRoleUnits(replaced, next) {
+		p.previous = &replaced
 	}
 	p.savePrevious(nil)
 }
@@ -93,9 +85,7 @@ func (p *activationPart) succeed(saved, next config.Config) {
 // savePrevious saves the oldest configuration whose units may still run. replaced is the active one during a reload, else nil.
 // If saving fails and the agent crashes, removed units run until the next demote.
 func (p *activationPart) savePrevious(replaced *config.Config) {
-	if changes, ok := p.ports.Store.(changeStore); ok {
-		_ = changes.SavePreviousConfig(cmp.Or(p.previous, replaced))
-	}
+	_ = p.ports.Store.SavePreviousConfig(cmp.Or(p.previous, replaced))
 }
 
 // hold lets a node keep its role while a prerequisite is missing for a short time. Outdated units never end the service of a master,

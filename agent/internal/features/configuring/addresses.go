@@ -13,12 +13,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// unitReloader is an optional extension of the port for units. Without it, a changed list of addresses takes effect at the next start.
-type unitReloader interface {
-	// ReloadUnit reloads a unit if it is active. failure says why its command has failed.
-	ReloadUnit(ctx context.Context, unit string) (failure string, err error)
-}
-
 // addressChange is what the next configuration does to the addresses of a node.
 type addressChange struct {
 	// removed leave their role, and moved are removed and added again.
@@ -157,12 +151,8 @@ func (f *Feature) startAddresses(ctx context.Context, c *addressChange, starts [
 
 // reloadLists gives the shared units their new lists. An address that cannot be added fails the rollout, but not its unit.
 func (f *Feature) reloadLists(ctx context.Context, units []string) error {
-	port, canReload := f.Units.Port.(unitReloader)
-	if !canReload {
-		return nil
-	}
 	for _, unit := range units {
-		failure, err := port.ReloadUnit(ctx, unit)
+		failure, err := f.Units.Port.ReloadUnit(ctx, unit)
 		if err == nil && failure != "" {
 			err = f.Tasks.Do(ctx, func() { f.rollout.fail(unit + " did not take its new list: " + failure) })
 		}

@@ -109,14 +109,11 @@ func (p *admissionPart) elected(election.Event, error) (needsBatch bool) {
 	return false
 }
 
-// noticePublisher is an optional extension of agent.Peers, see serfcmm.Node.PublishNotice.
-type noticePublisher interface{ PublishNotice(notice []byte) }
-
 // publishNotice lets a node with other keys find out whether this one has continued without it.
 func (p *admissionPart) publishNotice() {
 	state := p.Election.Machine.State()
 	next := recordNotice{Cluster: store.HexID(state.Cluster), Term: state.Record.Term, Version: state.Record.Version}
-	if network, canPublish := p.Network().(noticePublisher); canPublish && (p.published == nil || *p.published != next) {
+	if network := p.Network(); network != nil && (p.published == nil || *p.published != next) {
 		notice, _ := json.Marshal(next) // it has only numbers
 		network.PublishNotice(notice)
 		p.published = &next

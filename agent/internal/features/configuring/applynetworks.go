@@ -10,20 +10,14 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// addressFinder is an optional part of Ports.Files. It returns the addresses of this node that the machine does not have.
-type addressFinder interface {
-	MissingAddresses(ctx context.Context, c config.Config) []string
-}
-
 // checkNewAddresses refuses to give this node an address that the machine lacks, which is probably mistyped. An address in use may
 // be missing, so that a failed network prevents no other change.
 func (f *Feature) checkNewAddresses(ctx context.Context, next *config.Config) error {
-	finder, ok := f.ports.Files.(addressFinder)
-	if !ok {
+	if f.ports.Files == nil {
 		return nil
 	}
 	inUse := addressesOf(f.Config(), next.Levels.Node)
-	for _, address := range finder.MissingAddresses(ctx, *next) {
+	for _, address := range f.ports.Files.MissingAddresses(ctx, *next) {
 		if !slices.Contains(inUse, address) {
 			return fmt.Errorf("%w: this machine does not have the address %s; correct the address in the file, or assign it to this machine",
 				levels.ErrInvalid, address)

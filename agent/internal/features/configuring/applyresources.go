@@ -19,12 +19,6 @@ import (
 // maxValidateTime bounds the checks of the resources on one node. The validator sets the limit that fits their number.
 const maxValidateTime = 5 * time.Minute
 
-// resourceValidator is an optional part of Ports.Files. It lets the resource agents check this node. changed names the
-// resources that differ from the active configuration.
-type resourceValidator interface {
-	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
-}
-
 // validateRequest asks a node whether it can run the resources of a file.
 type validateRequest struct {
 	File []byte `json:"file"`
@@ -102,8 +96,8 @@ func (f *Feature) validateFile(ctx context.Context, file []byte) []string {
 	f.LogRun(ctx, "validation of resources", "digest", config.SharedDigest(string(file)))
 	next, err := f.checkFile(ctx, string(file))
 	var found []config.Problem
-	if validator, ok := f.ports.Files.(resourceValidator); ok && err == nil && len(next.Resources) > 0 {
-		found, err = validator.ValidateResources(ctx, next, changedResources(f.Config(), &next))
+	if err == nil && len(next.Resources) > 0 {
+		found, err = f.ports.Files.ValidateResources(ctx, next, changedResources(f.Config(), &next))
 	}
 	var warnings []string
 	for _, warning := range slices.Concat(next.Warnings, found) {

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -67,7 +68,7 @@ func (f *Feature) checkNeeds(ctx context.Context, next *config.Config) error {
 	if len(changed) == 0 || len(stopped) == 0 {
 		return nil
 	}
-	states, err := resync.InspectServices(ctx, f.Units.Port, next, config.ChangedServices(nil, services))
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(next), config.ChangedServices(nil, services))
 	if err != nil {
 		return err
 	}
@@ -99,7 +100,7 @@ func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
 	if len(checked) == 0 {
 		return nil
 	}
-	states, err := resync.InspectServices(ctx, f.Units.Port, next, resync.Union(checked))
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(next), resync.Union(checked))
 	for _, name := range checked {
 		if err == nil && states[name].Unit != name {
 			err = fmt.Errorf("%w: service %s: it is an alias, which a check cannot follow; use the name %s",

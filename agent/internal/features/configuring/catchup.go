@@ -192,7 +192,7 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	}); err != nil {
 		return peerwire.FileResponse{}, err
 	}
-	if files, ok := f.ports.Files.(privateFiles); ok {
+	if files := f.ports.Files; files != nil {
 		answer.Mode = files.Mode()
 	}
 	if request.Joining {

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -26,20 +27,10 @@ import (
 // Ports are what the feature uses of agent.Options.
 type Ports struct {
 	// Files and Dial can be nil.
-	Files interface {
-		Check(ctx context.Context, text string) (config.Config, error)
-		Replace(text string) error
-		HasNewKeys(path string) (bool, error)
-	}
-	Dial  checker.Dialer
-	Store interface {
-		SaveApplied(state store.AppliedState) error
-		SaveConfig(c config.Config) error
-		LoadConfig() (config.Config, error)
-	}
-	System interface {
-		Running(ctx context.Context, service string) (bool, error)
-	}
+	Files  port.ConfigFiles
+	Dial   checker.Dialer
+	Store  port.Store
+	System port.System
 	Load   func() (config.Config, error)
 	Digest func() string
 }
@@ -166,7 +157,11 @@ func (f *Feature) joinResync(query *resync.Query) host.Resync {
 	needsGuard := activeconfig.NeedsGuard(f.Config())
 
 	return host.Resync{After: func(ctx context.Context) {
-		if digest, keptEdits = f.ports.Digest(), f.editableFiles().KeptEdits(); needsGuard {
+		digest = f.ports.Digest()
+		if f.ports.Files != nil {
+			keptEdits = f.ports.Files.KeptEdits()
+		}
+		if needsGuard {
 			ctx, cancel := context.WithTimeout(ctx, core.QueryTimeout)
 			defer cancel()
 			guard.runs, guard.err = f.ports.System.Running(ctx, guardService)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
-	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/store"
@@ -18,36 +17,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-// editable is agent.EditableFiles.
-type editable interface {
-	Read() (string, error)
-	CheckReplace(text string) error
-	KeepEdit(text string) (string, error)
-	KeptEdits() []string
-}
-
-// lostKeeper is an optional extension of agent.EditableFiles. KeepLost is KeepEdit for a file whose change the cluster has acknowledged
-// and then lost. KeptEdits also returns those copies, whose names contain names.LostConfigSuffix.
-type lostKeeper interface {
-	KeepLost(text string) (string, error)
-}
-
-// loadedFiles stands in for files that are not editable.
-type loadedFiles struct{ *host.Host }
-
-func (f loadedFiles) Read() (string, error)         { return f.Config().Main, nil }
-func (loadedFiles) CheckReplace(string) error       { return nil }
-func (loadedFiles) KeepEdit(string) (string, error) { return "", nil }
-func (loadedFiles) KeptEdits() []string             { return nil }
-
-func (f *Feature) editableFiles() editable {
-	if files, ok := f.ports.Files.(editable); ok {
-		return files
-	}
-
-	return loadedFiles{f.Host}
-}
 
 // sharedFile returns the text of the active cssc.toml without [local].
 func sharedFile(c *config.Config) string {
@@ -63,6 +32,8 @@ func withLocalOf(file, shared string) string {
 	return config.JoinLocal(shared, local)
 }
 
+var errNoFiles = fmt.Errorf("%w: this agent cannot replace its configuration", levels.ErrRefused)
+
 // checkFile checks a shared text together with this node's own settings.
 func (f *Feature) checkFile(ctx context.Context, shared string) (config.Config, error) {
 	c := f.Config()
@@ -77,7 +48,7 @@ func (f *Feature) checkFile(ctx context.Context, shared string) (config.Config, 
 func (f *Feature) checkText(ctx context.Context, text string) (config.Config, error) {
 	files := f.ports.Files
 	if files == nil {
-		return config.Config{}, fmt.Errorf("%w: this agent cannot replace its configuration", levels.ErrRefused)
+		return config.Config{}, errNoFiles
 	}
 	next, err := files.Check(ctx, text)
 	if ctx.Err() != nil { // the result may lack findings, or blame the file
@@ -158,7 +129,10 @@ func (p *preparedFile) replaces() bool {
 
 // prepare checks all that an installation needs, and changes nothing.
 func (f *Feature) prepare(ctx context.Context, work *installation) (p preparedFile, err error) {
-	c, files := f.Config(), f.editableFiles()
+	c, files := f.Config(), f.ports.Files
+	if files == nil {
+		return p, errNoFiles
+	}
 	if p.onDisk, err = files.Read(); err != nil {
 		return p, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
 	}
@@ -278,9 +252,9 @@ func (f *Feature) replaceFile(work *installation, p *preparedFile) error {
 
 // keepCopy saves a text that no other node has.
 func (f *Feature) keepCopy(work *installation, text string) error {
-	keep, message, generation := f.editableFiles().KeepEdit, journal.ConfigEditSaved, work.Generation
-	if keeper, canKeep := f.ports.Files.(lostKeeper); canKeep && work.lost != 0 {
-		keep, message, generation = keeper.KeepLost, journal.ConfigChangeLost, work.lost
+	keep, message, generation := f.ports.Files.KeepEdit, journal.ConfigEditSaved, work.Generation
+	if work.lost != 0 {
+		keep, message, generation = f.ports.Files.KeepLost, journal.ConfigChangeLost, work.lost
 	}
 	path, err := keep(text)
 	if err == nil && path != "" {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -136,10 +135,8 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	if err := f.Election.WaitSaved(ctx); err != nil {
 		return nil, err
 	}
-	if files, ok := f.ports.Files.(compatStore); ok {
-		if err := files.WriteCompat(compatfiles.OfMember(answer.Compat)); err != nil {
-			return nil, fmt.Errorf("%w: the compat files of that cluster cannot be written: %s", levels.ErrRefused, err.Error())
-		}
+	if err := f.ports.Files.WriteCompat(compatfiles.OfMember(answer.Compat)); err != nil {
+		return nil, fmt.Errorf("%w: the compat files of that cluster cannot be written: %s", levels.ErrRefused, err.Error())
 	}
 
 	return steps, f.installJoined(ctx, answer)
@@ -153,19 +150,10 @@ func clusterName(c *config.Config) string {
 	return c.Levels.Cluster
 }
 
-// privateFiles is an optional part of Ports.Files, with which a join passes on the permissions of cssc.toml.
-type privateFiles interface {
-	Mode() fs.FileMode
-	// Restrict takes away the permissions that the file of a member lacks.
-	Restrict(member fs.FileMode) error
-}
-
 // installJoined installs the file of a join. The installation continues if ctx ends first.
 func (f *Feature) installJoined(ctx context.Context, answer peerwire.FileResponse) error {
-	if files, ok := f.ports.Files.(privateFiles); ok {
-		if err := files.Restrict(answer.Mode); err != nil {
-			return fmt.Errorf("%w: cssc.toml cannot get the mode of the member's file: %s", levels.ErrRefused, err.Error())
-		}
+	if err := f.ports.Files.Restrict(answer.Mode); err != nil {
+		return fmt.Errorf("%w: cssc.toml cannot get the mode of the member's file: %s", levels.ErrRefused, err.Error())
 	}
 	failure, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) {
 		work := f.files.newInstallation(configurationOf(answer), election.ClusterID(answer.Cluster))

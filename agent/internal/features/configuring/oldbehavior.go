@@ -26,13 +26,6 @@ const (
 	topicCompat    = "agreed compat files"
 )
 
-// compatStore is an optional part of Ports.Files, see package compatfiles.
-type compatStore interface {
-	WriteCompat(texts compatfiles.Texts) error
-	CompatMark() string
-	SetCompatMark(id string) error
-}
-
 // compatResponse has the compat files that a node has loaded.
 type compatResponse struct {
 	Files compatfiles.Texts `json:"files,omitempty"`
@@ -66,8 +59,7 @@ func (p *oldBehaviorPart) deadline() levels.Instant { return p.keeper.Deadline(p
 func (p *oldBehaviorPart) follow(now levels.Instant) {
 	p.isDue = false
 	c, state := p.Config(), p.Register.Committed()
-	store, hasStore := p.ports.Files.(compatStore)
-	if !hasStore || state == nil {
+	if p.ports.Files == nil || state == nil {
 		return
 	}
 	wanted := state.Compat
@@ -81,7 +73,7 @@ func (p *oldBehaviorPart) follow(now levels.Instant) {
 	if p.isDue = mayBegin && (isNew || !maps.Equal(c.CompatFiles, wanted.Files)); now < p.deadline() {
 		return
 	}
-	attempt := &compatAttempt{Feature: p.Feature, store: store, own: c.CompatFiles, wanted: wanted, mustInstall: isNew}
+	attempt := &compatAttempt{Feature: p.Feature, own: c.CompatFiles, wanted: wanted, mustInstall: isNew}
 	attempt.others, attempt.mayAsk = p.reachableNodes(now)
 	p.keeper.Timeout = p.Units.ReloadTimeout()
 	p.keeper.Run(attempt.run, func() {
@@ -100,7 +92,6 @@ func (p *oldBehaviorPart) follow(now levels.Instant) {
 type compatAttempt struct {
 	*Feature
 
-	store               compatStore
 	own                 compatfiles.Texts
 	wanted              agreed.Compat
 	others              []levels.NodeID
@@ -118,7 +109,7 @@ func (a *compatAttempt) run(ctx context.Context) {
 
 		return
 	}
-	err := a.installCompat(ctx, a.store, a.wanted)
+	err := a.installCompat(ctx, a.wanted)
 	if a.isInstalled = err == nil; a.isInstalled {
 		return
 	}
@@ -149,7 +140,7 @@ func (f *Feature) reachableNodes(now levels.Instant) (others []levels.NodeID, ma
 }
 
 // installCompat writes and loads the files of an agreement, unless this node has done that before.
-func (f *Feature) installCompat(ctx context.Context, store compatStore, wanted agreed.Compat) error {
+func (f *Feature) installCompat(ctx context.Context, wanted agreed.Compat) error {
 	select {
 	case f.installing <- struct{}{}:
 		defer func() { <-f.installing }()
@@ -157,23 +148,23 @@ func (f *Feature) installCompat(ctx context.Context, store compatStore, wanted a
 		return fmt.Errorf("%w: another configuration is being installed", levels.ErrTryAgain)
 	}
 	switch c, onDisk := f.Config(), f.ports.Digest(); {
-	case store.CompatMark() == wanted.ID, maps.Equal(c.CompatFiles, wanted.Files):
+	case f.ports.Files.CompatMark() == wanted.ID, maps.Equal(c.CompatFiles, wanted.Files):
 	case !c.Security.RemoteApply:
 		return peer.ErrApplyForbidden
 	case onDisk != "" && onDisk != c.Digest: // the reload would load an edit that nobody has asked for
 		return fmt.Errorf("%w: %s has an edit that is not loaded; undo it, or run: cssc reload", levels.ErrTryAgain, names.ConfigDir)
 	default:
-		err := store.WriteCompat(compatfiles.Complete(wanted.Files))
+		err := f.ports.Files.WriteCompat(compatfiles.Complete(wanted.Files))
 		if err == nil {
 			_, err = f.reload(ctx)
 		}
 		if err != nil {
-			_ = store.WriteCompat(compatfiles.Complete(c.CompatFiles)) // the agent must be able to start
+			_ = f.ports.Files.WriteCompat(compatfiles.Complete(c.CompatFiles)) // the agent must be able to start
 
 			return err
 		}
 	}
-	_ = store.SetCompatMark(wanted.ID) // without it, the next agent undoes an edit
+	_ = f.ports.Files.SetCompatMark(wanted.ID) // without it, the next agent undoes an edit
 
 	return nil
 }

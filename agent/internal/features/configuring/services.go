@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -41,7 +42,7 @@ func (f *Feature) serviceChanges(ctx context.Context, now, next *config.Config) 
 	if len(names) == 0 {
 		return nil, nil
 	}
-	states, err := resync.InspectServices(ctx, f.Units.Port, next, names)
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(next), names)
 	if err != nil {
 		return nil, err
 	}

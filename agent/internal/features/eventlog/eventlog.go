@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -23,18 +24,11 @@ const (
 	maxText      = 400
 )
 
-// logStore is an optional extension of agent.Store. Without it, the log ends with the agent.
-type logStore interface {
-	AppendLog(documents []string) error
-	LogDocuments() ([]string, error)
-}
-
 // Feature is safe for concurrent use.
 type Feature struct {
 	*host.Host
 
-	// store can be nil.
-	store  logStore
+	store  port.Store
 	method peer.Method[logRequest, logResponse]
 
 	observer   eventlog.Observer
@@ -55,10 +49,9 @@ type logResponse struct {
 	Entries []json.RawMessage `json:"entries"`
 }
 
-// New adds the feature. saved is agent.Store.
-func New(h *host.Host, saved any) *Feature {
-	f := &Feature{Host: h}
-	f.store, _ = saved.(logStore)
+// New adds the feature.
+func New(h *host.Host, saved port.Store) *Feature {
+	f := &Feature{Host: h, store: saved}
 	spec := peer.Spec{Name: "log", Access: peer.Members(), Timeout: peer.RequestTimeout, SkipsAbsent: true}
 	f.method = peer.Register(h.Peers, spec, f.handle)
 	h.Add(host.Hooks{Start: f.noteStart, Perform: f.noteAction, Follow: f.follow, Deadline: f.observer.Deadline})
@@ -71,7 +64,7 @@ func (f *Feature) noteStart() {
 	at, isSameBoot := time.Now(), f.Startup.IsRestored
 	f.isWriting = true
 	f.Tasks.Go(func(ctx context.Context) {
-		documents, _ := f.readFile() // a reader gets the error
+		documents, _ := f.store.LogDocuments() // a reader gets the error
 		earlier := make([]levels.LogEntry, len(documents))
 		for i, document := range documents {
 			_ = json.Unmarshal([]byte(document), &earlier[i])
@@ -134,7 +127,7 @@ func (f *Feature) add(entry levels.LogEntry) {
 
 // write passes the unwritten entries to a task. After a failure they wait for the next entry; the vote reports such a disk.
 func (f *Feature) write() {
-	if f.isWriting || f.store == nil || len(f.unwritten) == 0 {
+	if f.isWriting || len(f.unwritten) == 0 {
 		return
 	}
 	documents := slices.Clone(f.unwritten)
@@ -148,14 +141,6 @@ func (f *Feature) write() {
 			}
 		})
 	})
-}
-
-func (f *Feature) readFile() ([]string, error) {
-	if f.store == nil {
-		return nil, nil
-	}
-
-	return f.store.LogDocuments()
 }
 
 // NodeLog is agent.Agent.NodeLog.
@@ -189,7 +174,7 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request logReques
 	if err != nil {
 		return logResponse{}, err
 	}
-	written, err := f.readFile()
+	written, err := f.store.LogDocuments()
 	if err != nil {
 		return logResponse{}, err
 	}

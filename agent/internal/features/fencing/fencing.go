@@ -10,11 +10,12 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/holder"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Ports are those of agent.Ports. Each can be nil.
+// Ports are those of agent.Ports. Fence and Watchdog can be nil.
 type Ports struct {
 	Fence interface {
 		Run(ctx context.Context, request fence.Request) fence.Result
@@ -24,7 +25,7 @@ type Ports struct {
 		CountBoot(now levels.Instant) (budget watchdog.Budget, isNew bool, err error)
 		ClearBudget() error
 	}
-	Store any
+	Store port.Store
 }
 
 // Feature has exported methods for tasks, except PowerOff.

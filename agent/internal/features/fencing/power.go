@@ -28,12 +28,6 @@ const (
 // ErrPaused is the result of a power-off or a test in a pause.
 var ErrPaused = errors.New("the cluster is paused")
 
-// fenceStore is an optional extension of agent.Store. Without it, the history of fencing ends with the process.
-type fenceStore interface {
-	LoadFencing() (log []byte, isSameBoot bool, err error)
-	SaveFencing(log []byte) error
-}
-
 // fencePart switches other nodes off and on for attemptPart and for commands, records each attempt, and monitors the devices.
 type fencePart struct {
 	*Feature
@@ -240,11 +234,7 @@ func (p *fencePart) isSwitching(node levels.NodeID) bool {
 
 // restore loads the log of the previous agent.
 func (p *fencePart) restore() {
-	stored, ok := p.ports.Store.(fenceStore)
-	if !ok {
-		return
-	}
-	text, isSameBoot, err := stored.LoadFencing()
+	text, isSameBoot, err := p.ports.Store.LoadFencing()
 	if err == nil && text != nil {
 		err = json.Unmarshal(text, &p.log)
 	}
@@ -278,9 +268,8 @@ func (p *fencePart) save() {
 func (p *fencePart) flush() error {
 	p.saving.Lock()
 	defer p.saving.Unlock()
-	stored, ok := p.ports.Store.(fenceStore)
-	if text := p.unsaved.Swap(nil); text != nil && ok {
-		p.saveErr = stored.SaveFencing(*text)
+	if text := p.unsaved.Swap(nil); text != nil {
+		p.saveErr = p.ports.Store.SaveFencing(*text)
 	}
 
 	return p.saveErr

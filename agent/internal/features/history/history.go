@@ -11,24 +11,20 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// Store is the part of agent.Store that has the history.
-type Store interface {
-	HistoryDocuments(limit int) ([]string, error)
-}
 
 // Feature is safe for concurrent use.
 type Feature struct {
 	*host.Host
 
-	store  Store
+	store  port.Store
 	method peer.Method[historyRequest, historyResponse]
 }
 
 // New adds the feature.
-func New(h *host.Host, saved Store) *Feature {
+func New(h *host.Host, saved port.Store) *Feature {
 	f := &Feature{Host: h, store: saved}
 	spec := peer.Spec{Name: "history", Access: peer.Members(), Timeout: peer.RequestTimeout, SkipsAbsent: true}
 	f.method = peer.Register(h.Peers, spec, f.handleHistory)

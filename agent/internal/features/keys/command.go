@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -69,7 +70,7 @@ func (f *Feature) Keys(ctx context.Context, request levels.KeyRequest) ([]levels
 	return network.Keys(ctx, request)
 }
 
-func (f *Feature) changeKeys(ctx context.Context, keyring keyringPort, request levels.KeyRequest) error {
+func (f *Feature) changeKeys(ctx context.Context, keyring port.Keyring, request levels.KeyRequest) error {
 	var command agreed.KeyCommand
 	var secret string
 	switch {

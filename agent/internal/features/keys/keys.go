@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,18 +28,13 @@ const (
 	topicKeys    = "change of keys"
 )
 
-// keyringPort is agent.KeyringPeers.
-type keyringPort interface {
-	NewKey() (secret, fingerprint string)
-	ChangeKeyring(secret string, plan func(keys []string, offered string) []string) ([]string, error)
-	RefuseKeyCommands(refuses bool)
-}
+// keyring returns nil in a cluster of one, and if the network changes the keys itself.
+func (f *Feature) keyring() port.Keyring {
+	if network := f.Network(); network != nil {
+		return network.Keyring()
+	}
 
-// keyring returns nil in a cluster of one, and if the network lacks the extension.
-func (f *Feature) keyring() keyringPort {
-	keyring, _ := f.Network().(keyringPort)
-
-	return keyring
+	return nil
 }
 
 // Feature has exported methods for tasks.

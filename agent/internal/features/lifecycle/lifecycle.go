@@ -5,13 +5,13 @@ package lifecycle
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -25,15 +25,8 @@ const (
 
 // Ports are what the feature uses of agent.Ports.
 type Ports struct {
-	System interface {
-		PreparingForShutdown(ctx context.Context) (bool, error)
-		Stopping(ctx context.Context) (bool, error)
-		Inhibit(ctx context.Context) error
-		Release() error
-		InhibitDelay(ctx context.Context) (time.Duration, error)
-		End(ctx context.Context, mode levels.Mode, report func(step string, err error)) error
-	}
-	Store interface{ SetStandalone() error }
+	System port.System
+	Store  port.Store
 }
 
 // Feature belongs to the event loop.

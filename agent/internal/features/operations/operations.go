@@ -4,29 +4,22 @@
 package operations
 
 import (
-	"context"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
-
-// System is what the feature uses of agent.System.
-type System interface {
-	Stopping(ctx context.Context) (bool, error)
-	Inhibitors(ctx context.Context) ([]string, error)
-	CanSoftReboot(ctx context.Context) (bool, error)
-}
 
 // Feature implements host.Operations.
 type Feature struct {
 	*host.Host
 
-	system     System
+	system     port.System
 	responses  responseCache
 	clusterOps clusterOpsPart
 	permits    permitPart
@@ -45,7 +38,7 @@ type Feature struct {
 }
 
 // New adds the feature.
-func New(h *host.Host, system System) *Feature {
+func New(h *host.Host, system port.System) *Feature {
 	f := &Feature{Host: h, system: system}
 	f.clusterOps.Feature, f.remotes.Feature, f.recovery.Feature, f.unsaved.Feature = f, f, f, f
 	f.permits.waiting = map[clusterops.RequestID]queuedEvent{}

@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -20,11 +21,11 @@ type Feature struct {
 	report   peer.Method[replicasRequest, struct{}]
 }
 
-// New adds the feature. saved is agent.Store.
-func New(h *host.Host, saved any) *Feature {
+// New adds the feature.
+func New(h *host.Host, saved port.Store) *Feature {
 	f := &Feature{Host: h}
 	f.inSync.Feature, f.replicas.Feature, f.standby.Feature = f, f, f
-	f.standby.store, _ = saved.(standbyStore)
+	f.standby.store = saved
 	spec := peer.Spec{Name: "replicas", Access: peer.Members(), Timeout: replicaMinInterval}
 	f.report = peer.Register(h.Peers, spec, f.handleReplicas)
 	h.Add(host.Hooks{Follow: f.inSync.serve, Hold: f.inSync.hold, Elected: func(election.Event, error) bool { return f.inSync.isWaiting() }})

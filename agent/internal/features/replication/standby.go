@@ -12,21 +12,16 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// standbyStore is an optional extension of agent.Store. Without it, a restarted agent knows of no stale copy until the next report.
-type standbyStore interface {
-	LoadStandby() (map[string]store.Standby, error)
-	SaveStandby(components map[string]store.Standby) error
-}
 
 // standbyPart holds the verdicts of this node's services on their own copies, and keeps readers from a stale one.
 type standbyPart struct {
 	*Feature
 
 	// store can be nil.
-	store   standbyStore
+	store   port.Store
 	reports map[string]store.Standby
 	// verdicts are those of the reports that count now.
 	verdicts map[string]verdict
@@ -49,9 +44,6 @@ func (f *Feature) ReportStandby(ctx context.Context, component string, report le
 
 func (p *standbyPart) restore() {
 	p.reports = map[string]store.Standby{}
-	if p.store == nil {
-		return
-	}
 	saved, err := p.store.LoadStandby()
 	if err != nil {
 		p.Journal.Log(journal.StateDamaged, "file", "standby.json", "error", err.Error())
@@ -75,9 +67,7 @@ func (p *standbyPart) set(component string, report levels.StandbyReport) error {
 		}
 	}
 	p.reports[component] = store.Standby{CurrentUntil: p.Clock().Add(report.CurrentFor), IsExcluded: report.IsExcluded}
-	if p.store != nil {
-		_ = p.store.SaveStandby(p.reports) // the boot log reports a full /run, and an older verdict only expires
-	}
+	_ = p.store.SaveStandby(p.reports) // the boot log reports a full /run, and an older verdict only expires
 
 	return nil
 }

@@ -18,11 +18,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// restarter is an optional extension of agent.Units.
-type restarter interface {
-	Restart(ctx context.Context, unit string) error
-}
-
 // Feature is safe for concurrent use.
 type Feature struct {
 	*host.Host
@@ -136,10 +131,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 // restart leaves the order to systemd. To the levels it is a restart by systemctl: no fault, unless the unit fails. The checks of the
 // unit rest meanwhile, so that their next verdict is on the new process.
 func (f *Feature) restart(ctx context.Context, unit string) error {
-	err := fmt.Errorf("%w: this agent cannot restart units", levels.ErrRefused)
-	if port, canRestart := f.Units.Port.(restarter); canRestart {
-		err = port.Restart(ctx, unit)
-	}
+	err := f.Units.Port.Restart(ctx, unit)
 	_ = f.readUnits(ctx) // else the next resync shows the result
 
 	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() {

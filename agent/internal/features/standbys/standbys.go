@@ -14,12 +14,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// prober is agent.PortProber.
-type prober interface {
-	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)
-	HasAccepted() bool
-}
-
 type feature struct {
 	*host.Host
 
@@ -46,9 +40,9 @@ func (f *feature) deadline() levels.Instant {
 
 // isUnconfirmed reports whether this node follows a master, and no stream has arrived at its port yet.
 func (f *feature) isUnconfirmed(master levels.NodeID) bool {
-	network, canProbe := f.Network().(prober)
+	network := f.Network()
 
-	return canProbe && master != "" && master != f.Self() && !network.HasAccepted()
+	return network != nil && master != "" && master != f.Self() && !network.HasAccepted()
 }
 
 func (f *feature) follow(now levels.Instant) {
@@ -57,8 +51,8 @@ func (f *feature) follow(now levels.Instant) {
 		f.askAt = now.Add(peer.RequestTimeout)
 		f.Register.Fetch(master) // every release dials this node for its response, even for a refusal
 	}
-	network, canProbe := f.Network().(prober)
-	due := f.watch.Observe(now, f.subjects(&seen, canProbe))
+	network := f.Network()
+	due := f.watch.Observe(now, f.subjects(&seen, network != nil))
 	if len(due) == 0 {
 		return
 	}

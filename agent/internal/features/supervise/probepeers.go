@@ -53,15 +53,13 @@ func (f *feature) handleProbe(ctx context.Context, from levels.NodeID, request p
 	if err := f.Tasks.Do(ctx, func() { answer = f.probes.answerProbe(from, request) }); err != nil {
 		return probeResponse{}, err
 	}
-	if prober, canProbe := f.Units.Port.(resourceProber); canProbe {
-		// Its stop may have failed, or this node's configuration may give it another role.
-		started, err := prober.StartedResources(ctx, request.Resources)
-		if err != nil {
-			return probeResponse{}, err
-		}
-		for _, name := range started {
-			answer.Obstacles = append(answer.Obstacles, config.Resource{Name: name}.Unit()+" has not stopped")
-		}
+	// Its stop may have failed, or this node's configuration may give it another role.
+	started, err := f.Units.Port.StartedResources(ctx, request.Resources)
+	if err != nil {
+		return probeResponse{}, err
+	}
+	for _, name := range started {
+		answer.Obstacles = append(answer.Obstacles, config.Resource{Name: name}.Unit()+" has not stopped")
 	}
 
 	return answer, nil
@@ -99,7 +97,7 @@ func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) 
 			p.applyProbe(r, p.results[r.Name]) // with the role, it is no longer a stray
 		}
 	}
-	if _, canProbe := p.Units.Port.(resourceProber); !canProbe || len(g.names) == 0 {
+	if len(g.names) == 0 {
 		return nil
 	}
 	for _, other := range p.Election.Machine.View().Peers {

@@ -23,12 +23,6 @@ const (
 	probeRoundTimeout = time.Hour
 )
 
-// resourceProber is implemented by an agent.Units that can find and stop resources outside their units. See units.Driver.Probe.
-type resourceProber interface {
-	Probe(ctx context.Context, name string, evict bool) (mayRun bool, doubt string, err error)
-	StartedResources(ctx context.Context, names []string) ([]string, error)
-}
-
 // probePart finds resources that run on this node outside their units, and stops them. A round probes all resources, and
 // one round runs at a time.
 type probePart struct {
@@ -73,8 +67,7 @@ func (p *probePart) schedule() {
 	if p.Config().Levels.Compat.Has(levels.CompatSkipProbes) {
 		resources = nil
 	}
-	prober, canProbe := p.Units.Port.(resourceProber)
-	if !canProbe || p.begun > p.ended {
+	if p.begun > p.ended {
 		return
 	}
 	for name := range p.results {
@@ -98,7 +91,7 @@ func (p *probePart) schedule() {
 	}
 	p.begun++
 	p.Tasks.Run(probeRoundTimeout, func(ctx context.Context) tasks.Result {
-		p.probeResources(ctx, prober, resources)
+		p.probeResources(ctx, resources)
 
 		return p.endRound
 	})
@@ -118,9 +111,9 @@ func (p *probePart) endRound() {
 }
 
 // probeResources is one round. It stops no resource below one that still runs: a disk stays reserved while it is mounted.
-func (f *feature) probeResources(ctx context.Context, prober resourceProber, resources []config.Resource) {
+func (f *feature) probeResources(ctx context.Context, resources []config.Resource) {
 	probe := func(r config.Resource, evict bool) (isGone bool) {
-		mayRun, doubt, err := prober.Probe(ctx, r.Name, evict)
+		mayRun, doubt, err := f.Units.Port.Probe(ctx, r.Name, evict)
 		_ = f.Tasks.Enter(ctx, func() {
 			f.probes.applyProbe(r, probeResult{mayRun: mayRun, doubt: peer.Clean(doubt), err: err})
 		})

@@ -1,0 +1,69 @@
+package port
+
+import (
+	"context"
+	"io/fs"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Store is implemented by store.Store, which documents the methods.
+type Store interface {
+	LoadBoot() (*store.BootState, error)
+	Append(events []store.LoggedEvent) error
+	Snapshot(state *store.BootState) error
+	LoadDurable() (*store.DurableState, error)
+	SaveDurable(state *store.DurableState) error
+	LoadVote() (*election.State, error)
+	SaveVote(state *election.State) error
+	ProbeVote() error
+	LoadApplied() (store.AppliedState, error)
+	SaveApplied(state store.AppliedState) error
+	LoadConfig() (config.Config, error)
+	SaveConfig(c config.Config) error
+	LoadPreviousConfig() (config.Config, error)
+	SavePreviousConfig(c *config.Config) error
+	LoadAlerts() (alerts []byte, isSameBoot bool, err error)
+	SaveAlerts(alerts []byte) error
+	LoadFencing() (log []byte, isSameBoot bool, err error)
+	SaveFencing(log []byte) error
+	LoadStandby() (map[string]store.Standby, error)
+	SaveStandby(components map[string]store.Standby) error
+	AppendHistory(entry store.HistoryEntry) error
+	History(limit int) ([]store.HistoryEntry, error)
+	HistoryDocuments(limit int) ([]string, error)
+	AppendLog(documents []string) error
+	LogDocuments() ([]string, error)
+	SetStandalone() error
+	IsRunFull() bool
+	IsStateFull() bool
+	SetReserve(isHeld bool)
+}
+
+// ConfigFiles are the configuration files of a node. agent.ConfigFiles and agent.EditableFiles document the first methods.
+type ConfigFiles interface {
+	Check(ctx context.Context, text string) (config.Config, error)
+	Replace(text string) error
+	HasNewKeys(path string) (bool, error)
+	Read() (string, error)
+	CheckReplace(text string) error
+	KeepEdit(text string) (string, error)
+	KeptEdits() []string
+	// KeepLost is KeepEdit for a change that the cluster has acknowledged and then lost. KeptEdits also returns those copies, whose
+	// names contain names.LostConfigSuffix.
+	KeepLost(text string) (string, error)
+	// Mode returns the permissions of cssc.toml. Restrict takes away those that the file of a member lacks.
+	Mode() fs.FileMode
+	Restrict(member fs.FileMode) error
+	// MissingAddresses returns the addresses of this node that the machine does not have.
+	MissingAddresses(ctx context.Context, c config.Config) []string
+	// ValidateResources lets the resource agents check this node. changed names the resources that differ from the active ones.
+	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
+	// WriteCompat, CompatMark and SetCompatMark are those of package compatfiles.
+	WriteCompat(texts compatfiles.Texts) error
+	CompatMark() string
+	SetCompatMark(id string) error
+}

@@ -70,7 +70,7 @@ func (b *builder) why(nodes []levels.NodeView) (string, levels.Problem) {
 		return "no master; this node is no candidate: " + local.Text + b.pauseEffect(), local
 	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified:
 		return "no master; this node is no candidate: " + local.Text, local
-	case local.Kind == levels.ProblemConfigNotInstalled && b.lacksQuorumAsServer(nodes): // it would refuse the failover that the election names
+	case local.Kind == levels.ProblemConfigNotInstalled && b.lacksQuorumAsServer(nodes): // it would refuse a failover
 		return "no master; this node is no candidate: " + local.Text, local
 	case paused != "":
 		return paused, levels.NewProblem(levels.ProblemNoMaster, paused)

@@ -88,7 +88,7 @@ func (r *Role) Reason() levels.Problem {
 	).Reason()
 }
 
-// ExplainDelay gives a status without a master its reason if this node is elected, and has not started the role. The election then has none.
+// ExplainDelay says why there is no master if this node is elected, and has not started the role. The election then has no reason.
 func (r *Role) ExplainDelay(status *levels.Status) {
 	if status.Master == "" && status.Why == "" && r.IsElected() {
 		status.Why = "no master: this node is elected, and " + cmp.Or(r.holds().StartDelay(), "is about to start the role")

@@ -24,7 +24,7 @@ func TestManualNamesEveryCommandAndFlag(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := string(data)
-	flags := map[string]bool{"help": true}
+	flags := map[string]bool{"help": true, "witness": true} // see cli.AcceptWitnessFlag
 	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		if !strings.Contains(text, "*"+cmd.CommandPath()) {
 			t.Errorf("cssc(1) does not name the command %q", cmd.CommandPath())

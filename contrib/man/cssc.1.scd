@@ -73,9 +73,9 @@ print "nothing to change" and exit with 0.
 	A cluster of one keeps its settings and its running services. The command is refused on a node of another cluster, and if the port of
 	another listed node accepts connections, as in a running cluster.
 
-	*--witness* _NODE_
-		Make this listed node a _voting-only node_, with _eligible = false_. It has the cluster's key, like any node; for a tiebreaker without the
-		key, use *cssc witness add*. Can be repeated.
+	*--voting-only* _NODE_, *--witness* _NODE_
+		Give this listed node _eligible = false_. It has the cluster's key, like any node; for a tiebreaker without the key, use
+		*cssc witness add*. Can be repeated.
 
 	*--two-node* _MODE_
 		Set *two_node* in *cssc.toml*(5) to _hold_ or _available_. _fence_ needs devices, so set it later with *cssc apply*.
@@ -194,7 +194,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	to the one that all other nodes have. Further addresses follow after commas; a listed node keeps its own if there is no comma, and loses
 	them by a final one.
 
-	*--witness*
+	*--voting-only*, *--witness*
 		Add a voting-only node, as in *cssc init*.
 
 *cssc node remove* _NAME_

@@ -60,7 +60,7 @@ The node table, in order of preference for roles. Other nodes are rejected. With
 	*address*.
 
 *eligible*
-	Whether the node can hold a role. A voter that cannot is a _voting-only node_; the option --witness of *cssc*(1) makes one. Default: true.
+	Whether the node can hold a role. A voter that cannot is a _voting-only node_. Default: true.
 
 *vote*
 	Whether the node's vote counts for the quorum. Default: true. Nodes with neither a vote nor a role follow the master, run init and report

@@ -16,8 +16,10 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	switch hold := Hold(status, node); {
 	case node.Node == status.Master:
 		return e.masterOwnReason(status, node)
+	case node.Witness:
+		return good("role", name+" is the witness: it votes and never holds a role")
 	case !node.Eligible && node.Vote:
-		return good("role", name+" is a witness: it votes and never holds a role (eligible = false)")
+		return good("role", name+" is a voting-only node: it votes and never holds a role (eligible = false)")
 	case !node.Eligible:
 		return good("role", name+" never holds a role (eligible = false) and has no vote (vote = false)")
 	case !node.Alive:

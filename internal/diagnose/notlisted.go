@@ -58,7 +58,7 @@ func addCommand(node levels.NodeView) string {
 	}
 	command := "cssc node add " + shell.Quote(string(node.Node)+"="+strings.Join(addresses, ","))
 	if !node.Eligible {
-		command += " --witness"
+		command += " --witness" // the node that runs it may be too old for --voting-only
 	}
 
 	return command

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -37,6 +38,17 @@ func AddLimitFlag(cmd *cobra.Command, limit *int, byDefault int, usage string) {
 func AddReasonFlag(cmd *cobra.Command, reason *string) {
 	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the log")
 	NoCompletion(cmd, "reason")
+}
+
+// AcceptWitnessFlag makes --witness, the released name of --voting-only, a spelling of that flag which the help does not show.
+func AcceptWitnessFlag(cmd *cobra.Command) {
+	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "witness" {
+			return "voting-only"
+		}
+
+		return pflag.NormalizedName(name)
+	})
 }
 
 // AddTermFlag adds --term, and returns the function that reads it.

@@ -114,7 +114,7 @@ func ScenarioJoining() *levels.Status {
 }
 
 // ScenarioCluster is a healthy cluster of four from the view of its vice n2. n1 is master, n3 is starting,
-// and w is a witness.
+// and w is a voting-only node.
 func ScenarioCluster() *levels.Status {
 	status := ScenarioUp()
 	const hash = "0123456789abcdef"

@@ -27,14 +27,14 @@ const (
 // nodeOptions are the wanted settings of a node.
 type nodeOptions struct {
 	name, address string
-	// isWitness is nil without --witness.
-	isWitness *bool
+	// isVotingOnly is nil without --voting-only.
+	isVotingOnly *bool
 }
 
-// AddNode returns the edit that adds NAME=ADDRESS or changes its settings. isWitness is nil without --witness.
-func AddNode(argument string, isWitness *bool) (Edit, error) {
+// AddNode returns the edit that adds NAME=ADDRESS or changes its settings. isVotingOnly is nil without --voting-only.
+func AddNode(argument string, isVotingOnly *bool) (Edit, error) {
 	name, address, _ := strings.Cut(argument, "=")
-	options := nodeOptions{name: strings.TrimSpace(name), address: strings.TrimSpace(address), isWitness: isWitness}
+	options := nodeOptions{name: strings.TrimSpace(name), address: strings.TrimSpace(address), isVotingOnly: isVotingOnly}
 	if options.name == "" || options.address == "" {
 		return Edit{}, cli.Usagef("node add: want NAME=ADDRESS, like n4=192.0.2.4, got %.80q", argument)
 	}
@@ -45,7 +45,7 @@ func AddNode(argument string, isWitness *bool) (Edit, error) {
 			return nil, cli.Fail(cli.Refused, errors.New("this machine runs alone, and has founded no cluster"),
 				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
 		}
-		if len(text.Entries(nodeArray)) > 2 || isWitness != nil && *isWitness {
+		if len(text.Entries(nodeArray)) > 2 || isVotingOnly != nil && *isVotingOnly {
 			if err := checkNotAvailable(status); err != nil {
 				return nil, err
 			}
@@ -103,9 +103,9 @@ func (o nodeOptions) put(text *tomltext.Document, found []int) error {
 		return err
 	}
 	fields = append(fields, changes...)
-	switch isWitness := now["eligible"] == false; {
-	case o.isWitness == nil || *o.isWitness == isWitness:
-	case isWitness:
+	switch isVotingOnly := now["eligible"] == false; {
+	case o.isVotingOnly == nil || *o.isVotingOnly == isVotingOnly:
+	case isVotingOnly:
 		fields = append(fields, setting("eligible", nil))
 	default:
 		fields = append(fields, setting("eligible", false), setting("vote", nil))

@@ -263,7 +263,7 @@ func (f *founding) warnings() (texts []string) {
 		case warning.Key == "node" && f.wanted.isPair():
 			texts = append(texts, "two nodes do not fail over automatically; the choices: "+cli.TwoNodesPage)
 		case warning.Key == "node" && count == 2:
-			texts = append(texts, "two nodes do not fail over automatically; add a third: cssc node add NODE=ADDRESS --witness")
+			texts = append(texts, "two nodes do not fail over automatically; add a third voter: cssc witness add NAME=ADDRESS")
 		default:
 			texts = append(texts, warning.Text)
 		}

@@ -25,7 +25,7 @@ type NewCluster struct {
 }
 
 // ParseNewCluster reads the arguments of cssc init. The check of the resulting file finds the remaining mistakes.
-func ParseNewCluster(args, witnesses []string, port uint16) (NewCluster, error) {
+func ParseNewCluster(args, votingOnly []string, port uint16) (NewCluster, error) {
 	wrong := func(format string, values ...any) (NewCluster, error) {
 		return NewCluster{}, cli.Fail(cli.Usage, fmt.Errorf("cssc init: "+format, values...),
 			"example: cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3")
@@ -48,7 +48,7 @@ func ParseNewCluster(args, witnesses []string, port uint16) (NewCluster, error) 
 		if err != nil {
 			return wrong("%q: %v", arg, err)
 		}
-		node.Eligible = !slices.Contains(witnesses, name)
+		node.Eligible = !slices.Contains(votingOnly, name)
 		for _, other := range c.nodes {
 			if other.Name == node.Name {
 				return wrong("%s is listed twice; each node needs a name of its own", name)
@@ -58,9 +58,9 @@ func ParseNewCluster(args, witnesses []string, port uint16) (NewCluster, error) 
 		}
 		c.nodes = append(c.nodes, node)
 	}
-	for _, witness := range witnesses {
-		if _, isListed := c.node(levels.NodeID(witness)); !isListed {
-			return wrong("--witness %s: no such node; list it as %[1]s=ADDRESS, too", witness)
+	for _, name := range votingOnly {
+		if _, isListed := c.node(levels.NodeID(name)); !isListed {
+			return wrong("--voting-only %s: no such node; list it as %[1]s=ADDRESS, too", name)
 		}
 	}
 
@@ -76,10 +76,10 @@ func (c NewCluster) WithTwoNode(value string) (NewCluster, error) {
 	case value != config.TwoNodeHold && value != config.TwoNodeAvailable && value != config.TwoNodeFence:
 		return wrong("want available or hold", "the choices: "+cli.TwoNodesPage)
 	case !c.isPair():
-		return wrong("it is for exactly two nodes, of which neither is a witness", "run the command without --two-node")
+		return wrong("it is for exactly two nodes, of which neither is voting-only", "run the command without --two-node")
 	case value == config.TwoNodeFence:
 		return wrong("each node needs a fence device first", "run the command without --two-node, and let the other node join",
-			`then add two_node = "fence" and the devices: /usr/share/doc/cssc/docs/fencing.md`)
+			`then add two_node = "fence" and the devices: `+cli.TwoNodesPage)
 	}
 	c.twoNode = value
 
@@ -117,8 +117,8 @@ func (c NewCluster) founder(name levels.NodeID) (config.Node, error) {
 		return self, cli.Fail(cli.Refused, fmt.Errorf("this machine is called %s, and no listed node has that name", name),
 			fmt.Sprintf("list it as %s=ADDRESS, or rename it: hostnamectl set-hostname %s", name, likelyName(c.nodes)))
 	case !self.Eligible:
-		return self, cli.Fail(cli.Refused, errors.New(string(name)+" is a witness, so it cannot be the first master"),
-			"run this command on the first listed node that is no witness, and here the cssc join that it prints")
+		return self, cli.Fail(cli.Refused, errors.New(string(name)+" is voting-only, so it cannot be the first master"),
+			"run this command on the first listed node that is not voting-only, and here the cssc join that it prints")
 	default:
 		return self, nil
 	}
@@ -170,7 +170,7 @@ func (c NewCluster) appendTo(text string, now *config.Config, keyringFile string
 		}
 		fmt.Fprintf(&b, "\n[[node]]\nname = %q\naddress = %q\n%s", node.Name, address, moreAddressesLine(node))
 		if !node.Eligible {
-			b.WriteString("eligible = false  # a witness: it votes, and holds no role\n")
+			b.WriteString("eligible = false  # a voting-only node: it holds no role\n")
 		}
 	}
 

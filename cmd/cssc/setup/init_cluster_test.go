@@ -38,7 +38,7 @@ address = "2001:db8::2"
 [[node]]
 name = "pi"
 address = "[2001:db8::3]:7950"
-eligible = false  # a witness: it votes, and holds no role
+eligible = false  # a voting-only node: it holds no role
 `
 	got := c.appendTo("[limits]\nhistory_runs = 7", &config.Config{}, "/etc/cssc/keyring")
 	if got != want {

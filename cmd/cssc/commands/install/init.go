@@ -18,10 +18,10 @@ const twoNodeChoices = `  without data:      two_node = "available"; a split net
 
 func (a installer) initCommand() *cobra.Command {
 	var (
-		dryRun    bool
-		witnesses []string
-		port      uint16
-		twoNode   string
+		dryRun     bool
+		votingOnly []string
+		port       uint16
+		twoNode    string
 	)
 	cmd := &cobra.Command{
 		Use:   "init CLUSTER NODE=ADDRESS …",
@@ -32,11 +32,11 @@ func (a installer) initCommand() *cobra.Command {
 			"For several networks, give each node its addresses with commas between them.",
 		Example: "  cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3\n" +
 			"  cssc init web n1=192.0.2.1 n2=192.0.2.2 --two-node available\n" +
-			"  cssc init db n1=192.0.2.1 n2=192.0.2.2 pi=192.0.2.3 --witness pi\n" +
+			"  cssc init db n1=192.0.2.1 n2=192.0.2.2   # and then: cssc witness add\n" +
 			"  cssc init db n1=192.0.2.1,198.51.100.1 n2=192.0.2.2,198.51.100.2",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			wanted, err := setup.ParseNewCluster(args, witnesses, port)
+			wanted, err := setup.ParseNewCluster(args, votingOnly, port)
 			if err == nil && cmd.Flags().Changed("two-node") {
 				wanted, err = wanted.WithTwoNode(twoNode)
 			}
@@ -54,10 +54,11 @@ func (a installer) initCommand() *cobra.Command {
 		},
 	}
 	cli.AddDryRunFlag(cmd, &dryRun)
-	cmd.Flags().StringSliceVar(&witnesses, "witness", nil, "this `NODE` only votes, and runs no services")
+	cmd.Flags().StringSliceVar(&votingOnly, "voting-only", nil, "this `NODE` runs no services, but has the cluster's key")
+	cli.AcceptWitnessFlag(cmd)
 	cmd.Flags().Uint16Var(&port, "port", config.DefaultPort, "the `PORT` for cluster traffic, TCP and UDP")
 	cmd.Flags().StringVar(&twoNode, "two-node", "", "`MODE` of two nodes: hold (default), or available to fail over without data")
-	cli.NoCompletion(cmd, "witness", "port")
+	cli.NoCompletion(cmd, "voting-only", "port")
 	modes := []string{config.TwoNodeAvailable, config.TwoNodeHold}
 	cli.SetCompletion(cmd, "two-node", cobra.FixedCompletions(modes, cobra.ShellCompDirectiveNoFileComp))
 

@@ -20,24 +20,24 @@ func TestInitRefusesBadInput(t *testing.T) {
 		"init web n1=192.0.2.1/24" + self:       `without a prefix length`,
 		"init web n2=127.0.0.2" + self:          `n2 is listed twice`,
 		"init web n1=" + m.address + self:       `n1 and n2 have the same address`,
-		"init web --witness n3" + self:          `--witness n3: no such node`,
+		"init web --witness n3" + self:          `--voting-only n3: no such node`,
 		"init web n1=127.0.0.256" + self:        `"127.0.0.256" is neither an IP address nor a host name`,
 		"init web n1=127.0.0.2 --port 0" + self: `port "0" is not a number`,
 		"init web --two-node available" + self:  `exactly two nodes`,
-		"init web --two-node available --witness n1 n1=127.0.0.2" + self: `neither is a witness`,
+		"init web --two-node available --witness n1 n1=127.0.0.2" + self: `neither is voting-only`,
 		"init web --two-node yes n1=127.0.0.2" + self:                    `want available or hold`,
-		"init web --two-node fence n1=127.0.0.2" + self:                  `needs a fence device first.*without --two-node.*fencing.md`,
+		"init web --two-node fence n1=127.0.0.2" + self:                  `needs a fence device first.*without --two-node.*two-nodes.md`,
 		`init we"b` + self: `"we\\"b" is not a name`,
 	} {
 		m.expectNoChange(cli.Usage, line, pattern)
 	}
 	for line, pattern := range map[string]string{
-		"init web n1=127.0.0.2":                     `is called n2, and no listed node has that name\nhint: list it as n2=ADDRESS`,
-		"init web --witness n2 n1=127.0.0.2" + self: `n2 is a witness`,
-		"init web n1=127.0.0.2:1" + self:            `only the first listed node.*run this command on n1`,
-		"init web n2=" + busy:                       `another program uses the port.*--port PORT`,
-		"init web n2=localhost":                     `localhost resolves to .*other machines cannot reach`,
-		"init web n1=" + busy + self:                `n1 already listens.*run on n1: cssc token`,
+		"init web n1=127.0.0.2":                         `is called n2, and no listed node has that name\nhint: list it as n2=ADDRESS`,
+		"init web --voting-only n2 n1=127.0.0.2" + self: `n2 is voting-only`,
+		"init web n1=127.0.0.2:1" + self:                `only the first listed node.*run this command on n1`,
+		"init web n2=" + busy:                           `another program uses the port.*--port PORT`,
+		"init web n2=localhost":                         `localhost resolves to .*other machines cannot reach`,
+		"init web n1=" + busy + self:                    `n1 already listens.*run on n1: cssc token`,
 	} {
 		m.expectNoChange(cli.Refused, line, pattern)
 	}

@@ -25,22 +25,24 @@ func nodeCommand(a *cli.App) *cobra.Command {
 }
 
 func nodeAddCommand(a *cli.App) *cobra.Command {
-	var isWitness bool
+	var isVotingOnly bool
 	cmd := &cobra.Command{
 		Use:   "add NAME=ADDRESS",
 		Short: "List another node, and print the command with which it joins",
 		Long: "Add a [[node]] to the agreed cssc.toml, and apply it as cssc apply does. NAME is the host name of " +
 			"the machine. ADDRESS without a port gets the port of the other nodes. If the node exists, the " +
-			"address and --witness replace its settings. Addresses on further networks follow after commas.",
-		Example: "  cssc node add n4=192.0.2.4\n  cssc node add w=192.0.2.9 --witness\n  cssc node add n4=192.0.2.4,198.51.100.4",
+			"address and --voting-only replace its settings. Addresses on further networks follow after commas. " +
+			"For a tiebreaker without the cluster's key, use cssc witness add.",
+		Example: "  cssc node add n4=192.0.2.4\n  cssc node add n4=192.0.2.4,198.51.100.4",
 		Args:    cli.Arguments(1, "NAME=ADDRESS"),
 
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	cmd.Flags().BoolVar(&isWitness, "witness", false, "let the node vote, but never take a role")
+	cmd.Flags().BoolVar(&isVotingOnly, "voting-only", false, "let the node vote, but never take a role")
+	cli.AcceptWitnessFlag(cmd)
 
 	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
-		e, err := edit.AddNode(args[0], cli.IfGiven(cmd, "witness", isWitness))
+		e, err := edit.AddNode(args[0], cli.IfGiven(cmd, "voting-only", isVotingOnly))
 		e.Invite = func(*tomltext.Document) (string, string) {
 			return joinCommandLine(a), "to let the node join, run there"
 		}

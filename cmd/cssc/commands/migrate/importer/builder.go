@@ -36,8 +36,8 @@ type Node struct {
 	Name, Address string
 	// Comment stands above the entry.
 	Comment string
-	// IsWitness means that the node never has a role.
-	IsWitness bool
+	// IsVotingOnly means that the node never has a role.
+	IsVotingOnly bool
 }
 
 // Builder writes a translation. Whatever its methods are given stays text.
@@ -73,7 +73,7 @@ func (b *Builder) Cluster(name string, nodes []Node) {
 	}
 	for _, node := range nodes {
 		b.text += "\n" + commentLine(node.Comment) + "[[node]]\n" + assignments(F("name", node.Name), F("address", node.Address))
-		if node.IsWitness {
+		if node.IsVotingOnly {
 			b.text += assignments(F("eligible", false))
 		}
 	}

@@ -10,7 +10,7 @@ cssc_members: "{{ cssc_hosts | selectattr('is_member') | list }}"
 # False only while --check plans a new cluster.
 cssc_has_cluster: "{{ not ansible_check_mode or cssc_configured | length > 0 }}"
 
-# Only for a new cluster: cssc init takes the name and the nodes as arguments, and runs on the first node that is no witness.
+# Only for a new cluster: cssc init takes the name and the nodes as arguments, and runs on the first eligible node.
 cssc_settings: "{{ cssc_text | cssc_from_toml }}"
 cssc_witnesses: "{{ cssc_settings.node | selectattr('eligible', 'defined') | rejectattr('eligible') | map(attribute='name') | list }}"
 cssc_first_node: "{{ cssc_settings.node | map(attribute='name') | reject('in', cssc_witnesses) | first }}"

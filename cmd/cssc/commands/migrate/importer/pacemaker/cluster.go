@@ -167,7 +167,7 @@ func (t *translation) writeNodes(cib *element, cluster string) {
 	order, scores := t.preferredNodes()
 	var nodes []importer.Node
 	for _, name := range order {
-		nodes = append(nodes, importer.Node{Name: name, Address: name, IsWitness: scores[name] < 0 && scores[order[0]] >= 0})
+		nodes = append(nodes, importer.Node{Name: name, Address: name, IsVotingOnly: scores[name] < 0 && scores[order[0]] >= 0})
 	}
 	t.builder.Cluster(cluster, nodes)
 	if len(order) == 0 && !t.Base.Exists() {
@@ -178,7 +178,7 @@ func (t *translation) writeNodes(cib *element, cluster string) {
 		i := slices.IndexFunc(nodes, func(n importer.Node) bool { own, _ := t.nodeName(n.Name); return own == string(node.Name) })
 		switch {
 		case !node.Eligible:
-		case i >= 0 && nodes[i].IsWitness:
+		case i >= 0 && nodes[i].IsVotingOnly:
 			t.notef(importer.Lost, cib, "Pacemaker keeps the services off %s, which can be master here; set eligible = false for it", node.Name)
 		case i < 0 && len(nodes) > 0:
 			t.notef(importer.Todo, cib, "%s is not in the CIB, and can be master; install the services there, or set eligible = false", node.Name)

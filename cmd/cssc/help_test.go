@@ -81,3 +81,29 @@ func TestCommandIsInTheFileOfItsName(t *testing.T) {
 		}
 	}
 }
+
+// TestWordsOfOtherToolsLeadToACommand types each word that the glossary's daily tasks have for keepalived and Patroni.
+func TestWordsOfOtherToolsLeadToACommand(t *testing.T) {
+	t.Parallel()
+	_, table, _ := strings.Cut(readText(t, "../../docs/glossary.md"), "\n| to | keepalived | Patroni | cssc |\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	root, tried := rootCommand(cli.New()), 0
+	for row := range strings.Lines(table) {
+		theirs := strings.Join(strings.Split(row, "|")[2:4], " ")
+		for _, word := range regexp.MustCompile("`(?:patronictl |\\w+ --)?([a-z_-]+)`").FindAllStringSubmatch(theirs, -1) {
+			tried++
+			hint := expectedCommand(word[1])
+			if hint == "" && wrongCommand(root, word[1]) != "" {
+				t.Errorf("cssc %s is no command, and gives no hint", word[1])
+			}
+			for _, line := range regexp.MustCompile(`cssc ([^;,]+)`).FindAllStringSubmatch(hint, -1) {
+				if problem := wrongCommand(root, line[1]); problem != "" {
+					t.Errorf("the hint for %s names %s: %s", word[1], line[0], problem)
+				}
+			}
+		}
+	}
+	if tried < 20 {
+		t.Errorf("only %d words found in the glossary", tried)
+	}
+}

@@ -22,7 +22,7 @@ func historyCommand(a *cli.App) *cobra.Command {
 		Short: "List the runs of sequences, newest first, or show one run",
 		Long: "List the runs of sequences on this node, on NODE, or with --all on every node, newest " +
 			"first, together with the attempts to fence a node. With RUN, a number from the first " +
-			"column, show that run with its levels, waits and participants.",
+			"column, show that run with its levels, waits and participants. For past failovers, use cssc log.",
 		Example: "  cssc history --limit 5\n" +
 			"  cssc history 12\n" +
 			"  cssc history n2 8\n" +

@@ -16,8 +16,7 @@ import (
 
 const safety = "../../contrib/man/cssc-safety.7.scd"
 
-// TestSafetyManualNumbersMatchCode calculates the table of the profiles and the times of a lost lease from
-// each profile's configuration.
+// TestSafetyManualNumbersMatchCode calculates the table of the profiles from each profile's configuration.
 func TestSafetyManualNumbersMatchCode(t *testing.T) {
 	t.Parallel()
 	text := readText(t, safety)
@@ -38,11 +37,6 @@ func TestSafetyManualNumbersMatchCode(t *testing.T) {
 		want := "|  " + row + "\n:  " + strings.Join(values, "\n:  ") + "\n"
 		if !strings.Contains(text, want) {
 			t.Errorf("cssc-safety(7), The profiles: no row\n%s", want)
-		}
-	}
-	for _, row := range []string{"renewal every", "demote after", "the agent kills after", "the guard kills after", "master acts until", "voter bound until"} {
-		if want := "\n|  " + rows[row][0] + " ms\n"; !strings.Contains(text, want) {
-			t.Errorf("cssc-safety(7), What happens when nobody answers: no line of %s ms (%s)", rows[row][0], row)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	listing := regexp.MustCompile("(?s); schema: ([a-z]+)\n```\n(.*?)```\n")
-	seen := map[string]bool{}
+	seen, places := map[string]bool{}, map[reflect.Type]place{}
 	renewed := listing.ReplaceAllStringFunc(string(text), func(block string) string {
 		parts := listing.FindStringSubmatch(block)
 		document, known := documents[parts[1]]
@@ -71,7 +71,8 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 			return block
 		}
 		seen[parts[1]] = true
-		want := strings.Join(fieldsOf(reflect.TypeOf(document), ""), "\n") + "\n"
+		want := strings.Join(lister{parts[1], places}.fieldsOf(reflect.TypeOf(document), ""), "\n") + "\n"
+		places[reflect.TypeOf(document)] = place{document: parts[1]}
 		if parts[2] != want && !*update {
 			t.Errorf("cssc-json(5) lists for %q:\n%swant:\n%srun: go test ./cmd/cssc -run Manual -update", parts[1], parts[2], want)
 		}
@@ -90,26 +91,35 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 	}
 }
 
+// place says where the manual lists the fields of a type. The path is empty for a whole document.
+type place struct{ document, path string }
+
+// lister lists one document. It refers to the place of a large type that the manual has listed before.
+type lister struct {
+	document string
+	places   map[reflect.Type]place
+}
+
 // fieldsOf returns path and type of every field of a JSON document.
-func fieldsOf(kind reflect.Type, prefix string) []string {
+func (l lister) fieldsOf(kind reflect.Type, prefix string) []string {
 	var lines []string
 	for field := range kind.Fields() {
 		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if field.Anonymous && name == "" {
-			lines = append(lines, fieldsOf(field.Type, prefix)...)
+			lines = append(lines, l.fieldsOf(field.Type, prefix)...)
 
 			continue
 		}
 		if !field.IsExported() || name == "-" {
 			continue
 		}
-		lines = append(lines, fieldOf(field.Type, prefix+name, strings.Contains(options, "omit"))...)
+		lines = append(lines, l.fieldOf(field.Type, prefix+name, strings.Contains(options, "omit"))...)
 	}
 
 	return lines
 }
 
-func fieldOf(kind reflect.Type, path string, optional bool) []string {
+func (l lister) fieldOf(kind reflect.Type, path string, optional bool) []string {
 	word, inner := jsonType(kind)
 	if word == "array" {
 		path += "[]"
@@ -123,7 +133,17 @@ func fieldOf(kind reflect.Type, path string, optional bool) []string {
 		return []string{line}
 	}
 
-	return append([]string{line}, fieldsOf(inner, path+".")...)
+	const large = 5
+	switch first, isListed := l.places[inner]; {
+	case !isListed || inner.NumField() < large && first.path != "":
+		l.places[inner] = place{l.document, path}
+
+		return append([]string{line}, l.fieldsOf(inner, path+".")...)
+	case first.document == l.document:
+		return []string{line + ", like " + first.path}
+	default:
+		return []string{line + ", like " + strings.TrimSpace(first.document+" "+first.path)}
+	}
 }
 
 // jsonType returns the manual's name of a type, and the type of an object's fields.

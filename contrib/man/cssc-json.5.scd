@@ -11,7 +11,8 @@ an operation print one document per line. Later versions may add fields, but nev
 of an existing one.
 
 Each listing below gives the path and the type of every field; _[]_ marks an array. Fields marked
-_optional_ are omitted when they are empty. Levels are strings: "0", "1", ... or "last". An _instant_ is
+_optional_ are omitted when they are empty. An object _like_ another one has its fields.
+Levels are strings: "0", "1", ... or "last". An _instant_ is
 a reading of CLOCK_BOOTTIME in the current boot, in nanoseconds. A _duration_ is in nanoseconds.
 
 Scripts should test _kind_, _why\_kind_ and _severity_ rather than texts, which may be reworded.
@@ -103,17 +104,7 @@ operations[].ended                             instant, optional
 operations[].waiting                           boolean, optional
 pending[]                                      object
 pending[].tag                                  number
-pending[].registration                         object
-pending[].registration.id                      number
-pending[].registration.component               string
-pending[].registration.position                object
-pending[].registration.position.sequence       string
-pending[].registration.position.level          string
-pending[].registration.client                  string
-pending[].registration.unit                    string, optional
-pending[].registration.cookie                  number, optional
-pending[].registration.timeout                 duration, optional
-pending[].registration.on_failure              string, optional
+pending[].registration                         object, like registrations[]
 pending[].position                             object
 pending[].position.sequence                    string
 pending[].position.level                       string
@@ -207,14 +198,7 @@ nodes[].handicap                               number, optional
 nodes[].out_of_sync[]                          string, optional
 nodes[].port_closed                            boolean, optional
 nodes[].state_lags                             boolean, optional
-diagnosis[]                                    object, optional
-diagnosis[].kind                               string
-diagnosis[].severity                           string
-diagnosis[].node                               string, optional
-diagnosis[].unit                               string, optional
-diagnosis[].text                               string
-diagnosis[].commands[]                         string, optional
-diagnosis[].forceable                          boolean, optional
+diagnosis[]                                    object, optional, like nodes[].problem
 election                                       string
 why                                            string, optional
 why_kind                                       string, optional
@@ -241,19 +225,7 @@ services[].reason                              string, optional
 services[].wanted                              boolean
 services[].optional                            boolean, optional
 services[].kept_stopped                        boolean, optional
-client_probes[]                                object, optional
-client_probes[].name                           string
-client_probes[].kind                           string
-client_probes[].target                         string
-client_probes[].unit                           string, optional
-client_probes[].state                          string
-client_probes[].failures                       number, optional
-client_probes[].output                         string, optional
-client_probes[].failure                        string, optional
-client_probes[].since_start                    boolean, optional
-client_probes[].never_passed                   boolean, optional
-client_probes[].untested                       boolean, optional
-client_probes[].weight                         string, optional
+client_probes[]                                object, optional, like checks[]
 outage                                         string, optional
 recovery[]                                     object, optional
 recovery[].action                              string
@@ -315,17 +287,7 @@ clock                                          object, optional
 clock.calendar_usec                            number
 clock.lease                                    number
 clock.boot                                     instant, optional
-cluster_services[]                             object
-cluster_services[].name                        string
-cluster_services[].kind                        string
-cluster_services[].unit                        string, optional
-cluster_services[].node                        string, optional
-cluster_services[].target                      string
-cluster_services[].state                       string
-cluster_services[].reason                      string, optional
-cluster_services[].wanted                      boolean
-cluster_services[].optional                    boolean, optional
-cluster_services[].kept_stopped                boolean, optional
+cluster_services[]                             object, like services[]
 cluster_checks[]                               object
 cluster_checks[].node                          string, optional
 cluster_checks[].name                          string
@@ -409,19 +371,7 @@ levels[].waits[].phase                         string
 levels[].waits[].reason                        string, optional
 levels[].waits[].since                         instant
 levels[].waits[].until                         instant, optional
-levels[].participants[]                        object
-levels[].participants[].kind                   string
-levels[].participants[].name                   string
-levels[].participants[].position               object
-levels[].participants[].position.sequence      string
-levels[].participants[].position.level         string
-levels[].participants[].target                 string, optional
-levels[].participants[].stop                   boolean, optional
-levels[].participants[].outcome                string
-levels[].participants[].reason                 string, optional
-levels[].participants[].started                instant, optional
-levels[].participants[].ended                  instant, optional
-levels[].participants[].deadline               instant, optional
+levels[].participants[]                        object, like status run.participants[]
 incarnation                                    string, optional
 started_at                                     string, optional
 ended_at                                       string, optional
@@ -444,49 +394,7 @@ ended_at                                       string
 not_shown[]                                    object
 not_shown[].node                               string
 not_shown[].reason                             string
-runs[]                                         object
-runs[].run                                     number
-runs[].node                                    string, optional
-runs[].sequence                                string
-runs[].role                                    string
-runs[].from                                    string, optional
-runs[].to                                      string, optional
-runs[].term                                    number
-runs[].cause                                   string
-runs[].operation                               number, optional
-runs[].operation_kind                          string, optional
-runs[].operation_reason                        string, optional
-runs[].lost_lease                              boolean, optional
-runs[].outcome                                 string
-runs[].reason                                  string, optional
-runs[].started                                 instant
-runs[].ended                                   instant
-runs[].levels[]                                object
-runs[].levels[].level                          string
-runs[].levels[].entered                        instant
-runs[].levels[].reached                        instant, optional
-runs[].levels[].waits[]                        object, optional
-runs[].levels[].waits[].phase                  string
-runs[].levels[].waits[].reason                 string, optional
-runs[].levels[].waits[].since                  instant
-runs[].levels[].waits[].until                  instant, optional
-runs[].levels[].participants[]                 object
-runs[].levels[].participants[].kind            string
-runs[].levels[].participants[].name            string
-runs[].levels[].participants[].position        object
-runs[].levels[].participants[].position.sequence string
-runs[].levels[].participants[].position.level  string
-runs[].levels[].participants[].target          string, optional
-runs[].levels[].participants[].stop            boolean, optional
-runs[].levels[].participants[].outcome         string
-runs[].levels[].participants[].reason          string, optional
-runs[].levels[].participants[].started         instant, optional
-runs[].levels[].participants[].ended           instant, optional
-runs[].levels[].participants[].deadline        instant, optional
-runs[].incarnation                             string, optional
-runs[].started_at                              string, optional
-runs[].ended_at                                string, optional
-runs[].shortened                               boolean, optional
+runs[]                                         object, like history
 loss                                           object, optional
 loss.node                                      string
 loss.at                                        string

@@ -27,31 +27,13 @@ support no other node for that long. Only the master changes who votes, one vote
 can cost a master its role, but never produces two masters. The clocks need not show the same time; each only has to run at the
 right *rate*.
 
-## What happens without answers
-
-These times are for the default profile, and count from the last request that a majority has answered:
-
-[[ *at*
-:[ *what*
-|  400 ms
-:  The next request is sent, and repeated every 100 ms.
-|  1200 ms
-:  The master releases the role: _demote_ runs, with the policy _fence_. If a majority answers
-   before demote level 0 has begun, the master continues unaffected.
-|  1780 ms
-:  The agent sends SIGKILL to the control groups of all units of the master's targets that still run.
-|  1880 ms
-:  *cssc-guard*(8) does the same if the agent has not.
-|  1980 ms
-:  The lease ends. Services that still run are reported, or *self_fence* reboots the node.
-|  2020 ms
-:  The voters may elect the next master.
-
-A switchover does not wait for the lease: the old master completes _demote_ and releases the promises.
-
 ## The profiles
 
-All times are in milliseconds, with the default clock error.
+A master without answers repeats its request, and then runs _demote_ with the policy _fence_; if a majority answers before level 0 has begun,
+it continues unaffected. Next the agent, and then *cssc-guard*(8), sends SIGKILL to the units of the master that still run. Services that
+outlast the lease are reported, or *self_fence* reboots the node. A switchover does not wait for the lease.
+
+The times are in milliseconds since the last request that a majority has answered, with the default clock error.
 
 [[ *profile*
 :- *default*

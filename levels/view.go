@@ -194,7 +194,7 @@ type NodeView struct {
 	ResolvedIP string `json:"resolved_ip,omitempty"`
 	// Networks is empty for a node with one address.
 	Networks []NetworkView `json:"networks,omitempty"`
-	// Vote means that the node is a voter. A voter that is not eligible is a witness.
+	// Vote means that the node is a voter. A voter that is not eligible is a voting-only node, or the witness.
 	Vote bool `json:"vote"`
 	// Witness means that it is a cssc-witness and no node: it has no agent, and accepts no request.
 	Witness bool `json:"witness,omitempty"`

@@ -71,7 +71,8 @@ func IsSilent(node levels.NodeView) bool {
 
 // ReplaceSteps returns the commands that replace a dead node.
 func ReplaceSteps(name string) string {
-	return fmt.Sprintf("cssc node remove %[1]s; then: cssc node add %[1]s=ADDRESS; on the new machine, run the join that it prints", name)
+	return fmt.Sprintf("cssc node remove %[1]s; then: cssc node add %[1]s=ADDRESS; on the new machine, run the join that it prints; "+
+		"if name and address stay, it only needs the join from: cssc token", name)
 }
 
 // NodeNames returns the names of the nodes that match.

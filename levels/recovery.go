@@ -214,24 +214,6 @@ func (m *Machine) handleFailedMembers() bool {
 	return true
 }
 
-// expireRecovery forgets what is too old to count.
-func (m *Machine) expireRecovery() {
-	if m.expireFailures(); m.state.Recovery != nil {
-		m.followRestarts()
-		m.expireInterruption()
-	}
-}
-
-// recoveryWake returns the next deadline of the recovery, or 0.
-func (m *Machine) recoveryWake() Instant {
-	at := m.failuresWake()
-	if recovery := m.state.Recovery; recovery != nil {
-		at = at.Earlier(recovery.Interruption.Until).Earlier(m.planRecovery().wake)
-	}
-
-	return at
-}
-
 func (m *Machine) recoveryView() RecoveryView {
 	faults := m.localFaults()
 	view := RecoveryView{Standing: m.standing(faults), LetsGo: m.lettingGo() != nil}

@@ -90,7 +90,8 @@ func (m *Machine) forget(isVoid func(failure) bool) {
 	}
 }
 
-func (m *Machine) expireFailures() {
+// expireRecovery forgets what is too old to count.
+func (m *Machine) expireRecovery() {
 	m.expireBackoff()
 	for i := range m.state.Failures {
 		if f := &m.state.Failures[i]; m.now >= f.RecentUntil && !f.IsBarring {
@@ -98,9 +99,15 @@ func (m *Machine) expireFailures() {
 		}
 	}
 	m.forget(func(f failure) bool { return f.Until != 0 && m.now >= f.Until && !f.IsBarring })
+	if m.state.Recovery != nil {
+		m.followRestarts()
+		m.expireInterruption()
+	}
 }
 
-func (m *Machine) failuresWake() (at Instant) {
+// recoveryWake returns the next deadline of the recovery, or 0.
+func (m *Machine) recoveryWake() Instant {
+	at := cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption.Until.Earlier(m.planRecovery().wake)
 	for _, f := range m.state.Failures {
 		if !f.IsBarring {
 			at = at.Earlier(f.RecentUntil).Earlier(f.Until)
@@ -195,17 +202,6 @@ func (m *Machine) noteMasterReady() {
 	}
 }
 
-// moves returns the times of the moves for a fault within the window, the oldest first.
-func (m *Machine) moves() (times []Instant) {
-	for _, f := range m.state.Failures {
-		if f.Kind == movedForFault {
-			times = append(times, f.At)
-		}
-	}
-
-	return times
-}
-
 func (m *Machine) noteMove(at Instant) {
 	if config := &m.state.Config.Recovery; config.MoveLimit > 0 {
 		m.state.Failures = append(m.state.Failures, failure{Kind: movedForFault, At: at, Until: at.Add(config.MoveWindow)})
@@ -214,12 +210,17 @@ func (m *Machine) noteMove(at Instant) {
 
 // dampedUntil is 0 unless this node has reached its limit of moves.
 func (m *Machine) dampedUntil() Instant {
-	config, moves := &m.state.Config.Recovery, m.moves()
-	if config.MoveLimit == 0 || len(moves) < config.MoveLimit {
-		return 0
+	config, moves := &m.state.Config.Recovery, 0
+	for _, f := range slices.Backward(m.state.Failures) {
+		if f.Kind != movedForFault {
+			continue
+		}
+		if moves++; moves == config.MoveLimit {
+			return f.At.Add(config.MoveWindow)
+		}
 	}
 
-	return moves[len(moves)-config.MoveLimit].Add(config.MoveWindow)
+	return 0
 }
 
 func (m *Machine) standing(faults []localFault) Standing {

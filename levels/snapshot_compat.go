@@ -17,8 +17,10 @@ func (m *Machine) exportFailures(snapshot *Snapshot) {
 	if recovery == nil {
 		return
 	}
-	recovery.Moves = m.moves()
 	for _, f := range m.state.Failures {
+		if f.Kind == movedForFault {
+			recovery.Moves = append(recovery.Moves, f.At)
+		}
 		if f.Lacked != 0 {
 			recovery.Lacked, recovery.LackedUntil = recovery.Lacked.plus(f.Lacked), f.Until
 		}

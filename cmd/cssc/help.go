@@ -78,7 +78,7 @@ func printAllCommands(root *cobra.Command) {
 // expectedCommand returns the hint for a command that users of similar programs expect, or "". A hint names the
 // least disruptive command.
 func expectedCommand(name string) string {
-	switch name = strings.ReplaceAll(name, "_", "-"); name {
+	switch name {
 	case "stop":
 		return "stop one service: cssc service stop UNIT; all services of this node: cssc shutdown --noboot"
 	case "leave", "down":
@@ -87,23 +87,6 @@ func expectedCommand(name string) string {
 		return "found a cluster on this machine: " + setup.InitUsage
 	case "restart":
 		return "restart a service: cssc service restart UNIT"
-	case "reinit":
-		return "copy the primary's data again, on the replica: cssc-postgresql copy"
-	case "edit-config", "show-config", "edit":
-		return "print the configuration: cssc config show; apply an edited copy: cssc apply FILE; " +
-			"for PostgreSQL's settings, edit postgresql.conf on each node, and run there: cssc-postgresql reload"
-	case "validate-config", "config-test":
-		return "check the configuration: cssc verify"
-	case "vip", "virtual-ip", "floating-ip", "virtual-ipaddress":
-		return "add a virtual IP: cssc address add ADDRESS/LENGTH"
-	case "track-script", "vrrp-script", "track-interface", "track-process":
-		return "check a service: cssc service add UNIT --check URL; other checks: [[check]] in cssc.toml(5)"
-	case "notify", "notify-master", "notify-backup", "notify-fault", "on-role-change", "hook":
-		return "run a script at a change of role: [[hook]] in cssc.toml(5); send a mail: [[alert]]"
-	case "priority", "failover-priority", "preempt", "nopreempt", "failback":
-		return "the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE"
-	case "tiebreaker", "arbiter", "qdevice":
-		return "add a third vote: cssc witness add NAME=ADDRESS"
 	case "poweroff", "halt":
 		return "stop the services of this node in order first: cssc shutdown --" + name
 	case "top", "mon", "monitor":
@@ -128,6 +111,31 @@ func expectedCommand(name string) string {
 		return "show the cluster: cssc status; list one kind: cssc service list, cssc address list, cssc node list, cssc check list"
 	case "services", "addresses", "checks":
 		return "did you mean: cssc " + map[string]string{"services": "service", "addresses": "address", "checks": "check"}[name] + " list"
+	default:
+		return counterpartOf(name)
+	}
+}
+
+// counterpartOf returns the hint for a word of keepalived or Patroni, or "".
+func counterpartOf(word string) string {
+	switch strings.ReplaceAll(word, "_", "-") {
+	case "reinit":
+		return "copy the primary's data again, on the replica: cssc-postgresql copy"
+	case "edit-config", "show-config", "edit":
+		return "print the configuration: cssc config show; apply an edited copy: cssc apply FILE; " +
+			"for PostgreSQL's settings, edit postgresql.conf on each node, and run there: cssc-postgresql reload"
+	case "validate-config", "config-test":
+		return "check the configuration: cssc verify"
+	case "vip", "virtual-ip", "floating-ip", "virtual-ipaddress":
+		return "add a virtual IP: cssc address add ADDRESS/LENGTH"
+	case "track-script", "vrrp-script", "track-interface", "track-process":
+		return "check a service: cssc service add UNIT --check URL; other checks: [[check]] in cssc.toml(5)"
+	case "notify", "notify-master", "notify-backup", "notify-fault", "on-role-change", "hook":
+		return "run a script at a change of role: [[hook]] in cssc.toml(5); send a mail: [[alert]]"
+	case "priority", "failover-priority", "preempt", "nopreempt", "failback":
+		return "the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE"
+	case "tiebreaker", "arbiter", "qdevice":
+		return "add a third vote: cssc witness add NAME=ADDRESS"
 	default:
 		return ""
 	}

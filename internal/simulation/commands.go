@@ -328,6 +328,9 @@ func (s shell) fence(ctx context.Context) error {
 	if request.Action != levels.FenceActionStatus {
 		request.Node = s.named("node")
 	}
+	if request.Action == levels.FenceActionTest {
+		s.order.tests = request.Node
+	}
 
 	return s.call(func() error {
 		_, err := s.process.agent.Fence(ctx, request)

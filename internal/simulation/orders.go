@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // order is a command that is under way, or that may have had an effect.
@@ -16,6 +17,8 @@ type order struct {
 	isUnfinished bool
 	// dismisses are the machines whose services it may stop.
 	dismisses [history.MaxNodes]bool
+	// tests is the node that a "cssc fence test" powers off.
+	tests levels.NodeID
 }
 
 // pause is an acknowledged pause.

@@ -82,6 +82,7 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 	switch p := j.world.operator.certainPause(); {
 	case p != nil && askedAt > p.end:
 		j.fail(InvariantPaused, "paused-fence", by, "powers %s off in a pause", m.name)
+	case slices.ContainsFunc(j.world.operator.orders, func(o *order) bool { return o.tests == m.id() && askedAt < o.begin+j.calmTime() }):
 	case m.system != nil && !j.ever["two_node"] && !j.ever["require_stopped"] && !j.hasSeen(m, "had:"+faultStuck):
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although no setting and no stuck unit asks for that", m.name)
 	case max(j.node(m).troubledAt, j.node(by).troubledAt) < askedAt-j.calmTime():

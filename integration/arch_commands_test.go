@@ -88,13 +88,17 @@ func commandOperands(node ast.Node) (operands []ast.Expr) {
 	return operands
 }
 
-// literalText returns the literal strings at the end of a concatenation.
+// literalText returns the literal strings, or the row of package advice, at the end of a concatenation.
 func literalText(expression ast.Expr) string {
 	switch e := expression.(type) {
 	case *ast.BasicLit:
 		text, _ := strconv.Unquote(e.Value)
 
 		return text
+	case *ast.SelectorExpr:
+		_, row := adviceRow(e)
+
+		return strings.NewReplacer("{", "", "}", "").Replace(row)
 	case *ast.BinaryExpr:
 		if last := literalText(e.Y); last != "" {
 			return literalText(e.X) + last

@@ -1,6 +1,10 @@
 package levels
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 // heldRun returns the held run of the sequence, or an error that names the operator's command.
 func (m *Machine) heldRun(verb string, sequence Sequence) (*RunState, error) {
@@ -111,9 +115,9 @@ func (m *Machine) abort(sequence Sequence) error {
 	}
 	switch {
 	case sequence == Shut:
-		return fmt.Errorf("abort shut: %w: shut cannot be undone; run: cssc sequence retry, or: cssc sequence skip", ErrRefused)
+		return fmt.Errorf(advice.AbortShut, ErrRefused)
 	case sequence == Demote && (run.OperationID == 0 || run.LostLease):
-		return fmt.Errorf("abort demote: %w: the node has already lost the role; run: cssc sequence retry, or: cssc sequence skip", ErrRefused)
+		return fmt.Errorf(advice.AbortDemote, ErrRefused)
 	}
 	m.cancel(outcomeFailed, "aborted by an operator: "+run.failuresText())
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // Obstacles returns the texts of TakeoverObstacles.
@@ -14,49 +16,43 @@ func (n *NodeView) Obstacles() []string { return ProblemTexts(n.TakeoverObstacle
 // nothing does.
 func (n *NodeView) TakeoverObstacles() []Problem {
 	var list []Problem
-	add := func(holds bool, kind ProblemKind, text string, commands ...string) {
+	add := func(holds bool, problem Problem) {
 		if holds {
-			list = append(list, NewProblem(kind, text, commands...).WithNode(n.Node))
+			list = append(list, problem.WithNode(n.Node))
 		}
 	}
-	add(!n.Eligible, ProblemNotEligible, "it is not eligible by its configuration; choose another node")
-	add(n.OtherCluster, ProblemOtherCluster, "it belongs to another cluster; to see what to do: cssc status", "cssc status")
+	add(!n.Eligible, NewProblem(ProblemNotEligible, "it is not eligible by its configuration; choose another node"))
+	add(n.OtherCluster, advise(advice.SuccessorOfOtherCluster))
 	hasLeft := n.State.HasLeft() && (n.Problem.Kind == "" || n.Problem.Kind == ProblemNodeLeft) // a node that was never seen is down, too
-	add(!n.Alive && hasLeft, ProblemNodeLeft, "it has left the cluster; run there: cssc start", "cssc start")
-	add(!n.Alive && !hasLeft, ProblemNodeSilent, "there are no messages from it; check that it is running and reachable")
+	add(!n.Alive && hasLeft, advise(advice.SuccessorLeft))
+	add(!n.Alive && !hasLeft, NewProblem(ProblemNodeSilent, "there are no messages from it; check that it is running and reachable"))
 	if !n.Alive || !n.Eligible {
 		return list
 	}
-	unlock := "cssc unlock " + string(n.Node)
-	add(!n.Qualified, ProblemLocked, "it is locked; run: "+unlock, unlock)
-	add(n.State != StateUp, ProblemWrongState, fmt.Sprintf("it is %v; wait until it is up", n.State))
-	differs := ""
+	add(!n.Qualified, advise(advice.SuccessorLocked, n.Node))
+	add(n.State != StateUp, NewProblem(ProblemWrongState, fmt.Sprintf("it is %v; wait until it is up", n.State)))
+	differs, kind := "", n.ReportedProblem().Kind
 	if len(n.Differs) > 0 {
 		differs = " (" + strings.Join(n.Differs, ", ") + ")"
 	}
-	const apply, retry = "cssc apply /etc/cssc/cssc.toml", "cssc sequence retry"
-	kind, explain := n.ReportedProblem().Kind, "cssc explain "+string(n.Node)
-	add(!n.InStep && kind != ProblemConfigNotInstalled, // an apply would not help then
-		ProblemConfigDiffers, "its configuration differs"+differs+"; on the node with the right file, run: "+apply, apply)
-	add(n.Barred, ProblemPromoteFailed,
-		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
+	add(!n.InStep && kind != ProblemConfigNotInstalled, advise(advice.SuccessorDiffers, differs)) // an apply would not install it
+	add(n.Barred, advise(advice.SuccessorBarred, cmp.Or(n.Trouble, "promote failed there")))
 	switch kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
 	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached, ProblemNoWitness,
 		ProblemUnitUnstartable:
 	case ProblemConfigNotInstalled:
-		add(true, kind, "it "+n.Trouble+"; to find the cause: "+explain, explain)
+		add(true, advise(advice.SuccessorUninstalled, n.Trouble, n.Node))
 	case ProblemCannotVote:
-		add(true, kind, "it "+n.Trouble+"; make /var/lib/cssc writable there")
+		add(true, NewProblem(kind, "it "+n.Trouble+"; make /var/lib/cssc writable there"))
 	case ProblemLeftoverUnits:
-		add(true, kind, "it "+n.Trouble+", although it is no longer master; find out what blocks the stop, or reboot it")
+		add(true, NewProblem(kind, "it "+n.Trouble+", although it is no longer master; find out what blocks the stop, or reboot it"))
 	case ProblemGuardStopped, ProblemUnitsOutdated:
-		add(true, kind, "it "+n.Trouble+"; run there: cssc doctor", "cssc doctor")
+		add(true, NewProblem(kind, fmt.Sprintf(advice.SuccessorTakesNoRole, n.Trouble), advice.Doctor))
 	default:
-		add(!n.Barred, kind, n.Trouble+"; fix the cause, then run there: "+retry, retry)
+		add(!n.Barred, NewProblem(kind, n.Trouble+"; fix the cause, then run there: "+advice.Retry, advice.Retry))
 	}
-	add(len(n.OutOfSync) > 0, ProblemNotInSync,
-		"it is not in sync for "+strings.Join(n.OutOfSync, ", ")+"; wait until it has caught up, see: cssc insync list", "cssc insync list")
-	add(n.StateLags, ProblemStateLags, "it does not catch up with the cluster state; to find the cause: cssc doctor", "cssc doctor")
+	add(len(n.OutOfSync) > 0, advise(advice.SuccessorOutOfSync, strings.Join(n.OutOfSync, ", ")))
+	add(n.StateLags, advise(advice.SuccessorLags))
 
 	return list
 }
@@ -102,9 +98,7 @@ func (n *NodeView) FitnessObstacles(master *NodeView) []Problem {
 	if !n.Alive || !n.Eligible || n.Barred || !master.IsFitterThan(n) {
 		return nil // TakeoverObstacles has the reason, if there is one
 	}
-	explain := "cssc explain " + string(n.Node)
-	obstacle := NewProblem(ProblemNodeUnfit,
-		fmt.Sprintf("it is less fit than the master: %s; repair it, or use --force", DescribeFaults(n.Faults)), explain).WithNode(n.Node)
+	obstacle := advise(advice.SuccessorLessFit, DescribeFaults(n.Faults), n.Node).WithNode(n.Node)
 	obstacle.Forceable = true
 
 	return []Problem{obstacle}

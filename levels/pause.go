@@ -1,6 +1,10 @@
 package levels
 
-import "time"
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 // The limits of PauseRequest.Length.
 const (
@@ -51,5 +55,5 @@ func (m *Machine) pauseReasons(ev OperationRequested) []Problem {
 		return nil
 	}
 
-	return obstacle(ProblemPaused, "the cluster is paused; first run: cssc resume", "cssc resume")
+	return []Problem{advise(advice.ResumeFirst)}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // ClusterSummary describes the cluster at the time of a request for an operation. The request
@@ -55,9 +57,7 @@ func (m *Machine) checkPreconditions(ev OperationRequested) error {
 }
 
 // obstacle returns a list of one problem.
-func obstacle(kind ProblemKind, text string, commands ...string) []Problem {
-	return []Problem{NewProblem(kind, text, commands...)}
-}
+func obstacle(kind ProblemKind, text string) []Problem { return []Problem{NewProblem(kind, text)} }
 
 // conflictingOperation describes the operation in progress, or returns "" if the requested one may
 // replace it.
@@ -71,13 +71,13 @@ func (m *Machine) conflictingOperation(ev OperationRequested) string {
 	}
 
 	step, _ := m.currentStep(running)
-	advice := "wait until it ends"
+	remedy := "wait until it ends"
 	if run := m.state.Run; run != nil && run.OperationID == running.ID && run.Phase == PhaseHeld {
-		advice = fmt.Sprintf("it is held: %s; run: cssc sequence retry, skip or abort", run.Reason)
+		remedy = fmt.Sprintf(advice.OperationHeld, run.Reason)
 	}
 
 	return fmt.Sprintf("operation %d, %v by %s, for %v, current step: %s; %s",
-		running.ID, running.Kind, running.By, m.now.Sub(running.Started), step, advice)
+		running.ID, running.Kind, running.By, m.now.Sub(running.Started), step, remedy)
 }
 
 // changesLockBesideStart reports whether the request unlocks a node whose start still waits, perhaps for the master that the lock
@@ -141,7 +141,7 @@ func (m *Machine) unmetRolePreconditions(ev OperationRequested) []Problem {
 		ev.Kind == OperationDisqualify && ev.By == ByClusterState && m.state.State == StateJoining
 	switch {
 	case m.state.State == StateDown:
-		reasons = append(reasons, NewProblem(ProblemNodeLeft, "the node is down; run: cssc start", "cssc start"))
+		reasons = append(reasons, advise(advice.StartFirst))
 	case m.state.State != StateUp && !early:
 		reasons = append(reasons, NewProblem(ProblemWrongState, fmt.Sprintf("the node is %v; wait until it is up", m.state.State)))
 	}
@@ -181,9 +181,7 @@ func (m *Machine) heldReasons(kind OperationKind) []Problem {
 		return nil // the operation cancels the run, or does not depend on it
 	}
 
-	text := fmt.Sprintf("%v is held at level %v: %s; first run: cssc sequence retry, skip or abort", run.Sequence, run.level(), run.Reason)
-
-	return obstacle(ProblemHeld, text, "cssc sequence retry", "cssc sequence skip", "cssc sequence abort")
+	return []Problem{advise(advice.EndHoldFirst, run.Sequence, run.level(), run.Reason)}
 }
 
 func (m *Machine) lockReasons(ev OperationRequested) []Problem {
@@ -206,7 +204,7 @@ func (m *Machine) lockReasons(ev OperationRequested) []Problem {
 func (m *Machine) switchReasons(ev OperationRequested) []Problem {
 	switch {
 	case !m.isMaster() && m.state.Master == "":
-		return obstacle(ProblemNoMaster, fmt.Sprintf("this node is %v, and no master is known; run: cssc explain", m.state.Role), "cssc explain")
+		return []Problem{advise(advice.NoMasterToSwitch, m.state.Role)}
 	case !m.isMaster() && m.state.Role == RoleMaster:
 		return obstacle(ProblemNotMaster, fmt.Sprintf("this node is giving up the master role; run the command on the master %s", m.state.Master))
 	case !m.isMaster():
@@ -224,7 +222,7 @@ func (m *Machine) switchReasons(ev OperationRequested) []Problem {
 		reasons = obstacle(ProblemNoSuccessor, "no other node can take over"+m.noTakeoverReason(ev)+"; unlock, repair or add a node")
 	case ev.ClusterSummary == nil:
 	case !known:
-		reasons = obstacle(ProblemUnknownNode, string(to)+" is not in the node table; to list the nodes, run: cssc node list", "cssc node list")
+		reasons = []Problem{advise(advice.UnknownNode, to)}
 	default:
 		reasons = candidate.obstacles()
 	}

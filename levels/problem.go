@@ -1,6 +1,10 @@
 package levels
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 // Severity says how urgent a problem is.
 type Severity string
@@ -33,6 +37,8 @@ type Problem struct {
 func NewProblem(kind ProblemKind, text string, commands ...string) Problem {
 	return Problem{Kind: kind, Severity: kind.Severity(), Text: text, Commands: commands}
 }
+
+func advise(format string, args ...any) Problem { return advice.Problem(NewProblem, format, args...) }
 
 // WithNode returns the problem as one of a node.
 func (p Problem) WithNode(node NodeID) Problem {

@@ -1,5 +1,7 @@
 package levels
 
+import "github.com/cssc-ha/cssc/internal/advice"
+
 // In a shutdown of all nodes, the master stops its services first, so that the standbys have every write. It then keeps its term, so
 // that none of them is promoted, until a second request for a shutdown lets it continue.
 
@@ -15,7 +17,7 @@ func (m *Machine) StandbyWait() (isPlanned, isReached bool) {
 func (m *Machine) abortStandbyWait() bool {
 	_, isReached := m.StandbyWait()
 	if isReached {
-		m.finishOperation(ResultFailed, "the shutdown of all nodes has ended early; for the reason, run: cssc operations")
+		m.finishOperation(ResultFailed, advice.ShutdownEndedEarly)
 	}
 
 	return isReached

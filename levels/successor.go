@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // SuccessorWait is the wait of an operation until another node has taken over the released role. It
@@ -209,7 +211,7 @@ func (m *Machine) failOnWrongSuccessor(op *OperationState) bool {
 	case w.Successor == op.To:
 		reason = fmt.Sprintf("%s, and %s became master instead", w.lostRoleText(), node)
 	}
-	m.finishOperation(ResultFailed, fmt.Sprintf("%s, in term %d; for the reason, run: cssc explain %s", reason, term, op.To))
+	m.finishOperation(ResultFailed, fmt.Sprintf(advice.OtherSuccessor, reason, term, op.To))
 
 	return true
 }
@@ -224,17 +226,15 @@ func (m *Machine) successorTimeoutReason(op *OperationState) string {
 	node, term := m.successor(w)
 	switch {
 	case node != "" && w.Role == RoleVice:
-		return fmt.Sprintf("%s is the new vice but was not ready within %v%s; run: cssc status %s",
-			node, m.readyLimit(w.Role), m.successorProgress(node), node)
+		return fmt.Sprintf(advice.ViceNotReady, node, m.readyLimit(w.Role), m.successorProgress(node), node)
 	case node != "":
-		return fmt.Sprintf("%s is master in term %d but was not ready within %v%s; it may still become ready; run: cssc status %s",
-			node, term, m.readyLimit(w.Role), m.successorProgress(node), node)
+		return fmt.Sprintf(advice.MasterNotReady, node, term, m.readyLimit(w.Role), m.successorProgress(node), node)
 	case w.Role == RoleVice:
 		return fmt.Sprintf("no other node became vice within %v", m.namingLimit(w.Role))
 	case w.Successor != "":
-		return w.lostRoleText() + ", and there has been no master since; for the reason, run: cssc explain"
+		return w.lostRoleText() + advice.NoMasterSince
 	default:
-		return fmt.Sprintf("no node became master within %v; for the reason, run: cssc explain", m.takeoverLimit())
+		return fmt.Sprintf(advice.NoMasterInTime, m.takeoverLimit())
 	}
 }
 

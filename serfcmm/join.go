@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -202,8 +203,7 @@ func (n *Node) reportUndecryptable(from string) {
 	if host == "" { // another message about the same packet names the sender
 		return
 	}
-	n.problems.setTransient(keyTopic(from),
-		fmt.Sprintf("%s and this node have different keys; to compare them, run on both: cssc keys list", n.table.Load().nameAt(host)))
+	n.problems.setTransient(keyTopic(from), fmt.Sprintf(advice.KeysDiffer, n.table.Load().nameAt(host)))
 	notify(n.beacons.needed)
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -104,9 +105,9 @@ func typedProblem(key, text string) levels.Problem {
 	case "addresses":
 		return levels.NewProblem(levels.ProblemAddressUnresolved, text)
 	case "key":
-		return levels.NewProblem(levels.ProblemKeysDiffer, text, "cssc keys list")
+		return levels.NewProblem(levels.ProblemKeysDiffer, text, advice.ListKeys)
 	case "rotation":
-		return levels.NewProblem(levels.ProblemKeysIncomplete, text, "cssc keys list")
+		return levels.NewProblem(levels.ProblemKeysIncomplete, text, advice.ListKeys)
 	case "unlisted", "refused", "impostor":
 		return levels.NewProblem(levels.ProblemPeerRejected, text)
 	case "malformed", "unsent":

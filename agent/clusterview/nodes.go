@@ -2,11 +2,13 @@ package clusterview
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/liveness"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -254,7 +256,7 @@ func explainAbsence(node *levels.NodeView, state *levels.GossipState) {
 	case isUnseen(state) && node.Heard == 0:
 		setProblem(node, levels.ProblemNodeUnseen, "not seen since the agent started")
 	case state.Left || node.State == levels.StateLeaving:
-		setProblem(node, levels.ProblemNodeLeft, "has left the cluster", "cssc start")
+		setProblem(node, levels.ProblemNodeLeft, "has left the cluster", advice.Start)
 	default:
 		setProblem(node, levels.ProblemNodeSilent, "silent")
 	}
@@ -272,7 +274,7 @@ func (b *builder) explain(nodes []levels.NodeView) {
 		switch {
 		case !node.Alive, node.OtherCluster, !node.Self && b.Election.Phase == election.PhaseAway: // has its reason
 		case node.Self && node.State == levels.StateDown:
-			setProblem(node, levels.ProblemNodeLeft, "not in the cluster; to rejoin: cssc start", "cssc start")
+			setProblem(node, levels.ProblemNodeLeft, "not in the cluster; to rejoin: "+advice.Start, advice.Start)
 		case showsHold(node):
 			if node.Why, node.Problem = node.Trouble, node.ReportedProblem(); node.Self && problem.Kind == node.Problem.Kind {
 				node.Why = why
@@ -292,7 +294,7 @@ func (b *builder) explain(nodes []levels.NodeView) {
 		case !node.Qualified && node.Version == "" && !node.Self:
 			node.Why = "its state has not arrived yet"
 		case !node.Qualified:
-			unlock := "cssc unlock " + string(node.Node)
+			unlock := fmt.Sprintf(advice.Unlock, node.Node)
 			setProblem(node, levels.ProblemLocked, "locked; to unlock: "+unlock, unlock)
 		case node.Self && why != "":
 			node.Why, node.Problem = why, problem.WithNode(node.Node)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -34,5 +35,5 @@ func (b *builder) pauseEffect() string {
 		return effect
 	}
 
-	return effect + "; to end the pause: cssc resume"
+	return effect + advice.OrResume
 }

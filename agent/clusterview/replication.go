@@ -2,10 +2,10 @@ package clusterview
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -72,8 +72,7 @@ func ReplicaObstacles(replication []levels.ReplicationView, node levels.NodeID) 
 	for _, view := range replication {
 		for _, replica := range view.Replicas {
 			if replica.Node == node && replica.Obstacle != "" {
-				text := fmt.Sprintf("%s reports: %s; repair it, or use --force", view.Component, replica.Obstacle)
-				obstacle := levels.NewProblem(levels.ProblemReplicaUnfit, text, "cssc insync list").WithNode(node)
+				obstacle := advice.Problem(levels.NewProblem, advice.SuccessorReplicaUnfit, view.Component, replica.Obstacle).WithNode(node)
 				obstacle.Forceable = true
 				list = append(list, obstacle)
 			}

@@ -41,6 +41,21 @@ func TestDocumentsNameRealCommands(t *testing.T) {
 	}
 }
 
+// TestAdviceNamesRealCommands does the same for the table of advice. A test in integration keeps the list equal to that table.
+func TestAdviceNamesRealCommands(t *testing.T) {
+	t.Parallel()
+	root := rootCommand(cli.New())
+	lines := regexp.MustCompile(`(?m)^cssc ((?:[a-z-]+ ?)+)`).FindAllStringSubmatch(readText(t, "../../internal/advice/testdata/commands.txt"), -1)
+	if len(lines) == 0 {
+		t.Fatal("the list has no commands")
+	}
+	for _, line := range lines {
+		if problem := wrongCommand(root, line[1]); problem != "" {
+			t.Errorf("%s: %s", line[0], problem)
+		}
+	}
+}
+
 // typedLines returns the text after "cssc" in quotes, in bold, or at a prompt.
 func typedLines(text string) []string {
 	var lines []string

@@ -3,6 +3,7 @@ package agreed
 import (
 	"fmt"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,14 +20,13 @@ func (s *State) SetCheckpoint(component string, term levels.Term, data []byte) e
 	for _, other := range s.Checkpoints {
 		total += len(other.Data)
 	}
-	const advice = "; see which ones can be deleted: cssc checkpoint list"
 	switch {
 	case len(data) == 0:
 		return nil
 	case len(s.Checkpoints) >= maxCheckpoints:
-		return fmt.Errorf("%w: %d components have a checkpoint, which is the limit"+advice, levels.ErrInvalid, maxCheckpoints)
+		return fmt.Errorf("%w: %d components have a checkpoint, which is the limit"+advice.DeleteCheckpoint, levels.ErrInvalid, maxCheckpoints)
 	case total > maxCheckpointBytes:
-		return fmt.Errorf("%w: all checkpoints would have %d bytes, limit %d"+advice, levels.ErrInvalid, total, maxCheckpointBytes)
+		return fmt.Errorf("%w: all checkpoints would have %d bytes, limit %d"+advice.DeleteCheckpoint, levels.ErrInvalid, total, maxCheckpointBytes)
 	case s.Checkpoints == nil:
 		s.Checkpoints = map[string]levels.Checkpoint{}
 	}

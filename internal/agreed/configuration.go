@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -56,8 +57,7 @@ func (s *State) CheckBase(base uint64) error {
 		return nil
 	}
 
-	return fmt.Errorf("%w: the plan was made for generation %d of the configuration, and the cluster has generation %d now (%s); "+
-		"nothing was changed; see \"cssc config history\", then apply again", levels.ErrRefused, base, c.Generation, c.By)
+	return fmt.Errorf(advice.PlanOutdated, levels.ErrRefused, base, c.Generation, c.By)
 }
 
 // maxFormerNodes limits State.Former.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -102,16 +103,15 @@ func (s *State) ChangeInSync(change levels.InSyncChange, master election.Identit
 	set, exists := s.InSync[change.Component]
 	switch {
 	case change.Verb == levels.InSyncDelete && !exists:
-		return fmt.Errorf("%w: it has no in-sync set; to list the sets: cssc insync list", levels.ErrInvalid)
+		return fmt.Errorf(advice.NoSet, levels.ErrInvalid)
 	case change.Verb == levels.InSyncDelete:
 		delete(s.InSync, change.Component)
 
 		return nil
 	case change.Verb == levels.InSyncRemove && slices.Contains(change.Nodes, levels.NodeID(master.Node)):
-		return fmt.Errorf("%w: %s is the master, which is always in sync; to hand over: cssc switchover", levels.ErrInvalid, master.Node)
+		return fmt.Errorf(advice.MasterAlwaysInSync, levels.ErrInvalid, master.Node)
 	case !exists && len(s.InSync) >= levels.MaxInSyncSets:
-		return fmt.Errorf("%w: %d components have an in-sync set, which is the limit; to delete one: cssc insync delete COMPONENT",
-			levels.ErrRefused, len(s.InSync))
+		return fmt.Errorf(advice.TooManySets, levels.ErrRefused, len(s.InSync))
 	case !exists:
 		set = newInSyncSet(master)
 	}
@@ -122,7 +122,7 @@ func (s *State) ChangeInSync(change levels.InSyncChange, master election.Identit
 		case isKnown:
 			set.Members[node] = identity.Voter
 		case !set.Has(node, identityOf):
-			return fmt.Errorf("%w: the agent of %s does not answer the master; see: cssc status", levels.ErrTryAgain, node)
+			return fmt.Errorf(advice.ReplicaSilent, levels.ErrTryAgain, node)
 		}
 	}
 	if s.InSync == nil {

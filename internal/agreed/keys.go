@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -108,7 +109,7 @@ func (c *KeyCommand) Next(rings []Keyring) (Keys, error) {
 		return dropUnused(rings, all), nil
 	case c.Remove != "":
 		if users := nodesWhere(rings, func(ring []string) bool { return primary(ring) == c.Remove }); users != "" {
-			return Keys{}, fmt.Errorf("key %s encrypts on %s; to replace it, run: cssc keys rotate", c.Remove, users)
+			return Keys{}, fmt.Errorf(advice.KeyInUse, c.Remove, users)
 		}
 		if !c.hasWritten && !slices.Contains(all, c.Remove) {
 			return Keys{}, ErrUnchanged

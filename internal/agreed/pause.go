@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -54,5 +55,5 @@ func (s *State) RequireUnpaused(over uint64) error {
 		return nil
 	}
 
-	return fmt.Errorf("%w: the cluster is paused by %s; first run: cssc resume", levels.ErrRefused, s.Pause.By)
+	return fmt.Errorf(advice.PausedBy, levels.ErrRefused, s.Pause.By)
 }

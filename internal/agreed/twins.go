@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -43,10 +44,9 @@ func (s *State) SetAvailable(isAvailable bool) error {
 	if !isAvailable {
 		s.Probe = Probe{}
 	} else if len(s.InSync) > 0 {
-		return fmt.Errorf("%w: %w; if its service is gone: cssc insync delete COMPONENT", levels.ErrRefused, ErrSetOfTwins)
+		return fmt.Errorf(advice.SetOfPair, levels.ErrRefused, ErrSetOfTwins)
 	} else if len(s.Checkpoints) > 0 {
-		return fmt.Errorf(`%w: with two_node = "available" no service could save its checkpoint; see which ones exist: cssc checkpoint list`,
-			levels.ErrRefused)
+		return fmt.Errorf(advice.CheckpointsOfPair, levels.ErrRefused)
 	}
 
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -12,9 +13,7 @@ import (
 func Attention(status *levels.Status) []levels.Problem {
 	list := []levels.Problem{}
 	if run := status.Run; IsHeld(status) {
-		sequence := run.Sequence.String()
-		held := levels.NewProblem(levels.ProblemHeld, fmt.Sprintf("%s is held at level %s", sequence, run.Level),
-			"cssc sequence retry "+sequence, "cssc sequence skip "+sequence, "cssc sequence abort "+sequence)
+		held := advise(advice.Held, run.Sequence, run.Level)
 		if failed := FailedParticipants(run); len(failed) == 1 && failed[0].Kind == levels.KindMember {
 			held.Unit = failed[0].Name
 		}
@@ -28,8 +27,7 @@ func Attention(status *levels.Status) []levels.Problem {
 func Standing(status *levels.Status) []levels.Problem {
 	var list []levels.Problem
 	if len(status.LostTargets) > 0 {
-		text := targetText(status.LostTargets) + " was stopped, but not by the agent; start it again with: cssc sync"
-		list = append(list, levels.NewProblem(levels.ProblemTargetStopped, text, "cssc sync").WithNode(status.Node))
+		list = append(list, advise(advice.TargetStopped, targetText(status.LostTargets)).WithNode(status.Node))
 	}
 
 	return slices.Concat(list, pauseProblems(status), stoppedProblems(status), clusterProblems(status), ownProblems(status))
@@ -77,4 +75,8 @@ func targetText(targets []levels.Target) string {
 	}
 
 	return words
+}
+
+func advise(format string, args ...any) levels.Problem {
+	return advice.Problem(levels.NewProblem, format, args...)
 }

@@ -11,18 +11,10 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	applyFile = "cssc apply /etc/cssc/cssc.toml"
-	// equalFiles gives all nodes the same configuration.
-	equalFiles = "on the node with the correct file, run: " + applyFile
-)
-
 // clusterProblems describes the problems of the cluster as a whole.
 func clusterProblems(status *levels.Status) []levels.Problem {
 	if status.Election == ElectionAway {
-		left := levels.NewProblem(levels.ProblemNodeLeft, "this node has left the cluster; to rejoin: cssc start", "cssc start")
-
-		return []levels.Problem{left.WithNode(status.Node)}
+		return []levels.Problem{advise(advice.Left).WithNode(status.Node)}
 	}
 	if split, exists := SplitOf(status); exists {
 		return splitProblems(status, split)
@@ -33,7 +25,7 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 	quorum, namesVoters := quorumProblems(status)
 
 	return slices.Concat(masterProblems(status), outageProblems(status), quorum, voterProblems(status), silenceProblems(status, namesVoters),
-		witnessProblems(status), NetworkProblems(status), standbyProblems(status), driftProblems(status), fitnessProblems(status),
+		witnessProblems(status), networkProblems(status), standbyProblems(status), driftProblems(status), fitnessProblems(status),
 		replicationProblems(status), failoverProblems(status))
 }
 
@@ -52,31 +44,27 @@ func isInTransition(status *levels.Status) bool {
 }
 
 func masterProblems(status *levels.Status) []levels.Problem {
-	const explain = "cssc explain"
 	if lacksMaster(status) {
 		text := "no master"
 		if why := whyText(status); why != "" {
 			text += " (" + why + ")"
 		}
 		text += ": the services of the master role cannot start"
-		commands := []string{explain}
+		commands := []string{advice.Explain}
 		if unlock := unlockCommand(status); unlock != "" {
 			text, commands = text+"; each reachable node that could be master is locked; run: "+unlock, append(commands, unlock)
 		}
 		if HasSeveralVoters(status) {
-			text += "; details: " + explain
+			text += "; details: " + advice.Explain
 		}
 
 		return []levels.Problem{levels.NewProblem(levels.ProblemNoMaster, text, commands...)}
 	}
 	if status.Why != "" && isInTransition(status) {
-		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+explain, explain).WithNode(status.Node)}
+		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+advice.Explain, advice.Explain).WithNode(status.Node)}
 	}
 	if master := FindNode(status.Nodes, status.Master); master.Alive && !master.Self && problemKind(master) == levels.ProblemHeld {
-		details := explainCommand(master.Node)
-		text := fmt.Sprintf("the master %s is %s; details: %s", master.Node, takeover.Reported(&master).Text, details)
-
-		return []levels.Problem{levels.NewProblem(levels.ProblemHeld, text, details).WithNode(master.Node)}
+		return []levels.Problem{advise(advice.MasterHeld, master.Node, takeover.Reported(&master).Text).WithNode(master.Node)}
 	}
 
 	return nil
@@ -90,9 +78,9 @@ func unlockCommand(status *levels.Status) string {
 	case len(locked) == 0 || len(locked) < len(servers) || !HasSeveralVoters(status):
 		return ""
 	case slices.Contains(locked, status.Node):
-		return "cssc unlock " + string(status.Node)
+		return fmt.Sprintf(advice.Unlock, status.Node)
 	default:
-		return "cssc unlock " + string(locked[0])
+		return fmt.Sprintf(advice.Unlock, locked[0])
 	}
 }
 
@@ -120,13 +108,12 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
 		text = noVoteAdvice(status)
 	} else if enough {
-		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; to find the cause: cssc doctor",
-			status.VotersHeard, status.Voters)
+		text = fmt.Sprintf(advice.VotersUnresponsive, status.VotersHeard, status.Voters)
 	} else if missing := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Vote && !n.Alive }); len(missing) > 0 {
 		text += "; missing: " + JoinNodes(missing, ", ")
 	}
 
-	return []levels.Problem{levels.NewProblem(levels.ProblemNoQuorum, "no quorum: "+text, "cssc doctor")}, !enough
+	return []levels.Problem{advise(advice.NoQuorum, text)}, !enough
 }
 
 // BadDisks returns the live nodes that cannot save a vote, or are too slow to. They may be unable to answer in an election.
@@ -142,21 +129,15 @@ func BadDisks(nodes []levels.NodeView) []levels.NodeID {
 func voterProblems(status *levels.Status) []levels.Problem {
 	var list []levels.Problem
 	for _, node := range status.Nodes {
-		add := func(kind levels.ProblemKind, text, command string) {
-			list = append(list, levels.NewProblem(kind, string(node.Node)+" "+text+": "+command, command).WithNode(node.Node))
-		}
-		switch name := string(node.Node); {
+		switch {
 		case node.Unlisted:
-			add(levels.ProblemUnlistedVoter, "has a vote but is not in the configuration; remove the vote with", applyFile)
+			list = append(list, advise(advice.UnlistedVoter, node.Node).WithNode(node.Node))
 		case node.OtherCluster:
-			add(levels.ProblemOtherCluster,
-				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, advice.JoinFromOther)
+			list = append(list, advise(advice.OtherCluster, node.Node).WithNode(node.Node))
 		case HasNotJoined(node) && mayBeSurvivor(status):
-			add(levels.ProblemNotJoined, "has no vote and has sent nothing since this agent started; start it; details", "cssc doctor")
+			list = append(list, advise(advice.NoVoteAndOff, node.Node).WithNode(node.Node))
 		case HasNotJoined(node):
-			add(levels.ProblemNotJoined,
-				"has no vote and has sent nothing since this agent started; start it, or if it has never joined, run on "+name,
-				"cssc join "+shell.Quote(memberAddress(status)))
+			list = append(list, advise(advice.NotJoined, node.Node, shell.Quote(memberAddress(status))).WithNode(node.Node))
 		}
 	}
 	if len(status.OldNodes) > 0 {
@@ -190,9 +171,7 @@ func driftProblems(status *levels.Status) []levels.Problem {
 		return list
 	}
 	if master := masterDrift(status); master != nil && !lacksConfiguration(*master) {
-		text := fmt.Sprintf("this node and the master %s have different configurations (%s); %s", master.Node, Differences(*master), equalFiles)
-
-		return append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(status.Node))
+		return append(list, advise(advice.DiffersFromMaster, master.Node, Differences(*master)).WithNode(status.Node))
 	}
 	for _, node := range status.Nodes {
 		if !node.Alive || node.InStep || lacksConfiguration(node) {
@@ -202,8 +181,7 @@ func driftProblems(status *levels.Status) []levels.Problem {
 		if IsLastResort(status, node) {
 			effect = " takes a role only if no other node can"
 		}
-		text := fmt.Sprintf("%s%s: its configuration differs (%s); %s", node.Node, effect, Differences(node), equalFiles)
-		list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(node.Node))
+		list = append(list, advise(advice.NodeDiffers, node.Node, effect, Differences(node)).WithNode(node.Node))
 	}
 
 	return list

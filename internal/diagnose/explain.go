@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -47,8 +48,7 @@ func (e Explainer) on(status *levels.Status) Explainer {
 // Node explains a node as the status shows it. The reasons are in their order of display.
 func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	if !node.Self && status.Election == ElectionAway {
-		return []Reason{good("node", fmt.Sprintf("%s is %s", node.Node, node.Why),
-			"cssc start", "or run this command on "+string(node.Node))}
+		return []Reason{good("node", fmt.Sprintf("%s is %s", node.Node, node.Why), advice.Start, "or run this command on "+string(node.Node))}
 	}
 	if reason, applies := NotListed(status); applies {
 		return []Reason{reason}
@@ -98,10 +98,9 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 func (e Explainer) presenceReason(status *levels.Status, node levels.NodeView) Reason {
 	switch {
 	case node.Self && node.State == levels.StateDown:
-		return bad("node", levels.ProblemNodeLeft, fmt.Sprintf("%s is not in the cluster", node.Node), "cssc start")
+		return bad("node", levels.ProblemNodeLeft, fmt.Sprintf("%s is not in the cluster", node.Node), advice.Start)
 	case HasLeft(node):
-		return bad("node", levels.ProblemNodeLeft, fmt.Sprintf("%s has left the cluster", node.Node),
-			"on "+string(node.Node)+": cssc start, or boot it")
+		return bad("node", levels.ProblemNodeLeft, fmt.Sprintf("%s has left the cluster", node.Node), fmt.Sprintf(advice.StartOrBoot, node.Node))
 	case IsSilent(node):
 		return bad("node", levels.ProblemNodeSilent,
 			fmt.Sprintf("%s is down or unreachable: %s", node.Node, e.SilenceText(node)),

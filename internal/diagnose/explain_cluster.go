@@ -25,7 +25,7 @@ func masterReason(status *levels.Status) Reason {
 		return good("master", fmt.Sprintf("%s is master of term %d and not ready yet", status.Master, status.Term))
 	case status.WhyKind == levels.ProblemFlapping:
 		return bad("master", levels.ProblemFlapping, "no master: "+status.Why,
-			"find out why masters are lost: cssc log",
+			advice.ReadLog,
 			"elections resume automatically when the oldest change is older than mastership.flap_window",
 		)
 	case whyText(status) != "":
@@ -89,7 +89,7 @@ func configurationReasons(status *levels.Status, node levels.NodeView) []Reason 
 		if node.InStep {
 			return nil
 		}
-		step := equalFiles
+		step := advice.EqualFiles
 		if uninstalled := Uninstalled(status); len(uninstalled) > 0 {
 			step = uninstalled[0].Text
 		}
@@ -109,8 +109,7 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 	name := string(node.Node)
 	switch {
 	case node.Unlisted:
-		return []Reason{bad("voter", levels.ProblemUnlistedVoter,
-			name+" has a vote but is not in the configuration", applyFile)}
+		return []Reason{bad("voter", levels.ProblemUnlistedVoter, name+" has a vote but is not in the configuration", advice.ApplyFile)}
 	case node.OtherCluster:
 		return []Reason{bad("voter", levels.ProblemOtherCluster,
 			name+" has no vote: it belongs to another cluster", "on "+name+": "+advice.JoinFromOther)}
@@ -118,7 +117,7 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 		return []Reason{bad("voter", levels.ProblemNotJoined, name+" has no vote: it is off, or has not joined", "start it")}
 	case HasNotJoined(node):
 		return []Reason{bad("voter", levels.ProblemNotJoined, name+" has no vote: it is off, or has not joined",
-			"start it, or if it has never joined, on "+name+": cssc join "+shell.Quote(memberAddress(status)))}
+			fmt.Sprintf(advice.StartOrJoin, name, shell.Quote(memberAddress(status))))}
 	case node.VotePending && status.Master == "":
 		return []Reason{bad("voter", levels.ProblemNoVote, name+" has no vote yet: only a master can give it one")}
 	case node.VotePending:

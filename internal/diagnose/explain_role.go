@@ -25,10 +25,10 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	case !node.Alive:
 		return bad("role", levels.ProblemNodeSilent, name+" cannot hold a role while it is unreachable")
 	case !node.Qualified:
-		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", "cssc unlock "+name)
+		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", fmt.Sprintf(advice.Unlock, name))
 	case InBackoff(node):
 		return bad("role", levels.ProblemPromoteFailed, name+" cannot hold a role: "+node.Problem.Text,
-			"fix the cause, then run: cssc sequence retry promote", "cssc unlock "+name)
+			advice.RetryPromote, fmt.Sprintf(advice.Unlock, name))
 	case hold.Kind != "" && (hold.Kind != levels.ProblemHeld || node.State == levels.StateUp): // a held init ends before the node is up
 		return holdReason(node, hold)
 	case node.Self && masterDrift(status) != nil:
@@ -40,8 +40,7 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	case node.Self && status.Election == electionForming:
 		return noVoteReason(status, name)
 	case node.Self && status.Election == ElectionAway:
-		return bad("role", levels.ProblemNodeLeft,
-			name+" is not in the cluster: it does not vote and cannot become master", "cssc start")
+		return bad("role", levels.ProblemNodeLeft, name+" is not in the cluster: it does not vote and cannot become master", advice.Start)
 	case node.Self && status.Election == electionRestoring:
 		return bad("role", levels.ProblemMastershipLost,
 			name+" lost the master role and is stopping its services; it can be elected again when they have stopped")
@@ -62,9 +61,9 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 
 // holdReason does not advise the command that shows it.
 func holdReason(node levels.NodeView, hold levels.Problem) Reason {
-	steps := slices.DeleteFunc(hold.Commands, func(command string) bool { return node.Self && command == explainCommand(node.Node) })
+	shown := fmt.Sprintf(advice.ExplainNode, node.Node)
 
-	return bad("role", hold.Kind, hold.Text, steps...)
+	return bad("role", hold.Kind, hold.Text, slices.DeleteFunc(hold.Commands, func(one string) bool { return node.Self && one == shown })...)
 }
 
 // viceReason says whether the vice would take over from the master.
@@ -83,7 +82,7 @@ func viceReason(status *levels.Status, node levels.NodeView) Reason {
 		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %d of %d votes would be left, which is not a majority",
 			name, master, left, all)
 
-		return bad("role", levels.ProblemNoQuorum, text, "start the missing voters, or add a witness: cssc witness add NAME=ADDRESS")
+		return bad("role", levels.ProblemNoQuorum, text, advice.AddWitness)
 	case node.State != levels.StateUp:
 		return good("role", fmt.Sprintf("%s is vice and %s: it takes over from %s when it is up", name, node.State, master))
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -85,21 +86,21 @@ func obstacles(status *levels.Status, member levels.MemberView) []Reason {
 	switch {
 	case err == nil && status.Role != role:
 		return []Reason{good("waits", fmt.Sprintf("%s is %s: %s runs only on a node that is %s", status.Node, status.Role, member.Unit, role),
-			"cssc explain")}
+			advice.Explain)}
 	case slices.Contains(status.LostTargets, member.Target):
 		return []Reason{bad("waits", levels.ProblemTargetStopped,
-			fmt.Sprintf("cssc-%s.target was stopped outside the agent", member.Target), "cssc sync")}
+			fmt.Sprintf("cssc-%s.target was stopped outside the agent", member.Target), advice.Sync)}
 	case member.Ended && member.Outcome == levels.OutcomeWaiting: // its result says that systemd restarts it
 		return nil
 	case slices.ContainsFunc(status.RecoveryPlan, func(item levels.RecoveryItem) bool { return item.Unit == member.Unit }):
-		return []Reason{good("waits", "the agent restarts it, or moves the master role to a fitter node", "cssc explain")}
+		return []Reason{good("waits", "the agent restarts it, or moves the master role to a fitter node", advice.Explain)}
 	case member.Ended, member.Outcome == levels.OutcomeFailed && status.Run == nil:
 		return []Reason{bad("waits", levels.ProblemMemberFailed, "it will not be restarted automatically",
 			"to start it: "+serviceunit.StartCommand(member.Unit))}
 	case member.Outcome != levels.OutcomeWaiting && member.Outcome != levels.OutcomeFailed:
 		return nil
 	case status.State == levels.StateDown:
-		return []Reason{bad("waits", levels.ProblemNodeLeft, string(status.Node)+" is not in the cluster", "cssc start")}
+		return []Reason{bad("waits", levels.ProblemNodeLeft, string(status.Node)+" is not in the cluster", advice.Start)}
 	case status.Run == nil && status.State == levels.StateUp:
 		return []Reason{bad("waits", levels.ProblemOther, "its level is reached, but it has not been started",
 			serviceunit.StartCommand(member.Unit))}

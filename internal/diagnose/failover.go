@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -36,13 +37,11 @@ func failoverProblems(status *levels.Status) []levels.Problem {
 	if status.Master == "" || status.Pause != nil || !ShouldSurviveMasterLoss(status) {
 		return nil
 	}
-	obstacle := failoverObstacle(status)
-	if obstacle == "" {
-		return nil
+	if obstacle := failoverObstacle(status); obstacle != "" {
+		return []levels.Problem{advise(advice.NoFailover, status.Master, obstacle)}
 	}
-	text := fmt.Sprintf("the cluster would not survive the loss of the master %s: %s; details: cssc doctor", status.Master, obstacle)
 
-	return []levels.Problem{levels.NewProblem(levels.ProblemNoFailover, text, "cssc doctor")}
+	return nil
 }
 
 // failoverObstacle says why no fit node would take over from the master, or is empty.

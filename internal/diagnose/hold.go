@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -32,9 +33,7 @@ func IsLastResort(status *levels.Status, node levels.NodeView) bool {
 // and an apply would not help.
 func Uninstalled(status *levels.Status) (list []levels.Problem) {
 	for _, name := range NodeNames(status.Nodes, lacksConfiguration) {
-		text := fmt.Sprintf("%s takes no new role: the agreed configuration is not installed there; to find the cause: %s",
-			name, explainCommand(name))
-		list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, explainCommand(name)).WithNode(name))
+		list = append(list, advise(advice.Uninstalled, name).WithNode(name))
 	}
 
 	return list
@@ -43,7 +42,5 @@ func Uninstalled(status *levels.Status) (list []levels.Problem) {
 func lacksConfiguration(node levels.NodeView) bool {
 	return node.Alive && problemKind(node) == levels.ProblemConfigNotInstalled
 }
-
-func explainCommand(node levels.NodeID) string { return "cssc explain " + string(node) }
 
 func problemKind(node levels.NodeView) levels.ProblemKind { return takeover.Reported(&node).Kind }

@@ -6,20 +6,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	// maxNamedNodes limits the nodes that the text about a network names.
-	maxNamedNodes = 5
-	networkAdvice = "; to find the cause, run on these nodes: cssc doctor"
-)
+// maxNamedNodes limits the nodes that the text about a network names.
+const maxNamedNodes = 5
 
 // silentPath is a direction between two nodes in which a network delivers nothing.
 type silentPath struct{ from, to levels.NodeID }
 
-// NetworkProblems returns a problem for each network that fails between nodes that reach each other on another one.
-func NetworkProblems(status *levels.Status) []levels.Problem {
+// NetworkFaults describes each network that fails between nodes that reach each other on another one.
+func NetworkFaults(status *levels.Status) (list []string) {
 	silent := map[int][]silentPath{}
 	for i := range status.Nodes {
 		for _, network := range status.Nodes[i].Networks {
@@ -28,7 +26,6 @@ func NetworkProblems(status *levels.Status) []levels.Problem {
 			}
 		}
 	}
-	var list []levels.Problem
 	for _, network := range slices.Sorted(maps.Keys(silent)) {
 		paths := silent[network]
 		involved := slices.DeleteFunc(slices.Clone(status.Nodes), func(n levels.NodeView) bool {
@@ -38,14 +35,19 @@ func NetworkProblems(status *levels.Status) []levels.Problem {
 		if at := slices.IndexFunc(involved, func(n levels.NodeView) bool { return !n.InStep }); at >= 0 {
 			text += fmt.Sprintf("; %s has another configuration, or a release without more_addresses", involved[at].Node)
 		}
-		list = append(list, levels.NewProblem(levels.ProblemNetworkSilent, text+networkAdvice, "cssc doctor"))
+		list = append(list, text)
 	}
 
 	return list
 }
 
-// WithoutNetworkAdvice returns the text of one of the NetworkProblems without the reference to cssc doctor.
-func WithoutNetworkAdvice(text string) string { return strings.TrimSuffix(text, networkAdvice) }
+func networkProblems(status *levels.Status) (list []levels.Problem) {
+	for _, fault := range NetworkFaults(status) {
+		list = append(list, advise(advice.NetworkSilent, fault))
+	}
+
+	return list
+}
 
 func (p silentPath) has(node levels.NodeID) bool { return p.from == node || p.to == node }
 
@@ -105,7 +107,7 @@ func networkReasons(status *levels.Status, node levels.NodeView) []Reason {
 		if len(faults) == 0 {
 			list = append(list, good("network", fmt.Sprintf("network %d (%s) shows no fault", network.Network, network.Address)))
 		} else {
-			list = append(list, bad("network", levels.ProblemNetworkSilent, front+strings.Join(faults, " and "), "cssc doctor"))
+			list = append(list, bad("network", levels.ProblemNetworkSilent, front+strings.Join(faults, " and "), advice.Doctor))
 		}
 	}
 

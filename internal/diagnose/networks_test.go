@@ -30,7 +30,7 @@ func TestSilentNetworkNamesTheLikelyCause(t *testing.T) {
 				Node: levels.NodeID(name), Alive: true, InStep: true, Networks: []levels.NetworkView{{Network: 1}, second},
 			})
 		}
-		if got, _, _ := strings.Cut(strings.Join(levels.ProblemTexts(NetworkProblems(status)), "\n"), ";"); got != want {
+		if got, _, _ := strings.Cut(strings.Join(NetworkFaults(status), "\n"), ";"); got != want {
 			t.Errorf("%q: got %q, want %q", directions, got, want)
 		}
 	}

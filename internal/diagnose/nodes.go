@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -71,8 +72,7 @@ func IsSilent(node levels.NodeView) bool {
 
 // ReplaceSteps returns the commands that replace a dead node.
 func ReplaceSteps(name string) string {
-	return fmt.Sprintf("cssc node remove %[1]s; then: cssc node add %[1]s=ADDRESS; on the new machine, run the join that it prints; "+
-		"if name and address stay, it only needs the join from: cssc token", name)
+	return fmt.Sprintf(advice.ReplaceNode, name)
 }
 
 // NodeNames returns the names of the nodes that match.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -56,12 +57,12 @@ func addCommand(node levels.NodeView) string {
 		}
 		addresses[network.Network-1] = network.Address
 	}
-	command := "cssc node add " + shell.Quote(string(node.Node)+"="+strings.Join(addresses, ","))
+	quoted := shell.Quote(string(node.Node) + "=" + strings.Join(addresses, ","))
 	if !node.Eligible {
-		command += " --witness" // the node that runs it may be too old for --voting-only
+		return fmt.Sprintf(advice.AddVoter, quoted)
 	}
 
-	return command
+	return fmt.Sprintf(advice.AddNode, quoted)
 }
 
 func notListedProblems(status *levels.Status, reason Reason) []levels.Problem {

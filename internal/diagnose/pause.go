@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-const resume = "cssc resume"
 
 // pauseProblems reports a pause, so that it is not forgotten.
 func pauseProblems(status *levels.Status) []levels.Problem {
@@ -19,7 +18,7 @@ func pauseProblems(status *levels.Status) []levels.Problem {
 		return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text)}
 	}
 
-	return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text+"; to end it: "+resume, resume)}
+	return []levels.Problem{advise(advice.Paused, text)}
 }
 
 func pauseReasons(status *levels.Status) []Reason {
@@ -31,7 +30,7 @@ func pauseReasons(status *levels.Status) []Reason {
 		return []Reason{bad("pause", levels.ProblemPaused, text)}
 	}
 
-	return []Reason{bad("pause", levels.ProblemPaused, text, "when the work is done: "+resume, "to extend it: cssc pause --for 1h")}
+	return []Reason{bad("pause", levels.ProblemPaused, text, advice.EndPause, advice.ExtendPause)}
 }
 
 func pauseText(pause *levels.PauseView) string {

@@ -3,10 +3,9 @@ package diagnose
 import (
 	"fmt"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-const listSets = "cssc insync list"
 
 // replicationProblems names the reachable nodes that lack a service's data, and those on which a service reports an obstacle. A spare
 // on which the service does not report may have no copy by design.
@@ -19,17 +18,13 @@ func replicationProblems(status *levels.Status) []levels.Problem {
 			switch {
 			case !node.Alive || !node.Qualified:
 			case view.HasSet && !replica.InSync && hasCopy:
-				text := outOfSyncText(status, &view, replica) + "; details: " + listSets
-				list = append(list, levels.NewProblem(levels.ProblemNotInSync, text, listSets).WithNode(node.Node))
+				list = append(list, advise(advice.NotInSync, outOfSyncText(status, &view, replica)).WithNode(node.Node))
 			case replica.Obstacle != "" && node.Node == status.Master:
-				text := fmt.Sprintf("%s on the master %s reports: %s; details: %s", view.Component, node.Node, replica.Obstacle, listSets)
-				list = append(list, levels.NewProblem(levels.ProblemReplicaUnfit, text, listSets).WithNode(node.Node))
+				list = append(list, advise(advice.PrimaryUnfit, view.Component, node.Node, replica.Obstacle).WithNode(node.Node))
 			case replica.Obstacle != "" && !replica.IsExcluded:
-				text := fmt.Sprintf("%s refuses a switchover to %s: %s; details: %s", view.Component, node.Node, replica.Obstacle, listSets)
-				list = append(list, levels.NewProblem(levels.ProblemReplicaUnfit, text, listSets).WithNode(node.Node))
+				list = append(list, advise(advice.ReplicaUnfit, view.Component, node.Node, replica.Obstacle).WithNode(node.Node))
 			case replica.Freshness == levels.FreshnessStale && replica.IsReported() && status.IsServing() && node.Node != status.Master:
-				text := fmt.Sprintf("the copy of %s on %s is too old for readers; details: %s", view.Component, node.Node, listSets)
-				list = append(list, levels.NewProblem(levels.ProblemReplicaStale, text, listSets).WithNode(node.Node))
+				list = append(list, advise(advice.ReplicaStale, view.Component, node.Node).WithNode(node.Node))
 			}
 		}
 	}

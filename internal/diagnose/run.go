@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -27,11 +28,7 @@ func FailedParticipants(run *levels.RunView) []levels.Participant {
 
 // HeldHints returns the commands for a held run.
 func HeldHints(sequence levels.Sequence) []string {
-	return []string{
-		fmt.Sprintf("retry after fixing the cause:  cssc sequence retry %s", sequence),
-		fmt.Sprintf("continue without what failed:  cssc sequence skip %s", sequence),
-		fmt.Sprintf("end the run as failed:         cssc sequence abort %s", sequence),
-	}
+	return []string{fmt.Sprintf(advice.RetryRun, sequence), fmt.Sprintf(advice.SkipRun, sequence), fmt.Sprintf(advice.AbortRun, sequence)}
 }
 
 // Investigate returns the command that shows why a participant failed.

@@ -1,10 +1,10 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -26,13 +26,11 @@ func outageProblems(status *levels.Status) []levels.Problem {
 	if status.Outage == "" {
 		return nil
 	}
-	if command, advice := outageFix(status); command != "" {
-		return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, OutageText(status)+"; "+advice, command)}
+	if command, step := outageFix(status); command != "" {
+		return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, OutageText(status)+"; "+step, command)}
 	}
-	const explain = "cssc explain"
-	text := OutageText(status) + checkOutput(status) + "; details: " + explain
 
-	return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, text, explain)}
+	return []levels.Problem{advise(advice.ServiceDown, OutageText(status)+checkOutput(status))}
 }
 
 // OutageText describes Status.Outage. A ready master keeps what works, so the outage may concern only one of several services.
@@ -77,9 +75,7 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 			}
 		}
 		if len(faults) > 0 && node.Alive && (node.Eligible || node.Self) {
-			explain := "cssc explain " + string(node.Node)
-			text := fmt.Sprintf("%s is unfit: %s; details: %s", node.Node, levels.DescribeFaults(faults), explain)
-			list = append(list, levels.NewProblem(levels.ProblemNodeUnfit, text, explain).WithNode(node.Node))
+			list = append(list, advise(advice.NodeUnfit, node.Node, levels.DescribeFaults(faults)).WithNode(node.Node))
 		}
 	}
 
@@ -103,15 +99,13 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 		}
 	}
 	if len(units) > named {
-		text := fmt.Sprintf("%s and %d more were stopped, but not by the agent%scssc sync",
-			strings.Join(units[:named], ", "), len(units)-named, startAdvice(status, units[0], "them"))
+		problem := advise(advice.UnitsStopped, strings.Join(units[:named], ", "), len(units)-named, startAdvice(status, units[0], "them"))
 
-		return append(list, levels.NewProblem(levels.ProblemUnitStopped, text, "cssc sync").WithNode(status.Node))
+		return append(list, problem.WithNode(status.Node))
 	}
 	for _, unit := range units {
-		command := serviceunit.StartCommand(unit)
-		text := unit + stoppedByHand + startAdvice(status, unit, "it") + command
-		list = append(list, levels.NewProblem(levels.ProblemUnitStopped, text, command).WithNode(status.Node).WithUnit(unit))
+		problem := advise(advice.UnitStopped, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
+		list = append(list, problem.WithNode(status.Node).WithUnit(unit))
 	}
 
 	return list
@@ -132,13 +126,13 @@ const stoppedByHand = " was stopped, but not by the agent"
 
 // outageFix returns the command that ends an outage from which no recovery follows, and its description. The other nodes get only the
 // text of the outage.
-func outageFix(status *levels.Status) (command, advice string) {
+func outageFix(status *levels.Status) (command, step string) {
 	unit, isOfMaster := strings.CutPrefix(status.Outage, string(status.Master)+": ")
 	unit, _, isStopped := strings.Cut(unit, stoppedByHand)
 	switch command = serviceunit.StartCommand(unit); {
 	case !isOfMaster || !isStopped:
 		return "", ""
-	case command == serviceunit.SyncCommand:
+	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command
 	default:
 		return command, "to start it: " + command

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -32,18 +33,17 @@ func SplitOf(status *levels.Status) (split Split, exists bool) {
 	if !HasOtherKeys(status) {
 		return Split{
 			Text:   fmt.Sprintf("the nodes form %d separate clusters: %s", len(parts), strings.Join(parts, "; ")),
-			Advice: fmt.Sprintf("to keep the cluster of %s and move %s into it, run on %[1]s: cssc merge", kept, JoinNodes(moved, ", ")),
-			Node:   kept, Command: "cssc merge",
+			Advice: fmt.Sprintf(advice.KeepCluster, kept, JoinNodes(moved, ", ")),
+			Node:   kept, Command: advice.Merge,
 		}, true
 	}
 	address := cmp.Or(FindNode(status.Nodes, kept).Address, "ADDRESS")
-	join := "cssc join " + shell.Quote(address) + " --force"
+	join := fmt.Sprintf(advice.JoinByForce, shell.Quote(address))
 
 	return Split{
-		Text: fmt.Sprintf("the nodes form %d separate clusters with different keys: %s", len(parts), strings.Join(parts, "; ")),
-		Advice: fmt.Sprintf("to keep the cluster of %s, take the token that \"cssc token\" prints there, and run on %s: %s",
-			kept, JoinNodes(moved, ", then on "), join),
-		Node: moved[0], Command: join,
+		Text:   fmt.Sprintf("the nodes form %d separate clusters with different keys: %s", len(parts), strings.Join(parts, "; ")),
+		Advice: fmt.Sprintf(advice.KeepClusterWithKeys, kept, JoinNodes(moved, ", then on "), join),
+		Node:   moved[0], Command: join,
 	}, true
 }
 

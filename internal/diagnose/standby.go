@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,7 +40,7 @@ func StandbyDefects(node levels.NodeView) (list []Reason) {
 func standbyProblems(status *levels.Status) (list []levels.Problem) {
 	for _, node := range status.Nodes {
 		for _, defect := range StandbyDefects(node) {
-			list = append(list, levels.NewProblem(defect.Kind, defect.Text+"; "+defect.Do[0], "cssc doctor").WithNode(node.Node))
+			list = append(list, levels.NewProblem(defect.Kind, defect.Text+"; "+defect.Do[0], advice.Doctor).WithNode(node.Node))
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -96,9 +97,7 @@ func checkVerdict(status *levels.Status, check levels.CheckView) Verdict {
 	case check.State == levels.CheckFailing:
 		return Verdict{
 			Failure: fmt.Sprintf("%s fails on %s: %s", subject, status.Node, check.Output),
-			Hints: append(journalHints(status.Node, check.Unit),
-				"if it needs longer to answer, raise start_period of the check, as with: cssc service add "+
-					shell.Quote(check.Unit)+" --start-period 2m"),
+			Hints:   append(journalHints(status.Node, check.Unit), fmt.Sprintf(advice.RaiseStartPeriod, shell.Quote(check.Unit))),
 		}
 	case check.State == levels.CheckPassing, check.State == levels.CheckIdle && check.Output != "": // its unit has the verdict
 		return Verdict{}

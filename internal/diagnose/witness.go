@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -36,8 +37,7 @@ func MissingWitnessLinks(status *levels.Status) (list []levels.Problem) {
 	witness := Witness(status)
 	for _, node := range status.Nodes {
 		if node.Alive && !node.Witness && problemKind(node) == levels.ProblemNoWitness && !node.Self && witness.Alive {
-			text := fmt.Sprintf("%s does not reach the witness %s; to see why, run there: cssc status", node.Node, witness.Node)
-			list = append(list, levels.NewProblem(levels.ProblemNoWitness, text).WithNode(node.Node))
+			list = append(list, advise(advice.WitnessUnreached, node.Node, witness.Node).WithNode(node.Node))
 		}
 	}
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -31,12 +32,9 @@ func (r Removal) Check(status *levels.Status) error {
 	}
 	switch {
 	case len(e.stopped) > 0 && status.Master == "" && 2*e.reachable <= e.all:
-		return fmt.Errorf("%w: %s must stay: the cluster has no master, and would have no majority without %s; "+
-			"see why there is no master: cssc explain", levels.ErrRefused, who, noun)
+		return fmt.Errorf(advice.RemovalWithoutMaster, levels.ErrRefused, who, noun)
 	case e.losesMajority() && !r.Force:
-		return fmt.Errorf("%w: %s %s: without %s, the reachable voters would be no majority, because %s cannot be reached; "+
-			"first start %[6]s, or remove it: cssc node remove %[6]s; to leave the master without a successor: --force",
-			levels.ErrRefused, who, demand, pronoun, diagnose.JoinNodes(e.absent, " "), e.absent[0])
+		return fmt.Errorf(advice.RemovalLosesMajority, levels.ErrRefused, who, demand, pronoun, diagnose.JoinNodes(e.absent, " "), e.absent[0])
 	default:
 		return nil
 	}
@@ -72,8 +70,7 @@ func OnlyCopyWarnings(status *levels.Status, removed []levels.NodeID) []string {
 		return nil
 	}
 
-	return []string{"acknowledged writes may be only on " + diagnose.JoinNodes(lost, ", ") +
-		": no other node is in sync; see: cssc insync list"}
+	return []string{fmt.Sprintf(advice.RemovalLosesData, diagnose.JoinNodes(lost, ", "))}
 }
 
 // effect is what a removal does to the voters.

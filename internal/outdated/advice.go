@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -35,10 +36,8 @@ func Problems(services []Service, isMaster bool) (problems []levels.Problem) {
 		}
 	}
 	if len(disruptive) > 0 {
-		const switchover = "cssc switchover"
 		text, restart := describe(disruptive)
-		text += "; a restart on the master interrupts clients, so finish the other nodes and run: " + switchover + "; or in place: " + restart
-		problems = append(problems, levels.NewProblem(levels.ProblemProgramOutdated, text, switchover, restart))
+		problems = append(problems, advice.Problem(levels.NewProblem, advice.OutdatedOnMaster, text, restart))
 	}
 
 	return problems

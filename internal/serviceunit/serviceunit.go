@@ -3,23 +3,22 @@
 package serviceunit
 
 import (
+	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// SyncCommand starts all missing units of the node on which it runs.
-const SyncCommand = "cssc sync"
-
 // StartCommand returns the command that starts a unit of a level. The units of addresses and resources are no services.
 func StartCommand(unit string) string {
 	if strings.HasPrefix(unit, names.UnitPrefix) {
-		return SyncCommand
+		return advice.Sync
 	}
 
-	return "cssc service start " + quotedName(unit)
+	return fmt.Sprintf(advice.StartService, quotedName(unit))
 }
 
 // StopCommand returns the command that stops a service on all nodes.

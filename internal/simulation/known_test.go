@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
 func loadKnown(t *testing.T) []Known {
@@ -58,8 +60,11 @@ func TestFixedFailuresStayFixed(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no histories in testdata/fixed (%v)", err)
 	}
+	var typed []history.Step
+	defer func() { checkAdviceWasTyped(t, typed) }()
 	for _, path := range paths {
 		result := simulate(t, readHistory(t, path), nil, plantNone)
+		typed = append(typed, result.Typed...)
 		for _, v := range result.Violations {
 			t.Errorf("%v\n%s", v, replayHint(path))
 		}

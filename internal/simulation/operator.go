@@ -38,6 +38,7 @@ type operator struct {
 	// lastPause is the last acknowledged pause, or nil after a command that may end it.
 	lastPause *pause
 	orders    []*order
+	typed     []history.Step
 	// edits numbers the versions of cssc.toml.
 	edits int
 	// move is the last run of cssc migrate, or nil.
@@ -135,6 +136,7 @@ func (o *operator) run(m *machine, step history.Step) error {
 			o.notes = append(o.notes, "twice:"+step.Kind)
 		}
 		o.notes = append(o.notes, "did:"+step.Kind)
+		o.typed = append(o.typed, step)
 	}
 
 	return err

@@ -20,6 +20,8 @@ type Result struct {
 	Span time.Duration
 	// HasLied reports that the operator has made a false statement. Only the last phase was judged afterwards.
 	HasLied bool
+	// Typed are the commands that have succeeded.
+	Typed []history.Step `json:"-"`
 }
 
 // calendarAge moves the clock of a bubble, which begins in 2000, to a date that the agent finds plausible.
@@ -51,7 +53,7 @@ func run(h history.History, trace io.Writer, planted plant) Result {
 	w.perform(history.Step{Kind: "heal"})
 	w.settle()
 	w.finish()
-	result := Result{Counts: w.counts, Violations: w.judge.violations, Span: w.now(), HasLied: w.operator.hasLied}
+	result := Result{Counts: w.counts, Violations: w.judge.violations, Span: w.now(), HasLied: w.operator.hasLied, Typed: w.operator.typed}
 	stopJudge()
 	w.end()
 

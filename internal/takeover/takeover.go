@@ -4,9 +4,11 @@
 package takeover
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -126,9 +128,7 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 		}
 	}
 	if isWithdrawn && len(list) == 0 {
-		unlock := "cssc unlock " + string(node.Node)
-		text := "it takes no role now, and gossip has not given the reason yet; run: " + explain(&node) + ", or, if it is locked: " + unlock
-		add(unready, levels.NewProblem(levels.ProblemNotReady, text, explain(&node), unlock).WithNode(node.Node))
+		add(unready, advice.Problem(levels.NewProblem, advice.SuccessorWithdrawn, node.Node).WithNode(node.Node))
 	}
 	master := c.find(c.Master)
 	for _, problem := range known.Answer {
@@ -197,9 +197,9 @@ func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacl
 	case mastership.BarsTakeover(kind):
 		o.Brief, o.Hold, o.Details = "takes no role ("+string(kind)+")", strings.TrimPrefix(node.Trouble, levels.TakesNoRole), explain(node)
 	case kind == levels.ProblemNotInSync:
-		o.Brief, o.Hold, o.Details = "is not in sync", "it is not in sync for "+strings.Join(node.OutOfSync, ", "), "cssc insync list"
+		o.Brief, o.Hold, o.Details = "is not in sync", "it is not in sync for "+strings.Join(node.OutOfSync, ", "), advice.ListSets
 	case kind == levels.ProblemStateLags:
-		o.Brief, o.Hold, o.Details = "lacks the current cluster state", "it does not catch up with the cluster state", "cssc status"
+		o.Brief, o.Hold, o.Details = "lacks the current cluster state", "it does not catch up with the cluster state", advice.Status
 	case kind == levels.ProblemConfigDiffers:
 		o.purposes = differs.purposes()
 	default:
@@ -235,17 +235,17 @@ func ofAnswer(node, master *levels.NodeView, problem levels.Problem, isShared bo
 
 // ofOthers returns the obstacles that depend on the other nodes.
 func (c Cluster) ofOthers(node *levels.NodeView) (list Obstacles) {
-	add := func(row class, kind levels.ProblemKind, brief, hold, advice, details string) {
-		problem := levels.NewProblem(kind, hold+"; "+advice)
+	add := func(row class, kind levels.ProblemKind, brief, hold, remedy, details string) {
+		problem := levels.NewProblem(kind, hold+"; "+remedy)
 		list = append(list, Obstacle{Problem: problem, Brief: brief, Hold: hold, Details: details, purposes: row.purposes()})
 	}
 	if c.needsUnreachedWitness(node) {
 		add(needsMaster, levels.ProblemNoWitness, "does not reach the witness", "it does not reach the witness",
-			"to see why, run there: cssc status", "cssc status")
+			"to see why, run there: "+advice.Status, advice.Status)
 	}
 	if c.lacksOpenMajority(node) {
 		add(needsMaster, levels.ProblemPortClosed, "reaches no majority by TCP",
-			"its port is closed, so too few voters could fetch the cluster state from it", "open it", "cssc status")
+			"its port is closed, so too few voters could fetch the cluster state from it", "open it", advice.Status)
 	}
 	if other := c.stillServing(); other != nil && Reported(node).Kind != levels.ProblemLeftoverUnits {
 		add(unelectable, levels.ProblemLeftoverUnits, "takes no role ("+string(levels.ProblemLeftoverUnits)+")",
@@ -255,4 +255,4 @@ func (c Cluster) ofOthers(node *levels.NodeView) (list Obstacles) {
 	return list
 }
 
-func explain(node *levels.NodeView) string { return "cssc explain " + string(node.Node) }
+func explain(node *levels.NodeView) string { return fmt.Sprintf(advice.ExplainNode, node.Node) }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -69,8 +70,7 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 // unansweredText explains a probe that misses a serving master. Only a network in which it has never worked may be unfit for it.
 func unansweredText(known agreed.Probe) string {
 	if known.IsProven {
-		return "the master no longer answers ARP or neighbor discovery for its address; check the switch ports of both nodes; " +
-			"if clients get no answer, run: cssc switchover"
+		return advice.AddressUnanswered
 	}
 
 	return "the master has its address, but has never answered ARP or neighbor discovery for it; check the switch ports of both nodes; " +

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -190,7 +191,7 @@ func (m *Machine) timeoutReason(item *PlanItem, node Node) string {
 	case item.Action == ItemShutdown && item.LostAt != 0 && m.now >= item.LostAt.Add(limits.NodeTimeout):
 		return "was lost before it had left gracefully"
 	case item.Stopping && node.Alive && node.State == levels.StateUp && !item.rebooted(node):
-		return "is up again without a shutdown; for the reason: cssc log"
+		return advice.UpWithoutShutdown
 	case item.LeftAt == 0 && m.now >= item.Since.Add(limits.ShutdownTimeout):
 		return fmt.Sprintf("did not stop within %v; it is %v%s", limits.ShutdownTimeout, node.State, atStep(node))
 	case item.LeftAt != 0 && m.now >= item.LeftAt.Add(limits.RebootTimeout):

@@ -3,6 +3,7 @@ package clusterops
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -31,7 +32,7 @@ func (c *Cluster) syncObstacles(isForced bool) []levels.Problem {
 	if reason == "" {
 		return nil
 	}
-	obstacle := levels.NewProblem(levels.ProblemNotInSync, reason+"; wait for the replication, see: cssc insync list", "cssc insync list")
+	obstacle := advice.Problem(levels.NewProblem, advice.AwaitReplication, reason)
 	obstacle.Forceable = c.outOfSyncReason(c.Master, true) == ""
 
 	return []levels.Problem{obstacle}

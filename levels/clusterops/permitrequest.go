@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -155,7 +156,7 @@ func (m *Machine) decideWithoutPermit(a *permitRequest) {
 	if MayBeginWithoutPermit(a.request.Kind) {
 		m.emit(BeginOperation{RequestID: a.id, Why: why})
 	} else {
-		m.reject(a.id, fmt.Errorf("%v: %w: %s; try again when \"cssc status\" shows a master", a.request.Kind, levels.ErrRefused, why))
+		m.reject(a.id, fmt.Errorf(advice.NoPermit, a.request.Kind, levels.ErrRefused, why))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -276,8 +277,7 @@ func (m *Machine) rollingObstacles(isForced bool) []levels.Problem {
 			"no vice is ready to take over from the master; unlock a node or bring one back"))
 	}
 	if reason := m.cluster.unfitViceReason(); reason != "" && !isForced {
-		explain := "cssc explain " + string(m.cluster.vice())
-		unfit := levels.NewProblem(levels.ProblemNodeUnfit, reason+"; for its faults, run: "+explain+"; repair it, or use --force", explain)
+		unfit := advice.Problem(levels.NewProblem, advice.ViceUnfit, reason, m.cluster.vice())
 		unfit.Forceable = true
 		why = append(why, unfit.WithNode(m.cluster.vice()))
 	}

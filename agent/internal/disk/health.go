@@ -8,7 +8,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -150,15 +152,12 @@ func (d *State) VoteProblem() levels.Problem {
 }
 
 func (d *State) reportHealth() {
-	const topic, doctor = "vote", "cssc doctor"
+	const topic = "vote"
 	switch err := d.health.failure(); {
 	case err != nil:
-		d.problems.Set(topic, levels.ProblemCannotVote,
-			fmt.Sprintf("this node cannot save a vote: %v; until it can, it takes no part in elections: make /var/lib/cssc writable", err),
-			doctor)
+		d.problems.Put(topic, problems.Of(advice.CannotVote, err))
 	case d.health.isSlow():
-		d.problems.Set(topic, levels.ProblemDiskSlow,
-			"this node "+d.VoteProblem().Text+"; a takeover may fail: move /var/lib/cssc to a faster disk, or raise mastership.lease", doctor)
+		d.problems.Put(topic, problems.Of(advice.DiskSlow, d.VoteProblem().Text))
 	default:
 		d.problems.Clear(topic)
 	}

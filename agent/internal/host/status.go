@@ -10,6 +10,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -55,8 +57,7 @@ func (h *Host) handleStatus(ctx context.Context, _ levels.NodeID, _ struct{}) (s
 	keepLocalProblems(short)
 	document, err = json.Marshal(short.Document())
 	leaveOut := func(what string) {
-		notice := levels.NewProblem(levels.ProblemStatusShortened,
-			what+" are left out, because they are too long for a response; run on this node: cssc status", "cssc status")
+		notice := problems.Of(advice.StatusShortened, what)
 		short.Problems = append(slices.Clone(short.Problems), notice.Text)
 		short.Diagnosis = append(short.Diagnosis, notice.WithNode(short.Node))
 		document, err = json.Marshal(short.Document())

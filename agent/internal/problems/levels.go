@@ -2,11 +2,11 @@ package problems
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// RetryPromote is the command that ends a promote back-off.
-	RetryPromote = "cssc sequence retry promote"
 	// Switchover is the topic of a switchover that a fault has requested in vain.
 	Switchover = "switchover"
 	// Reload is the topic of configuration files that have changed.
@@ -46,15 +44,13 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 			if !member.Ended || member.Unstarted {
 				what = "did not start"
 			}
-			command, start := "journalctl -b -u "+shell.Quote(member.Unit), serviceunit.StartCommand(member.Unit)
-			text := fmt.Sprintf("%s of %s %s: %s; to find the cause: %s; to start it again: %s",
-				member.Unit, member.Target, what, member.Reason, command, start)
-			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, text, command, start).WithUnit(member.Unit))
+			problem := Of(advice.MemberFailed, member.Unit, member.Target, what, member.Reason, shell.Quote(member.Unit),
+				serviceunit.StartCommand(member.Unit))
+			r.Put(memberTopic+member.Unit, problem.WithUnit(member.Unit))
 		}
 	}
 	if more := len(failed) - maxNamedUnits; more > 0 {
-		r.Set(memberTopic+"~", levels.ProblemMemberFailed,
-			fmt.Sprintf("%d more units or components have failed; to list the units: cssc members", more), "cssc members")
+		r.Put(memberTopic+"~", Of(advice.MoreMembersFailed, more))
 	}
 }
 
@@ -64,12 +60,9 @@ func (r *Registry) ApplyDigest(digest string, c *config.Config) {
 	case digest == "" || digest == c.Digest:
 		r.Clear(Reload)
 	case len(c.Nodes) > 1:
-		r.Set(Reload, levels.ProblemReloadNeeded,
-			"the configuration files have changed; to use cssc.toml on all nodes: cssc apply /etc/cssc/cssc.toml; "+
-				"if only [local] has changed: cssc reload",
-			"cssc apply /etc/cssc/cssc.toml", "cssc reload")
+		r.Put(Reload, Of(advice.ApplyNeeded))
 	default:
-		r.Set(Reload, levels.ProblemReloadNeeded, "the configuration files have changed; to load them: cssc reload", "cssc reload")
+		r.Put(Reload, Of(advice.ReloadNeeded))
 	}
 }
 
@@ -83,19 +76,14 @@ func (r *Registry) ApplyKeptEdits(paths []string) {
 			edits = append(edits, path)
 		}
 	}
-	r.setKept("kept edits", edits, "the agreed configuration has replaced an edited cssc.toml, which", "to use it on all nodes")
-	r.setKept("lost changes", lost, "an acknowledged change of the configuration was lost, because the cluster has continued with an "+
-		"older state; the file", "to get it back")
-}
-
-func (r *Registry) setKept(topic string, paths []string, what, purpose string) {
-	if r.Clear(topic); len(paths) == 0 {
-		return
+	r.Clear("kept edits")
+	r.Clear("lost changes")
+	if len(edits) > 0 {
+		r.Put("kept edits", Of(advice.EditKept, shell.Quote(edits[:min(len(edits), maxNamedUnits)]...), shell.Quote(edits[0])))
 	}
-	quotedAll, quotedFirst := shell.Quote(paths[:min(len(paths), maxNamedUnits)]...), shell.Quote(paths[0])
-	r.Set(topic, levels.ProblemConfigEditSaved,
-		fmt.Sprintf("%s is kept as %s; %s: cssc apply %s; to end this notice: rm %[2]s; cssc reload", what, quotedAll, purpose, quotedFirst),
-		"cssc apply "+quotedFirst, "rm "+quotedAll)
+	if len(lost) > 0 {
+		r.Put("lost changes", Of(advice.ChangeLost, shell.Quote(lost[:min(len(lost), maxNamedUnits)]...), shell.Quote(lost[0])))
+	}
 }
 
 // ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.
@@ -136,8 +124,7 @@ func (r *Registry) ApplyStrays(found, stopping []string) {
 	case len(stopping):
 		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+list+"; the agent stops them")
 	default:
-		stop := "systemctl stop " + shell.Quote(found...)
-		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+list+"; to stop them: "+stop, stop)
+		r.Put("stray", Of(advice.StrayUnits, levels.WithoutRole+list, shell.Quote(found...)))
 	}
 }
 

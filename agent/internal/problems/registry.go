@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,16 +20,26 @@ func New() *Registry { return &Registry{byTopic: map[string]levels.Problem{}} }
 // Put sets the problem of a topic.
 func (r *Registry) Put(topic string, problem levels.Problem) { r.byTopic[topic] = problem }
 
-// Set sets the problem of a topic from its kind, its text and the commands that help.
-func (r *Registry) Set(topic string, kind levels.ProblemKind, text string, commands ...string) {
-	r.Put(topic, levels.NewProblem(kind, text, commands...))
+// Of returns a problem of the table of package advice.
+func Of(format string, args ...any) levels.Problem {
+	return advice.Problem(levels.NewProblem, format, args...)
 }
 
-// SetIf sets the problem of a topic if it applies, and clears it otherwise.
-func (r *Registry) SetIf(applies bool, topic string, kind levels.ProblemKind, text string, commands ...string) {
+// Set sets a problem that names no command.
+func (r *Registry) Set(topic string, kind levels.ProblemKind, text string) {
+	r.Put(topic, levels.NewProblem(kind, text))
+}
+
+// PutIf sets the problem of a topic if it applies, and clears it otherwise.
+func (r *Registry) PutIf(applies bool, topic string, problem levels.Problem) {
 	if r.Clear(topic); applies {
-		r.Set(topic, kind, text, commands...)
+		r.Put(topic, problem)
 	}
+}
+
+// SetIf is PutIf for a problem that names no command.
+func (r *Registry) SetIf(applies bool, topic string, kind levels.ProblemKind, text string) {
+	r.PutIf(applies, topic, levels.NewProblem(kind, text))
 }
 
 // Check sets the problem of a topic to err, or clears it if err is nil.

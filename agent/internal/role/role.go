@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -239,9 +240,7 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 	backoff := view.Barred
 	if backoff == nil {
 		if resets := view.FailedPromote; resets != nil && resets.IsRecent && resets.LastUntil != 0 && view.Role != levels.RoleMaster {
-			found.Set("promote", levels.ProblemPromoteFailed, fmt.Sprintf("%s, %d times in a row; until %s it gets a role only if no other "+
-				"node can serve; fix the cause, then run: cssc unlock",
-				resets.Reason, resets.Failures, r.backoffEnd.Format(resets.LastUntil, r.Clock())), "cssc unlock")
+			found.Put("promote", problems.Of(advice.LastResort, resets.Reason, resets.Failures, r.backoffEnd.Format(resets.LastUntil, r.Clock())))
 		}
 
 		return
@@ -250,8 +249,6 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 	if backoff.Failures != 1 {
 		times = fmt.Sprintf("%d times in a row", backoff.Failures)
 	}
-	cause := fmt.Sprintf("promote to %s failed %s: %s", backoff.Role, times, clusterview.ShortReason(backoff.Reason))
-	found.Set("promote", levels.ProblemPromoteFailed, fmt.Sprintf("%s; the cluster gives this node no role %s; "+
-		"fix the cause; to try again at once: \"cssc sequence retry promote\" or \"cssc unlock\"", cause, r.backoffText(backoff)),
-		"cssc unlock", problems.RetryPromote)
+	cause := clusterview.ShortReason(backoff.Reason)
+	found.Put("promote", problems.Of(advice.PromoteFailed, backoff.Role, times, cause, r.backoffText(backoff)))
 }

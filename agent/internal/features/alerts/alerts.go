@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,7 +13,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -132,10 +133,8 @@ func (f *feature) finish(action alert.Action, event alert.Event, err error) {
 	if f.Problems.Clear(alertTopic + action.Name); err == nil {
 		return
 	}
-	logs := "journalctl -b -u " + shell.Quote(action.Service())
 	f.Journal.Log(journal.AlertFailed, "alert", action.Name, "event", event, "error", err.Error())
-	f.Problems.Set(alertTopic+action.Name, levels.ProblemAlertFailed,
-		fmt.Sprintf("alert %s failed: %v; to find the cause: %s; to retry it now: cssc reload", action.Name, err, logs), logs, "cssc reload")
+	f.Problems.Put(alertTopic+action.Name, problems.Of(advice.AlertFailed, action.Name, err, shell.Quote(action.Service())))
 }
 
 // save passes a changed state to a task. At most one task writes and one waits, however slow the disk is.

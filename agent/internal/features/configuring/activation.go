@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -118,13 +119,8 @@ type guardState struct {
 }
 
 func (p *activationPart) report() {
-	p.Problems.SetIf(p.guard.isMissing, "guard", levels.ProblemGuardStopped,
-		guardService+" does not run: this node takes no role, because nothing would stop its services if the agent failed; "+
-			"to find the cause: systemctl status "+guardService+"; then run: systemctl start "+guardService,
-		"systemctl status "+guardService, "systemctl start "+guardService)
-	p.Problems.SetIf(p.units.isOverdue, "generator", levels.ProblemUnitsOutdated,
-		"the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; "+
-			"to find the cause: journalctl -b -t cssc-generator", "journalctl -b -t cssc-generator")
+	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, guardService))
+	p.Problems.PutIf(p.units.isOverdue, "generator", problems.Of(advice.UnitsOutdated))
 }
 
 // applyPrerequisites records what a resync has found, and repairs what is missing.

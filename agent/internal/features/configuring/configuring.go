@@ -13,11 +13,13 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -123,8 +125,7 @@ func (f *Feature) Load(vote *election.State, installed store.AppliedState, canRe
 			return config.Config{}, false, rejection
 		}
 		f.activation.succeed(before, before)
-		f.Problems.Set("config", levels.ProblemConfigRejected,
-			"the configuration cannot be read, the node goes on with the one before: "+rejection.Error(), "cssc verify")
+		f.Problems.Put("config", problems.Of(advice.ConfigRejected, rejection))
 
 		return before, false, nil
 	}

@@ -33,8 +33,6 @@ const (
 
 	topicInstall   = "agreed configuration"
 	topicInstalled = "installed configuration"
-	applyAgreed    = "cssc config show | cssc apply -"
-	applyOwnFile   = "cssc apply /etc/cssc/cssc.toml"
 )
 
 // filePart makes the newest committed configuration the active one of this node.

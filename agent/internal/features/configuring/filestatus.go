@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -30,19 +31,14 @@ func (p *filePart) failure() string {
 func (p *filePart) report(found *problems.Registry) {
 	switch {
 	case p.err != nil && p.isRemoved():
-		found.Set(topicInstall, levels.ProblemConfigNotInstalled, fmt.Sprintf("generation %d of the configuration has removed this node; "+
-			"run here: systemctl disable --now cssc-agent", p.Register.Stored().Configuration.Generation), "cssc config show")
+		found.Put(topicInstall, problems.Of(advice.Removed, p.Register.Stored().Configuration.Generation))
 	case p.err != nil:
-		found.Set(topicInstall, levels.ProblemConfigNotInstalled, p.failure()+"; the agent tries again", "cssc config show")
+		found.Put(topicInstall, problems.Of(advice.InstallFailed, p.failure()))
 	case p.isRunning || p.isOutstanding() || p.Config().ClusterOfOne() || p.generation() == 0 || p.installed.Digest == "":
 	case p.installed.Digest != p.loadedDigest() && p.loadedGeneration() != 0:
-		found.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded the text of generation %d, which generation "+
-			"%d has replaced; to return to the agreed text: %s; to go back on all nodes: cssc config rollback %[1]d",
-			p.loadedGeneration(), p.installed.Generation, applyAgreed), applyAgreed)
+		found.Put(topicInstall, problems.Of(advice.OldTextLoaded, p.loadedGeneration(), p.installed.Generation))
 	case p.installed.Digest != p.loadedDigest():
-		found.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded an edited cssc.toml, not generation %d "+
-			"of the cluster; load the same text on the other nodes, or run: %s; to see the agreed text: cssc config show",
-			p.installed.Generation, applyOwnFile), applyOwnFile, "cssc config show")
+		found.Put(topicInstall, problems.Of(advice.EditLoaded, p.installed.Generation))
 	}
 }
 
@@ -75,7 +71,6 @@ func (p *filePart) reportUnknownVoters(found *problems.Registry) {
 		}
 	}
 	if len(unknown) > 0 && !p.isOutstanding() {
-		found.Set("unknown voters", levels.ProblemUnlistedVoter,
-			problems.Names(unknown)+": has a vote but is not in the configuration; to remove the vote: "+applyOwnFile, applyOwnFile)
+		found.Put("unknown voters", problems.Of(advice.UnknownVoters, problems.Names(unknown)))
 	}
 }

@@ -13,7 +13,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -206,13 +208,9 @@ func compatNotInstalled(cause error) levels.Problem {
 }
 
 func compatDiffers(own compatfiles.Texts, wanted agreed.Compat) levels.Problem {
-	differing := compatfiles.Differing(own, wanted.Files)
-
-	return levels.NewProblem(levels.ProblemConfigDiffers, fmt.Sprintf("the nodes differ in the behavior of earlier releases; make %s in %s "+
-		"the same on all nodes, and run there: cssc reload; or end that behavior on all nodes: %s",
-		strings.Join(differing, " and "), names.ConfigDir, compatfiles.EndCommand), "cssc reload", compatfiles.EndCommand)
+	return problems.Of(advice.CompatDiffers, strings.Join(compatfiles.Differing(own, wanted.Files), " and "), names.ConfigDir)
 }
 
 func (p *oldBehaviorPart) describe(report *host.Report) {
-	report.Found.SetIf(p.problem.Text != "", topicCompat, p.problem.Kind, p.problem.Text, p.problem.Commands...)
+	report.Found.PutIf(p.problem.Text != "", topicCompat, p.problem)
 }

@@ -42,8 +42,7 @@ func (p *holderPart) report(found *problems.Registry) {
 		if p.isHeldTooLong() {
 			effect = fmt.Sprintf("%s is elected, and starts nothing", s.Self.Node)
 		}
-		found.Set(topicHolder, levels.ProblemHolderUnrecorded, effect+": "+p.unrecordedReason()+"; details: cssc doctor", "cssc doctor")
-
+		found.Put(topicHolder, problems.Of(advice.HolderUnrecorded, effect, p.unrecordedReason()))
 	}
 }
 
@@ -74,7 +73,7 @@ func (p *holderPart) waitProblem() levels.Problem {
 	}
 	condition, command := p.statement(silent)
 
-	return levels.NewProblem(levels.ProblemAwaitsStop, text+"; "+condition+", run: "+command, command)
+	return problems.Of(advice.AwaitsStop, text, condition, command)
 }
 
 func (p *holderPart) describeWait(wait holder.Wait) string {
@@ -83,7 +82,7 @@ func (p *holderPart) describeWait(wait holder.Wait) string {
 	case wait.IsReplaced:
 		text += fmt.Sprintf(" was replaced or reinstalled since it served in term %d", wait.Term)
 	case wait.StillRuns && p.isAlive(wait):
-		text += " answers that they may still run, so look there at: cssc status"
+		text += advice.MayStillRun
 	case p.isAlive(wait):
 		text += " is running, but has not answered yet"
 	case !p.Lists(levels.NodeID(wait.Node)):

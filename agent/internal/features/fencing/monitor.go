@@ -2,14 +2,15 @@ package fencing
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -218,15 +219,11 @@ func (p *fencePart) report() {
 }
 
 func (p *fencePart) reportDevice(device levels.FenceDevice) {
-	const check = "cssc fence check"
-	name, test := fmt.Sprintf("fence device %s (%s)", device.Name, device.Agent), "cssc fence test "+string(device.Node)
 	if device.State == levels.FenceFailed {
-		p.Problems.Set(fenceDeviceTopic+device.Name, levels.ProblemFenceDevice, fmt.Sprintf("%s has failed: %s; "+
-			"check its address, its password and the network to it, then run: %s", name, device.Error, check), check)
+		p.Problems.Put(fenceDeviceTopic+device.Name, problems.Of(advice.FenceDeviceFailed, device.Name, device.Agent, device.Error))
 	}
 	if device.State == levels.FenceMiswired {
-		p.Problems.Set(fenceDeviceTopic+device.Name, levels.ProblemFenceMiswired, fmt.Sprintf("%s is not used: %s; "+
-			"correct its options or cables, or add an entry for each power supply, then run: %s", name, device.Error, test), test)
+		p.Problems.Put(fenceDeviceTopic+device.Name, problems.Of(advice.FenceMiswired, device.Name, device.Agent, device.Error, device.Node))
 	}
 }
 
@@ -255,17 +252,14 @@ func (p *fencePart) hold() mastership.Hold {
 
 // describe shows the devices, the other nodes that cannot use one, and those that may be only suspended.
 func (p *fencePart) describe(report *host.Report) {
-	const list = "cssc fence list"
 	report.FenceDevices = p.monitor.devices
 	for i := range report.Nodes {
 		node, name := &report.Nodes[i], string(report.Nodes[i].Node)
 		if !node.Self && node.Alive && node.TroubleKind == levels.ProblemFenceDevice {
-			text := fmt.Sprintf("%s %s, so a takeover may fail; to find the cause: %s", name, node.Trouble, list)
-			report.Found.Put("fence devices of "+name, levels.NewProblem(levels.ProblemFenceDevice, text, list).WithNode(node.Node))
+			report.Found.Put("fence devices of "+name, problems.Of(advice.PeerFenceDevice, name, node.Trouble).WithNode(node.Node))
 		}
 		if !node.Alive && slices.Contains(p.log.LeftOff, node.Node) {
-			problem := levels.NewProblem(levels.ProblemFenceLeftOff, fence.LeftOffText(node.Node), "cssc fence on "+string(node.Node))
-			report.Found.Put("left off "+name, problem.WithNode(node.Node))
+			report.Found.Put("left off "+name, problems.Of(advice.FenceLeftOff, fence.LeftOffText(node.Node), name).WithNode(node.Node))
 		}
 	}
 }

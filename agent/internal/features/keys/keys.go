@@ -5,15 +5,16 @@ package keys
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -171,8 +172,7 @@ func (f *Feature) changeKeyring(now levels.Instant, keys agreed.Keys) {
 		return func() {
 			f.following = f.following.ended(f.Clock(), keys.Version == f.seen, err)
 			isStuck := err != nil && keys.IsChanging() && keys.Version == f.seen && !errors.Is(err, levels.ErrUnreachable)
-			f.Problems.SetIf(isStuck, topicKeyring, levels.ProblemKeysIncomplete,
-				fmt.Sprintf("this node cannot follow a change of the keys: %v", err), "cssc keys list")
+			f.Problems.PutIf(isStuck, topicKeyring, problems.Of(advice.KeysStuck, err))
 		}
 	})
 }
@@ -185,8 +185,7 @@ func (f *Feature) record(keys agreed.Keys) {
 
 		return func() {
 			f.recording = f.recording.ended(f.Clock(), keys.Version == f.seen, err)
-			f.Problems.SetIf(err != nil && keys.IsChanging() && keys.Version == f.seen, topicKeys, levels.ProblemKeysIncomplete,
-				fmt.Sprintf("a change of the keys is incomplete: %v; it ends when every node has confirmed", err), "cssc keys list")
+			f.Problems.PutIf(err != nil && keys.IsChanging() && keys.Version == f.seen, topicKeys, problems.Of(advice.KeysIncomplete, err))
 		}
 	})
 }

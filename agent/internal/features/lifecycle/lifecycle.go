@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -91,6 +92,5 @@ func (f *Feature) rejoin(levels.Instant) {
 
 // describe reads the view of the levels, because the report also lists the operations of other nodes.
 func (f *Feature) describe(report *host.Report) {
-	report.Found.SetIf(isDownAfterCanceledShutdown(f.View), "canceled shutdown", levels.ProblemShutdownCanceled,
-		reasonShutdownCanceled+", but this node has left the cluster; to return and to start its services: cssc start", "cssc start")
+	report.Found.PutIf(isDownAfterCanceledShutdown(f.View), "canceled shutdown", problems.Of(advice.ShutdownCanceled, reasonShutdownCanceled))
 }

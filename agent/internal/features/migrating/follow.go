@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -58,14 +60,14 @@ func (f *Feature) hasAddresses() bool { return f.Config() != nil && len(f.Config
 func (w *follower) report(ctx context.Context, record *migration.Record) {
 	remedy := ""
 	if record != nil && record.Phase != migration.Done && time.Since(*w.commandAt.Load()) > abandonedAfter {
-		if remedy = "cssc migrate " + record.Tool; record.IsBack || record.Phase == migration.Restored {
+		if remedy = record.Tool; record.IsBack || record.Phase == migration.Restored {
 			remedy += " --back"
 		}
 	}
 	if remedy != w.remedy {
 		w.remedy = remedy
 		w.Tasks.Send(ctx, func() {
-			w.Problems.SetIf(remedy != "", "migration", levels.ProblemMigrationOpen, "a migration is unfinished; to end it: "+remedy, remedy)
+			w.Problems.PutIf(remedy != "", "migration", problems.Of(advice.MigrationOpen, remedy))
 		})
 	}
 }

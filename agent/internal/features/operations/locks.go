@@ -6,9 +6,11 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -100,8 +102,7 @@ func (p *lockPart) hold() (hold mastership.Hold) {
 }
 
 func (p *lockPart) describe(report *host.Report) {
-	report.Found.SetIf(report.State == levels.StateJoining && !report.Qualified && p.Role.IsAllowed(), "joining", levels.ProblemLocked,
-		"this node is locked and there is no master: init waits; to unlock: cssc unlock", "cssc unlock")
+	report.Found.PutIf(report.State == levels.StateJoining && !report.Qualified && p.Role.IsAllowed(), "joining", problems.Of(advice.InitWaits))
 }
 
 // deadline is the end of the delay after an attempt.

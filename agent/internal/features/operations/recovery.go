@@ -136,30 +136,22 @@ func (r *recoveryPart) describe(report *host.Report) {
 	if until == 0 {
 		return
 	}
-	limits, switchover := r.Config().Levels.Recovery, "cssc switchover --to "+string(target)
-	report.Found.Set("damping", levels.ProblemFlapping,
-		fmt.Sprintf("%s is fitter, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); "+
-			"to move now: %s", target, r.dampingEnd.Format(until, r.Clock()), limits.MoveLimit, limits.MoveWindow, switchover), switchover)
+	limits, end := r.Config().Levels.Recovery, r.dampingEnd.Format(until, r.Clock())
+	report.Found.Put("damping", problems.Of(advice.MoveDamped, target, end, limits.MoveLimit, limits.MoveWindow))
 }
 
 // describeFailedPeer says why the role does not move to a node that looks fitter.
 func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 	if node := report.Recovery.SharedWith; node != "" {
 		fault := levels.Fault{Kind: report.Recovery.SharedFault.Kind, Name: report.Recovery.SharedFault.Name}
-		text := fmt.Sprintf("the role stays, because a fault has followed it from %[2]s and so is shared: %[1]v; "+
-			"if it is not, repair %[2]s and run there: %[3]s",
-			fault, node, problems.RetryPromote)
-		report.Found.Put("shared fault", levels.NewProblem(levels.ProblemNoSuccessor, text, problems.RetryPromote).WithNode(node))
+		report.Found.Put("shared fault", problems.Of(advice.SharedFault, node, fault).WithNode(node))
 
 		return
 	}
 	for _, other := range r.peers {
 		if report.Role == levels.RoleMaster && other.CanTakeOver && other.Standing.Lacked != 0 &&
 			other.Standing.Handicap < report.Recovery.Standing.Handicap {
-			text := fmt.Sprintf("%s could not run all services either, so this node keeps those that work; after a repair there, run there: %s",
-				other.Node, problems.RetryPromote)
-			report.Found.Put("failed peer "+string(other.Node),
-				levels.NewProblem(levels.ProblemNoSuccessor, text, problems.RetryPromote).WithNode(other.Node))
+			report.Found.Put("failed peer "+string(other.Node), problems.Of(advice.PeerFailedToo, other.Node).WithNode(other.Node))
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -104,8 +104,7 @@ func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string,
 		return []levels.Problem{levels.NewProblem(levels.ProblemNodeUnfit, "it has just noticed a fault of its own")}
 	}
 	if errors.Is(err, levels.ErrUnreachable) { // it could not fetch the cluster state with the permit, so the voters would refuse it
-		obstacle := levels.NewProblem(levels.ProblemNoAnswer,
-			"TCP connections to it fail; check that its agent runs and its port is open: cssc doctor", "cssc doctor")
+		obstacle := problems.Of(advice.SuccessorPortClosed)
 		obstacle.Forceable = true
 
 		return []levels.Problem{obstacle}
@@ -151,20 +150,15 @@ func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request t
 		switch target := request.Units[unit]; {
 		case broken[unit] != "":
 			list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, unit+" cannot be started there: "+broken[unit]).WithUnit(unit))
+		case !isMember && target.Plain:
+			list = append(list, problems.Of(advice.SuccessorLacksUnit, unit, shell.Quote(unit), target.Group).WithUnit(unit))
 		case !isMember:
-			attach := "cssc attach " + shell.Quote(unit) + " --role " + target.Group
-			if !target.Plain {
-				attach += " --level " + target.Level.String()
-			}
-			text := unit + " is at no level there; run there: " + attach
-			list = append(list, levels.NewProblem(levels.ProblemUnitDetached, text, attach).WithUnit(unit))
+			list = append(list, problems.Of(advice.SuccessorLacksLevel, unit, shell.Quote(unit), target.Group, target.Level).WithUnit(unit))
 		}
 	}
 	if s := f.Status(); s != nil && s.FailedPromote != nil && s.Barred == nil && s.FailedPromote.Role == levels.RoleMaster &&
 		s.FailedPromote.Reason != levels.ReasonResets {
-		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s",
-			s.FailedPromote.Reason, problems.RetryPromote)
-		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))
+		list = append(list, problems.Of(advice.SuccessorFailedBefore, s.FailedPromote.Reason))
 	}
 
 	return tasks.Get(ctx, f.Tasks, func() takeoverResponse {

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -275,8 +276,7 @@ func (p *inSyncPart) hold() (hold mastership.Hold) {
 // describeStall reports a master that has a lease, and cannot change the sets. Its services then acknowledge nothing.
 func (p *inSyncPart) describeStall(report *host.Report) {
 	isStalled := p.isWaiting() && errors.Is(p.delay, election.ErrPending) && p.Clock().Sub(p.pendingSince) >= register.Timeout
-	report.Found.SetIf(isStalled && p.pendingSince != 0, "in-sync sets", levels.ProblemSetStalled, "the in-sync sets cannot be changed, "+
-		"so writes may wait; a majority of the voters must be up and able to save, see: cssc doctor", "cssc doctor")
+	report.Found.PutIf(isStalled && p.pendingSince != 0, "in-sync sets", problems.Of(advice.SetStalled))
 }
 
 // markNodes sets NodeView.OutOfSync. The master shows an addition only when it is committed, because its loss could undo it.

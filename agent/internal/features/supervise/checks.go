@@ -3,7 +3,6 @@ package supervise
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"reflect"
 	"slices"
 	"time"
@@ -11,8 +10,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -191,10 +192,7 @@ func (p *checkPart) keepConnected(ctx context.Context, requests chan checkwire.R
 
 // applyReport records the results of the checker, or that it has failed. The next batch passes them on.
 func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
-	const command = "systemctl status " + checkwire.Service
-	p.Problems.SetIf(failure != nil, "checker", levels.ProblemCheckerFailed,
-		fmt.Sprintf("the checks of this node are unknown, because %s does not answer: %v; to find the cause: %s",
-			checkwire.Service, failure, command), command)
+	p.Problems.PutIf(failure != nil, "checker", problems.Of(advice.CheckerFailed, checkwire.Service, failure))
 	for _, check := range p.tracked {
 		i := slices.IndexFunc(results, func(result checkwire.Result) bool { return result.ID == check.order.ID })
 		switch {

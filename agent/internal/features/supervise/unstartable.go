@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
@@ -50,9 +52,7 @@ func (p *unstartablePart) hold() mastership.Hold {
 func (*unstartablePart) describe(report *host.Report) {
 	for i := range report.Nodes {
 		if node := &report.Nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemUnitUnstartable {
-			name := string(node.Node)
-			problem := levels.NewProblem(levels.ProblemUnitUnstartable, name+" "+node.Trouble+"; details: cssc explain "+name, "cssc explain "+name)
-			report.Found.Put("unstartable on "+name, problem.WithNode(node.Node))
+			report.Found.Put("unstartable on "+string(node.Node), problems.Of(advice.PeerUnstartable, node.Node, node.Trouble).WithNode(node.Node))
 		}
 	}
 }

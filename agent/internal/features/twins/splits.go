@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -67,8 +69,7 @@ func (s *splits) show(now levels.Instant, split agreed.Split) {
 		s.Problems.Clear(topic)
 	} else {
 		s.shownUntil = now.Add(splitShown - age)
-		text := fmt.Sprintf("until %s, %s; see: cssc log", split.End.Format("15:04:05 UTC"), splitText(split))
-		s.Problems.Put(topic, levels.NewProblem(levels.ProblemTwoMasters, text, "cssc log").WithNode(split.Node))
+		s.Problems.Put(topic, problems.Of(advice.TwoMasters, split.End.Format("15:04:05 UTC"), splitText(split)).WithNode(split.Node))
 	}
 }
 

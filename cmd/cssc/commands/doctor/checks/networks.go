@@ -30,10 +30,10 @@ func networks(f Facts) []Result {
 	for i, link := range f.Links.Value {
 		results = append(results, checkLink(link, f.Links.Value[:i]))
 	}
-	for _, problem := range diagnose.NetworkProblems(&f.Agent.Value.Status) {
-		results = append(results, warn(diagnose.WithoutNetworkAdvice(problem.Text),
+	for _, fault := range diagnose.NetworkFaults(&f.Agent.Value.Status) {
+		results = append(results, warn(fault,
 			"check the cables and switches of that network, and on each of these nodes: cssc doctor",
-			"check that their firewalls allow the cluster port on that network, for TCP and UDP").withKind(problem.Kind))
+			"check that their firewalls allow the cluster port on that network, for TCP and UDP").withKind(levels.ProblemNetworkSilent))
 	}
 
 	return results

@@ -156,7 +156,7 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 	}
 }
 
-// describeOnlyCopy names the last way out for a master whose unit has failed, and whose data no node has that could run it.
+// describeOnlyCopy names the last way out for a master whose unit or interface has failed, and whose data no node has that could run it.
 func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	isUp := report.State == levels.StateUp
 	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool {
@@ -164,7 +164,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 
 		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing || blocksInit
 	})
-	if report.Role != levels.RoleMaster || !hasFailed {
+	if report.Role != levels.RoleMaster || !hasFailed && !failsCheck(report, config.CheckLink) && !failsCheck(report, config.CheckPort) {
 		return
 	}
 	locks, heir := []string{fmt.Sprintf(advice.LockByForce, report.Node)}, levels.NodeID("")
@@ -190,6 +190,13 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	report.Found.Set("only copy", levels.ProblemNoSuccessor, text)
 }
 
+// failsCheck reports whether a check of the kind fails, and is not minor.
+func failsCheck(report *host.Report, kind string) bool {
+	return slices.ContainsFunc(report.Checks, func(c levels.CheckView) bool {
+		return c.Kind == kind && c.Weight != levels.CheckMinor && c.State == levels.CheckFailing
+	})
+}
+
 func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
 	return slices.ContainsFunc(r.peers, func(other levels.Peer) bool {
 		return other.Node == node && (other.Standing.Lacked != 0 || other.Standing.Handicap.AffectsClients())
@@ -199,9 +206,7 @@ func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
 // describeSilentPeer names the way out for a master without a carrier that hears no node to hand over to.
 func (r *recoveryPart) describeSilentPeer(report *host.Report) {
 	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
-	lacksCarrier := slices.ContainsFunc(report.Checks, func(c levels.CheckView) bool {
-		return c.Kind == config.CheckLink && c.Weight != levels.CheckMinor && c.State == levels.CheckFailing
-	})
+	lacksCarrier := failsCheck(report, config.CheckLink)
 	isStuck := report.Role == levels.RoleMaster && lacksCarrier && !report.Recovery.LetsGo && r.Election.HasLease()
 	if !isStuck || len(others) != 1 || others[0].Alive {
 		return

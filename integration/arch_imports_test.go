@@ -21,9 +21,9 @@ const features = "agent/internal/features/"
 // families is the folder of the families of cssc's commands, which know only what lies below them.
 const families = "cmd/cssc/commands/"
 
-// everywhere returns the pure packages that any package may import.
+// everywhere returns the small packages that any package may import.
 func everywhere() []string {
-	return []string{"internal/advice", "internal/shell", "internal/names", "internal/plaintext"}
+	return []string{"internal/advice", "internal/shell", "internal/names", "internal/plaintext", "internal/lists", "internal/async"}
 }
 
 // matches reports whether a pattern of rules names the package.
@@ -90,7 +90,7 @@ func rules() map[string]rule {
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
-		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/textfile", "x/term"}},
+		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/release", "internal/textfile", "cobra", "x/term"}},
 		"internal/outdated":     {imports: []string{"levels", "internal/addressunit"}},
 		"internal/compatfiles":  {imports: []string{"serfcmm/keyring"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
@@ -127,6 +127,9 @@ func rules() map[string]rule {
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode", "net/url"})},
 		"internal/atomicfile": {imports: []string{}},
 		"internal/release":    {imports: []string{}},
+		"internal/lists":      {std: pure},
+		"internal/async":      {std: []string{"context", "time"}},
+		"internal/program":    {imports: []string{"internal/release"}},
 
 		"internal/witness": {
 			std: slices.Concat(pure, []string{

@@ -26,6 +26,8 @@ type Options struct {
 	Mode        fs.FileMode
 	IgnoreUmask bool
 	Durability  Durability
+	// DirectoryMode, unless it is 0, creates the missing directories with these permissions.
+	DirectoryMode fs.FileMode
 	// Suffix follows the path in the name of the temporary file; the default is ".new". The next write reuses what a crash has left.
 	Suffix string
 	// IsShared allows several writers at once: each temporary file gets a hidden name of its own. It implies IgnoreUmask.
@@ -34,8 +36,8 @@ type Options struct {
 	KeepExisting bool
 }
 
-// Write writes a temporary file beside the path and renames it. The directory must exist. After an error the file is unchanged,
-// unless only the sync of the directory has failed.
+// Write writes a temporary file beside the path and renames it. After an error the file is unchanged, unless only the sync of the
+// directory has failed.
 func Write(path string, content []byte, o Options) error {
 	file, err := o.create(path)
 	if err != nil {
@@ -60,6 +62,11 @@ func Write(path string, content []byte, o Options) error {
 }
 
 func (o Options) create(path string) (*os.File, error) {
+	if o.DirectoryMode != 0 {
+		if err := os.MkdirAll(filepath.Dir(path), o.DirectoryMode); err != nil {
+			return nil, err
+		}
+	}
 	if o.IsShared {
 		return os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	}

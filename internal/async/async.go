@@ -1,0 +1,30 @@
+// Package async has the two selects that most goroutines need: a pause that ends with a context, and a send that never blocks.
+package async
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep returns false if ctx ends first.
+func Sleep(ctx context.Context, pause time.Duration) bool {
+	timer := time.NewTimer(pause)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Offer sends a value unless the channel is full.
+func Offer[T any](to chan<- T, value T) {
+	select {
+	case to <- value:
+	default:
+	}
+}
+
+// Wake signals on a channel of capacity 1. Signals that are not received yet count as one.
+func Wake(to chan<- struct{}) { Offer(to, struct{}{}) }

@@ -1,0 +1,46 @@
+// Package lists has the operations on slices that package slices lacks. None of them changes an element of its argument.
+package lists
+
+import "slices"
+
+// Map converts every element. The result is never nil.
+func Map[From, To any](list []From, convert func(From) To) []To {
+	converted := make([]To, len(list))
+	for i, element := range list {
+		converted[i] = convert(element)
+	}
+
+	return converted
+}
+
+// Filter returns the elements to keep in a new slice, or nil if there are none.
+func Filter[T any](list []T, keep func(T) bool) []T {
+	var kept []T
+	for _, element := range list {
+		if keep(element) {
+			kept = append(kept, element)
+		}
+	}
+
+	return kept
+}
+
+// Find returns the first element that matches, or the zero value and false.
+func Find[T any](list []T, matches func(T) bool) (found T, ok bool) {
+	if at := slices.IndexFunc(list, matches); at >= 0 {
+		return list[at], true
+	}
+
+	return found, false
+}
+
+// AppendNew appends those elements that the list does not have yet.
+func AppendNew[T comparable](list []T, elements ...T) []T {
+	for _, element := range elements {
+		if !slices.Contains(list, element) {
+			list = append(list, element)
+		}
+	}
+
+	return list
+}

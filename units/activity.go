@@ -35,20 +35,16 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 	session, err := s.link.session(ctx)
 	var all map[string]dbus.Variant
 	if err == nil {
-		err = session.call(ctx, unitObject(unit), busName+".Properties.GetAll", unitInterface).Store(&all)
+		err = session.call(ctx, unitObject(unit), propertiesGetAll, unitInterface).Store(&all)
 	}
 	if err != nil {
 		return Activity{}, nil, fmt.Errorf("read the state of %s: %w", unit, err)
 	}
-	found.LoadState, _ = all["LoadState"].Value().(string)
-	found.ActiveState, _ = all["ActiveState"].Value().(string)
-	found.SubState, _ = all["SubState"].Value().(string)
-	since, _ := all["ActiveEnterTimestampMonotonic"].Value().(uint64)
-	now := uint64(monotonicNow())
-	found.Age = time.Duration(now-min(since, now)) * time.Microsecond //nolint:gosec // at most the uptime
+	st := parseState(all)
+	found = Activity{LoadState: st.loadState, ActiveState: st.activeState, SubState: st.subState, Age: monotonicNow().since(st.activeEnter)}
 	if used := value[uint64](session.typeProperties(ctx, unit, "CPUUsageNSec"), "CPUUsageNSec"); used <= math.MaxInt64 {
 		found.CPUTime = time.Duration(used)
 	}
 
-	return found, value[[]string](all, "ConsistsOf"), nil
+	return found, st.consistsOf, nil
 }

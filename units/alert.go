@@ -9,9 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -51,7 +50,7 @@ func (r AlertRunner) Run(ctx context.Context, action alert.Action, environment [
 	defer func() { _ = conn.Close() }() // ends the reference that keeps the result of the unit
 	s := &session{address: address, conn: conn, callSlots: make(chan struct{}, maxCallSlots)}
 	if action.Unit != "" {
-		return s.runAlertUnit(ctx, action, filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), "alerts", action.Name+".env"), environment)
+		return s.runAlertUnit(ctx, action, filepath.Join(cmp.Or(r.RunDir, names.RunDir), "alerts", action.Name+".env"), environment)
 	}
 
 	return s.runAlertCommand(ctx, action, environment)
@@ -59,19 +58,11 @@ func (r AlertRunner) Run(ctx context.Context, action alert.Action, environment [
 
 // runAlertCommand runs a transient unit. Its name is fixed, so that an agent that restarts cannot pile up commands.
 func (s *session) runAlertCommand(ctx context.Context, action alert.Action, environment []string) error {
-	type property struct {
-		Name  string
-		Value any
-	}
 	type command struct {
 		Path             string
 		Arguments, Flags []string
 	}
-	type auxiliary struct {
-		Name       string
-		Properties []property
-	}
-	properties := []property{
+	properties := []unitProperty{
 		{"Description", "Alert " + action.Name + " of cssc"},
 		{"Type", "exec"}, // the job of a oneshot service would delay the end of the boot
 		{"ExecStartEx", []command{{action.Command[0], action.Command, []string{"no-env-expand"}}}},
@@ -89,8 +80,8 @@ func (s *session) runAlertCommand(ctx context.Context, action alert.Action, envi
 		{"AddRef", true},
 	}
 	err := pollAlert(ctx, func() (bool, error) {
-		err := s.call(ctx, managerObject(), systemdManager+".StartTransientUnit", action.Service(), "fail", properties, []auxiliary{}).Err
-		if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == systemdName+".UnitExists" {
+		err := s.startTransientUnit(ctx, action.Service(), properties)
+		if isRemote(err, systemdName+".UnitExists") {
 			return false, nil
 		}
 
@@ -164,7 +155,6 @@ func (s *session) awaitDown(ctx context.Context, unit string) error {
 
 // alertResult returns the result of a unit that is down. before is the time of its previous start.
 func (s *session) alertResult(ctx context.Context, action alert.Action, before uint64) error {
-	const serviceInterface = systemdName + ".Service"
 	unit := unitObject(action.Service())
 	started, startedErr := property[uint64](ctx, s, unit, unitInterface, "InactiveExitTimestampMonotonic")
 	result, resultErr := property[string](ctx, s, unit, serviceInterface, "Result")
@@ -208,9 +198,7 @@ func pollAlert(ctx context.Context, check func() (isDone bool, err error)) error
 		if isDone, err := check(); isDone || err != nil {
 			return err
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, interval) {
 			return context.Cause(ctx)
 		}
 	}

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -71,9 +73,7 @@ func (a Attacher) Attach(ctx context.Context, text string, targets []levels.Targ
 			return err
 		}
 		content := a.attachment(name)
-		for _, target := range slices.Concat(a.enabledAt(name), targets) {
-			content.targets = appendNew(content.targets, TargetUnit(target))
-		}
+		content.targets = lists.AppendNew(content.targets, lists.Map(slices.Concat(a.enabledAt(name), targets), TargetUnit)...)
 		if err := a.enable(name, content.targets); err != nil {
 			return err
 		}
@@ -96,10 +96,7 @@ func (a Attacher) Attach(ctx context.Context, text string, targets []levels.Targ
 
 // attachable returns an error if the unit cannot be attached or a target does not exist.
 func attachable(ctx context.Context, s *session, name string, targets []levels.Target) error {
-	listed := []string{name}
-	for _, target := range targets {
-		listed = append(listed, TargetUnit(target))
-	}
+	listed := append([]string{name}, lists.Map(targets, TargetUnit)...)
 	states, err := s.readAll(ctx, listed)
 	if err != nil {
 		return err
@@ -123,8 +120,8 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 
 // obstacleOf says why a unit cannot be attached and what to do, or returns "".
 func obstacleOf(st *state) string {
-	switch _, own := ParseTargetUnit(st.id); {
-	case own || st.id == names.AgentUnit || st.id == names.LeaveUnit:
+	switch {
+	case isLevelTarget(st.id) || st.id == names.AgentUnit || st.id == names.LeaveUnit:
 		return "it is part of cssc itself"
 	case isSystemSlice(st.id):
 		return "it contains other units of the system; use a slice of your own, see cssc-units(7)"
@@ -136,7 +133,7 @@ func obstacleOf(st *state) string {
 		return "it is masked; run: systemctl unmask " + shell.Quote(st.id)
 	case st.loadState != "loaded":
 		return fmt.Sprintf("its unit file is not valid (%s); see: systemd-analyze verify %s",
-			firstNonEmpty(st.loadError, st.loadState), shell.Quote(st.id))
+			cmp.Or(st.loadError, st.loadState), shell.Quote(st.id))
 	case st.unitFileState == "generated" && unitType(st.id) != "service" || st.unitFileState == "transient":
 		return fmt.Sprintf("its unit file is %s and cannot be enabled; write one to %s", st.unitFileState, systemFolder)
 	default:

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -12,28 +13,23 @@ import (
 // read are left out.
 func (a Attacher) Attachable() []string {
 	t := openTree(a.Root, searchPath())
-	found := map[string]struct{}{}
-	for name := range t.files {
+
+	return lists.Filter(sortedUnits(t.files), func(name string) bool {
 		path, _ := t.path(name)
 		template := strings.Contains(name, "@.")
-		if hasUnitType(name) && !template && !strings.HasPrefix(name, names.UnitPrefix) && !t.masks(path) && t.canonical(name) == name {
-			found[name] = struct{}{}
-		}
-	}
 
-	return sortedUnits(found)
+		return hasUnitType(name) && !template && !strings.HasPrefix(name, names.UnitPrefix) && !t.masks(path) && t.canonical(name) == name
+	})
 }
 
 // Attached returns the units that [Attacher.Detach] would remove from a level, sorted.
 func (a Attacher) Attached() []string {
-	found := map[string]struct{}{}
-	dropIns, _ := filepath.Glob(a.dropIn("*")) // the only error is a malformed pattern
-	for _, path := range dropIns {
-		found[strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")] = struct{}{}
-	}
-	for _, path := range a.links() {
-		found[filepath.Base(path)] = struct{}{}
-	}
+	return sortedSet(append(a.withDropIn(), lists.Map(a.links(), filepath.Base)...))
+}
 
-	return sortedUnits(found)
+// withDropIn returns the units that have the drop-in of cssc attach.
+func (a Attacher) withDropIn() []string {
+	paths, _ := filepath.Glob(a.dropIn("*")) // the only error is a malformed pattern
+
+	return lists.Map(paths, func(path string) string { return strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d") })
 }

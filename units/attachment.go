@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -72,11 +72,7 @@ func (a Attacher) write(name string, content attachment) error {
 	for _, path := range content.added {
 		text.WriteString(addedFile + "=" + path + "\n")
 	}
-	path := a.dropIn(name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("write drop-in: %w", err)
-	}
-	if err := atomicfile.Write(path, []byte(text.String()), atomicfile.Options{Mode: 0o644}); err != nil {
+	if err := atomicfile.Write(a.dropIn(name), []byte(text.String()), atomicfile.Options{Mode: 0o644, DirectoryMode: 0o755}); err != nil {
 		return fmt.Errorf("write drop-in: %w", err)
 	}
 
@@ -95,13 +91,13 @@ func (a Attacher) takeOver(name string, content attachment) error {
 			override := filepath.Join(busOverrides, filepath.Base(path))
 			switch target, err := os.Readlink(way.path); {
 			case way.kind == startedByLink && path == mask && err == nil:
-				content.removed = appendNew(content.removed, path+" "+target)
+				content.removed = lists.AppendNew(content.removed, path+" "+target)
 				steps = append(steps, func() error { return removeFile(way.path) })
 			case way.kind == startedByLink && path != mask:
-				content.added = appendNew(content.added, mask)
+				content.added = lists.AppendNew(content.added, mask)
 				steps = append(steps, func() error { return makeLink(filepath.Join(a.Root, mask), os.DevNull) })
 			case way.kind == startedByBus && path != override:
-				content.added = appendNew(content.added, override)
+				content.added = lists.AppendNew(content.added, override)
 				steps = append(steps, func() error { return a.overrideBus(override, name, way.by) })
 			}
 		}
@@ -119,14 +115,6 @@ func (a Attacher) takeOver(name string, content attachment) error {
 	}
 
 	return nil
-}
-
-func appendNew(list []string, text string) []string {
-	if slices.Contains(list, text) {
-		return list
-	}
-
-	return append(list, text)
 }
 
 // overrideBus writes a service file without SystemdService=, which dbus-daemon prefers.
@@ -187,9 +175,7 @@ func removeFile(path string) error {
 // example after systemctl disable.
 func (a Attacher) disabled() []Finding {
 	var out []Finding
-	dropIns, _ := filepath.Glob(a.dropIn("*")) // the only error is a malformed pattern
-	for _, path := range dropIns {
-		name := strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")
+	for _, name := range a.withDropIn() {
 		for _, text := range a.attachment(name).targets {
 			if target, own := ParseTargetUnit(text); own && !a.linked(name, text) {
 				out = append(out, Finding{

@@ -145,15 +145,12 @@ func startOrder(target levels.Target) int {
 // boundAddresses returns the addresses that the unit seems to bind, each with a file and a line. It skips unreadable files.
 func (t *tree) boundAddresses(unit string) map[netip.Addr]bindPlace {
 	places := map[netip.Addr]bindPlace{}
-	paths := t.unitPaths(unit)
-	for _, path := range paths {
-		for _, option := range t.read(path) {
-			if option.Name == "FreeBind" && slices.Contains([]string{"1", "yes", "true", "on"}, option.Value) {
-				return places
-			}
+	for _, option := range t.options(unit) {
+		if option.Name == "FreeBind" && slices.Contains([]string{"1", "yes", "true", "on"}, option.Value) {
+			return places
 		}
 	}
-	for _, path := range append(paths, t.settingsFiles(unit)...) {
+	for _, path := range append(t.unitPaths(unit), t.settingsFiles(unit)...) {
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxSettingsSize {
 			continue
 		}

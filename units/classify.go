@@ -1,11 +1,13 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -68,7 +70,7 @@ func classifyLoad(s *state) (levels.Outcome, string) {
 	case "masked":
 		return levels.OutcomeSkipped, "masked"
 	case "bad-setting", "error":
-		return levels.OutcomeFailed, firstNonEmpty(s.loadError, "its unit file is not valid") + ": see systemd-analyze verify"
+		return levels.OutcomeFailed, cmp.Or(s.loadError, "its unit file is not valid") + ": see systemd-analyze verify"
 	default:
 		return levels.OutcomeWaiting, ""
 	}
@@ -95,7 +97,7 @@ func classifyState(e startResult) (levels.Outcome, string) {
 }
 
 func failedText(e startResult) string {
-	text := firstNonEmpty(e.why, "it failed to start")
+	text := cmp.Or(e.why, "it failed to start")
 	if e.state.waitsForRestart() {
 		text += "; systemd will restart it"
 	}
@@ -108,22 +110,12 @@ func failedText(e startResult) string {
 func classifyStop(s *state, result, why string) (levels.Outcome, string) {
 	switch {
 	case !s.inactive():
-		return levels.OutcomeFailed, "still " + s.activeState + " after its stop job ended with result " + firstNonEmpty(result, "unknown")
+		return levels.OutcomeFailed, "still " + s.activeState + " after its stop job ended with result " + cmp.Or(result, "unknown")
 	case s.activeState == "failed":
 		return levels.OutcomeDone, why
 	default:
 		return levels.OutcomeDone, ""
 	}
-}
-
-func firstNonEmpty(texts ...string) string {
-	for _, text := range texts {
-		if text != "" {
-			return text
-		}
-	}
-
-	return ""
 }
 
 // failureReason explains the state of a unit that failed or waits for a restart. It returns "" if
@@ -143,10 +135,9 @@ func (s *session) typeProperties(ctx context.Context, name string, ofService ...
 	if iface == "Service" {
 		names = append(names, ofService...)
 	}
-	requests := make([]request, len(names))
-	for i, property := range names {
-		requests[i] = request{unitObject(name), propertiesGet, []any{systemdName + "." + iface, property}}
-	}
+	requests := lists.Map(names, func(property string) request {
+		return request{unitObject(name), propertiesGet, []any{systemdName + "." + iface, property}}
+	})
 	properties := map[string]dbus.Variant{}
 	for i, call := range s.callAll(ctx, requests) {
 		var v dbus.Variant

@@ -43,10 +43,5 @@ func monotonicOf(instant levels.Instant) monotonic {
 }
 
 func shift(instant levels.Instant, offset int64) monotonic {
-	nanos := int64(instant) - offset
-	if nanos < 0 {
-		return 0
-	}
-
-	return monotonic(nanos / nanosPerMicro)
+	return monotonic(max(int64(instant)-offset, 0) / nanosPerMicro)
 }

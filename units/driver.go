@@ -2,7 +2,6 @@ package units
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -12,6 +11,8 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -99,27 +100,18 @@ func (d *Driver) reportReload(active bool) {
 	case <-d.reloads:
 	default:
 	}
-	select {
-	case d.reloads <- active:
-	default:
-	}
+	async.Offer(d.reloads, active)
 }
 
 func (d *Driver) notifyChanged() {
-	select {
-	case d.changed <- struct{}{}:
-	default:
-	}
+	async.Wake(d.changed)
 }
 
 // subscribe requests all signals of PID 1. Without it, PID 1 reports only the jobs that this
 // connection requested, and not their dependencies.
 func (d *Driver) subscribe(ctx context.Context, s *session) error {
 	err := s.call(ctx, managerObject(), systemdManager+".Subscribe").Err
-	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == systemdName+".AlreadySubscribed" {
-		err = nil
-	}
-	if err != nil {
+	if err != nil && !isRemote(err, systemdName+".AlreadySubscribed") {
 		return fmt.Errorf("subscribe to systemd: %w", err)
 	}
 	d.notifyChanged()
@@ -207,20 +199,12 @@ func (d *Driver) Lost(ctx context.Context, expected []levels.Target) ([]levels.T
 	if err != nil {
 		return nil, fmt.Errorf("read level targets: %w", err)
 	}
-	listed := make([]string, len(expected))
-	for i, target := range expected {
-		listed[i] = TargetUnit(target)
-	}
-	states, err := s.readSummaries(ctx, listed)
+	states, err := s.readSummaries(ctx, lists.Map(expected, TargetUnit))
 	if err != nil {
 		return nil, fmt.Errorf("read level targets: %w", err)
 	}
-	var lost []levels.Target
-	for i, target := range expected {
-		if st := states[listed[i]]; st.down() || st.activeState == "deactivating" {
-			lost = append(lost, target)
-		}
-	}
 
-	return lost, nil
+	return lists.Filter(expected, func(target levels.Target) bool {
+		return states[TargetUnit(target)].down() || states[TargetUnit(target)].activeState == "deactivating"
+	}), nil
 }

@@ -138,11 +138,11 @@ func TestStartReportsEveryJobResult(t *testing.T) {
 // Method: the units in alphabetical order, with the results of their jobs.
 func TestCauseComesBeforeItsEffects(t *testing.T) {
 	t.Parallel()
-	w := &task{jobTracker: newJobTracker(), wake: make(chan struct{}, 1)}
-	w.jobTracker.open(w)
+	w := &task{driver: &Driver{jobs: newJobTracker()}, wake: make(chan struct{}, 1)}
+	w.driver.jobs.open(w)
 	parts := []*part{{unit: "monitor", job: 1}, {unit: "other"}, {unit: "resource", job: 2}}
-	w.jobTracker.removed(1, "monitor", "dependency")
-	w.jobTracker.removed(2, "resource", "failed")
+	w.driver.jobs.removed(1, "monitor", "dependency")
+	w.driver.jobs.removed(2, "resource", "failed")
 	slices.SortStableFunc(parts, w.compareCauses)
 	if got := parts[0].unit + " " + parts[1].unit + " " + parts[2].unit; got != "other resource monitor" {
 		t.Errorf("got %s", got)

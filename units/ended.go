@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -170,7 +171,7 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
 	}
-	ended, err := d.endedUnits(ctx, s, slices.Concat(units, subunits.all()))
+	ended, err := d.endedUnits(ctx, s, slices.Concat(units, allUnits(subunits)))
 	if err != nil {
 		return nil, err
 	}
@@ -303,7 +304,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 			return levels.OutcomeDone, "stopped on request: " + resultText(properties, s)
 		}
 
-		return levels.OutcomeFailed, firstNonEmpty(resultText(properties, s), "failed")
+		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
 	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
 	case isOneshot || len(s.triggeredBy) > 0:

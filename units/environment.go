@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -17,7 +18,7 @@ const roleEnvironment = "role.env"
 // SetEnvironment replaces the file from which units read their role. It does not write an unchanged file, and never syncs.
 // After an error the file is gone, so that no unit starts with outdated values.
 func (r RoleFiles) SetEnvironment(environment []string) error {
-	path, text := filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), roleEnvironment), environmentText(environment)
+	path, text := filepath.Join(cmp.Or(r.RunDir, names.RunDir), roleEnvironment), environmentText(environment)
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil
 	}

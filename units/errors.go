@@ -3,6 +3,8 @@ package units
 import (
 	"errors"
 	"fmt"
+
+	"github.com/godbus/dbus/v5"
 )
 
 // ErrNoBus says that the system bus or the service behind it did not answer in time. The result of
@@ -20,6 +22,12 @@ type UnitError struct {
 	Name string
 	// Message is the error text of systemd.
 	Message string
+}
+
+func newUnitError(unit string, reply error) *UnitError {
+	remote, _ := errors.AsType[dbus.Error](reply)
+
+	return &UnitError{Unit: unit, Name: remote.Name, Message: reply.Error()}
 }
 
 // Error returns the name of the unit and the error text of systemd.

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -102,8 +103,8 @@ func (f *fake) target(name string, members map[string]*fakeUnit) {
 
 func (f *fake) add(name string, unit *fakeUnit) {
 	unit.state.id = name
-	unit.state.loadState = firstNonEmpty(unit.state.loadState, "loaded")
-	unit.state.activeState = firstNonEmpty(unit.state.activeState, "inactive")
+	unit.state.loadState = cmp.Or(unit.state.loadState, "loaded")
+	unit.state.activeState = cmp.Or(unit.state.activeState, "inactive")
 	unit.state.conditionMet, unit.state.assertMet = true, true
 	f.units[name] = unit
 }
@@ -258,7 +259,7 @@ func (f *fake) property(path dbus.ObjectPath, args []any) ([]any, error) {
 
 		return []any{dbus.MakeVariant(f.loaded)}, nil
 	case "Result":
-		return []any{dbus.MakeVariant(firstNonEmpty(u.unitResult, "success"))}, nil
+		return []any{dbus.MakeVariant(cmp.Or(u.unitResult, "success"))}, nil
 	case "ExecMainExitTimestampMonotonic":
 		return []any{dbus.MakeVariant(uint64(u.state.activeExit))}, nil
 	case "ExecMainCode":
@@ -353,13 +354,13 @@ func (f *fake) end(job *fakeJob) {
 	result := "done"
 	switch {
 	case job.verb == "stop":
-		u.state.activeState, u.state.activeExit = firstNonEmpty(u.stopState, "inactive"), now
+		u.state.activeState, u.state.activeExit = cmp.Or(u.stopState, "inactive"), now
 	case u.result == "" || u.result == "done" || u.result == "failed":
 		u.state.inactiveExit = now
-		u.state.activeState, u.state.activeEnter = firstNonEmpty(u.after, "active"), now
-		result = firstNonEmpty(u.result, "done")
+		u.state.activeState, u.state.activeEnter = cmp.Or(u.after, "active"), now
+		result = cmp.Or(u.result, "done")
 	default: // the unit was not started
-		u.state.activeState, u.state.inactiveExit = firstNonEmpty(u.after, "inactive"), 0
+		u.state.activeState, u.state.inactiveExit = cmp.Or(u.after, "inactive"), 0
 		result = u.result
 	}
 	f.remove(job, result)

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 )
@@ -62,13 +62,9 @@ func (f Foreign) Reload(ctx context.Context) error {
 }
 
 func (f Foreign) hasUnit(ctx context.Context, patterns ...string) (bool, error) {
-	s, err := f.System.link.session(ctx)
-	if err != nil {
-		return false, err
-	}
 	var list [][]any
 	running := []string{"activating", "active", "deactivating"}
-	err = s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", running, patterns).Store(&list)
+	err := f.System.link.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", running, patterns).Store(&list)
 
 	return len(list) > 0, err
 }
@@ -89,12 +85,7 @@ func (f Foreign) Enqueue(ctx context.Context, unit, verb string) error {
 
 // RepeatHooks makes the hooks run the commands of their current state again. It fails on a node without hooks.
 func (f Foreign) RepeatHooks(ctx context.Context) error {
-	s, err := f.System.link.session(ctx)
-	if err != nil {
-		return err
-	}
-
-	return s.call(ctx, managerObject(), systemdManager+".KillUnit", names.HooksUnit, "main", int32(syscall.SIGUSR1)).Err
+	return f.System.link.call(ctx, managerObject(), systemdManager+".KillUnit", names.HooksUnit, "main", int32(syscall.SIGUSR1)).Err
 }
 
 // SetEnabled enables or disables a unit so that a power cut does not undo it.
@@ -110,11 +101,7 @@ func (f Foreign) SetEnabled(ctx context.Context, unit string, isEnabled bool) er
 	if err := s.call(ctx, managerObject(), systemdManager+method, args...).Err; err != nil {
 		return fmt.Errorf("%s %s: %w", verb, unit, err)
 	}
-	const dir = "/etc/systemd/system"
-	wants, _ := filepath.Glob(dir + "/*.wants") // the only error is a malformed pattern
-	for _, path := range slices.Concat(wants, []string{dir}) {
-		err = errors.Join(err, atomicfile.Sync(path))
-	}
+	wants, _ := filepath.Glob(systemFolder + "/*.wants") // the only error is a malformed pattern
 
-	return err
+	return errors.Join(lists.Map(append(wants, systemFolder), atomicfile.Sync)...)
 }

@@ -2,9 +2,11 @@ package units
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -80,7 +82,7 @@ func newOrderBuilder(ranges LevelRanges, installed *Installed) *orderBuilder {
 		if dropped[e] {
 			continue
 		}
-		if _, isTarget := ParseTargetUnit(e.later); isTarget {
+		if isLevelTarget(e.later) {
 			w.after[e.later] = append(w.after[e.later], e.earlier)
 		} else {
 			w.before[e.earlier] = append(w.before[e.earlier], e.later)
@@ -100,9 +102,7 @@ func (o *orderBuilder) wantedEdges() []edge {
 		below := map[string]bool{}
 		for _, earlier := range r.after {
 			targets = append(targets, edge{TargetUnit(earlier), unit})
-			for member := range wants[TargetUnit(earlier)] {
-				below[member] = true
-			}
+			maps.Copy(below, wants[TargetUnit(earlier)])
 		}
 		for _, member := range o.installed.Wanted[unit] {
 			below[member] = true
@@ -123,8 +123,7 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 			break
 		}
 		for _, member := range o.installed.Wanted[TargetUnit(later)] {
-			_, own := ParseTargetUnit(member)
-			if e := (edge{unit, member}); !own && !below[member] && !slices.Contains(out, e) {
+			if e := (edge{unit, member}); !isLevelTarget(member) && !below[member] && !slices.Contains(out, e) {
 				out = append(out, e)
 			}
 		}
@@ -174,29 +173,17 @@ func renderOrderTarget(service string, units []string) string {
 // renderLeave makes cssc-leave.service stop before any member, so that the agent can still invoke
 // the callbacks.
 func (o *orderBuilder) renderLeave() string {
-	members := map[string]struct{}{}
-	for _, listed := range o.installed.Wanted {
-		for _, name := range listed {
-			if _, own := ParseTargetUnit(name); !own && name != names.LeaveUnit {
-				members[name] = struct{}{}
-			}
-		}
-	}
+	members := lists.Filter(allUnits(o.installed.Wanted), func(name string) bool { return !isLevelTarget(name) && name != names.LeaveUnit })
 	var text strings.Builder
 	text.WriteString("# Made by cssc-generator: at shutdown this unit stops before all targets and members.\n[Unit]\n")
 	writeNames(&text, "After", o.targets())
-	writeNames(&text, "After", sortedUnits(members))
+	writeNames(&text, "After", members)
 
 	return text.String()
 }
 
 func (o *orderBuilder) targets() []string {
-	listed := make([]string, len(o.specs))
-	for i, r := range o.specs {
-		listed[i] = TargetUnit(r.target)
-	}
-
-	return listed
+	return lists.Map(o.specs, func(r targetSpec) string { return TargetUnit(r.target) })
 }
 
 // writeNames writes at most eight names on a line.
@@ -228,12 +215,9 @@ func (o *orderBuilder) findings() []Finding {
 				"; at shutdown systemd does not follow the levels here: move the unit to another level or remove its After=",
 		})
 	}
-	known := map[string]bool{}
-	for _, name := range o.targets() {
-		known[name] = true
-	}
+	known := o.targets()
 	for _, target := range sortedUnits(o.installed.Wanted) {
-		if !known[target] {
+		if !slices.Contains(known, target) {
 			parsed, _ := ParseTargetUnit(target)
 			out = append(out, Finding{
 				Kind: FindingLevel, Unit: strings.Join(o.installed.Wanted[target], " "),
@@ -247,7 +231,7 @@ func (o *orderBuilder) findings() []Finding {
 			"the order of %d units is not checked, only %d unit files are read: After= and Before= of the others may contradict the levels",
 			unread, maxUnitFiles)})
 	}
-	if count := o.countMasterUnits(); count > maxMasterMembers {
+	if count := len(sortedSet(slices.Concat(o.installed.masterUnits(o.specs)))); count > maxMasterMembers {
 		out = append(out, Finding{Kind: FindingLimit, Unit: names.GuardUnit, Text: fmt.Sprintf(
 			"the master has %d units with its targets, and the guard ends at most %d when a lease is lost: "+
 				"put some into a slice of the master, see cssc-units(7)", count, maxMasterMembers)})
@@ -262,19 +246,15 @@ func (o *orderBuilder) findings() []Finding {
 	return out
 }
 
-// countMasterUnits counts the targets of the master and their members.
-func (o *orderBuilder) countMasterUnits() int {
-	found := map[string]bool{}
-	for _, r := range o.specs {
+// masterUnits returns the targets of the master, and their members in sorted order.
+func (i *Installed) masterUnits(specs []targetSpec) (targets, members []string) {
+	for _, r := range specs {
 		if target := TargetUnit(r.target); isMasterTarget(target) {
-			found[target] = true
-			for _, member := range o.installed.Wanted[target] {
-				found[member] = true
-			}
+			targets, members = append(targets, target), append(members, i.Wanted[target]...)
 		}
 	}
 
-	return len(found)
+	return targets, sortedSet(members)
 }
 
 func describeTarget(target levels.Target) string { return target.Group + ":" + target.Level.String() }

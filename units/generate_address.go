@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -39,10 +40,9 @@ func addressVariables(all []Address, role string) string {
 
 		return text
 	}
-	words := make([]string, len(all))
-	for i, a := range all {
-		words[i] = addressunit.Member{IP: a.IP, Interface: a.Interface, Label: a.Label, MAC: a.MAC}.String()
-	}
+	words := lists.Map(all, func(a Address) string {
+		return addressunit.Member{IP: a.IP, Interface: a.Interface, Label: a.Label, MAC: a.MAC}.String()
+	})
 
 	return fmt.Sprintf("Environment=\"ADDRESSES=%s\" ROLE=%s\n", strings.Join(words, " "), role)
 }

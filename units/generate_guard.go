@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -27,20 +27,7 @@ const (
 // wants the guard. At shutdown the guard stops after all members of the master's targets. The keys
 // are paths as in [Generated].
 func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration) map[string]string {
-	targets := []string{}
-	members := map[string]struct{}{}
-	for _, r := range ranges.targetSpecs() {
-		if r.target.Group != levels.RoleMaster.String() {
-			continue
-		}
-		unit := TargetUnit(r.target)
-		targets = append(targets, unit)
-		for _, member := range installed.Wanted[unit] {
-			if mayKill(member) {
-				members[member] = struct{}{}
-			}
-		}
-	}
+	targets, members := installed.masterUnits(ranges.targetSpecs())
 	var guard strings.Builder
 	guard.WriteString("# Made by cssc-generator from " + names.ConfigFile + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
 	guard.WriteString("Wants=" + orderTarget(names.GuardUnit) + "\n")
@@ -48,7 +35,7 @@ func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration
 		max(lease/watchdogParts, shortestWatchdog).Milliseconds(), max(lease/abortParts, shortestAbort).Milliseconds())
 
 	return map[string]string{
-		orderTarget(names.GuardUnit):          renderOrderTarget(names.GuardUnit, append(targets, sortedUnits(members)...)),
+		orderTarget(names.GuardUnit):          renderOrderTarget(names.GuardUnit, append(targets, lists.Filter(members, mayKill)...)),
 		names.GuardUnit + ".d/" + guardDropIn: guard.String(),
 		names.AgentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + names.ConfigFile +
 			": this node may become master of a larger cluster.\n[Unit]\nWants=" + names.GuardUnit + "\nAfter=" + names.GuardUnit + "\n",

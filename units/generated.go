@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,14 +32,11 @@ func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 		}
 	}
 	for _, target := range sortedUnits(generated) {
-		for _, unit := range generated[target] {
-			if isGeneratedMember(unit) {
-				continue
-			}
+		for _, unit := range slices.DeleteFunc(generated[target], isGeneratedMember) {
 			lines = append(lines, target+" "+unit)
 		}
 	}
-	path := filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), generatedFile)
+	path := filepath.Join(cmp.Or(r.RunDir, names.RunDir), generatedFile)
 	before, err := readLines(path)
 	if err != nil || slices.Equal(before, lines) {
 		return false, err
@@ -64,7 +62,7 @@ func (i *Installed) addGenerated(root string) {
 	lines, _ := readLines(filepath.Join(root, names.RunDir, generatedFile))
 	for _, line := range lines {
 		target, unit, _ := strings.Cut(line, " ")
-		if _, ok := ParseTargetUnit(target); !ok && hasUnitType(unit) {
+		if !isLevelTarget(target) && hasUnitType(unit) {
 			i.tree.addSubunit(target, unit)
 		} else if hasUnitType(unit) && !slices.Contains(i.Wanted[target], unit) {
 			i.Wanted[target] = append(i.Wanted[target], unit)

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -96,9 +97,7 @@ func (g graph) addAcyclic(candidates []edge) (dropped []droppedEdge) {
 		trial.add(e)
 	}
 	if trial.cycle() == nil { // the usual case needs only one search
-		for _, e := range candidates {
-			g.add(e)
-		}
+		maps.Copy(g, trial)
 
 		return nil
 	}

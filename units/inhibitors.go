@@ -16,12 +16,8 @@ type inhibitor struct {
 // Inhibitors returns who forbids a shutdown now and why, such as a package manager at work. logind itself lets root
 // ignore them.
 func (s *System) Inhibitors(ctx context.Context) ([]string, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("ask logind who forbids a shutdown: %w", err)
-	}
 	var list []inhibitor
-	if err := session.call(ctx, loginObject(), loginManager+".ListInhibitors").Store(&list); err != nil {
+	if err := s.link.call(ctx, loginObject(), loginManager+".ListInhibitors").Store(&list); err != nil {
 		return nil, fmt.Errorf("ask logind who forbids a shutdown: %w", err)
 	}
 	var out []string

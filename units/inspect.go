@@ -2,7 +2,6 @@ package units
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -18,7 +18,6 @@ import (
 const (
 	timedateName = "org.freedesktop.timedate1"
 	timedatePath = "/org/freedesktop/timedate1"
-	propertiesOf = propertiesGet + "All"
 )
 
 // Properties are the D-Bus properties of one unit or of PID 1, by name. They are for display and
@@ -35,6 +34,12 @@ func (p Properties) Text(name string) string {
 // Span returns a time limit, or 0 if it is missing or infinite.
 func (p Properties) Span(name string) time.Duration {
 	usec, _ := p[name].(uint64)
+
+	return limitOf(usec)
+}
+
+// limitOf converts a time limit of systemd, and returns 0 for an infinite one.
+func limitOf(usec uint64) time.Duration {
 	if usec > math.MaxInt64/uint64(time.Microsecond) {
 		return 0
 	}
@@ -65,12 +70,8 @@ func (s *System) UnitProperties(ctx context.Context, name string) (Properties, e
 }
 
 func (s *System) properties(ctx context.Context, into Properties, of object, iface string) error {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return fmt.Errorf("read the systemd properties of %s: %w", of.path, err)
-	}
 	var reply map[string]dbus.Variant
-	if err := session.call(ctx, of, propertiesOf, iface).Store(&reply); err != nil {
+	if err := s.link.call(ctx, of, propertiesGetAll, iface).Store(&reply); err != nil {
 		return fmt.Errorf("read the systemd properties of %s: %w", of.path, err)
 	}
 	for name, value := range reply {
@@ -82,14 +83,9 @@ func (s *System) properties(ctx context.Context, into Properties, of object, ifa
 
 // EnabledState returns the same text as systemctl is-enabled, and "not-found" without a unit file.
 func (s *System) EnabledState(ctx context.Context, name string) (string, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return "", fmt.Errorf("read the unit file state of %s: %w", name, err)
-	}
 	var state string
-	err = session.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&state)
-	if remote, ok := errors.AsType[dbus.Error](err); ok &&
-		(remote.Name == busName+".Error.FileNotFound" || remote.Name == systemdName+".NoSuchUnit") {
+	err := s.link.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&state)
+	if isRemote(err, busName+".Error.FileNotFound", systemdName+".NoSuchUnit") {
 		return "not-found", nil
 	}
 	if err != nil {
@@ -107,12 +103,8 @@ type listedJob struct {
 }
 
 func (s *System) listJobs(ctx context.Context) ([]listedJob, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("list the jobs of systemd: %w", err)
-	}
 	var jobs []listedJob
-	if err := session.call(ctx, managerObject(), systemdManager+".ListJobs").Store(&jobs); err != nil {
+	if err := s.link.call(ctx, managerObject(), systemdManager+".ListJobs").Store(&jobs); err != nil {
 		return nil, fmt.Errorf("list the jobs of systemd: %w", err)
 	}
 
@@ -132,10 +124,7 @@ func (s *System) Jobs(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines := make([]string, len(jobs))
-	for i, job := range jobs {
-		lines[i] = fmt.Sprintf("%d %s %s %s", job.ID, job.Unit, job.Type, job.State)
-	}
+	lines := lists.Map(jobs, func(job listedJob) string { return fmt.Sprintf("%d %s %s %s", job.ID, job.Unit, job.Type, job.State) })
 	slices.Sort(lines)
 
 	return lines, nil
@@ -153,20 +142,16 @@ func (s *System) ClockSynchronized(ctx context.Context) (bool, error) {
 
 // Activatable reports whether a bus name has an owner or can be activated.
 func (s *System) Activatable(ctx context.Context, name string) (bool, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return false, fmt.Errorf("look up bus name %s: %w", name, err)
-	}
-	var owned, activatable []string
-	to := object{busName, busObject}
-	if err := session.call(ctx, to, busName+".ListNames").Store(&owned); err != nil {
-		return false, fmt.Errorf("look up bus name %s: %w", name, err)
-	}
-	if err := session.call(ctx, to, busName+".ListActivatableNames").Store(&activatable); err != nil {
-		return false, fmt.Errorf("look up bus name %s: %w", name, err)
+	var known []string
+	for _, method := range []string{".ListNames", ".ListActivatableNames"} {
+		var listed []string
+		if err := s.link.call(ctx, object{busName, busObject}, busName+method).Store(&listed); err != nil {
+			return false, fmt.Errorf("look up bus name %s: %w", name, err)
+		}
+		known = append(known, listed...)
 	}
 
-	return slices.Contains(owned, name) || slices.Contains(activatable, name), nil
+	return slices.Contains(known, name), nil
 }
 
 // Unstartable returns the units that systemd cannot start because of their files, with the reason and
@@ -191,9 +176,8 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 		return nil, fmt.Errorf("read units: %w", err)
 	}
 	found := s.readSummary(ctx, units)
-	states, err := s.readAll(ctx, slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
-		return found[unit] != nil && found[unit].loadState == "loaded"
-	}))
+	unloaded := lists.Filter(units, func(unit string) bool { return found[unit] == nil || found[unit].loadState != "loaded" })
+	states, err := s.readAll(ctx, unloaded)
 	if err != nil {
 		return nil, err
 	}

@@ -2,13 +2,15 @@ package units
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // maxResults bounds the stored job results. When it is reached, all are dropped; the outcome then
@@ -98,10 +100,7 @@ func (j *jobTracker) removed(job uint32, unit, result string) bool {
 	known := false
 	for w := range j.tasks {
 		known = known || w.target == unit
-		select {
-		case w.wake <- struct{}{}:
-		default:
-		}
+		async.Wake(w.wake)
 	}
 
 	return known
@@ -144,23 +143,14 @@ func (s *session) enqueued(ctx context.Context, unit string, call *dbus.Call) ([
 	err := call.Store(&first.ID, &first.Job, &first.Unit, &first.UnitPath, &first.Type, &others)
 	switch {
 	case err == nil:
-		jobs := make([]jobRef, 0, len(others)+1)
-		for _, job := range append([]jobInfo{first}, others...) {
-			jobs = append(jobs, jobRef{job.ID, job.Unit})
-		}
-
-		return jobs, nil
+		return lists.Map(append([]jobInfo{first}, others...), func(job jobInfo) jobRef { return jobRef{job.ID, job.Unit} }), nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case s.broken(err):
 		return nil, fmt.Errorf("%w: %w", errLost, err)
+	default:
+		return nil, newUnitError(unit, err)
 	}
-	remote, ok := errors.AsType[dbus.Error](err)
-	if !ok {
-		return nil, &UnitError{Unit: unit, Message: err.Error()}
-	}
-
-	return nil, &UnitError{Unit: unit, Name: remote.Name, Message: remote.Error()}
 }
 
 func (s *session) enqueue(ctx context.Context, unit, verb, mode string) ([]jobRef, error) {
@@ -171,3 +161,11 @@ func (s *session) enqueue(ctx context.Context, unit, verb, mode string) ([]jobRe
 
 // sortedUnits returns the sorted keys of a map.
 func sortedUnits[V any](set map[string]V) []string { return slices.Sorted(maps.Keys(set)) }
+
+// sortedSet returns the names sorted, each once.
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// allUnits returns the units in the values of a map, sorted and each once.
+func allUnits(byKey map[string][]string) []string {
+	return sortedSet(slices.Concat(slices.Collect(maps.Values(byKey))...))
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,14 +40,7 @@ type targetSpec struct {
 
 // targetSpecs returns the description of every target.
 func (l LevelRanges) targetSpecs() []targetSpec {
-	plain := func(names ...string) []levels.Target {
-		targets := make([]levels.Target, len(names))
-		for i, name := range names {
-			targets[i] = levels.PlainTarget(name)
-		}
-
-		return targets
-	}
+	nodeStates := []string{"ready", "spare", "offline"}
 	initTargets, targetsByRole := sequenceTargets(l[levels.Init], levels.Init), roleTargets(l.role())
 	var out []targetSpec
 	for _, sequence := range levels.Sequences() {
@@ -54,10 +48,9 @@ func (l LevelRanges) targetSpecs() []targetSpec {
 		for i, target := range targets {
 			r := targetSpec{target: target, after: targets[max(0, i-1):i], description: fmt.Sprintf("CSSC %s level %s", sequence, target.Level)}
 			if sequence == levels.Init {
-				r.later = append(r.later, targets[i+1:]...)
-				r.later = append(r.later, plain("ready", "spare", "offline")...)
-				r.later = append(r.later, roleFrom(targetsByRole, levels.RoleMaster, l[levels.Init], target.Level)...)
-				r.later = append(r.later, roleFrom(targetsByRole, levels.RoleVice, l[levels.Init], target.Level)...)
+				r.later = slices.Concat(targets[i+1:], lists.Map(nodeStates, levels.PlainTarget),
+					roleFrom(targetsByRole, levels.RoleMaster, l[levels.Init], target.Level),
+					roleFrom(targetsByRole, levels.RoleVice, l[levels.Init], target.Level))
 			}
 			out = append(out, r)
 		}
@@ -78,7 +71,7 @@ func (l LevelRanges) targetSpecs() []targetSpec {
 			description: fmt.Sprintf("CSSC %s role complete", role),
 		})
 	}
-	for _, name := range []string{"ready", "spare", "offline"} {
+	for _, name := range nodeStates {
 		out = append(out, targetSpec{
 			target: levels.PlainTarget(name), after: initTargets[len(initTargets)-1:],
 			description: "CSSC node is " + name,

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,9 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -41,23 +45,10 @@ type Options struct {
 }
 
 func (o Options) address() string {
-	if o.Address != "" {
-		return o.Address
-	}
-	if address := os.Getenv("DBUS_SYSTEM_BUS_ADDRESS"); address != "" {
-		return address
-	}
-
-	return defaultSocket
+	return cmp.Or(o.Address, os.Getenv("DBUS_SYSTEM_BUS_ADDRESS"), defaultSocket)
 }
 
-func (o Options) logger() *slog.Logger {
-	if o.Logger != nil {
-		return o.Logger
-	}
-
-	return slog.New(slog.DiscardHandler)
-}
+func (o Options) logger() *slog.Logger { return cmp.Or(o.Logger, slog.New(slog.DiscardHandler)) }
 
 // link keeps one private connection to the bus and replaces it when it breaks. run owns the
 // connection. Safe for concurrent use.
@@ -112,12 +103,10 @@ func (l *link) run(ctx context.Context) error {
 			l.set(nil, err)
 			log.WarnContext(ctx, "bus not reachable", slog.Any("error", err), slog.Duration("again_in", delay))
 		}
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, delay) {
 			return nil
-		case <-time.After(delay):
-			delay = min(2*delay, maxBackoff)
 		}
+		delay = min(2*delay, maxBackoff)
 	}
 }
 
@@ -161,11 +150,8 @@ func (l *link) session(ctx context.Context) (*session, error) {
 		select { // there is none, or run has not yet noticed that it ended
 		case <-ctx.Done():
 			_, _, cause := l.status()
-			if cause == nil {
-				cause = ctx.Err()
-			}
 
-			return nil, fmt.Errorf("%w: %w; still retrying, see systemctl status dbus.service", ErrNoBus, cause)
+			return nil, fmt.Errorf("%w: %w; still retrying, see systemctl status dbus.service", ErrNoBus, cmp.Or(cause, ctx.Err()))
 		case <-connected:
 		}
 	}
@@ -189,17 +175,14 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 		return nil, fmt.Errorf("connect to %s: %w", l.options.address(), err)
 	}
 	s := &session{callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), conn: conn, watch: watch}
-	if err := l.prepare(connCtx, s); err != nil {
+	if err = l.prepare(connCtx, s); err == nil && !timeout.Stop() {
+		err = fmt.Errorf("connect to %s: %w", s.address, context.DeadlineExceeded)
+	}
+	if err != nil {
 		cancel()
 		_ = conn.Close()
 
 		return nil, err
-	}
-	if !timeout.Stop() {
-		cancel()
-		_ = conn.Close()
-
-		return nil, fmt.Errorf("connect to %s: %w", l.options.address(), context.DeadlineExceeded)
 	}
 
 	return s, nil
@@ -239,6 +222,23 @@ func (s *session) call(ctx context.Context, to object, method string, args ...an
 	return s.conn.Object(to.destination, to.path).CallWithContext(ctx, method, 0, args...)
 }
 
+// call is session.call on the current connection, for which it waits.
+func (l *link) call(ctx context.Context, to object, method string, args ...any) *dbus.Call {
+	s, err := l.session(ctx)
+	if err != nil {
+		return &dbus.Call{Err: err}
+	}
+
+	return s.call(ctx, to, method, args...)
+}
+
+// isRemote reports whether err is a D-Bus error with one of the names.
+func isRemote(err error, names ...string) bool {
+	remote, ok := errors.AsType[dbus.Error](err)
+
+	return ok && slices.Contains(names, remote.Name)
+}
+
 // request is one method call for callAll.
 type request struct {
 	to     object
@@ -260,26 +260,20 @@ func (s *session) callAll(ctx context.Context, requests []request) []*dbus.Call 
 func (s *session) callBatch(ctx context.Context, requests []request) []*dbus.Call {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	calls := make([]*dbus.Call, len(requests))
 	select {
 	case s.callSlots <- struct{}{}:
 		defer func() { <-s.callSlots }()
 	case <-ctx.Done():
-		for i := range calls {
-			calls[i] = &dbus.Call{Err: ctx.Err()}
-		}
+		return slices.Repeat([]*dbus.Call{{Err: ctx.Err()}}, len(requests))
+	}
+	calls := lists.Map(requests, func(r request) *dbus.Call { return s.begin(ctx, r) })
 
-		return calls
-	}
-	for i, r := range requests {
-		calls[i] = s.conn.Object(r.to.destination, r.to.path).
-			GoWithContext(ctx, r.method, 0, make(chan *dbus.Call, 1), r.args...)
-	}
-	for i, call := range calls {
-		calls[i] = <-call.Done
-	}
+	return lists.Map(calls, func(call *dbus.Call) *dbus.Call { return <-call.Done })
+}
 
-	return calls
+// begin sends a request and does not wait for the reply.
+func (s *session) begin(ctx context.Context, r request) *dbus.Call {
+	return s.conn.Object(r.to.destination, r.to.path).GoWithContext(ctx, r.method, 0, make(chan *dbus.Call, 1), r.args...)
 }
 
 // broken reports whether err comes from the connection or a missing reply. The result of the
@@ -291,17 +285,9 @@ func (s *session) broken(err error) bool {
 	if _, failed := errors.AsType[*net.OpError](err); failed { // a write can fail before the connection counts as closed
 		return true
 	}
-	remote, ok := errors.AsType[dbus.Error](err)
-	if !ok {
-		return false
-	}
-	switch remote.Name {
-	case busName + ".Error.NoReply", busName + ".Error.Disconnected",
-		busName + ".Error.NameHasNoOwner", busName + ".Error.ServiceUnknown":
-		return true
-	default:
-		return false
-	}
+
+	return isRemote(err, busName+".Error.NoReply", busName+".Error.Disconnected", busName+".Error.NameHasNoOwner",
+		busName+".Error.ServiceUnknown")
 }
 
 // watcher is the signal handler of one connection. It passes on only the signals that the owner of
@@ -352,9 +338,6 @@ func (w *watcher) ownerChanged(signal *dbus.Signal) {
 	w.owner, w.ownerFromSignal = after, true
 	w.mu.Unlock()
 	if after != "" {
-		select {
-		case w.ownerChangedSignal <- struct{}{}:
-		default:
-		}
+		async.Wake(w.ownerChangedSignal)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -26,9 +27,9 @@ func (l Listed) open(root string, path []string) *tree {
 	for _, entry := range l.Entries {
 		unit, target := t.canonical(entry.Unit), TargetUnit(entry.Target)
 		if !l.IsWitness || t.loadState(unit) == "loaded" {
-			t.listed[target] = appendNew(t.listed[target], unit)
+			t.listed[target] = lists.AppendNew(t.listed[target], unit)
 		} else {
-			t.absent[target] = appendNew(t.absent[target], unit)
+			t.absent[target] = lists.AppendNew(t.absent[target], unit)
 		}
 	}
 
@@ -65,14 +66,14 @@ func (l Listed) Generate(root string) (files map[string]string, masks []string) 
 	for member, ways := range t.findStarters().found {
 		for _, way := range ways {
 			if t.isMaskedByGenerator(member, way) {
-				masks = appendNew(masks, linkName(way.path))
+				masks = lists.AppendNew(masks, linkName(way.path))
 			}
 		}
 	}
 	for _, entry := range l.Entries {
 		if !t.has(entry.Unit) {
 			for _, target := range bootTargets() {
-				masks = appendNew(masks, target+".wants/"+entry.Unit)
+				masks = lists.AppendNew(masks, target+".wants/"+entry.Unit)
 			}
 		}
 	}
@@ -153,12 +154,8 @@ func isEmptyFile(path string) bool {
 
 // listedFindings reports the listed units that the node cannot start, and those that also have another role.
 func (t *tree) listedFindings() []Finding {
-	var all []string
-	for _, units := range t.listed {
-		all = append(all, units...)
-	}
 	var out []Finding
-	for _, unit := range slices.Compact(slices.Sorted(slices.Values(all))) {
+	for _, unit := range allUnits(t.listed) {
 		if obstacle := obstacleOf(&state{id: unit, loadState: t.loadState(unit)}); obstacle != "" {
 			out = append(out, Finding{Kind: FindingMissing, Unit: unit, Text: "a [[service]] lists it, but " + obstacle})
 		}

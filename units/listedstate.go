@@ -79,7 +79,7 @@ func (t *tree) enabledUnits() map[string]bool {
 	enabled := map[string]bool{}
 	for folder := range t.folders {
 		owner := folder[:strings.LastIndexByte(folder, '.')]
-		if _, own := ParseTargetUnit(owner); own || strings.HasSuffix(folder, ".d") {
+		if isLevelTarget(owner) || strings.HasSuffix(folder, ".d") {
 			continue
 		}
 		for name, path := range t.listing(folder) {

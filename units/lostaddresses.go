@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -95,9 +96,7 @@ func (d *Driver) awaitHolder(ctx context.Context, s *session) (bool, error) {
 
 			return runs, nil
 		}
-		select {
-		case <-time.After(holderPollInterval):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, holderPollInterval) {
 			return false, fmt.Errorf("wait for %s: %w", addressunit.Holder, ctx.Err())
 		}
 	}

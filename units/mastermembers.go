@@ -186,11 +186,7 @@ func isMasterTarget(name string) bool {
 
 // mayKill reports whether the guard may kill a unit. Units of cssc are excluded, and the slices of the
 // system, because they contain units of every role.
-func mayKill(name string) bool {
-	_, own := ParseTargetUnit(name)
-
-	return !own && name != names.AgentUnit && name != names.LeaveUnit && name != names.GuardUnit && !isSystemSlice(name)
-}
+func mayKill(name string) bool { return !isOwnUnit(name) && !isSystemSlice(name) }
 
 // isSystemSlice reports whether systemd puts units of all kinds into the slice, such as those of a template.
 func isSystemSlice(name string) bool {
@@ -281,21 +277,13 @@ func (s *session) processes(ctx context.Context, listed []string) (map[string]pr
 // hasProcesses reports whether units of this type have processes that serve. The only ones of a mount and a swap are the
 // commands that start and stop it.
 func hasProcesses(name string) bool {
-	switch unitType(name) {
-	case "target", "timer", "path", "device", "automount", "mount", "swap":
-		return false
-	default:
-		return true
-	}
+	return !slices.Contains([]string{"target", "timer", "path", "device", "automount", "mount", "swap"}, unitType(name))
 }
 
 // callValue returns the value of a property, or zero if the unit's type does not have it.
 func callValue[T any](call *dbus.Call) T {
 	var v dbus.Variant
-	var zero T
-	if call.Err != nil || call.Store(&v) != nil {
-		return zero
-	}
+	_ = call.Store(&v) // after an error, v has no value
 	value, _ := v.Value().(T)
 
 	return value

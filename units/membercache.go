@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -177,13 +178,8 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 func (s *session) targetUnits(ctx context.Context) ([]string, error) {
 	s.readSummary(ctx, []string{names.AgentUnit})
 	listed, err := s.loadedUnits(ctx, []string{names.UnitPrefix + "*" + targetSuffix})
-	listed = slices.DeleteFunc(listed, func(name string) bool {
-		_, ok := ParseTargetUnit(name)
 
-		return !ok
-	})
-
-	return listed, err
+	return lists.Filter(listed, isLevelTarget), err
 }
 
 func (s *session) allMembers(ctx context.Context) (map[levels.Target][]string, error) {

@@ -32,6 +32,17 @@ func ParseTargetUnit(name string) (target levels.Target, ok bool) {
 	return target, err == nil
 }
 
+func isLevelTarget(name string) bool {
+	_, ok := ParseTargetUnit(name)
+
+	return ok
+}
+
+// isOwnUnit reports whether a unit is a level target or one of the services that run them.
+func isOwnUnit(name string) bool {
+	return isLevelTarget(name) || name == names.AgentUnit || name == names.LeaveUnit || name == names.GuardUnit
+}
+
 // UnitName converts user input to a unit name like systemctl does. A path becomes a mount or device
 // unit, a name without a type becomes a service, and invalid characters are escaped. It returns
 // levels.ErrInvalid if the result is no unit name.

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,7 +15,7 @@ import (
 // SetNonlocalBind lets programs bind addresses of the family, "ipv4" or "ipv6", that the node does not have, or ends that. It leaves
 // the setting alone if an administrator has enabled it. It may be repeated, also by the next agent.
 func (r RoleFiles) SetNonlocalBind(family string, isAllowed bool) error {
-	setting, marker := nonlocalBindPath(r.Root, family), nonlocalBindMarker(firstNonEmpty(r.RunDir, names.RunDir), family)
+	setting, marker := nonlocalBindPath(r.Root, family), nonlocalBindMarker(cmp.Or(r.RunDir, names.RunDir), family)
 	change := restoreSetting
 	if isAllowed {
 		change = enableSetting
@@ -27,7 +28,7 @@ func (r RoleFiles) SetNonlocalBind(family string, isAllowed bool) error {
 }
 
 func nonlocalBindPath(root, family string) string {
-	return filepath.Join(firstNonEmpty(root, "/"), "proc/sys/net", family, "ip_nonlocal_bind")
+	return filepath.Join(cmp.Or(root, "/"), "proc/sys/net", family, "ip_nonlocal_bind")
 }
 
 // nonlocalBindMarker returns the file that exists while the setting may differ from the administrator's.

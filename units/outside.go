@@ -50,12 +50,10 @@ func (i *Installed) outsideStarts() []Finding {
 
 // outsideCommand returns the first such command of a unit, or "".
 func (t *tree) outsideCommand(name string) string {
-	for _, path := range t.unitPaths(name) {
-		for _, option := range t.read(path) {
-			isSplit := strings.Contains(option.Value, "--cgroups=split") || strings.Contains(option.Value, "--cgroups=disabled")
-			if match := outsideCommand.FindStringSubmatch(option.Value); match != nil && !isSplit && strings.HasPrefix(option.Name, "ExecStart") {
-				return match[1]
-			}
+	for _, option := range t.options(name) {
+		isSplit := strings.Contains(option.Value, "--cgroups=split") || strings.Contains(option.Value, "--cgroups=disabled")
+		if match := outsideCommand.FindStringSubmatch(option.Value); match != nil && !isSplit && strings.HasPrefix(option.Name, "ExecStart") {
+			return match[1]
 		}
 	}
 

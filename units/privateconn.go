@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -69,10 +72,7 @@ func (p *PrivateConn) DeliverSignal(_, _ string, signal *dbus.Signal) {
 	default:
 		return
 	}
-	select {
-	case p.changed <- struct{}{}:
-	default:
-	}
+	async.Wake(p.changed)
 }
 
 // Connect connects in advance, so that the next request need not wait for a connection.
@@ -206,11 +206,7 @@ func (p *PrivateConn) send(ctx context.Context, units []string, newRequest func(
 		return err
 	}
 	open, done := context.WithTimeout(context.WithoutCancel(ctx), answerLimit)
-	calls := make([]*dbus.Call, len(units))
-	for i, unit := range units {
-		r := newRequest(unit)
-		calls[i] = s.conn.Object(r.to.destination, r.to.path).GoWithContext(open, r.method, 0, make(chan *dbus.Call, 1), r.args...)
-	}
+	calls := lists.Map(units, func(unit string) *dbus.Call { return s.begin(open, newRequest(unit)) })
 	go p.readReplies(units, calls, done)
 	if s.conn.Context().Err() != nil {
 		p.Close()
@@ -226,15 +222,9 @@ func (p *PrivateConn) readReplies(units []string, calls []*dbus.Call, done func(
 	defer done()
 	for i, call := range calls {
 		<-call.Done
-		remote, ok := errors.AsType[dbus.Error](call.Err)
-		switch {
-		case call.Err == nil:
-		case ok && remote.Name == systemdName+".NoSuchUnit": // a unit that is not loaded has no processes
-		case ok && remote.Name == busName+".Error.NotSupported": // units such as targets have no processes
-		case ok:
-			p.refused.Store(&UnitError{Unit: units[i], Name: remote.Name, Message: remote.Error()})
-		default:
-			p.refused.Store(&UnitError{Unit: units[i], Message: call.Err.Error()})
+		// A unit that is not loaded has no processes, nor has one such as a target.
+		if call.Err != nil && !isRemote(call.Err, systemdName+".NoSuchUnit", busName+".Error.NotSupported") {
+			p.refused.Store(newUnitError(units[i], call.Err))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
@@ -31,7 +34,7 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 	if err != nil {
 		return false, "", err
 	}
-	own, unit := names.ResourcePrefix+name+".service", names.ProbePrefix+name+".service"
+	own, unit := resourceUnit(name), names.ProbePrefix+name+".service"
 	states, err := s.readSummaries(ctx, []string{own, unit})
 	if err != nil || !states[own].inactive() || states[unit].loadState == "masked" {
 		return false, "", err
@@ -53,9 +56,11 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 	case "active", "unknown":
 		return true, reason, nil
 	default:
-		return false, "", errors.New(firstNonEmpty(reason, "no result; see: journalctl -u "+shell.Quote(unit)))
+		return false, "", errors.New(cmp.Or(reason, "no result; see: journalctl -u "+shell.Quote(unit)))
 	}
 }
+
+func resourceUnit(name string) string { return names.ResourcePrefix + name + ".service" }
 
 // StartedResources returns those of the resources whose units are starting, active or stopping.
 func (d *Driver) StartedResources(ctx context.Context, listed []string) ([]string, error) {
@@ -63,22 +68,12 @@ func (d *Driver) StartedResources(ctx context.Context, listed []string) ([]strin
 	if err != nil {
 		return nil, err
 	}
-	units := make([]string, len(listed))
-	for i, name := range listed {
-		units[i] = names.ResourcePrefix + name + ".service"
-	}
-	states, err := s.readSummaries(ctx, units)
+	states, err := s.readSummaries(ctx, lists.Map(listed, resourceUnit))
 	if err != nil {
 		return nil, err
 	}
-	var started []string
-	for i, unit := range units {
-		if !states[unit].inactive() {
-			started = append(started, listed[i])
-		}
-	}
 
-	return started, nil
+	return lists.Filter(listed, func(name string) bool { return !states[resourceUnit(name)].inactive() }), nil
 }
 
 // runOnce starts a oneshot service and waits for its end. It polls, because the driver does not report the jobs of others
@@ -88,9 +83,7 @@ func (s *session) runOnce(ctx context.Context, unit string) error {
 		return err
 	}
 	for interval := minProbePoll; ; interval = min(interval+interval/8, maxProbePoll) {
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, interval) {
 			return fmt.Errorf("wait for %s: %w", unit, context.Cause(ctx))
 		}
 		if states, err := s.readSummaries(ctx, []string{unit}); err != nil || states[unit].down() {

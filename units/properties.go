@@ -2,7 +2,6 @@ package units
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -21,7 +20,7 @@ func (d *Driver) Reload(ctx context.Context) error {
 // a soft reboot. counted is false before systemd 256, which does not count them.
 func (s *System) SoftReboots(ctx context.Context) (count uint32, counted bool, err error) {
 	count, err = systemdProperty[uint32](ctx, s, managerObject(), systemdManager, "SoftRebootsCount")
-	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == busName+".Error.UnknownProperty" {
+	if isRemote(err, busName+".Error.UnknownProperty") {
 		return 0, false, nil
 	}
 
@@ -71,11 +70,8 @@ func (s *System) Running(ctx context.Context, service string) (bool, error) {
 // StopTimeout returns the loaded TimeoutStopSec= of a service, or 0 if there is no limit.
 func (s *System) StopTimeout(ctx context.Context, service string) (time.Duration, error) {
 	usec, err := systemdProperty[uint64](ctx, s, unitObject(service), systemdName+".Service", "TimeoutStopUSec")
-	if usec > math.MaxInt64/uint64(time.Microsecond) {
-		return 0, err
-	}
 
-	return time.Duration(usec) * time.Microsecond, err
+	return limitOf(usec), err
 }
 
 func systemdProperty[T any](ctx context.Context, s *System, of object, iface, name string) (T, error) {

@@ -1,13 +1,15 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 // Restart restarts a unit as "systemctl try-restart" does, together with the units that depend on it, and returns when it is active
@@ -29,7 +31,7 @@ func (d *Driver) Restart(ctx context.Context, unit string) error {
 		if !st.active() {
 			subject := map[bool]string{true: "it", false: name}[name == unit]
 
-			return fmt.Errorf("%s has not started again: %s", subject, firstNonEmpty(s.failureReason(ctx, name, st), st.activeState))
+			return fmt.Errorf("%s has not started again: %s", subject, cmp.Or(s.failureReason(ctx, name, st), st.activeState))
 		}
 	}
 
@@ -90,7 +92,7 @@ func (d *Driver) ReloadUnit(ctx context.Context, service string) (failure string
 		return "", err
 	}
 
-	return firstNonEmpty(fmt.Sprint(text.Value()), fmt.Sprint(result.Value())), nil
+	return cmp.Or(fmt.Sprint(text.Value()), fmt.Sprint(result.Value())), nil
 }
 
 func (d *Driver) awaitNoJob(ctx context.Context, s *session, unit string) (*state, error) {
@@ -98,9 +100,7 @@ func (d *Driver) awaitNoJob(ctx context.Context, s *session, unit string) (*stat
 		if st, err := s.read(ctx, unit); err != nil || st.job == 0 {
 			return st, err
 		}
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, delay) {
 			return nil, context.Cause(ctx)
 		}
 	}

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -52,7 +53,7 @@ func (h *restartHistory) observe(st *state) {
 // classify returns the outcome of a unit that systemd keeps restarting: failed in a loop, waiting until it is active again, and
 // otherwise done. If validFor is not 0, the outcome changes after that time.
 func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outcome, reason string, validFor time.Duration) {
-	why := firstNonEmpty(h.why, "it exits")
+	why := cmp.Or(h.why, "it exits")
 	if st.active() && h.exits >= loopExits {
 		validFor = min(max(2*h.runTime, minRecoveryTime), stableRunTime) - now.since(st.activeEnter)
 	}
@@ -133,7 +134,7 @@ func (w *restartWatch) classify(states map[string]*state, reasons map[string]str
 			continue
 		}
 		h.observe(st)
-		h.why = firstNonEmpty(reasons[unit], h.why)
+		h.why = cmp.Or(reasons[unit], h.why)
 		outcome, reason, validFor := h.classify(st, now)
 		if outcome != levels.OutcomeDone {
 			members = append(members, levels.Member{Unit: unit, Outcome: outcome, Reason: reason})

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,7 +32,7 @@ type RoleFiles struct {
 }
 
 func (r RoleFiles) folder() string {
-	return filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), roleFolder)
+	return filepath.Join(cmp.Or(r.RunDir, names.RunDir), roleFolder)
 }
 
 // Create creates the directory of the files. It reports whether the directory is new: the generator

@@ -34,11 +34,9 @@ func (l Listed) RoleMounts(root string) []RoleMount {
 
 func (t *tree) roleMount(name string) RoleMount {
 	settings := map[string]string{}
-	for _, path := range t.unitPaths(name) {
-		for _, option := range t.read(path) {
-			if option.Section == "Mount" {
-				settings[option.Name] = option.Value
-			}
+	for _, option := range t.options(name) {
+		if option.Section == "Mount" {
+			settings[option.Name] = option.Value
 		}
 	}
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -63,7 +64,7 @@ func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 		queue = append(queue, found.Wanted[target]...)
 	}
 	for _, name := range queue[1:] {
-		if _, own := ParseTargetUnit(name); !own && !t.has(name) && !found.generated[name] && t.listedAt(name) == nil {
+		if !isLevelTarget(name) && !t.has(name) && !found.generated[name] && t.listedAt(name) == nil {
 			found.Missing = append(found.Missing, name)
 		}
 	}
@@ -78,7 +79,7 @@ func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 	for len(queue) > 0 {
 		name := queue[0]
 		queue = queue[1:]
-		if _, own := ParseTargetUnit(name); own || seen[name] {
+		if isLevelTarget(name) || seen[name] {
 			continue
 		}
 		seen[name] = true
@@ -90,11 +91,9 @@ func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 		queue = append(queue, found.read(name)...)
 	}
 	for name := range found.Before {
-		slices.Sort(found.Before[name])
-		found.Before[name] = slices.Compact(found.Before[name])
+		found.Before[name] = sortedSet(found.Before[name])
 	}
-	slices.Sort(found.Missing)
-	found.Missing = slices.Compact(found.Missing)
+	found.Missing = sortedSet(found.Missing)
 
 	return found
 }
@@ -116,13 +115,12 @@ func (t *tree) levelTargets() []string {
 	targets := sortedUnits(t.listed)
 	for folder := range t.folders {
 		target := strings.TrimSuffix(folder, filepath.Ext(folder))
-		if _, ok := ParseTargetUnit(target); ok {
+		if isLevelTarget(target) {
 			targets = append(targets, target)
 		}
 	}
-	slices.Sort(targets)
 
-	return slices.Compact(targets)
+	return sortedSet(targets)
 }
 
 func (i *Installed) order(earlier, later string) {
@@ -146,19 +144,16 @@ func (i *Installed) read(name string) []string {
 			after = append(after, i.tree.wanted(name)...)
 		}
 	}
-	var next []string
-	for _, earlier := range after {
-		earlier = i.tree.canonical(earlier)
-		i.order(earlier, name)
-		next = append(next, earlier)
+	earlier, later := lists.Map(after, i.tree.canonical), lists.Map(file.before, i.tree.canonical)
+	for _, other := range earlier {
+		i.order(other, name)
 	}
-	for _, later := range file.before {
-		later = i.tree.canonical(later)
-		i.order(name, later)
-		next = append(next, later)
+	for _, other := range later {
+		i.order(name, other)
 	}
+
 	// systemd ignores After= and Before= of units that are not installed.
-	return slices.DeleteFunc(next, func(unit string) bool { return !i.tree.has(unit) })
+	return lists.Filter(append(earlier, later...), i.tree.has)
 }
 
 // tree is a listing of the unit search path.
@@ -225,11 +220,9 @@ func openTree(root string, path []string) *tree {
 	return t
 }
 
-func (t *tree) folderNames() []string { return sortedUnits(t.folders) }
-
 // wanted returns the units that a target wants or requires, sorted.
 func (t *tree) wanted(target string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(append(t.wantedByFiles(target), t.listed[target]...))))
+	return sortedSet(append(t.wantedByFiles(target), t.listed[target]...))
 }
 
 // wantedByFiles returns the units that a target wants or requires by links or by drop-ins.
@@ -242,8 +235,7 @@ func (t *tree) wantedByFiles(target string) []string {
 			}
 		}
 	}
-	lines, _ := t.lines(target)
-	for _, name := range lines.wants {
+	for _, name := range t.unit(target).wants {
 		found[t.canonical(name)] = struct{}{}
 	}
 
@@ -329,21 +321,17 @@ type unitFile struct {
 	wants      []string
 }
 
+// unit reads a unit's file and its drop-ins.
 func (t *tree) unit(name string) unitFile {
-	file, ok := t.lines(name)
-	file.exists = ok
+	file := unitFile{exists: t.has(name)}
+	file.add(t.options(name))
 
 	return file
 }
 
-// lines reads a unit's file and its drop-ins. ok is false if the unit has no file.
-func (t *tree) lines(name string) (file unitFile, ok bool) {
-	_, ok = t.path(name)
-	for _, path := range t.unitPaths(name) {
-		file.add(t.read(path))
-	}
-
-	return file, ok
+// options returns the options of a unit's file and of its drop-ins, in the order in which systemd reads them.
+func (t *tree) options(name string) []*unit.UnitOption {
+	return slices.Concat(lists.Map(t.unitPaths(name), t.read)...)
 }
 
 // unitPaths returns the paths of a unit's file and of its drop-ins, in the order in which systemd

@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,7 +28,7 @@ func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report fun
 	if action.Resume {
 		w.since = monotonicOf(action.Since)
 	}
-	start := starting{task: w, readTargets: d.readTargets, cache: &d.memberCache, resume: action.Resume, lasting: !action.Target.Momentary()}
+	start := starting{task: w, resume: action.Resume, lasting: !action.Target.Momentary()}
 
 	return d.runAttempts(ctx, w, start.attempt)
 }
@@ -35,8 +36,6 @@ func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report fun
 // starting is a task that starts units.
 type starting struct {
 	*task
-	readTargets func(ctx context.Context, s *session, names ...string) (map[string]*state, error)
-	cache       *memberCache
 	// resume is set as soon as an earlier attempt may have requested a job.
 	resume  bool
 	lasting bool
@@ -51,7 +50,7 @@ func (w *starting) attempt(ctx context.Context, s *session) error {
 		err = w.requestRead(ctx, s)
 	}
 	if err == nil && w.lasting { // after the request, so that no service waits for it
-		w.subunits, err = w.readSubunits(ctx, s, w.openUnits())
+		w.subunits, err = w.driver.readSubunits(ctx, s, w.openUnits())
 	}
 	if err != nil {
 		return err
@@ -67,8 +66,8 @@ func (w *starting) attempt(ctx context.Context, s *session) error {
 // request. It returns false if it has changed nothing.
 func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool, err error) {
 	target, _ := ParseTargetUnit(w.target)
-	all, stored := w.cache.lookup()
-	version := w.cache.begin(s)
+	all, stored := w.driver.memberCache.lookup()
+	version := w.driver.memberCache.begin(s)
 	if w.resume || len(w.only) > 0 || all == nil || version.changes != stored.changes || version.conn != stored.conn {
 		return false, nil
 	}
@@ -118,13 +117,11 @@ func (w *starting) requestRead(ctx context.Context, s *session) error {
 		w.addParts(target.members())
 	}
 	if w.resume {
-		err = w.requestMissing(ctx, s, target)
-	} else {
-		w.resume = true // the next attempt must not repeat a request
-		err = w.request(ctx, s, w.wanted())
+		return w.requestMissing(ctx, s, target)
 	}
+	w.resume = true // the next attempt must not repeat a request
 
-	return err
+	return w.request(ctx, s, w.wanted())
 }
 
 // readTarget reads the target. Only a resumed task needs its time stamps.
@@ -132,7 +129,7 @@ func (w *starting) readTarget(ctx context.Context, s *session) (*state, error) {
 	if w.resume {
 		return s.read(ctx, w.target)
 	}
-	states, err := w.readTargets(ctx, s, w.target)
+	states, err := w.driver.readTargets(ctx, s, w.target)
 
 	return states[w.target], err
 }
@@ -190,10 +187,7 @@ func (s *session) resetStartLimits(units []string) {
 // enqueueJobs requests jobs in one mode. It returns the units whose job conflicts with an existing
 // one, which happens only in mode "fail".
 func (w *starting) enqueueJobs(ctx context.Context, s *session, units []string, mode string) (conflicting []string, err error) {
-	requests := make([]request, len(units))
-	for i, unit := range units {
-		requests[i] = enqueueRequest(unit, "start", mode)
-	}
+	requests := lists.Map(units, func(unit string) request { return enqueueRequest(unit, "start", mode) })
 	for i, call := range s.callAll(ctx, requests) {
 		jobs, err := s.enqueued(ctx, units[i], call)
 		refusal, refused := errors.AsType[*UnitError](err)
@@ -220,11 +214,8 @@ const errDestructive = systemdName + ".TransactionIsDestructive"
 // shuttingDown reports whether shutdown.target is active or has a job.
 func (s *session) shuttingDown(ctx context.Context) (bool, error) {
 	st, err := s.read(ctx, "shutdown.target")
-	if err != nil {
-		return false, err
-	}
 
-	return !st.down(), nil
+	return err == nil && !st.down(), err
 }
 
 // finishRefused finishes the parts of a unit for which PID 1 refused the job. It refuses the whole target if a member
@@ -298,7 +289,9 @@ func inStartOrder(parts []*part, states map[string]*state) []string {
 // started since then, all members were requested. Otherwise each member's time stamps count.
 func (w *starting) requestMissing(ctx context.Context, s *session, target *state) error {
 	if len(w.only) == 0 && (target.job != 0 || target.inactiveExit >= w.since) {
-		w.awaitTargetJob(target)
+		if target.job != 0 {
+			w.addTarget(target.job)
+		}
 
 		return nil
 	}
@@ -317,14 +310,6 @@ func (w *starting) requestMissing(ctx context.Context, s *session, target *state
 	}
 
 	return w.request(ctx, s, missing)
-}
-
-// awaitTargetJob waits for the existing job of the target.
-func (w *starting) awaitTargetJob(target *state) {
-	if target.job == 0 {
-		return
-	}
-	w.addTarget(target.job)
 }
 
 func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, result string) {
@@ -358,7 +343,7 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 func (w *starting) activateTarget(ctx context.Context, s *session) error {
 	allStarted := !slices.ContainsFunc(w.parts, func(p *part) bool { return p.member.Outcome == levels.OutcomeFailed })
 	targetStarted := slices.ContainsFunc(w.parts, func(p *part) bool {
-		result, _ := w.jobTracker.result(p.job)
+		result, _ := w.driver.jobs.result(p.job)
 
 		return p.isTarget && result == "done"
 	})

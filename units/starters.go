@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -57,27 +58,19 @@ func findStarters(root string) *startSearch {
 
 func (t *tree) findStarters() *startSearch {
 	s := &startSearch{tree: t, targets: map[string][]levels.Target{}, found: map[string][]starter{}}
-	roots := map[string]struct{}{}
-	for name := range t.files {
-		roots[name] = struct{}{}
-	}
-	for _, folder := range t.folderNames() {
-		roots[strings.TrimSuffix(folder, filepath.Ext(folder))] = struct{}{}
-	}
-	for target := range t.listed {
-		roots[target] = struct{}{}
+	roots := slices.Concat(sortedUnits(t.files), sortedUnits(t.listed))
+	for folder := range t.folders {
+		roots = append(roots, strings.TrimSuffix(folder, filepath.Ext(folder)))
 	}
 	var atBoot []string
 	members := map[levels.Target][]string{}
-	for _, name := range sortedUnits(roots) {
+	for _, name := range sortedSet(roots) {
 		target, own := ParseTargetUnit(name)
 		switch {
 		case own:
 			members[target] = t.wanted(name)
 			for _, member := range members[target] {
-				if !slices.Contains(s.targets[member], target) {
-					s.targets[member] = append(s.targets[member], target)
-				}
+				s.targets[member] = lists.AppendNew(s.targets[member], target)
 			}
 		case unitType(name) == "target", unitType(name) == "device":
 			atBoot = append(atBoot, name)
@@ -108,9 +101,7 @@ func (t *tree) findStarters() *startSearch {
 }
 
 func (s *startSearch) add(member string, way starter) {
-	if !slices.Contains(s.found[member], way) {
-		s.found[member] = append(s.found[member], way)
-	}
+	s.found[member] = lists.AppendNew(s.found[member], way)
 }
 
 // follow records each member that the units start, directly or through units that are no members.
@@ -120,7 +111,7 @@ func (s *startSearch) follow(units []string, at *levels.Target) {
 	for len(queue) > 0 {
 		name := queue[0]
 		queue = queue[1:]
-		if _, own := ParseTargetUnit(name); own || seen[name] || at == nil && s.targets[name] != nil {
+		if isLevelTarget(name) || seen[name] || at == nil && s.targets[name] != nil {
 			continue
 		}
 		seen[name] = true
@@ -205,11 +196,9 @@ func (t *tree) starts(name string) []startedUnit {
 // partOf returns the units with which a unit stops.
 func (t *tree) partOf(name string) []string {
 	var names []string
-	for _, path := range t.unitPaths(name) {
-		for _, option := range t.read(path) {
-			if option.Name == "PartOf" || option.Name == "BindsTo" || option.Name == "Requires" {
-				names = appendNames(names, option.Value)
-			}
+	for _, option := range t.options(name) {
+		if option.Name == "PartOf" || option.Name == "BindsTo" || option.Name == "Requires" {
+			names = appendNames(names, option.Value)
 		}
 	}
 
@@ -226,15 +215,13 @@ func (t *tree) activates(name string) (service string, ok bool) {
 		return "", false
 	}
 	service = strings.TrimSuffix(name, unitType(name)) + "service"
-	for _, path := range t.unitPaths(name) {
-		for _, option := range t.read(path) {
-			switch {
-			case option.Section == "Unit" || option.Section == "Install":
-			case option.Name == key:
-				service = option.Value
-			case option.Name == "Accept" && slices.Contains([]string{"yes", "true", "1", "on", "y", "t"}, strings.ToLower(option.Value)):
-				return "", false // each connection starts an instance of a template
-			}
+	for _, option := range t.options(name) {
+		switch {
+		case option.Section == "Unit" || option.Section == "Install":
+		case option.Name == key:
+			service = option.Value
+		case option.Name == "Accept" && slices.Contains([]string{"yes", "true", "1", "on", "y", "t"}, strings.ToLower(option.Value)):
+			return "", false // each connection starts an instance of a template
 		}
 	}
 
@@ -307,9 +294,8 @@ func (s *startSearch) texts(member string) []string {
 			out = append(out, text)
 		}
 	}
-	slices.Sort(out)
 
-	return slices.Compact(out)
+	return sortedSet(out)
 }
 
 // editCommand returns the command that changes the file with the option of a starter.

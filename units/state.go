@@ -1,8 +1,8 @@
 package units
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -143,12 +143,8 @@ func (s *session) loadedUnits(ctx context.Context, patterns []string) ([]string,
 	default:
 		return nil, fmt.Errorf("list units: %w", err)
 	}
-	listed := make([]string, len(list))
-	for i := range list {
-		listed[i] = list[i].Name
-	}
 
-	return listed, nil
+	return lists.Map(list, func(unit unitStatus) string { return unit.Name }), nil
 }
 
 // addConnections adds the services of the open connections to the triggers of each socket with
@@ -169,8 +165,8 @@ func (s *session) addConnections(ctx context.Context, states map[string]*state) 
 	services, err := s.loadedUnits(ctx, patterns)
 	for _, service := range services {
 		base, _, _ := strings.Cut(service, "@")
-		if st := sockets[base]; st != nil && !slices.Contains(st.triggers, service) {
-			st.triggers = append(st.triggers, service)
+		if st := sockets[base]; st != nil {
+			st.triggers = lists.AppendNew(st.triggers, service)
 		}
 	}
 
@@ -180,8 +176,8 @@ func (s *session) addConnections(ctx context.Context, states map[string]*state) 
 // triggeredUnits returns what the sockets, timers and paths among the units start, and what the slices
 // among them contain, without members.
 func (s *session) triggeredUnits(ctx context.Context, units []string, isMember func(unit string) bool) ([]string, error) {
-	states, err := s.readAll(ctx, slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
-		return !slices.Contains([]string{"socket", "timer", "path", "slice"}, unitType(unit))
+	states, err := s.readAll(ctx, lists.Filter(units, func(unit string) bool {
+		return slices.Contains([]string{"socket", "timer", "path", "slice"}, unitType(unit))
 	}))
 	if err == nil {
 		err = s.addConnections(ctx, states)
@@ -200,10 +196,7 @@ func (s *session) triggeredUnits(ctx context.Context, units []string, isMember f
 // readAll reads all properties of the units in parallel. A unit for which systemd returns an error
 // gets the load state "error". An error of readAll means that the bus did not answer.
 func (s *session) readAll(ctx context.Context, listed []string) (map[string]*state, error) {
-	requests := make([]request, len(listed))
-	for i, name := range listed {
-		requests[i] = request{unitObject(name), propertiesGetAll, []any{unitInterface}}
-	}
+	requests := lists.Map(listed, func(name string) request { return request{unitObject(name), propertiesGetAll, []any{unitInterface}} })
 	states := make(map[string]*state, len(listed))
 	var calls []*dbus.Call
 	for i := range listed {
@@ -215,7 +208,7 @@ func (s *session) readAll(ctx context.Context, listed []string) (map[string]*sta
 		switch {
 		case err == nil:
 			states[listed[i]] = parseState(properties)
-			states[listed[i]].id = firstNonEmpty(states[listed[i]].id, listed[i])
+			states[listed[i]].id = cmp.Or(states[listed[i]].id, listed[i])
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("read unit %s: %w", listed[i], ctx.Err())
 		case s.broken(err):
@@ -245,7 +238,7 @@ func (s *session) readSome(ctx context.Context, listed []string, propertiesOf fu
 			var value dbus.Variant
 			err := calls[0].Store(&value)
 			calls = calls[1:]
-			if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == busName+".Error.UnknownProperty" {
+			if isRemote(err, busName+".Error.UnknownProperty") {
 				continue // as Upholds before version 249
 			}
 			if err != nil {
@@ -264,11 +257,8 @@ func wantKinds() []string { return []string{"Wants", "Requires", "BindsTo", "Uph
 
 func (s *session) read(ctx context.Context, name string) (*state, error) {
 	states, err := s.readAll(ctx, []string{name})
-	if err != nil {
-		return nil, err
-	}
 
-	return states[name], nil
+	return states[name], err
 }
 
 func parseState(properties map[string]dbus.Variant) *state {
@@ -288,13 +278,12 @@ func parseState(properties map[string]dbus.Variant) *state {
 		invocation:    string(value[[]byte](properties, "InvocationID")),
 		after:         value[[]string](properties, "After"),
 		triggeredBy:   value[[]string](properties, "TriggeredBy"),
-		triggers:      slices.Concat(value[[]string](properties, "Triggers"), value[[]string](properties, "SliceOf")),
+		triggers:      related(properties, "Triggers", "SliceOf"),
 		consistsOf:    value[[]string](properties, "ConsistsOf"),
-		requiredBy:    slices.Concat(value[[]string](properties, "RequiredBy"), value[[]string](properties, "BoundBy")),
+		requiredBy:    related(properties, "RequiredBy", "BoundBy"),
+		needs:         related(properties, "Requires", "BindsTo", "PartOf"),
+		wants:         sortedSet(related(properties, wantKinds()...)),
 		unitFileState: value[string](properties, "UnitFileState"),
-	}
-	for _, kind := range []string{"Requires", "BindsTo", "PartOf"} {
-		s.needs = append(s.needs, value[[]string](properties, kind)...)
 	}
 	if job := value[[]any](properties, "Job"); len(job) > 0 {
 		s.job, _ = job[0].(uint32)
@@ -302,22 +291,13 @@ func parseState(properties map[string]dbus.Variant) *state {
 	if loadError := value[[]any](properties, "LoadError"); len(loadError) > 1 {
 		s.loadError, _ = loadError[1].(string)
 	}
-	for _, kind := range wantKinds() {
-		s.wants = append(s.wants, value[[]string](properties, kind)...)
-	}
-	slices.Sort(s.wants)
-	s.wants = slices.Compact(s.wants)
 
 	return s
 }
 
 // members returns the units that a target wants, without the targets and services of cssc.
 func (s *state) members() []string {
-	return slices.DeleteFunc(slices.Clone(s.wants), func(name string) bool {
-		_, own := ParseTargetUnit(name)
-
-		return own || name == names.AgentUnit || name == names.LeaveUnit || name == names.GuardUnit
-	})
+	return slices.DeleteFunc(slices.Clone(s.wants), isOwnUnit)
 }
 
 // value returns one property, or zero if it is missing or of another type.
@@ -325,6 +305,11 @@ func value[T any](properties map[string]dbus.Variant, name string) T {
 	v, _ := properties[name].Value().(T)
 
 	return v
+}
+
+// related returns the units of several kinds of dependencies.
+func related(properties map[string]dbus.Variant, kinds ...string) []string {
+	return slices.Concat(lists.Map(kinds, func(kind string) []string { return value[[]string](properties, kind) })...)
 }
 
 func stamp(properties map[string]dbus.Variant, name string) monotonic {

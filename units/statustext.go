@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -75,10 +76,8 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 			{unitObject(service), propertiesGet, []any{unitInterface, "ActiveState"}},
 			{unitObject(service), propertiesGet, []any{serviceInterface, "StatusText"}},
 		})
-		for i, into := range []*dbus.Variant{&activeState, &text} {
-			if err := calls[i].Store(into); err != nil {
-				return nil, fmt.Errorf("read the status of %s: %w", service, err)
-			}
+		if err := cmp.Or(calls[0].Store(&activeState), calls[1].Store(&text)); err != nil {
+			return nil, fmt.Errorf("read the status of %s: %w", service, err)
 		}
 		reported, _ := text.Value().(string)
 		d.statuses.set(path, reported, true)

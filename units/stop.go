@@ -12,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -42,9 +43,7 @@ func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Me
 	w := d.newTask("stop", target, action.Units)
 	defer d.endTask(w)
 	w.kill, w.progress = action.Kill, d.progressOf(action.Task)
-	stop := stopping{
-		task: w, readTargets: d.readTargets, retainedFor: action.Keep, notKept: action.NotKept, cache: &d.memberCache, keeps: d.keeps,
-	}
+	stop := stopping{task: w, retainedFor: action.Keep, notKept: action.NotKept}
 
 	members, err := d.runAttempts(ctx, w, stop.attempt)
 	for _, p := range w.parts {
@@ -91,13 +90,10 @@ func (d *Driver) stopTarget(ctx context.Context, target string) {
 // stopping is a task that stops units.
 type stopping struct {
 	*task
-	readTargets func(ctx context.Context, s *session, names ...string) (map[string]*state, error)
 	// known are states that were read for the next request of stops.
 	known       map[string]*state
 	retainedFor []levels.Target
 	notKept     []string
-	cache       *memberCache
-	keeps       func(levels.CompatKey) bool
 	// isTargetUp reports whether the target was active before all its members were stopped.
 	isTargetUp bool
 }
@@ -108,10 +104,10 @@ func (w *stopping) attempt(ctx context.Context, s *session) error {
 	}
 	if w.subunits == nil {
 		var err error
-		if w.subunits, err = w.readSubunits(ctx, s, w.openUnits()); err != nil {
+		if w.subunits, err = w.driver.readSubunits(ctx, s, w.openUnits()); err != nil {
 			return err
 		}
-		w.addParts(w.subunits.all())
+		w.addParts(allUnits(w.subunits))
 	}
 	// Each attempt requests the stops again, because a repeated stop is harmless.
 	w.dropTarget()
@@ -140,15 +136,12 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 	if len(w.parts) > 0 {
 		return nil
 	}
-	var kept []string
-	for _, target := range w.retainedFor {
-		kept = append(kept, TargetUnit(target))
-	}
+	kept := lists.Map(w.retainedFor, TargetUnit)
 	targets := kept
 	if w.target != "" {
 		targets = append([]string{w.target}, kept...)
 	}
-	states, err := w.readTargets(ctx, s, targets...)
+	states, err := w.driver.readTargets(ctx, s, targets...)
 	if err != nil {
 		return err
 	}
@@ -179,7 +172,7 @@ func (w *stopping) addTriggered(ctx context.Context, s *session) (isNew bool, er
 			stopped = append(stopped, p.unit)
 		}
 	}
-	triggered, err := s.triggeredUnits(ctx, stopped, w.cache.contains)
+	triggered, err := s.triggeredUnits(ctx, stopped, w.driver.memberCache.contains)
 	if err != nil {
 		return false, err
 	}
@@ -202,8 +195,8 @@ func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *
 // countsProcesses reports whether a unit that is no longer active has stopped only when its control group is empty.
 // KillMode= and SendSIGKILL= can leave processes there. Those of other levels, such as the sessions of sshd, may run on every node.
 func (w *stopping) countsProcesses(unit string, st *state) bool {
-	isOfMaster := isMasterTarget(w.target) || w.target == "" && w.cache.isOfMaster(unit)
-	if w.keeps(levels.CompatLeaveProcesses) && !slices.Contains(w.notKept, unit) { // restart_on_demote promises an empty control group
+	isOfMaster := isMasterTarget(w.target) || w.target == "" && w.driver.memberCache.isOfMaster(unit)
+	if w.driver.keeps(levels.CompatLeaveProcesses) && !slices.Contains(w.notKept, unit) { // restart_on_demote promises an empty control group
 		isOfMaster = false
 	}
 
@@ -233,10 +226,7 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 	if w.kill { // before the stop, whose commands must run: they remove an address, for example
 		s.killServing(ctx, slices.DeleteFunc(killable(units), func(unit string) bool { return s.isStopUnderWay(ctx, unit, states[unit]) }))
 	}
-	requests := make([]request, len(units))
-	for i, unit := range units {
-		requests[i] = enqueueRequest(unit, "stop", "replace")
-	}
+	requests := lists.Map(units, func(unit string) request { return enqueueRequest(unit, "stop", "replace") })
 	calls := s.callAll(ctx, requests)
 	for i, call := range calls {
 		jobs, err := s.enqueued(ctx, units[i], call)
@@ -280,7 +270,7 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 		return
 	}
 	outcome, reason := classifyStop(st, result, why)
-	mustUndo := !w.kill && isMasterTarget(w.target) && !w.keeps(levels.CompatIgnoreFailedStops)
+	mustUndo := !w.kill && isMasterTarget(w.target) && !w.driver.keeps(levels.CompatIgnoreFailedStops)
 	if st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit) {
 		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+
 			shell.Quote(p.unit)
@@ -326,10 +316,7 @@ func killable(units []string) []string {
 // killAll sends SIGKILL to "all" processes of the units, or only to their "main" ones. It ignores
 // the replies, because a unit without processes is an error too.
 func (s *session) killAll(ctx context.Context, units []string, whom string) {
-	requests := make([]request, len(units))
-	for i, unit := range units {
-		requests[i] = killRequest(unit, whom)
-	}
+	requests := lists.Map(units, func(unit string) request { return killRequest(unit, whom) })
 	s.callAll(ctx, requests)
 }
 
@@ -362,13 +349,12 @@ func (d *Driver) Kill(ctx context.Context, units []string) error {
 	var errs []error
 	units = killable(units)
 	for i, call := range s.killServing(ctx, units) {
-		remote, refused := errors.AsType[dbus.Error](call.Err)
-		switch {
-		case call.Err == nil, refused && (remote.Name == systemdName+".NoSuchUnit" || remote.Name == systemdName+".NoSuchProcess"):
+		switch _, refused := errors.AsType[dbus.Error](call.Err); {
+		case call.Err == nil, isRemote(call.Err, systemdName+".NoSuchUnit", systemdName+".NoSuchProcess"):
 		case s.broken(call.Err):
 			errs = append(errs, fmt.Errorf("%w: kill unit %s: %w", ErrNoBus, units[i], call.Err))
 		case refused:
-			errs = append(errs, &UnitError{Unit: units[i], Name: remote.Name, Message: remote.Error()})
+			errs = append(errs, newUnitError(units[i], call.Err))
 		default:
 			errs = append(errs, fmt.Errorf("kill unit %s: %w", units[i], call.Err))
 		}

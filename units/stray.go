@@ -27,7 +27,7 @@ func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, e
 	if err != nil {
 		return nil, fmt.Errorf("find active units: %w", err)
 	}
-	units = slices.Concat(units, subunits.all())
+	units = slices.Concat(units, allUnits(subunits))
 	triggers := slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return unitType(unit) == "slice" }) // it stands for its units
 	triggered, err := s.triggeredUnits(ctx, triggers, d.memberCache.contains)
 	if err != nil {

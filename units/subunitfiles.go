@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // subunitsOf returns the units whose files make them subunits of a member, members included. A template stands for all its instances.
@@ -13,12 +15,10 @@ func (t *tree) subunitsOf(member string) []string {
 		if !mayHaveSubunits(found[i]) {
 			continue
 		}
-		for _, unit := range t.partOfIndex()[found[i]] {
-			found = appendNew(found, unit)
-		}
+		found = lists.AppendNew(found, t.partOfIndex()[found[i]]...)
 		_, instance, _ := strings.Cut(strings.TrimSuffix(found[i], "."+unitType(found[i])), "@")
 		for _, unit := range t.partOfIndex()[instantiate(template(found[i]), "%i")] {
-			found = appendNew(found, instantiate(unit, instance))
+			found = lists.AppendNew(found, instantiate(unit, instance))
 		}
 	}
 
@@ -37,7 +37,7 @@ func (t *tree) partOfIndex() map[string][]string {
 	}
 	t.consistsOf = map[string][]string{}
 	units := sortedUnits(t.files)
-	for _, folder := range t.folderNames() {
+	for _, folder := range sortedUnits(t.folders) {
 		if unit, ok := strings.CutSuffix(folder, ".d"); ok && t.files[unit] == nil {
 			units = append(units, unit)
 		}
@@ -56,7 +56,7 @@ func (t *tree) partOfIndex() map[string][]string {
 func (t *tree) addSubunit(whole, unit string) {
 	index := t.partOfIndex()
 	whole = t.canonical(whole)
-	index[whole] = appendNew(index[whole], t.canonical(unit))
+	index[whole] = lists.AppendNew(index[whole], t.canonical(unit))
 }
 
 // readPartOf parses only the files that contain the word, because each boot waits for the generator.

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -20,10 +22,6 @@ const maxScriptTime = 90 * time.Second
 // subunitMap maps each member that has subunits to their names.
 type subunitMap map[string][]string
 
-func (m subunitMap) all() []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(m))...))))
-}
-
 func mayHaveSubunits(unit string) bool {
 	return (unitType(unit) == "service" || unitType(unit) == "target") && mayKill(unit) && !isGeneratedMember(unit)
 }
@@ -35,16 +33,12 @@ func (d *Driver) readSubunits(ctx context.Context, s *session, members []string)
 		return found, nil
 	}
 	type step struct{ member, unit string }
-	var next []step
-	for _, member := range members {
-		next = append(next, step{member, member})
-	}
+	next := lists.Map(members, func(member string) step { return step{member, member} })
 	for range maxNesting {
 		asked := slices.DeleteFunc(next, func(at step) bool { return !mayHaveSubunits(at.unit) })
-		requests := make([]request, len(asked))
-		for i, at := range asked {
-			requests[i] = request{unitObject(at.unit), propertiesGet, []any{unitInterface, "ConsistsOf"}}
-		}
+		requests := lists.Map(asked, func(at step) request {
+			return request{unitObject(at.unit), propertiesGet, []any{unitInterface, "ConsistsOf"}}
+		})
 		next = nil
 		for i, call := range s.callAll(ctx, requests) {
 			member := asked[i].member
@@ -54,7 +48,7 @@ func (d *Driver) readSubunits(ctx context.Context, s *session, members []string)
 			for _, unit := range callValue[[]string](call) {
 				if mayKill(unit) && !slices.Contains(members, unit) && !d.memberCache.contains(unit) && !slices.Contains(found[member], unit) {
 					found[member], next = append(found[member], unit), append(next, step{member, unit})
-					d.subunitFiles.Store(firstNonEmpty(template(unit), unit), true)
+					d.subunitFiles.Store(cmp.Or(template(unit), unit), true)
 				}
 			}
 		}
@@ -65,7 +59,7 @@ func (d *Driver) readSubunits(ctx context.Context, s *session, members []string)
 
 // mayBeSubunit reports whether the unit or another instance of its template has been a subunit.
 func (d *Driver) mayBeSubunit(unit string) bool {
-	_, isKnown := d.subunitFiles.Load(firstNonEmpty(template(unit), unit))
+	_, isKnown := d.subunitFiles.Load(cmp.Or(template(unit), unit))
 
 	return isKnown
 }
@@ -123,7 +117,7 @@ func (s *session) isTask(ctx context.Context, unit string, st *state) bool {
 
 // attributeToMembers replaces the ended subunits by their members. The end of the member itself comes first, then a failure.
 func (s *session) attributeToMembers(ctx context.Context, ended []levels.Member, subunits subunitMap) ([]levels.Member, error) {
-	all := subunits.all()
+	all := allUnits(subunits)
 	out := slices.DeleteFunc(slices.Clone(ended), func(m levels.Member) bool { return slices.Contains(all, m.Unit) })
 	for _, member := range sortedUnits(subunits) {
 		causes := slices.DeleteFunc(slices.Clone(ended), func(m levels.Member) bool { return !slices.Contains(subunits[member], m.Unit) })

@@ -12,6 +12,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -127,19 +128,12 @@ func (s *System) announce() {
 const scheduledTimeout = time.Second
 
 func (s *System) announceMode(mode levels.Mode) {
-	select {
-	case s.announced <- mode:
-	default:
-	}
+	async.Offer(s.announced, mode)
 }
 
 // scheduled returns the type of the scheduled shutdown, or "".
 func (s *System) scheduled(ctx context.Context) string {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return ""
-	}
-	value, err := loginProperty[[]any](ctx, session, "ScheduledShutdown")
+	value, err := loginProperty[[]any](ctx, s, "read the scheduled shutdown", "ScheduledShutdown")
 	if err != nil || len(value) == 0 {
 		return ""
 	}
@@ -163,27 +157,24 @@ func modeOf(kind string) levels.Mode {
 
 // PreparingForShutdown reports whether a shutdown is in progress.
 func (s *System) PreparingForShutdown(ctx context.Context) (bool, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return false, fmt.Errorf("ask logind whether a shutdown is in progress: %w", err)
-	}
-
-	return loginProperty[bool](ctx, session, "PreparingForShutdown")
+	return loginProperty[bool](ctx, s, "ask logind whether a shutdown is in progress", "PreparingForShutdown")
 }
 
 // InhibitDelay returns the InhibitDelayMaxSec= that logind has loaded.
 func (s *System) InhibitDelay(ctx context.Context) (time.Duration, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return 0, fmt.Errorf("read InhibitDelayMaxSec= from logind: %w", err)
-	}
-	usec, err := loginProperty[uint64](ctx, session, "InhibitDelayMaxUSec")
+	usec, err := loginProperty[uint64](ctx, s, "read InhibitDelayMaxSec= from logind", "InhibitDelayMaxUSec")
 
 	return time.Duration(min(usec, uint64(math.MaxInt64/time.Microsecond))) * time.Microsecond, err
 }
 
-func loginProperty[T any](ctx context.Context, s *session, name string) (T, error) {
-	return property[T](ctx, s, loginObject(), loginManager, name)
+// loginProperty reads a property of logind. purpose begins the error about a missing connection.
+func loginProperty[T any](ctx context.Context, s *System, purpose, name string) (found T, _ error) {
+	session, err := s.link.session(ctx)
+	if err != nil {
+		return found, fmt.Errorf("%s: %w", purpose, err)
+	}
+
+	return property[T](ctx, session, loginObject(), loginManager, name)
 }
 
 // Inhibit takes the delay inhibitor and holds it until Release, even after a restart of logind or
@@ -295,10 +286,7 @@ func (s *System) startRetake() bool {
 	if !s.missing() {
 		return false
 	}
-	select {
-	case s.wanting <- struct{}{}:
-	default:
-	}
+	async.Wake(s.wanting)
 
 	return true
 }
@@ -312,9 +300,7 @@ func (s *System) retake(ctx context.Context) {
 			return
 		}
 		for s.missing() {
-			select {
-			case <-time.After(inhibitInterval):
-			case <-ctx.Done():
+			if !async.Sleep(ctx, inhibitInterval) {
 				return
 			}
 			if session, err := s.link.session(ctx); err == nil {
@@ -351,21 +337,15 @@ func (s *System) End(ctx context.Context, mode levels.Mode, report func(step str
 	steps := []struct {
 		name  string
 		limit time.Duration
-		do    func(ctx context.Context, session *session) error
+		request
 	}{
-		{stepLogind, loginTimeout, func(ctx context.Context, session *session) error {
-			return ignoreInProgress(session.call(ctx, loginObject(), loginManager+"."+calls.login, calls.flags).Err)
-		}},
-		{stepTarget, targetTimeout, func(ctx context.Context, session *session) error {
-			return session.call(ctx, managerObject(), systemdManager+".StartUnit", calls.target, "replace-irreversibly").Err
-		}},
-		{stepForce, targetTimeout, func(ctx context.Context, session *session) error {
-			return session.call(ctx, managerObject(), systemdManager+"."+calls.force, calls.arguments...).Err
-		}},
+		{stepLogind, loginTimeout, request{loginObject(), loginManager + "." + calls.login, []any{calls.flags}}},
+		{stepTarget, targetTimeout, request{managerObject(), systemdManager + ".StartUnit", []any{calls.target, "replace-irreversibly"}}},
+		{stepForce, targetTimeout, request{managerObject(), systemdManager + "." + calls.force, calls.arguments}},
 	}
 	var errs []error
 	for _, step := range steps {
-		err := s.step(ctx, step.limit, step.do)
+		err := s.step(ctx, step.limit, step.request)
 		report(step.name, err)
 		if err == nil {
 			return nil
@@ -376,24 +356,15 @@ func (s *System) End(ctx context.Context, mode levels.Mode, report func(step str
 	return fmt.Errorf("%s: %w", mode, errors.Join(errs...))
 }
 
-func (s *System) step(ctx context.Context, limit time.Duration, do func(ctx context.Context, session *session) error) error {
+// step counts a shutdown that is already in progress as a success.
+func (s *System) step(ctx context.Context, limit time.Duration, r request) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	session, err := s.link.session(ctx)
-	if err != nil {
+	if err := s.link.call(ctx, r.to, r.method, r.args...).Err; !isRemote(err, loginName+".OperationInProgress") {
 		return err
 	}
 
-	return do(ctx, session)
-}
-
-// ignoreInProgress returns nil if err says that a shutdown is already in progress.
-func ignoreInProgress(err error) error {
-	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == loginName+".OperationInProgress" {
-		return nil
-	}
-
-	return err
+	return nil
 }
 
 // endingCalls names the method or target for each of the three steps of [System.End].

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +15,8 @@ import (
 // task is one start or stop of units. It continues on the next connection if the bus is lost. The
 // goroutine that called Start or Stop owns it.
 type task struct {
-	jobTracker *jobTracker
-	verb       string
+	driver *Driver
+	verb   string
 	// target is the unit of the level target. It is empty in a stop of single units.
 	target string
 	// since is the time of the request. Older time stamps of a unit are not results of this task.
@@ -27,14 +28,10 @@ type task struct {
 	// wake receives after the end of any job. It has capacity 1 and is never closed.
 	wake   chan struct{}
 	report func(levels.Member)
-	watch  *unitWatch
 	// progress is nil if it is not reported.
 	progress *progressWatch
-	// pollInterval is that of the driver.
-	pollInterval time.Duration
 	// subunits are those of the members, from readSubunits.
-	subunits     subunitMap
-	readSubunits func(ctx context.Context, s *session, members []string) (subunitMap, error)
+	subunits subunitMap
 	// kill makes a stop send SIGKILL every killInterval.
 	kill bool
 }
@@ -56,8 +53,7 @@ type part struct {
 
 func (d *Driver) newTask(verb, target string, only []string) *task {
 	w := &task{
-		jobTracker: d.jobs, verb: verb, target: target, only: only, since: monotonicNow(), readSubunits: d.readSubunits,
-		wake: make(chan struct{}, 1), report: func(levels.Member) {}, watch: &d.watch, pollInterval: d.pollInterval,
+		driver: d, verb: verb, target: target, only: only, since: monotonicNow(), wake: make(chan struct{}, 1), report: func(levels.Member) {},
 	}
 	d.jobs.open(w)
 
@@ -95,14 +91,7 @@ func (d *Driver) runAttempts(ctx context.Context, w *task, attempt func(ctx cont
 
 // object names the subject of the task in error messages.
 func (t *task) object() string {
-	if t.target != "" {
-		return t.target
-	}
-	if len(t.only) > 0 {
-		return t.only[0]
-	}
-
-	return "nothing"
+	return cmp.Or(t.target, cmp.Or(t.only...), "nothing")
 }
 
 // members returns the outcomes of the finished members.
@@ -124,7 +113,7 @@ func (t *task) addParts(units []string) {
 		known[p.unit] = true
 	}
 	if len(units) > 0 {
-		t.watch.suspend()
+		t.driver.watch.suspend()
 	}
 	for _, unit := range units {
 		if !known[unit] {
@@ -177,7 +166,7 @@ func (t *task) assign(jobs []jobRef) {
 // wait calls finish for each open part whose job has ended or whose unit is idle, until no part is
 // open. The state that finish receives was read after the end of the job.
 func (t *task) wait(ctx context.Context, s *session, finish func(p *part, st *state, result string)) error {
-	interval := t.pollInterval
+	interval := t.driver.pollInterval
 	if t.kill {
 		interval = killInterval
 	}
@@ -256,7 +245,7 @@ func (t *task) batchJobEnds(ctx context.Context, s *session) {
 
 // isJobPending reports whether the part has a job whose end was not received.
 func (t *task) isJobPending(p *part) bool {
-	_, ended := t.jobTracker.result(p.job)
+	_, ended := t.driver.jobs.result(p.job)
 
 	return !p.finished && p.job != 0 && !ended
 }
@@ -267,7 +256,7 @@ func (t *task) isJobPending(p *part) bool {
 func (t *task) pollParts(ctx context.Context, s *session, all bool, finish func(p *part, st *state, result string)) error {
 	var names []string
 	for _, p := range t.parts {
-		_, ended := t.jobTracker.result(p.job)
+		_, ended := t.driver.jobs.result(p.job)
 		p.finished = p.finished || p.isTarget && ended
 		if !p.finished && (all || ended || p.job == 0) {
 			names = append(names, p.unit)
@@ -293,7 +282,7 @@ func (t *task) pollParts(ctx context.Context, s *session, all bool, finish func(
 		// The signal for the end of a job arrives before a state without that job. If the
 		// state still names the job, it is older than the end of the job. Then wake is set
 		// and the state is read again.
-		result, ended := t.jobTracker.result(p.job)
+		result, ended := t.driver.jobs.result(p.job)
 		switch {
 		case p.job != 0 && st.job == p.job:
 		case ended || st.isIdle():
@@ -309,7 +298,7 @@ func (t *task) pollParts(ctx context.Context, s *session, all bool, finish func(
 // compareCauses puts units that only miss another one after that one. The first failure is shown as the cause of all.
 func (t *task) compareCauses(a, b *part) int {
 	rank := func(p *part) int {
-		if result, _ := t.jobTracker.result(p.job); result == "dependency" {
+		if result, _ := t.driver.jobs.result(p.job); result == "dependency" {
 			return 1
 		}
 
@@ -324,7 +313,7 @@ func (t *task) compareCauses(a, b *part) int {
 func (t *task) isSummarySufficient(name string, st *state) bool {
 	index := slices.IndexFunc(t.parts, func(p *part) bool { return p.unit == name })
 	job := t.parts[index].job
-	result, _ := t.jobTracker.result(job)
+	result, _ := t.driver.jobs.result(job)
 	switch {
 	case job == 0:
 		return false

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/names"
@@ -68,37 +67,44 @@ func (s *System) startTransient(ctx context.Context, t Transient) (net.Conn, err
 }
 
 func (s *session) startTransient(ctx context.Context, t Transient, socket string) error {
-	type property struct {
-		Name  string
-		Value dbus.Variant
-	}
 	type command struct {
 		Path          string
 		Arguments     []string
 		IgnoreFailure bool
 	}
-	type auxiliary struct {
-		Name       string
-		Properties []property
-	}
-	limit := dbus.MakeVariant(uint64(t.Timeout.Microseconds()))
-	properties := []property{
-		{"Description", dbus.MakeVariant(t.Description)},
-		{"ExecStart", dbus.MakeVariant([]command{{Path: t.Command[0], Arguments: t.Command}})},
-		{"StandardInputFile", dbus.MakeVariant(socket)},
-		{"StandardOutputFile", dbus.MakeVariant(socket)}, // for the same path, systemd connects once
-		{"StandardError", dbus.MakeVariant("journal")},
+	limit := uint64(t.Timeout.Microseconds())
+	properties := []unitProperty{
+		{"Description", t.Description},
+		{"ExecStart", []command{{Path: t.Command[0], Arguments: t.Command}}},
+		{"StandardInputFile", socket},
+		{"StandardOutputFile", socket}, // for the same path, systemd connects once
+		{"StandardError", "journal"},
 		{"RuntimeMaxUSec", limit},
 		{"TimeoutStopUSec", limit},
-		{"KillSignal", dbus.MakeVariant(int32(unix.SIGKILL))}, // no child may outlast the command
-		{"CollectMode", dbus.MakeVariant("inactive-or-failed")},
+		{"KillSignal", int32(unix.SIGKILL)}, // no child may outlast the command
+		{"CollectMode", "inactive-or-failed"},
 	}
 	if t.HasNoSyslog {
 		sockets := []string{"-/dev/log", "-/run/systemd/journal/dev-log", "-/run/systemd/journal/socket"}
-		properties = append(properties, property{"InaccessiblePaths", dbus.MakeVariant(sockets)})
+		properties = append(properties, unitProperty{"InaccessiblePaths", sockets})
 	}
 
-	return s.call(ctx, managerObject(), systemdManager+".StartTransientUnit", t.Unit, "fail", properties, []auxiliary{}).Err
+	return s.startTransientUnit(ctx, t.Unit, properties)
+}
+
+// unitProperty is a setting of a transient unit, (sv).
+type unitProperty struct {
+	Name  string
+	Value any
+}
+
+func (s *session) startTransientUnit(ctx context.Context, unit string, properties []unitProperty) error {
+	type auxiliary struct {
+		Name       string
+		Properties []unitProperty
+	}
+
+	return s.call(ctx, managerObject(), systemdManager+".StartTransientUnit", unit, "fail", properties, []auxiliary{}).Err
 }
 
 // StartService asks systemd to start a service, and does not wait for it. It replaces no stop.

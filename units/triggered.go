@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -35,7 +36,7 @@ func (d *Driver) failedJobs(ctx context.Context, s *session, triggers []string) 
 		}
 		if st := found[job]; st.activeState == "failed" && st.inactiveExit >= trigger.inactiveExit {
 			texts[name] = fmt.Sprintf("%s has failed: %s; to find the cause: journalctl -b -u %s; to end this notice: systemctl reset-failed %[3]s",
-				job, firstNonEmpty(s.failureReason(ctx, job, st), "no reason is known"), shell.Quote(job))
+				job, cmp.Or(s.failureReason(ctx, job, st), "no reason is known"), shell.Quote(job))
 		}
 	}
 

@@ -2,9 +2,6 @@ package units
 
 import (
 	"context"
-	"errors"
-
-	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/names"
 )
@@ -47,7 +44,7 @@ func (p *PrivateConn) WatchdogUse(ctx context.Context) (device string, settings 
 		}
 	}
 	device, err = property[string](ctx, s, managerObject(), systemdManager, "WatchdogDevice")
-	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == busName+".Error.UnknownProperty" {
+	if isRemote(err, busName+".Error.UnknownProperty") {
 		return "", settings, nil
 	}
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -71,13 +72,7 @@ func (a Address) Targets() []levels.Target {
 
 // TargetOf returns the target of the role that wants the unit of the address, if there is one.
 func (a Address) TargetOf(role levels.Role) (target levels.Target, ok bool) {
-	for _, target := range a.Targets() {
-		if target.Group == role.String() {
-			return target, true
-		}
-	}
-
-	return levels.Target{}, false
+	return lists.Find(a.Targets(), func(target levels.Target) bool { return target.Group == role.String() })
 }
 
 // Family returns "ipv4" or "ipv6".
@@ -169,7 +164,7 @@ func (r *reader) address(t *table) {
 
 			continue
 		}
-		r.serviceAddresses[ip.Addr()] = t.source.at(keyPath(t.path, key), "")
+		r.serviceAddresses[ip.Addr()] = t.position(key)
 		one := entry
 		if one.IP = ip; ip.Addr().Is6() {
 			one.Label = ""
@@ -204,9 +199,7 @@ func (t *table) addressIPs() (key string, ips []netip.Prefix) {
 		t.problem("ip", `missing; every [[address]] needs one, like ip = "192.0.2.100/24"`)
 	}
 	if text := ""; t.text("ip", &text) {
-		if err := add(text); err != nil {
-			t.problem("ip", "%v", err)
-		}
+		t.check("ip", add(text))
 	}
 
 	return "ip", ips

@@ -5,6 +5,23 @@ import (
 	"strings"
 )
 
+// agentTable reads the table of values for a resource agent or a fence agent, in which every key is known.
+func (t *table) agentTable(key, example string, read func(*table)) {
+	if _, isText := t.values[key].(string); isText { // sub would quote it
+		t.lookup(key)
+		t.problem(key, "want a table, like %s, got a string", example)
+
+		return
+	}
+	t.sub(key, func(t *table) {
+		if t.known = sortedKeys(t.values); len(t.values) > maxParameters {
+			t.report(t.source.at(t.path, fmt.Sprintf("%d %s, limit %d", len(t.values), key, maxParameters)))
+		} else {
+			read(t)
+		}
+	})
+}
+
 // agentValue returns the value of a key as text for a resource agent or a fence agent. A number keeps its spelling. converted
 // is the text that older versions pass instead, such as "1.1" for 1.10.
 func (t *table) agentValue(key string) (text, converted string, isValid bool) {
@@ -38,6 +55,4 @@ func numberText(literal string) string {
 	return strings.Replace(text, "0o", "0", 1)
 }
 
-func (t *table) warn(key, text string) {
-	t.reader.config.Warnings = append(t.reader.config.Warnings, t.source.at(keyPath(t.path, key), text))
-}
+func (t *table) warn(key, text string) { t.reader.warnAt(t.position(key), "%s", text) }

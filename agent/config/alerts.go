@@ -25,9 +25,7 @@ type Alert struct {
 // alert reads one [[alert]] entry.
 func (r *reader) alert(t *table) {
 	entry := Alert{alert.Action{Timeout: 30 * time.Second}, alert.Filter{Severity: levels.SeverityWarning, Delay: 5 * time.Second}}
-	if _, present := t.values["name"]; !present {
-		t.problem("name", `missing; every [[alert]] needs one, like name = "mail"`)
-	}
+	t.require("name", `every [[alert]] needs one, like name = "mail"`)
 	isNamed := r.name(t, "name", &entry.Name)
 	readAlertAction(t, &entry.Action)
 	readAlertFilter(t, &entry.Filter)
@@ -47,17 +45,13 @@ func (r *reader) alert(t *table) {
 }
 
 func readAlertAction(t *table, action *alert.Action) {
-	command, hasCommand := t.lookup("command")
+	_, hasCommand := t.lookup("command")
 	_, hasUnit := t.values["unit"]
 	switch {
 	case hasCommand && hasUnit:
 		t.problem("unit", "an alert has either command or unit; remove one")
 	case hasCommand:
-		var err error
-		if action.Command, err = parseCheckCommand(command); err != nil {
-			t.problem("command", "%v", err)
-		}
-		action.User = "nobody"
+		action.Command, action.User = t.command("command"), "nobody"
 	case !hasUnit:
 		t.problem("command", `missing; every [[alert]] needs command or unit, like command = ["/usr/local/bin/notify"]`)
 	}
@@ -69,7 +63,7 @@ func readAlertAction(t *table, action *alert.Action) {
 	case !t.text("user", &action.User):
 	case hasUnit && !hasCommand:
 		t.problem("user", "it applies only to a command; set User= in the unit")
-	case !regexp.MustCompile(`^\w[\w.@-]{0,63}$`).MatchString(action.User):
+	case !userPattern.MatchString(action.User):
 		t.problem("user", `%q is not the name of a user, like "root"`, action.User)
 	}
 	t.duration("timeout", time.Second, time.Hour, &action.Timeout)

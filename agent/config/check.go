@@ -40,6 +40,9 @@ func (r *reader) check() {
 	}
 }
 
+// isSet reports whether a file has set a key whose position is recorded.
+func (r *reader) isSet(key string) bool { return r.places[key] != Problem{} }
+
 // relation reports a combination of settings that is not allowed, at the position of one of them.
 func (r *reader) relation(place Problem, key, format string, args ...any) {
 	place.Key, place.Text = key, fmt.Sprintf(format, args...)
@@ -78,10 +81,7 @@ func (r *reader) checkComponents() {
 func (r *reader) checkTimes() {
 	shutdown := r.config.Shutdown
 	if shutdown.Margin >= shutdown.Timeout {
-		place, set := r.places["shutdown.margin"]
-		if !set {
-			place = r.places["shutdown.timeout"]
-		}
+		place := cmp.Or(r.places["shutdown.margin"], r.places["shutdown.timeout"])
 		r.relation(place, "shutdown.margin", "%s is not shorter than shutdown.timeout = %s",
 			durationText(shutdown.Margin), durationText(shutdown.Timeout))
 	}
@@ -101,14 +101,7 @@ func (r *reader) checkTimes() {
 
 // limit checks that the time limit of one participant fits into the whole shutdown.
 func (r *reader) limit(key string, timeout time.Duration) {
-	if timeout <= r.config.Shutdown.Timeout {
-		return
-	}
-	place, set := r.places[key]
-	if !set {
-		place, set = r.places["shutdown.timeout"]
-	}
-	if set {
+	if place := cmp.Or(r.places[key], r.places["shutdown.timeout"]); timeout > r.config.Shutdown.Timeout && place != (Problem{}) {
 		r.relation(place, key, "%s for one participant is longer than shutdown.timeout = %s for the whole shutdown; "+
 			"lower the first or raise the second", durationText(timeout), durationText(r.config.Shutdown.Timeout))
 	}

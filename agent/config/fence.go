@@ -122,17 +122,10 @@ func (r *reader) fencing(t *table) {
 // fence reads one [[fence]] entry.
 func (r *reader) fence(t *table) {
 	entry := Fence{Number: 1, Method: 1, Timeout: defaultFenceTimeout}
-	if _, present := t.values["node"]; !present {
-		t.problem("node", `missing; every [[fence]] needs the node whose power it switches, like node = "n1"`)
-	}
+	t.require("node", `every [[fence]] needs the node whose power it switches, like node = "n1"`)
 	isNamed := r.name(t, "node", (*string)(&entry.Node))
 	readFenceAgent(t, &entry.Agent)
-	if _, isText := t.values["options"].(string); isText { // sub would quote it
-		t.lookup("options")
-		t.problem("options", `want a table, like { ip = "198.51.100.11" }, got a string`)
-	} else {
-		t.sub("options", func(t *table) { readFenceOptions(t, &entry) })
-	}
+	t.agentTable("options", `{ ip = "198.51.100.11" }`, func(t *table) { readFenceOptions(t, &entry) })
 	if t.text("secrets", &entry.Secrets) && !filepath.IsAbs(entry.Secrets) {
 		t.problem("secrets", `want the absolute path of a file, like "/etc/cssc/fence/n1"`)
 	}
@@ -146,14 +139,12 @@ func (r *reader) fence(t *table) {
 	case len(r.config.Fences) == maxFences:
 		t.tooMany("node", "more than %d [[fence]] entries", maxFences)
 	default:
-		r.config.Fences, r.fences = append(r.config.Fences, entry), append(r.fences, t.source.at(keyPath(t.path, "node"), ""))
+		r.config.Fences, r.fences = append(r.config.Fences, entry), append(r.fences, t.position("node"))
 	}
 }
 
 func readFenceAgent(t *table, agent *string) {
-	if _, present := t.values["agent"]; !present {
-		t.problem("agent", `missing; every [[fence]] needs one, like agent = "fence_ipmilan"`)
-	}
+	t.require("agent", `every [[fence]] needs one, like agent = "fence_ipmilan"`)
 	// These exit with status 0 although the node still runs.
 	noPowerSwitch := []string{
 		"fence_brocade", "fence_cisco_mds", "fence_heuristics_ping", "fence_ifmib", "fence_kdump", "fence_mpath", "fence_sanbox2",
@@ -171,12 +162,6 @@ func readFenceAgent(t *table, agent *string) {
 
 // readFenceOptions reads the options of an agent. All values become text.
 func readFenceOptions(t *table, entry *Fence) {
-	t.known = sortedKeys(t.values)
-	if len(t.values) > maxParameters {
-		t.report(t.source.at(t.path, fmt.Sprintf("%d options, limit %d", len(t.values), maxParameters)))
-
-		return
-	}
 	const secret = "this is a secret, and every user can read the configuration; " +
 		`move it to a file with mode 0600, and name that in secrets = "/etc/cssc/fence/NODE"`
 	entry.Options = map[string]string{}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -143,16 +144,10 @@ func (c Config) NodeChecks() []HealthCheck {
 
 func (c Config) portCheck(name string, of Address) HealthCheck {
 	check := defaultCheck(CheckPort)
-	check.Name, check.Target, check.Network, check.ARPRate, check.Interval, check.Rise = name, of.Interface, of.IP, c.ARPRate(), 0, 1
-	for _, node := range c.Nodes {
-		if node.Eligible {
-			check.Interval += portShare
-		}
-	}
-	check.Interval = max(check.Interval, portInterval)
-	for _, address := range c.Addresses {
-		check.Ignored = append(check.Ignored, address.IP.Addr())
-	}
+	check.Name, check.Target, check.Network, check.ARPRate, check.Rise = name, of.Interface, of.IP, c.ARPRate(), 1
+	eligible := lists.Filter(c.Nodes, func(n Node) bool { return n.Eligible })
+	check.Interval = max(time.Duration(len(eligible))*portShare, portInterval)
+	check.Ignored = lists.Map(c.Addresses, func(a Address) netip.Addr { return a.IP.Addr() })
 
 	return check
 }
@@ -185,9 +180,7 @@ func defaultCheck(kind string) HealthCheck {
 // healthCheck reads one [[check]] entry.
 func (r *reader) healthCheck(t *table) {
 	entry := defaultCheck(t.checkKind())
-	if _, present := t.values["name"]; !present {
-		t.problem("name", `missing; every [[check]] needs one, like name = "web"`)
-	}
+	t.require("name", `every [[check]] needs one, like name = "web"`)
 	isNamed := r.name(t, "name", &entry.Name)
 	if len(entry.Name) > maxCheckName {
 		t.problem("name", "it has %d characters, limit %d", len(entry.Name), maxCheckName)
@@ -200,7 +193,7 @@ func (r *reader) healthCheck(t *table) {
 	t.duration("timeout", minCheckTimeout, time.Hour, &entry.Timeout)
 	t.integer("fall", 1, maxCheckCount, &entry.Fall)
 	t.integer("rise", 1, maxCheckCount, &entry.Rise)
-	if t.text("user", &entry.User) && !regexp.MustCompile(`^\w[\w.@-]{0,63}$`).MatchString(entry.User) {
+	if t.text("user", &entry.User) && !userPattern.MatchString(entry.User) {
 		t.problem("user", "%.80q is not the name of a user", entry.User)
 	}
 	t.requireFor(entry.Kind == CheckCommand || entry.Kind == "", "a check with command", "user")
@@ -211,7 +204,7 @@ func (r *reader) healthCheck(t *table) {
 	case len(r.config.Checks) == maxChecks:
 		t.tooMany("name", "more than %d checks; combine some in one command", maxChecks)
 	default:
-		r.checks[entry.Name] = t.source.at(keyPath(t.path, "name"), "")
+		r.checks[entry.Name] = t.position("name")
 		r.config.Checks = append(r.config.Checks, entry)
 	}
 }
@@ -247,7 +240,7 @@ func (t *table) checkTarget(entry *HealthCheck) {
 	var err error
 	switch {
 	case entry.Kind == CheckCommand:
-		entry.Command, err = parseCheckCommand(t.values[CheckCommand])
+		entry.Command = t.command(CheckCommand)
 	case entry.Kind == "" || !t.text(entry.Kind, &entry.Target):
 	case entry.Kind == CheckHTTP:
 		err = validateCheckURL(entry.Target)
@@ -260,10 +253,10 @@ func (t *table) checkTarget(entry *HealthCheck) {
 	case entry.Kind == CheckLink && !validInterface(entry.Target):
 		err = fmt.Errorf("%.80q is not the name of an interface", entry.Target)
 	}
-	if err != nil {
-		t.problem(entry.Kind, "%v", err)
-	}
+	t.check(entry.Kind, err)
 }
+
+var userPattern = regexp.MustCompile(`^\w[\w.@-]{0,63}$`)
 
 func validCheckHost(host string) bool {
 	_, err := netip.ParseAddr(host)
@@ -296,6 +289,14 @@ func validateCheckURL(text string) error {
 	default:
 		return nil
 	}
+}
+
+// command reads a program with its arguments, or a text for the shell. The key must be present.
+func (t *table) command(key string) []string {
+	words, err := parseCheckCommand(t.values[key])
+	t.check(key, err)
+
+	return words
 }
 
 func parseCheckCommand(value any) ([]string, error) {
@@ -343,7 +344,7 @@ func (t *table) checkUnit(entry *HealthCheck) {
 		}
 	}
 	if t.duration("start_period", 0, maxDuration, &entry.StartPeriod) {
-		t.reader.places["start_period of "+entry.Name] = t.source.at(keyPath(t.path, "start_period"), "")
+		t.reader.places["start_period of "+entry.Name] = t.position("start_period")
 	}
 	t.flag("wait", &entry.Wait)
 	isProbed := true

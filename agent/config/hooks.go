@@ -2,7 +2,6 @@ package config
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/names"
@@ -34,19 +33,14 @@ type Hook struct {
 // hook reads one [[hook]] entry.
 func (r *reader) hook(t *table) {
 	entry, address := Hook{Command: map[string][]string{}, User: "nobody"}, ""
-	if _, present := t.values["name"]; !present {
-		t.problem("name", `missing; every [[hook]] needs one, like name = "cloud"`)
-	}
+	t.require("name", `every [[hook]] needs one, like name = "cloud"`)
 	isNamed := r.name(t, "name", &entry.Name)
 	for _, state := range []string{HookMaster, HookBackup, HookFault, HookStop} {
-		if value, present := t.lookup(state); present {
-			var err error
-			if entry.Command[state], err = parseCheckCommand(value); err != nil {
-				t.problem(state, "%v", err)
-			}
+		if _, present := t.lookup(state); present {
+			entry.Command[state] = t.command(state)
 		}
 	}
-	if t.text("user", &entry.User) && !regexp.MustCompile(`^\w[\w.@-]{0,63}$`).MatchString(entry.User) {
+	if t.text("user", &entry.User) && !userPattern.MatchString(entry.User) {
 		t.problem("user", `%q is not the name of a user, like "root"`, entry.User)
 	}
 	r.name(t, "node", (*string)(&entry.Node))

@@ -79,7 +79,7 @@ func (r *reader) checkMastership() {
 	m := &r.config.Mastership
 	derived := election.Config{Lease: m.Lease}.DefaultTimes()
 	fill := func(key string, into *time.Duration, value time.Duration) {
-		if _, isSet := r.places["mastership."+key]; !isSet {
+		if !r.isSet("mastership." + key) {
 			*into = value
 		}
 	}
@@ -121,14 +121,9 @@ func (r *reader) checkMastership() {
 // deriveRecovery fills in the settings of the recovery that follow from other tables.
 func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
-	isSet := func(key string) bool {
-		_, found := r.places[key]
-
-		return found
-	}
-	recovery.HasStopTimeout, recovery.Sequences, recovery.Listed, recovery.Stopped = isSet("sequence.demote.timeout"), nil, nil, nil
+	recovery.HasStopTimeout, recovery.Sequences, recovery.Listed, recovery.Stopped = r.isSet("sequence.demote.timeout"), nil, nil, nil
 	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
-		if !isSet("sequence." + sequence.String() + ".on_failure") {
+		if !r.isSet("sequence." + sequence.String() + ".on_failure") {
 			recovery.Sequences = append(recovery.Sequences, sequence)
 		}
 	}
@@ -145,7 +140,7 @@ func (r *reader) deriveRecovery() {
 	}
 	recovery.MoveLimit, recovery.MoveWindow, recovery.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
 	for _, check := range c.Checks {
-		timing := levels.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: isSet("start_period of " + check.Name)}
+		timing := levels.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
 		// The kernel reports a link at once. With a higher count, the other node has a failed attempt before this one has its verdict.
 		if check.Fall == 1 && check.Kind != CheckLink {
 			timing.FallLag = check.Interval

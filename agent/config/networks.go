@@ -82,10 +82,9 @@ func (t *table) moreAddresses(node *Node) {
 
 		return nil
 	})
-	var err error
-	if node.MoreAddresses, err = ParseMoreAddresses(node.Address, texts); err != nil {
-		t.problem("more_addresses", "%v", err)
-	}
+	more, err := ParseMoreAddresses(node.Address, texts)
+	node.MoreAddresses = more
+	t.check("more_addresses", err)
 }
 
 // checkNetworks checks the further addresses of all nodes against each other.
@@ -127,6 +126,6 @@ func (r *reader) checkSingleNetwork(nodes []Node) {
 
 func (r *reader) warnOfNetworks(node Node, format string, args ...any) {
 	place := r.nodes[node.Name]
-	place.Key, place.Text = MoreAddressesKey, fmt.Sprintf(format, args...)
-	r.config.Warnings = append(r.config.Warnings, place)
+	place.Key = MoreAddressesKey
+	r.warnAt(place, format, args...)
 }

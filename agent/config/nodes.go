@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -16,12 +17,8 @@ import (
 // node reads one [[node]] entry.
 func (r *reader) node(t *table) {
 	node := Node{Eligible: true, Vote: true}
-	name := ""
-	if _, present := t.values["name"]; !present {
-		t.problem("name", `missing; every [[node]] needs a name, like name = "n1"`)
-	}
-	named := r.name(t, "name", &name)
-	node.Name = levels.NodeID(name)
+	t.require("name", `every [[node]] needs a name, like name = "n1"`)
+	named := r.name(t, "name", (*string)(&node.Name))
 	if t.text("address", &node.Address) {
 		address, err := hostPort(node.Address)
 		if err != nil {
@@ -36,12 +33,12 @@ func (r *reader) node(t *table) {
 		return
 	}
 	if first, twice := r.nodes[node.Name]; twice {
-		t.problem("name", "node %q is listed twice, first at %s:%d; remove one", name, first.File, first.Line)
+		t.problem("name", "node %q is listed twice, first at %s:%d; remove one", node.Name, first.File, first.Line)
 
 		return
 	}
-	r.nodes[node.Name] = t.source.at(keyPath(t.path, "name"), "")
-	r.addresses[node.Name] = t.source.at(keyPath(t.path, "address"), "")
+	r.nodes[node.Name] = t.position("name")
+	r.addresses[node.Name] = t.position("address")
 	r.config.Nodes = append(r.config.Nodes, node)
 }
 
@@ -94,12 +91,11 @@ func (r *reader) checkNodes() {
 		return
 	}
 	index := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == r.config.Local.Node })
-	_, named := r.places["local.node"]
 	switch {
 	case index >= 0:
 		r.config.Levels.Eligible = nodes[index].Eligible
-	case named || !r.early:
-		r.relation(r.localPlace(), "local.node",
+	case r.isSet("local.node") || !r.early:
+		r.relation(cmp.Or(r.places["local.node"], r.nodes[nodes[0].Name]), "local.node",
 			"this node is %q, but no [[node]] has that name; add one, or set [local] node to this node's name in the table", r.config.Local.Node)
 	}
 	if len(nodes) > election.MaxNodes {
@@ -116,16 +112,6 @@ func (r *reader) checkNodes() {
 		r.checkNetworks(nodes)
 		r.checkVoters(r.config.NodesAndWitness())
 	}
-}
-
-// localPlace returns the position of this node's name, or of the first node entry if the name is
-// that of the host.
-func (r *reader) localPlace() Problem {
-	if place, set := r.places["local.node"]; set {
-		return place
-	}
-
-	return r.nodes[r.config.Nodes[0].Name]
 }
 
 func (r *reader) checkCluster(nodes []Node) {
@@ -177,6 +163,6 @@ func (r *reader) warn(place Problem, format string, args ...any) {
 	if place.File == "" { // the last voter is the witness
 		place = r.witnessPlace
 	}
-	place.Key, place.Text = "node", fmt.Sprintf(format, args...)
-	r.config.Warnings = append(r.config.Warnings, place)
+	place.Key = "node"
+	r.warnAt(place, format, args...)
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // Problem is one mistake in the configuration.
@@ -39,10 +41,5 @@ type InvalidError struct{ Problems []Problem }
 
 // Error returns one line for each problem.
 func (e *InvalidError) Error() string {
-	lines := make([]string, len(e.Problems))
-	for i, problem := range e.Problems {
-		lines[i] = problem.String()
-	}
-
-	return strings.Join(lines, "\n")
+	return strings.Join(lists.Map(e.Problems, Problem.String), "\n")
 }

@@ -60,7 +60,7 @@ func RedactFile(text string) string {
 	}
 	begin := strings.LastIndexByte(text[:first[0]], '\n') + 1
 	var file *tomltext.Layout
-	if _, deep := tomltext.FindDeepKey(text); !deep && toml.Unmarshal([]byte(text), new(map[string]any)) == nil {
+	if decodes(text, new(map[string]any)) {
 		file = tomltext.Scan(text)
 	}
 	if file == nil || file.End < len(text) {

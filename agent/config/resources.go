@@ -69,9 +69,7 @@ func RemovedResources(now, next Config) []string {
 func (r *reader) resource(t *table) {
 	entry := Resource{Target: levels.RoleTarget(levels.RoleMaster, 0)}
 	valid := r.resourceName(t, &entry.Name)
-	if _, present := t.values["agent"]; !present {
-		t.problem("agent", `missing; every [[resource]] needs one, like agent = "ocf:heartbeat:Filesystem"`)
-	}
+	t.require("agent", `every [[resource]] needs one, like agent = "ocf:heartbeat:Filesystem"`)
 	if t.text("agent", &entry.Agent) && !agentPattern().MatchString(entry.Agent) {
 		t.problem("agent", "%q is not the name of a resource agent; want ocf:provider:type, like %q", entry.Agent, "ocf:heartbeat:Filesystem")
 	}
@@ -79,12 +77,7 @@ func (r *reader) resource(t *table) {
 	t.choice("role", []string{levels.RoleMaster.String(), levels.RoleVice.String()}, &role)
 	t.level("level", func(level levels.Level) { entry.Target.Level = level })
 	entry.Target.Group = role
-	if _, isText := t.values["parameters"].(string); isText { // sub would quote it
-		t.lookup("parameters")
-		t.problem("parameters", `want a table, like { device = "/dev/sdb" }, got a string`)
-	} else {
-		t.sub("parameters", func(t *table) { r.parameters(t, &entry) })
-	}
+	t.agentTable("parameters", `{ device = "/dev/sdb" }`, func(t *table) { r.parameters(t, &entry) })
 	t.flag("exclusive_disk", &entry.ExclusiveDisk)
 	if t.text("secrets_file", &entry.SecretsFile) && !filepath.IsAbs(entry.SecretsFile) {
 		t.problem("secrets_file", `want an absolute path, like "/etc/cssc/secrets/db.toml"`)
@@ -102,7 +95,7 @@ func (r *reader) resource(t *table) {
 
 		return
 	}
-	r.resources[entry.Name] = t.source.at(keyPath(t.path, "name"), "")
+	r.resources[entry.Name] = t.position("name")
 	r.config.Resources = append(r.config.Resources, entry)
 }
 
@@ -113,9 +106,7 @@ func agentPattern() *regexp.Regexp {
 
 // resourceName reads a name that needs no escape in a unit name.
 func (r *reader) resourceName(t *table, into *string) bool {
-	if _, present := t.values["name"]; !present {
-		t.problem("name", `missing; every [[resource]] needs one, which becomes part of its units`)
-	}
+	t.require("name", `every [[resource]] needs one, which becomes part of its units`)
 	if !r.name(t, "name", into) {
 		return false
 	}
@@ -130,7 +121,7 @@ func (r *reader) resourceName(t *table, into *string) bool {
 
 // parameters reads the parameters of an agent. All values become text, as an agent receives them.
 func (r *reader) parameters(t *table, entry *Resource) {
-	entry.Parameters, t.known = map[string]string{}, sortedKeys(t.values)
+	entry.Parameters = map[string]string{}
 	for name, value := range t.values {
 		switch value.(type) {
 		case int64, float64:
@@ -138,11 +129,6 @@ func (r *reader) parameters(t *table, entry *Resource) {
 				t.values[name] = fmt.Sprint(value)
 			}
 		}
-	}
-	if len(t.values) > maxParameters {
-		t.report(t.source.at(t.path, fmt.Sprintf("%d parameters, limit %d", len(t.values), maxParameters)))
-
-		return
 	}
 	for _, name := range t.known {
 		text, converted, isValid := t.agentValue(name)
@@ -152,9 +138,7 @@ func (r *reader) parameters(t *table, entry *Resource) {
 		if text != converted {
 			r.config.Settings[keyPath(keyPath("resource", entry.Name)+".parameters", name)] = text
 		}
-		if err := checkParameter(name, text); err != nil {
-			t.problem(name, "%v", err)
-		}
+		t.check(name, checkParameter(name, text))
 		if text != "" && entry.IsSecret(name) && isWorldReadable(t.source.name) {
 			t.warn(name, "this looks like a secret, and every user can read the file; move it to a secrets_file, see cssc.toml(5)")
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 )
@@ -175,12 +176,7 @@ func (r Resource) Redactor() *strings.Replacer {
 
 // secretLines returns the lines of a value that are long enough to be searched for.
 func secretLines(value string) []string {
-	var lines []string
-	for line := range strings.Lines(value) {
-		if line = strings.TrimSpace(line); len(line) >= minSecretSize {
-			lines = append(lines, line)
-		}
-	}
+	lines := lists.Map(strings.Split(value, "\n"), strings.TrimSpace)
 
-	return lines
+	return lists.Filter(lines, func(line string) bool { return len(line) >= minSecretSize })
 }

@@ -166,9 +166,7 @@ func (r *reader) level(t *table, position levels.Position) {
 
 func (r *reader) component(t *table) {
 	name := ""
-	if _, present := t.values["name"]; !present {
-		t.problem("name", `missing; every [[component]] needs the name that it registers under`)
-	}
+	t.require("name", `every [[component]] needs the name that it registers under`)
 	named := t.text("name", &name)
 	var settings levels.ComponentConfig
 	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
@@ -203,7 +201,7 @@ func (r *reader) component(t *table) {
 
 		return
 	}
-	r.components[name] = t.source.at(keyPath(t.path, "required"), "")
+	r.components[name] = t.position("required")
 	r.config.Levels.Components[name] = settings
 }
 
@@ -219,9 +217,7 @@ func validUnit(name string) bool {
 }
 
 func (r *reader) local(t *table) {
-	name := ""
-	if r.name(t, "node", &name) {
-		r.config.Local.Node = levels.NodeID(name)
+	if r.name(t, "node", (*string)(&r.config.Local.Node)) {
 		t.recordPlace("node")
 	}
 	t.choice("log_level", []string{"debug", "info", "warn", "error"}, &r.config.Local.LogLevel)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/tomltext"
@@ -127,12 +128,7 @@ func serviceChanges(from, to []Service) []string {
 }
 
 func places(services []Service) string {
-	texts := make([]string, len(services))
-	for i, s := range services {
-		texts[i] = s.Place()
-	}
-
-	return strings.Join(texts, " and ")
+	return strings.Join(lists.Map(services, Service.Place), " and ")
 }
 
 var (
@@ -180,14 +176,11 @@ func ServiceUnit(text string) (string, error) {
 // service reads one [[service]] entry.
 func (r *reader) service(t *table) {
 	entry, text := Service{}, ""
-	if _, present := t.values["unit"]; !present {
-		t.problem("unit", `missing; every [[service]] needs one, like unit = "nginx.service"`)
-	}
+	t.require("unit", `every [[service]] needs one, like unit = "nginx.service"`)
 	if t.text("unit", &text) {
 		var err error
-		if entry.Unit, err = ServiceUnit(text); err != nil {
-			t.problem("unit", "%v", err)
-		}
+		entry.Unit, err = ServiceUnit(text)
+		t.check("unit", err)
 	}
 	t.flag("stopped", &entry.Stopped)
 	if entry.Target = t.serviceTarget(); entry.Unit == "" {
@@ -206,7 +199,7 @@ func (r *reader) service(t *table) {
 	case len(r.config.Services) == maxServices:
 		t.tooMany("unit", "more than %d services; let one target want several, and list that target", maxServices)
 	default:
-		r.services[entry] = t.source.at(keyPath(t.path, "unit"), "")
+		r.services[entry] = t.position("unit")
 		r.config.Services = append(r.config.Services, entry)
 	}
 }
@@ -250,11 +243,9 @@ func (r *reader) checkServices() {
 
 // StorageUser returns a running service that may keep its data on a mount or a resource of the target, or "".
 func (c Config) StorageUser(unit string, target levels.Target) string {
-	if i := slices.IndexFunc(c.Services, Service{Unit: unit, Target: target}.mayStoreFor); i >= 0 {
-		return c.Services[i].Unit
-	}
+	user, _ := lists.Find(c.Services, Service{Unit: unit, Target: target}.mayStoreFor)
 
-	return ""
+	return user.Unit
 }
 
 func isStorage(unit string) bool {
@@ -287,7 +278,7 @@ func SalvageServices(dir string) []Service {
 				continue
 			}
 			lines := slices.Collect(strings.Lines("[" + table))
-			lines = slices.DeleteFunc(lines, func(line string) bool { return !isTOML(line) })
+			lines = slices.DeleteFunc(lines, func(line string) bool { return !decodes(line, new(map[string]any)) })
 			r.file(name, strings.Join(lines, ""))
 		}
 	}
@@ -322,11 +313,9 @@ func inlineServices(text string) string {
 	return tables.String() + "[end]\n"
 }
 
-func isTOML(text string) bool {
-	if _, deep := tomltext.FindDeepKey(text); deep {
-		return false
-	}
-	_, err := toml.Decode(text, new(map[string]any))
+// decodes reports whether a text is TOML that is not too deep and fits the destination.
+func decodes(text string, into any) bool {
+	_, deep := tomltext.FindDeepKey(text)
 
-	return err == nil
+	return !deep && toml.Unmarshal([]byte(text), into) == nil
 }

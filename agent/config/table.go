@@ -78,16 +78,30 @@ type table struct {
 }
 
 // recordPlace stores the position of a key for the checks after all files are read.
-func (t *table) recordPlace(key string) {
-	path := keyPath(t.path, key)
-	t.reader.places[path] = t.source.at(path, "")
-}
+func (t *table) recordPlace(key string) { t.reader.places[keyPath(t.path, key)] = t.position(key) }
 
 func (t *table) report(problem Problem) { t.reader.report(problem) }
 
 func (t *table) problem(key, format string, args ...any) {
 	t.report(t.source.at(keyPath(t.path, key), fmt.Sprintf(format, args...)))
 }
+
+// require reports a missing key.
+func (t *table) require(key, advice string) {
+	if _, present := t.values[key]; !present {
+		t.problem(key, "missing; %s", advice)
+	}
+}
+
+// check reports an error in the value of a key, unless it is nil.
+func (t *table) check(key string, err error) {
+	if err != nil {
+		t.problem(key, "%v", err)
+	}
+}
+
+// position returns the position of a key, as a problem without a text.
+func (t *table) position(key string) Problem { return t.source.at(keyPath(t.path, key), "") }
 
 // tooMany is problem for a list that is too long. Only the first entry beyond the limit is reported.
 func (t *table) tooMany(key, format string, args ...any) {
@@ -221,9 +235,7 @@ func (t *table) texts(key string, add func(string) error) bool {
 
 			return false
 		}
-		if err := add(text); err != nil {
-			t.problem(key, "%v", err)
-		}
+		t.check(key, add(text))
 	}
 
 	return isList

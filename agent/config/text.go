@@ -8,8 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
@@ -236,19 +235,11 @@ func Check(dir, text string) (Config, error) {
 
 // NodeNames returns the names of the nodes in a file, or nil if it is not valid.
 func NodeNames(text string) []levels.NodeID {
-	var file struct {
-		Node []struct{ Name levels.NodeID }
-	}
-	if _, deep := tomltext.FindDeepKey(text); deep {
+	type entry struct{ Name levels.NodeID }
+	var file struct{ Node []entry }
+	if !decodes(text, &file) {
 		return nil
-	}
-	if _, err := toml.Decode(text, &file); err != nil {
-		return nil
-	}
-	names := make([]levels.NodeID, len(file.Node))
-	for i, node := range file.Node {
-		names[i] = node.Name
 	}
 
-	return names
+	return lists.Map(file.Node, func(node entry) levels.NodeID { return node.Name })
 }

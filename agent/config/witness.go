@@ -42,13 +42,10 @@ func (c Config) NodesAndWitness() []Node {
 func (r *reader) witness(t *table) {
 	const create = "create the entry with: cssc witness add NAME=ADDRESS"
 	var w Witness
-	name := ""
 	for _, key := range []string{"name", "address", "id"} {
-		if _, isPresent := t.values[key]; !isPresent {
-			t.problem(key, "missing; %s", create)
-		}
+		t.require(key, create)
 	}
-	r.name(t, "name", &name)
+	r.name(t, "name", (*string)(&w.Name))
 	if text := ""; t.text("address", &text) {
 		var err error
 		if w.Address, err = hostPort(withWitnessPort(text)); err != nil {
@@ -58,13 +55,13 @@ func (r *reader) witness(t *table) {
 	if t.text("id", &w.ID) && (len(w.ID) != witnessIDLength || strings.Trim(w.ID, "0123456789abcdef") != "") {
 		t.problem("id", "want %d hexadecimal digits in lower case; %s", witnessIDLength, create)
 	}
-	if w.Name = levels.NodeID(name); r.config.Witness.Name != "" {
+	if r.config.Witness.Name != "" {
 		t.tooMany("name", "a cluster has at most one witness, and %q is listed at %s:%d; remove one",
 			r.config.Witness.Name, r.witnessPlace.File, r.witnessPlace.Line)
 
 		return
 	}
-	r.config.Witness, r.witnessPlace = w, t.source.at(keyPath(t.path, "name"), "")
+	r.config.Witness, r.witnessPlace = w, t.position("name")
 }
 
 func withWitnessPort(address string) string {

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -61,7 +59,7 @@ func (s *Store) addHistory(body []byte) error {
 
 		return err
 	}
-	lines, err := s.historyLines()
+	lines, err := readRecords(s.historyPath())
 	if err != nil {
 		return err
 	}
@@ -159,25 +157,6 @@ func validSize(file *os.File) (int64, error) {
 	return size, nil
 }
 
-// historyLines returns the valid records, oldest first.
-func (s *Store) historyLines() ([][]byte, error) {
-	text, err := os.ReadFile(s.historyPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	var lines [][]byte
-	for line := range bytes.Lines(text) {
-		if body, _, err := nextRecord(line); err == nil {
-			lines = append(lines, body)
-		}
-	}
-
-	return lines, nil
-}
-
 // limitRuns returns how many runs a reader gets. A limit of 0 means all.
 func (s *Store) limitRuns(limit int) int {
 	if limit > 0 {
@@ -189,7 +168,7 @@ func (s *Store) limitRuns(limit int) int {
 
 // History returns the newest runs first. A limit of 0 returns all. It may be called from any goroutine.
 func (s *Store) History(limit int) ([]HistoryEntry, error) {
-	lines, err := s.historyLines()
+	lines, err := readRecords(s.historyPath())
 	if err != nil {
 		return nil, fmt.Errorf("read the history: %w", err)
 	}

@@ -1,9 +1,6 @@
 package store
 
 import (
-	"bytes"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,14 +31,12 @@ func (s *Store) AppendLog(documents []string) error {
 // LogDocuments returns the valid entries of the log, the newest first. It may be called from any goroutine.
 func (s *Store) LogDocuments() (documents []string, _ error) {
 	for _, path := range []string{s.clusterLogPath() + ".1", s.clusterLogPath()} {
-		text, err := os.ReadFile(path)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		bodies, err := readRecords(path)
+		if err != nil {
 			return nil, wrap("read the log", err)
 		}
-		for line := range bytes.Lines(text) {
-			if body, _, err := nextRecord(line); err == nil {
-				documents = append(documents, string(body))
-			}
+		for _, body := range bodies {
+			documents = append(documents, string(body))
 		}
 	}
 	slices.Reverse(documents)

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"strconv"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
@@ -55,22 +55,34 @@ func nextRecord(text []byte) (body, rest []byte, err error) {
 	return body, rest, nil
 }
 
-// readRecordFile returns the body of a file with exactly one record.
-func readRecordFile(path string) ([]byte, error) {
+// readRecords returns the bodies of the valid records of a file, which may be missing.
+func readRecords(path string) (bodies [][]byte, _ error) {
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for line := range bytes.Lines(text) {
+		if body, _, err := nextRecord(line); err == nil {
+			bodies = append(bodies, body)
+		}
+	}
+
+	return bodies, nil
+}
+
+// readRecordFile returns the body of a file with exactly one record, whose format is at most known.
+func readRecordFile(path string, known int) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 
-	return onlyRecord(text)
+	return onlyRecord(path, text, known)
 }
 
 // loadRecordFile decodes a file with exactly one record, whose format is at most known.
 func loadRecordFile(path string, known int, into any) error {
-	body, err := readRecordFile(path)
-	if err == nil {
-		err = checkFormat(path, body, known)
-	}
+	body, err := readRecordFile(path, known)
 	if err == nil && json.Unmarshal(body, into) != nil {
 		err = &damage{cause: unexpectedContent}
 	}
@@ -98,7 +110,7 @@ func wrap(operation string, err error) error {
 	return fmt.Errorf("%s: %w", operation, err)
 }
 
-func onlyRecord(text []byte) ([]byte, error) {
+func onlyRecord(path string, text []byte, known int) ([]byte, error) {
 	body, rest, err := nextRecord(text)
 	if err != nil {
 		return nil, &damage{cause: err.Error()}
@@ -107,7 +119,7 @@ func onlyRecord(text []byte) ([]byte, error) {
 		return nil, &damage{cause: "unexpected data after the record"}
 	}
 
-	return body, nil
+	return body, checkFormat(path, body, known)
 }
 
 // damage is the cause of a DamagedError, before the file is renamed.
@@ -128,11 +140,7 @@ func writeRecordFile(path string, value any, sync bool) error {
 
 // replaceFile replaces a file atomically, and creates its directory. With sync the new text survives a power cut.
 func replaceFile(path string, text []byte, sync bool) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-
-	return atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600, Durability: atomicfile.DurableIf(sync)})
+	return atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600, DirectoryMode: 0o755, Durability: atomicfile.DurableIf(sync)})
 }
 
 // quarantineFile renames a damaged file to NAME.damaged-N and returns the new name. The ninth is replaced.

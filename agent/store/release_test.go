@@ -61,7 +61,7 @@ func TestVoteFileOfTheRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got releaseVote
-	if body, err = readRecordFile(saved.votePath()); err != nil || json.Unmarshal(body, &got) != nil || !reflect.DeepEqual(got, want) {
+	if body, err = readRecordFile(saved.votePath(), voteFormat); err != nil || json.Unmarshal(body, &got) != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("the release reads %+v, %v; want %+v", got, err, want)
 	}
 	state.Record = election.Record{RecordNumber: election.RecordNumber{Term: 6, Version: 1}, Voters: []election.Voter{{ID: 9, Node: "n1", Votes: 2}}}

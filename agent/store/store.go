@@ -119,11 +119,8 @@ func (s *Store) LoadBoot() (*BootState, error) {
 
 // parseSnapshot checks the format first, because a newer one may have other types.
 func parseSnapshot(path string, text []byte, record *snapshotRecord) error {
-	body, err := onlyRecord(text)
+	body, err := onlyRecord(path, text, bootFormat)
 	if err != nil {
-		return err
-	}
-	if err := checkFormat(path, body, bootFormat); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(body, record); err != nil {
@@ -156,10 +153,7 @@ func checkFormat(path string, body []byte, known int) error {
 // readLog adds the events after the snapshot.
 func (s *Store) readLog(state *BootState) error {
 	text, err := os.ReadFile(s.logPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 

@@ -65,10 +65,7 @@ func (f *voteFiles) load() (content []byte, isSlot bool, err error) {
 
 func (f *voteFiles) read() ([]byte, error) {
 	f.record, f.id = nil, 0
-	body, err := readRecordFile(f.path(voteName))
-	if err == nil {
-		err = checkFormat(f.path(voteName), body, voteFormat)
-	}
+	body, err := readRecordFile(f.path(voteName), voteFormat)
 	if err != nil {
 		return nil, err
 	}

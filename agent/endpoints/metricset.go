@@ -126,8 +126,7 @@ func (m *metricSet) serve(w http.ResponseWriter, r *http.Request) {
 // count counts a response. All unknown paths have the same label.
 func (m *metricSet) count(path string, code int) {
 	endpoint := "other"
-	switch path {
-	case pathMaster, pathVice, pathReplica, pathReady, pathNode, pathLive, pathMetrics:
+	if isServed(path) {
 		endpoint = path[1:]
 	}
 	m.requests.WithLabelValues(endpoint, strconv.Itoa(code)).Inc()

@@ -1,6 +1,7 @@
 package endpoints
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -53,20 +55,13 @@ func New(options Options) *Server {
 // Listen sets the address, host:port. An empty address stops listening. It returns at once.
 func (s *Server) Listen(address string) {
 	s.address.Store(&address)
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	async.Wake(s.changed)
 }
 
 // Problem describes why the server does not listen and what to do. It returns "" if there is no
 // problem.
 func (s *Server) Problem() string {
-	if text := s.problem.Load(); text != nil {
-		return *text
-	}
-
-	return ""
+	return *cmp.Or(s.problem.Load(), new(""))
 }
 
 // Observe counts the events that the agent reports with a view. Only the event loop calls it. It
@@ -80,8 +75,7 @@ func (s *Server) Observe(view *levels.View, notices []levels.Action) {
 // Run serves until ctx ends, and returns nil.
 func (s *Server) Run(ctx context.Context) error {
 	var current *endpointServer
-	retry := time.NewTimer(0)
-	retry.Stop()
+	var retry <-chan time.Time // nil unless an attempt has failed
 	for {
 		select {
 		case <-ctx.Done():
@@ -89,19 +83,16 @@ func (s *Server) Run(ctx context.Context) error {
 
 			return nil
 		case <-s.changed:
-		case <-retry.C:
+		case <-retry:
 		}
-		wanted := ""
-		if text := s.address.Load(); text != nil {
-			wanted = *text
-		}
+		wanted := *s.address.Load() // Listen has set it
 		if current.serves(wanted) {
 			continue
 		}
 		current.end()
 		var err error
 		if current, err = s.begin(ctx, wanted); err != nil {
-			retry.Reset(retryInterval)
+			retry = time.After(retryInterval)
 		}
 		s.logState(ctx, wanted, current, err)
 	}
@@ -122,8 +113,7 @@ func (s *Server) logState(ctx context.Context, wanted string, current *endpointS
 	}
 	s.bound.Store(nil)
 	if current != nil {
-		bound := current.listener.Addr().String()
-		s.bound.Store(&bound)
+		s.bound.Store(new(current.listener.Addr().String()))
 	}
 	s.problem.Store(&text)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -36,6 +37,17 @@ type runBlock struct {
 	head    row
 	columns []column
 	rows    []row
+}
+
+// allRows returns the rows of all runs, each head first.
+func (c Chart) allRows() (rows []row) {
+	for _, b := range c.lanes {
+		for _, s := range b.runs {
+			rows = append(append(rows, s.head), s.rows...)
+		}
+	}
+
+	return rows
 }
 
 // column is the time span of one level.
@@ -128,24 +140,19 @@ func sanitizeChart(c Chart) Chart {
 
 func newLane(t Transition, node levels.NodeID, failures *[]string) nodeLane {
 	b := nodeLane{node: string(node)}
-	var roles []string
-	addRole := func(role levels.Role) {
-		if role != levels.RoleUnknown && (len(roles) == 0 || roles[len(roles)-1] != role.String()) {
-			roles = append(roles, role.String())
-		}
-	}
+	var roles []levels.Role
 	for _, run := range t.Runs {
 		if run.Node != node {
 			continue
 		}
-		addRole(run.From)
-		addRole(run.Role)
+		roles = append(roles, run.From, run.Role)
 		if run.Outcome == "completed" {
-			addRole(run.target())
+			roles = append(roles, run.target())
 		}
 		b.runs = append(b.runs, newRunBlock(t, run, failures))
 	}
-	b.path = strings.Join(roles, " → ")
+	known := lists.Filter(roles, func(role levels.Role) bool { return role != levels.RoleUnknown })
+	b.path = strings.Join(slices.Compact(lists.Map(known, levels.Role.String)), " → ")
 
 	return b
 }
@@ -196,10 +203,7 @@ func newRunBlock(t Transition, run Run, failures *[]string) runBlock {
 }
 
 func levelRows(since func(time.Time) time.Duration, run Run, level levels.LevelRecord, failures *[]string) []row {
-	rows := make([]row, 0, len(level.Waits)+len(level.Participants))
-	for _, wait := range level.Waits {
-		rows = append(rows, waitRow(since, run, level, wait))
-	}
+	rows := lists.Map(level.Waits, func(wait levels.Wait) row { return waitRow(since, run, level, wait) })
 	for _, participant := range level.Participants {
 		r := participantRow(since, run, participant)
 		if participant.Broke() {
@@ -217,10 +221,7 @@ func levelRows(since func(time.Time) time.Duration, run Run, level levels.LevelR
 }
 
 func waitRow(since func(time.Time) time.Duration, run Run, level levels.LevelRecord, wait levels.Wait) row {
-	until := wait.Until
-	if until == 0 {
-		until = run.Ended
-	}
+	until := cmp.Or(wait.Until, run.Ended)
 	took := max(0, until.Sub(wait.Since))
 	r := row{begin: since(run.At(wait.Since)), end: since(run.At(until)), style: BarWaiting}
 	r.label = fmt.Sprintf("%v %s", wait.Phase, spanText(took))
@@ -240,10 +241,7 @@ func waitRow(since func(time.Time) time.Duration, run Run, level levels.LevelRec
 }
 
 func participantRow(since func(time.Time) time.Duration, run Run, p levels.Participant) row {
-	ended := p.Ended
-	if ended == 0 {
-		ended = run.Ended
-	}
+	ended := cmp.Or(p.Ended, run.Ended)
 	took := max(0, ended.Sub(p.Started))
 	r := row{begin: since(run.At(p.Started)), end: since(run.At(ended)), style: barStyle(p), label: p.Name}
 	if p.Started == 0 {

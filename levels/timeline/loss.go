@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,16 +27,11 @@ func FindLoss(t Transition, log []levels.LogEntry) *Loss {
 		if entry.Lost == "" || entry.Since.IsZero() || !slices.ContainsFunc(t.Runs, isElection) {
 			continue
 		}
-		loss := &Loss{Node: entry.Lost, At: entry.Since, ElectedAt: entry.Time}
-		for _, later := range log[i:] {
-			if later.Kind == levels.LogServing && later.Since.Sub(entry.Since).Abs() < ClockSlack {
-				loss.ServedAt = later.Time
+		served, _ := lists.Find(log[i:], func(later levels.LogEntry) bool {
+			return later.Kind == levels.LogServing && later.Since.Sub(entry.Since).Abs() < ClockSlack
+		})
 
-				break
-			}
-		}
-
-		return loss
+		return &Loss{Node: entry.Lost, At: entry.Since, ElectedAt: entry.Time, ServedAt: served.Time}
 	}
 
 	return nil

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -99,12 +100,12 @@ func (d *drawing) head() {
 
 // legend explains the styles that the chart uses.
 func (d *drawing) legend() {
-	seen := d.chart.usedStyles()
+	rows := d.chart.allRows()
 	x := margin
 	d.y += barHeight - 2
 	for style := range BarStyle(barStyles) {
 		text := barNames()[style]
-		if !seen[style] {
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.style == style }) {
 			continue
 		}
 		room := 22 + width(text, smallSize) + 14
@@ -225,10 +226,9 @@ func (d *drawing) row(r row) {
 // space. The label of a run is written on its bar if it fits.
 func (d *drawing) label(r row, left, right, base float64) {
 	const space = 6.0
-	text := r.label
-	class := "label"
+	text, class := r.markedLabel(), "label"
 	if r.style == BarFailed || r.style == BarFailedRun {
-		class, text = "bad", "✗ "+text
+		class = "bad"
 	}
 	need := width(text, fontSize)
 	after, before, inside := plotRight-right-space, left-plotLeft-space, right-left-2*space
@@ -269,19 +269,4 @@ func (d *drawing) bar(style BarStyle, left, right, top float64, title string) {
 		fmt.Fprintf(&d.front, "<title>%s</title>", escape(title))
 	}
 	d.front.WriteString("</rect>\n")
-}
-
-// usedStyles reports which styles the chart uses.
-func (c Chart) usedStyles() [barStyles]bool {
-	var seen [barStyles]bool
-	for _, b := range c.lanes {
-		for _, s := range b.runs {
-			seen[s.head.style] = true
-			for _, r := range s.rows {
-				seen[r.style] = true
-			}
-		}
-	}
-
-	return seen
 }

@@ -51,13 +51,8 @@ type textChart struct {
 
 func (c Chart) longestLabel() int {
 	longest := 0
-	for _, b := range c.lanes {
-		for _, s := range b.runs {
-			longest = max(longest, runes(s.head.markedLabel()))
-			for _, r := range s.rows {
-				longest = max(longest, runes(r.markedLabel()))
-			}
-		}
+	for _, r := range c.allRows() {
+		longest = max(longest, runes(r.markedLabel()))
 	}
 
 	return longest

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -142,14 +143,9 @@ func (t Transition) all(sequence levels.Sequence) bool {
 // names lists up to seven nodes. Of a longer list it names six and counts the others.
 func names(nodes []levels.NodeID) string {
 	const shown = 6
-	list := make([]string, 0, shown+1)
-	for i, node := range nodes {
-		if i == shown && len(nodes) > shown+1 {
-			list = append(list, fmt.Sprintf("%d more", len(nodes)-shown))
-
-			break
-		}
-		list = append(list, string(node))
+	list := lists.Map(nodes, func(node levels.NodeID) string { return string(node) })
+	if len(nodes) > shown+1 {
+		list = append(list[:shown], fmt.Sprintf("%d more", len(nodes)-shown))
 	}
 	if len(list) < 2 {
 		return strings.Join(list, "")

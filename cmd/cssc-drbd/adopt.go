@@ -51,7 +51,7 @@ func (s *session) adopt(ctx context.Context, c *config, mayOverwrite bool) error
 		}
 	}
 	if err = s.install(ctx, c); err == nil && s.isMaster() && !isRepeated {
-		say(s.command, "%s is mounted on %s. No other node can be master until you run the same command on %s.", c.Name, c.Mount, c.Peer)
+		s.say("%s is mounted on %s. No other node can be master until you run the same command on %s.", c.Name, c.Mount, c.Peer)
 	}
 
 	return err
@@ -121,7 +121,7 @@ func (s *session) secure(r *resource) error {
 	if err = writeFile(path+backupSuffix, string(old), privateMode); err != nil {
 		return err
 	}
-	say(s.command, "%s gets the settings that cssc-drbd(8) requires; the old file is %[1]s%s", path, backupSuffix)
+	s.say("%s gets the settings that cssc-drbd(8) requires; the old file is %[1]s%s", path, backupSuffix)
 
 	return writeFile(path, withSafeSettings(r.name, r.text), privateMode)
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -52,12 +53,7 @@ func (s *supervisor) prepare(ctx context.Context) (err error) {
 }
 
 func (s *supervisor) keepAuditing(ctx context.Context) {
-	for auditedAt := time.Now(); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(repairInterval):
-		}
+	for auditedAt := time.Now(); async.Sleep(ctx, repairInterval); {
 		if *s.found.Load() != (findings{}) || time.Since(auditedAt) >= auditInterval {
 			_, _ = s.audit(ctx) // the findings have the error
 			auditedAt = time.Now()

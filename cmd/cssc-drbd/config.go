@@ -148,11 +148,9 @@ func (c *config) saveOwn() error {
 }
 
 func writeFile(path, text string, mode fs.FileMode) error {
-	if err := os.MkdirAll(filepath.Dir(path), directoryMode); err != nil {
-		return err
-	}
+	options := atomicfile.Options{Mode: mode, DirectoryMode: directoryMode, IgnoreUmask: true, Durability: atomicfile.Durable}
 
-	return atomicfile.Write(path, []byte(text), atomicfile.Options{Mode: mode, IgnoreUmask: true, Durability: atomicfile.Durable})
+	return atomicfile.Write(path, []byte(text), options)
 }
 
 // removeFile is durable, and accepts a missing file.

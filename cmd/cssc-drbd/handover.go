@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -82,7 +83,7 @@ func (s *supervisor) beginRelease(ctx context.Context, call *dbusapi.Invocation)
 	result, minor, mountPoint := make(chan error, 1), s.resource.minor, s.config.Mount
 	s.release, s.releasedFor, s.releaseFailure = result, call, ""
 	go func() {
-		defer notify(s.wake)
+		defer async.Wake(s.wake)
 		_ = execute(ctx, stops...) // the agent tries again, and reports a failure
 		result <- releaseDevice(ctx, s.log, minor, mountPoint)
 	}()

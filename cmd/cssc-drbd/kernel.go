@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -110,10 +111,7 @@ func watchKernel(ctx context.Context, changed func()) {
 			}
 			_ = command.Wait()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		async.Sleep(ctx, time.Second)
 	}
 }
 

@@ -7,68 +7,27 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/program"
+	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
 
-const exitUsage = 2
-
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-	status := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	os.Exit(status)
-}
+func main() { os.Exit(program.Run(run)) }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	status := exitUsage
-	root := &cobra.Command{
-		Use:           "cssc-drbd",
-		Short:         "Replicate a file system between two nodes of a cssc cluster; see cssc-drbd(8)",
-		Version:       release.Version(),
-		SilenceErrors: true, SilenceUsage: true,
-		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
-		PersistentPreRunE: func(command *cobra.Command, _ []string) error {
-			if err := command.ValidateRequiredFlags(); err != nil {
-				return err
-			}
-			status = 1
-			if os.Geteuid() != 0 && command.Name() != "help" {
-				return errors.New(command.Name() + " needs root")
-			}
-
-			return nil
-		},
-	}
-	root.SetVersionTemplate("cssc-drbd {{.Version}}\n")
+	root := &cobra.Command{Use: "cssc-drbd", Short: "Replicate a file system between two nodes of a cssc cluster; see cssc-drbd(8)"}
 	root.AddCommand(setupCommand(), joinCommand(), adoptCommand(), tokenCommand(), replaceCommand(), growCommand(), relinkCommand(),
 		salvageCommand(), removeCommand(), serveCommand())
-	root.SetArgs(args)
-	root.SetOut(stdout)
-	root.SetErr(stderr)
-	if err := root.ExecuteContext(ctx); err != nil {
-		_, _ = fmt.Fprintln(stderr, "cssc-drbd:", err)
 
-		return status
-	}
-
-	return 0
-}
-
-// say prints a line. A failed write cannot be reported.
-func say(command *cobra.Command, format string, args ...any) {
-	_, _ = fmt.Fprintf(command.OutOrStdout(), format+"\n", args...)
+	return replicated.Execute(ctx, root, args, stdout, stderr)
 }
 
 // output runs a program. Its error has the command and what it has printed.

@@ -107,7 +107,7 @@ func growCommand() *cobra.Command {
 			if err == nil && after.Blocks == before.Blocks {
 				return fmt.Errorf("%s already fills the smaller device, with %d MiB; enlarge the devices of both nodes", c.Name, size>>20)
 			}
-			say(s.command, "%s has grown to %d MiB.", c.Name, size>>20)
+			s.say("%s has grown to %d MiB.", c.Name, size>>20)
 
 			return err
 		}),
@@ -142,7 +142,7 @@ func removeCommand() *cobra.Command {
 				err = s.client.DeleteInSync(ctx, c.Name.component(), s.status.Term)
 			}
 			if err == nil {
-				say(s.command, "%s and %s are kept.", r.device, r.path())
+				s.say("%s and %s are kept.", r.device, r.path())
 			}
 
 			return err

@@ -13,6 +13,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -64,10 +66,8 @@ func releaseDevice(ctx context.Context, log *slog.Logger, minor int, mountPoint 
 
 			return busyError(minor, users, cmp.Or(unmountErr, err))
 		}
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, releasePause) {
 			return ctx.Err()
-		case <-time.After(releasePause):
 		}
 	}
 }

@@ -37,7 +37,7 @@ func relinkCommand() *cobra.Command {
 			}
 			err := relink(ctx, c, r, &l)
 			if err = errors.Join(err, execute(context.WithoutCancel(ctx), systemctl("start", c.Name.unit()))); err == nil {
-				say(s.command, "%s replicates from %s to %s at %s, once that node has the same link; see: cssc insync list",
+				s.say("%s replicates from %s to %s at %s, once that node has the same link; see: cssc insync list",
 					c.Name, l.Local, c.Peer, l.Remote)
 			}
 

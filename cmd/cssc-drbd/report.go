@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -96,7 +97,7 @@ func (s *supervisor) publish(ctx context.Context, status *levels.Status, kernel 
 func (s *supervisor) setReport(ctx context.Context, problem string, rows ...levels.ReplicaReport) {
 	last := s.report.Swap(&replicated.Report{Problem: problem, Replicas: rows})
 	if problem != last.Problem || len(last.Replicas) == 0 || rows[0].State != last.Replicas[0].State {
-		notify(s.reported)
+		async.Wake(s.reported)
 	}
 	if problem != last.Problem && problem != "" {
 		s.log.ErrorContext(ctx, "this node is unhealthy", "reason", problem)

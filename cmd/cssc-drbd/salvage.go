@@ -68,7 +68,7 @@ func (s *session) salvage(ctx context.Context, c *config, r *resource) error {
 		return errors.Join(fmt.Errorf("%s: %w; the copy stays incomplete", repair, err),
 			execute(ctx, drbdsetup("secondary", minor), drbdsetup("invalidate", minor)))
 	}
-	say(s.command, "The file system is repaired. Any file may still be old or damaged, so check your data.")
+	s.say("The file system is repaired. Any file may still be old or damaged, so check your data.")
 
 	return errors.Join(releaseDevice(ctx, slog.New(slog.DiscardHandler), r.minor, c.Mount), r.name.removeMarks())
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -65,13 +66,6 @@ type supervisor struct {
 	wake, reported chan struct{}
 }
 
-func notify(channel chan<- struct{}) {
-	select {
-	case channel <- struct{}{}:
-	default:
-	}
-}
-
 func serve(ctx context.Context, name string) (err error) {
 	s := &supervisor{log: replicated.NewLogger(), start: time.Now(), wake: make(chan struct{}, 1), reported: make(chan struct{}, 1)}
 	if s.name, err = parseName(name); err != nil {
@@ -82,8 +76,8 @@ func serve(ctx context.Context, name string) (err error) {
 	s.isPrepared(ctx)
 	s.agent, err = replicated.Connect(ctx, s.log, replicated.Service{
 		Component: s.name.component(), Units: []string{s.name.unit(), s.config.mountUnit()},
-		OnStatus: func(status *levels.Status) { s.status.Store(status); notify(s.wake) },
-		OnCall:   func(_ replicated.Call, invocation dbusapi.Invocation) { s.call.Store(&invocation); notify(s.wake) },
+		OnStatus: func(status *levels.Status) { s.status.Store(status); async.Wake(s.wake) },
+		OnCall:   func(_ replicated.Call, invocation dbusapi.Invocation) { s.call.Store(&invocation); async.Wake(s.wake) },
 	})
 	if err != nil {
 		return err
@@ -95,7 +89,7 @@ func serve(ctx context.Context, name string) (err error) {
 	var workers sync.WaitGroup
 	workers.Go(func() { s.agent.Watch(ctx) })
 	workers.Go(func() { s.agent.Publish(ctx, func() replicated.Report { return *s.report.Load() }, s.reported) })
-	workers.Go(func() { watchKernel(ctx, func() { notify(s.wake) }) })
+	workers.Go(func() { watchKernel(ctx, func() { async.Wake(s.wake) }) })
 	workers.Go(func() { s.keepAuditing(ctx) })
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
 	s.loop(ctx)

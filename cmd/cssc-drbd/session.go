@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -30,24 +32,20 @@ type session struct {
 
 func withSession(work func(ctx context.Context, s *session, args []string) error) func(*cobra.Command, []string) error {
 	return func(command *cobra.Command, args []string) error {
-		const advice = "; this needs a running node of a cluster, see: cssc doctor"
+		const advice = "this needs a running node of a cluster, see: cssc doctor"
 		ctx := command.Context()
-		client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{})
-		if err != nil {
-			return fmt.Errorf("%w%s", err, advice)
-		}
-		defer func() { _ = client.Close() }()
-		status, err := client.Status(ctx)
-		if err != nil {
-			return fmt.Errorf("%w%s", err, advice)
-		}
-		if err = loadModule(ctx); err != nil {
-			return err
-		}
 
-		return work(ctx, &session{command, client, status}, args)
+		return replicated.WithStatus(ctx, advice, func(client *dbusapi.Client, status *levels.Status) error {
+			if err := loadModule(ctx); err != nil {
+				return err
+			}
+
+			return work(ctx, &session{command, client, status}, args)
+		})
 	}
 }
+
+func (s *session) say(format string, args ...any) { replicated.Say(s.command, format, args...) }
 
 func (s *session) isMaster() bool { return s.status.Master == s.status.Node }
 
@@ -131,7 +129,7 @@ func (s *session) listMount(ctx context.Context, c *config) error {
 	}
 	err := execute(ctx, []string{"cssc", "service", "add", "--yes", "--level", "0", "--", c.mountUnit()})
 	if err != nil && len(replicated.HostsOf(s.status)) > 2 {
-		say(s.command, "Warning: a master that boots with a failed disk will wait for an operator. To prevent that, copy %s to the other "+
+		s.say("Warning: a master that boots with a failed disk will wait for an operator. To prevent that, copy %s to the other "+
 			"eligible nodes, reload systemd there, and repeat this command. The cause: %v", c.mountUnitPath(), err)
 
 		return nil
@@ -143,10 +141,8 @@ func (s *session) listMount(ctx context.Context, c *config) error {
 // await shows the state of this node until it is in sync.
 func (s *session) await(ctx context.Context, name diskName) error {
 	for shown, connected := "", time.Now(); ; {
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, waitInterval*3) {
 			return errors.New("interrupted; the set-up continues, see: cssc insync list")
-		case <-time.After(waitInterval * 3):
 		}
 		own := s.ownReplica(ctx, name)
 		isConnected := own.State == "secondary" || strings.HasPrefix(own.State, "resyncing")
@@ -154,7 +150,7 @@ func (s *session) await(ctx context.Context, name diskName) error {
 		case own.Obstacle != "":
 			return errors.New(own.Obstacle)
 		case own.InSync && (isConnected || strings.HasPrefix(own.State, primaryState)):
-			say(s.command, "%s is in sync.", own.Node)
+			s.say("%s is in sync.", own.Node)
 
 			return nil
 		case isConnected:
@@ -164,20 +160,16 @@ func (s *session) await(ctx context.Context, name diskName) error {
 		}
 		if own.State != shown && own.State != "" {
 			shown = own.State
-			say(s.command, "%s: %s", own.Node, own.State)
+			s.say("%s: %s", own.Node, own.State)
 		}
 	}
 }
 
 // ownReplica returns the zero value if the agent knows nothing.
-func (s *session) ownReplica(ctx context.Context, name diskName) levels.ReplicaView {
+func (s *session) ownReplica(ctx context.Context, name diskName) (own levels.ReplicaView) {
 	if status, err := s.client.Status(ctx); err == nil && status.ReplicationOf(name.component()) != nil {
-		for _, replica := range status.ReplicationOf(name.component()).Replicas {
-			if replica.Node == status.Node {
-				return replica
-			}
-		}
+		own, _ = lists.Find(status.ReplicationOf(name.component()).Replicas, func(r levels.ReplicaView) bool { return r.Node == status.Node })
 	}
 
-	return levels.ReplicaView{}
+	return own
 }

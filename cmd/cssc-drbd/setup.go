@@ -94,9 +94,9 @@ func (s *session) setUp(ctx context.Context, d *newDisk) error {
 	}
 	text, err := s.token(ctx, d.config)
 	if err == nil {
-		say(s.command, "%s is mounted on %s. No other node can be master until it has a copy. On %s, run:", d.Name, d.Mount, d.Peer)
-		say(s.command, "  cssc-drbd join DEVICE --token %s", text)
-		say(s.command, "Keep the token secret. To print it again: cssc-drbd token %s", d.Name)
+		s.say("%s is mounted on %s. No other node can be master until it has a copy. On %s, run:", d.Name, d.Mount, d.Peer)
+		s.say("  cssc-drbd join DEVICE --token %s", text)
+		s.say("Keep the token secret. To print it again: cssc-drbd token %s", d.Name)
 	}
 
 	return err

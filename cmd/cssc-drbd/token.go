@@ -34,7 +34,7 @@ func tokenCommand() *cobra.Command {
 			}
 			text, err := s.token(ctx, c)
 			if err == nil {
-				say(s.command, "%s", text)
+				s.say("%s", text)
 			}
 
 			return err

@@ -83,14 +83,14 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 	if err = s.activate(ctx, i); err != nil {
 		return err
 	}
-	say(s.command, "PostgreSQL %d runs on %s with the adopted data.", i.Version, self)
+	s.say("PostgreSQL %d runs on %s with the adopted data.", i.Version, self)
 	if i.SystemIdentifier == old.SystemIdentifier && !isMoved { // an interrupted run may have saved the new identifier
-		say(s.command, "Each standby keeps its old data, and makes a new copy.")
+		s.say("Each standby keeps its old data, and makes a new copy.")
 
 		return nil
 	}
 	text, err := (&token{i.shared, i.password}).encode()
-	say(s.command, "On each standby, run:\n  cssc-postgresql join --token %s", text)
+	s.say("On each standby, run:\n  cssc-postgresql join --token %s", text)
 
 	return err
 }
@@ -185,7 +185,7 @@ func (s *setup) orderCopy(ctx context.Context) error {
 		return err
 	}
 	if err = s.await(ctx, func() bool { r, err := loadRecord(); return err == nil && !r.IsIncomplete }); err == nil {
-		say(s.command, "%s is in sync.", s.status.Node)
+		s.say("%s is in sync.", s.status.Node)
 	}
 
 	return err

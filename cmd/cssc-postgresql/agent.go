@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -60,12 +61,7 @@ func viewOf(status *levels.Status) replica.View {
 }
 
 func convert[To, From ~string](names []From) []To {
-	var converted []To
-	for _, name := range names {
-		converted = append(converted, To(name))
-	}
-
-	return converted
+	return lists.Map(names, func(name From) To { return To(name) })
 }
 
 // report is what the agent shows of this node.

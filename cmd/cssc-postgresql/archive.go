@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
@@ -164,12 +165,7 @@ func (s *spooler) describe(row *replica.Row) {
 }
 
 func (s *spooler) run(ctx context.Context) {
-	for delay := spoolInterval; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(delay):
-		}
+	for delay := spoolInterval; async.Sleep(ctx, delay); {
 		files, _ := os.ReadDir(s.spoolDirectory()) // it exists only after its first use
 		files = slices.DeleteFunc(files, func(file fs.DirEntry) bool { return file.IsDir() || strings.HasSuffix(file.Name(), partSuffix) })
 		if s.waiting.Store(int64(len(files))); len(files) == 0 {

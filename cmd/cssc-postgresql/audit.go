@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -56,10 +58,7 @@ func newAuditor(i *installation) *auditor {
 
 // repeat asks for another audit soon.
 func (a *auditor) repeat() {
-	select {
-	case a.changed <- struct{}{}:
-	default:
-	}
+	async.Wake(a.changed)
 }
 
 func (a *auditor) run(ctx context.Context) {

@@ -37,11 +37,8 @@ func takeEnvironment() []string {
 func (i *installation) addEnvironment(command *exec.Cmd) error {
 	var text []byte
 	if i.debianUnit() != "" {
-		err := i.owner.do(func() (err error) {
-			text, err = os.ReadFile(filepath.Join(filepath.Dir(i.ConfigFile), "environment"))
-
-			return err
-		})
+		var err error
+		text, err = asOwner(&i.owner, func() ([]byte, error) { return os.ReadFile(filepath.Join(filepath.Dir(i.ConfigFile), "environment")) })
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("read the server's environment: %w", err)
 		}

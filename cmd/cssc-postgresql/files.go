@@ -82,10 +82,9 @@ func changeRecord(change func(*record)) error {
 
 // replaceFile replaces a file atomically.
 func replaceFile(path string, content []byte, mode fs.FileMode, isDurable bool) error {
-	if err := os.MkdirAll(filepath.Dir(path), publicDirectoryMode); err != nil {
-		return err
+	options := atomicfile.Options{
+		Mode: mode, DirectoryMode: publicDirectoryMode, IgnoreUmask: true, Durability: atomicfile.DurableIf(isDurable), Suffix: partSuffix,
 	}
-	options := atomicfile.Options{Mode: mode, IgnoreUmask: true, Durability: atomicfile.DurableIf(isDurable), Suffix: ".cssc-new"}
 
 	return atomicfile.Write(path, content, options)
 }

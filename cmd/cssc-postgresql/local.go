@@ -19,6 +19,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -66,11 +67,7 @@ func query(ctx context.Context, connection *pgconn.PgConn, statements string) ([
 	}
 	var rows [][]string
 	for _, values := range results[len(results)-1].Rows {
-		var row []string
-		for _, value := range values {
-			row = append(row, string(value))
-		}
-		rows = append(rows, row)
+		rows = append(rows, lists.Map(values, func(value []byte) string { return string(value) }))
 	}
 
 	return rows, nil
@@ -114,14 +111,8 @@ func (i *installation) connectDatabase(ctx context.Context, name string, isRepli
 		"synchronous_commit": "local", "statement_timeout": "0", "idle_session_timeout": "0", "default_transaction_read_only": "off",
 		"default_transaction_isolation": "read committed", "log_statement": "none",
 	}
-	settings.DialFunc = func(ctx context.Context, network, address string) (connection net.Conn, err error) {
-		err = i.owner.do(func() (err error) { // for peer authentication
-			connection, err = new(net.Dialer).DialContext(ctx, network, address)
-
-			return err
-		})
-
-		return connection, err
+	settings.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) { // as the owner, for peer authentication
+		return asOwner(&i.owner, func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, network, address) })
 	}
 
 	return pgconn.ConnectConfig(ctx, settings)

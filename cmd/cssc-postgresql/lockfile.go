@@ -32,12 +32,8 @@ func (i *installation) lockFileLine(index int) string {
 }
 
 // readFile returns a file of the data directory, or nothing.
-func (i *installation) readFile(name string) (text []byte) {
-	_ = i.owner.do(func() (err error) {
-		text, err = os.ReadFile(i.path(name))
-
-		return err
-	})
+func (i *installation) readFile(name string) []byte {
+	text, _ := asOwner(&i.owner, func() ([]byte, error) { return os.ReadFile(i.path(name)) })
 
 	return text
 }
@@ -72,12 +68,7 @@ func (i *installation) disownLockFile() (environment []string, err error) {
 // language and with every log destination. The server deletes it at its end, so this keeps it open.
 func (i *installation) awaitEnd(pid int, ended <-chan struct{}) (hasBegunRecovery bool) {
 	for {
-		var file *os.File
-		if i.owner.do(func() (err error) {
-			file, err = os.Open(i.path(lockFileName))
-
-			return err
-		}) == nil {
+		if file, err := asOwner(&i.owner, func() (*os.File, error) { return os.Open(i.path(lockFileName)) }); err == nil {
 			line := func(index int) string {
 				text, _ := io.ReadAll(io.NewSectionReader(file, 0, int64(os.Getpagesize())))
 

@@ -65,6 +65,17 @@ func (o *owner) do(work func() error) error {
 	return <-result
 }
 
+// asOwner is do for work that has a result.
+func asOwner[T any](o *owner, work func() (T, error)) (result T, err error) {
+	err = o.do(func() (err error) {
+		result, err = work()
+
+		return err
+	})
+
+	return result, err
+}
+
 // command returns a program that runs as the owner. The end of ctx kills it with its children.
 func (o *owner) command(ctx context.Context, path string, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, path, args...)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const tablespacesQuery = `select pg_tablespace_location(oid) from pg_tablespace where starts_with(pg_tablespace_location(oid), '/')`
@@ -250,12 +252,10 @@ func (i *installation) clear(ctx context.Context, tablespaces []string, keep boo
 	suffix := map[bool]string{true: ".kept-", false: ".old-"}[keep] + time.Now().UTC().Format("20060102T150405")
 	moved := map[string]string{}
 	for _, place := range places {
-		var entries []string
-		err = i.owner.do(func() (err error) {
+		entries, err := asOwner(&i.owner, func() ([]string, error) {
 			_ = os.Remove(filepath.Join(place, "lost+found")) // if it is empty; pg_basebackup refuses it, and fsck creates it again
-			entries, err = i.entriesOf(place, place != i.DataDirectory && place != r.WALDirectory)
 
-			return err
+			return i.entriesOf(place, place != i.DataDirectory && place != r.WALDirectory)
 		})
 		switch {
 		case err != nil || len(entries) == 0:
@@ -274,9 +274,7 @@ func (i *installation) clear(ctx context.Context, tablespaces []string, keep boo
 
 	return changeRecord(func(r *record) {
 		r.Cleared = places
-		for _, directory := range moved {
-			r.Obsolete = append(r.Obsolete, directory)
-		}
+		r.Obsolete = slices.AppendSeq(r.Obsolete, maps.Values(moved))
 		if keep {
 			r.Obsolete = nil
 		}
@@ -285,10 +283,7 @@ func (i *installation) clear(ctx context.Context, tablespaces []string, keep boo
 
 // places returns all directories of the data, the data directory last.
 func (i *installation) places(walDirectory string, tablespaces []string) []string {
-	places := append(slices.Clone(tablespaces), walDirectory)
-	for _, link := range linksOf(i.DataDirectory) {
-		places = append(places, linkTarget(link))
-	}
+	places := slices.Concat(tablespaces, []string{walDirectory}, lists.Map(linksOf(i.DataDirectory), linkTarget))
 	slices.Sort(places)
 	places = slices.DeleteFunc(slices.Compact(places), func(place string) bool {
 		return place == "" || strings.HasPrefix(place+"/", i.DataDirectory+"/")

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // rpmServer is a unit of an RPM package: postgresql.service of the distribution, or postgresql-VERSION.service of the PostgreSQL
@@ -60,11 +62,7 @@ func (i *installation) formerUnit(ctx context.Context) string {
 	if unit := i.debianUnit(); unit != "" {
 		return unit
 	}
-	for _, server := range listRPMServers(ctx) {
-		if server.dataDirectory == i.DataDirectory {
-			return server.unit
-		}
-	}
+	server, _ := lists.Find(listRPMServers(ctx), func(server rpmServer) bool { return server.dataDirectory == i.DataDirectory })
 
-	return ""
+	return server.unit
 }

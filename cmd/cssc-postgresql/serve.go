@@ -19,6 +19,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
@@ -160,10 +161,8 @@ func lockNode(ctx context.Context) (*os.File, error) {
 		return nil, err
 	}
 	for syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, lockInterval) {
 			return nil, errors.Join(fmt.Errorf("wait for %s: %w", file.Name(), context.Cause(ctx)), file.Close())
-		case <-time.After(lockInterval):
 		}
 	}
 
@@ -253,10 +252,7 @@ func (s *supervisor) publish(ctx context.Context, next *report) {
 		if next.problem != "" && next.problem != last.problem {
 			s.log.ErrorContext(ctx, "this node is unhealthy", "reason", next.problem)
 		}
-		select {
-		case s.changed <- struct{}{}:
-		default:
-		}
+		async.Wake(s.changed)
 	}
 }
 

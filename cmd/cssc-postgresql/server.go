@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -102,10 +103,8 @@ func (s *server) readConfigured(ctx context.Context, names []string) error {
 func (s *server) start(ctx context.Context, task *replica.Action) error {
 	isStandby := task.Kind == replica.StartStandby
 	names := []string{"hba_file", "wal_level", "unix_socket_directories"}
-	for name := range matchedSettings() {
-		if isStandby {
-			names = append(names, name)
-		}
+	if isStandby {
+		names = slices.AppendSeq(names, maps.Keys(matchedSettings()))
 	}
 	if err := s.readConfigured(ctx, names); err != nil {
 		return err

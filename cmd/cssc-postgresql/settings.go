@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
@@ -77,10 +78,7 @@ func (c *config) ownName(self string, origin replica.Origin) string {
 
 // standbyNames returns the value of synchronous_standby_names.
 func standbyNames(s *replica.Settings) string {
-	var listed []string
-	for _, node := range s.WaitFor {
-		listed = append(listed, `"`+standbyName(node, s.Origin)+`"`)
-	}
+	listed := lists.Map(s.WaitFor, func(node string) string { return `"` + standbyName(node, s.Origin) + `"` })
 	switch {
 	case len(listed) > 0:
 		return fmt.Sprintf("%d (%s)", len(listed), strings.Join(listed, ", "))
@@ -130,11 +128,7 @@ func (c *config) enforcedSettings(s *replica.Settings, self string, upstream rep
 			" options='-c wal_sender_timeout=5s -c tcp_user_timeout=5000'"
 	}
 	if c.Version >= slotSyncVersion {
-		var slots []string
-		for _, node := range s.WaitFor {
-			slots = append(slots, slotName(node))
-		}
-		all["synchronized_standby_slots"] = strings.Join(slots, ",")
+		all["synchronized_standby_slots"] = slotList(s.WaitFor)
 		all["sync_replication_slots"] = strconv.FormatBool(isLogical && s.Upstream != "")
 	}
 

@@ -19,6 +19,8 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
@@ -85,19 +87,14 @@ type setup struct {
 }
 
 func withSetup(command *cobra.Command, work func(*setup) error) error {
-	const advice = "; set up the cluster first, with cssc init and cssc join"
-	client, err := dbusapi.Connect(command.Context(), dbusapi.ClientOptions{})
-	if err != nil {
-		return fmt.Errorf("%w%s", err, advice)
-	}
-	defer func() { _ = client.Close() }()
-	status, err := client.Status(command.Context())
-	if err != nil {
-		return fmt.Errorf("%w%s", err, advice)
-	}
+	const advice = "set up the cluster first, with cssc init and cssc join"
 
-	return work(&setup{command, client, status})
+	return replicated.WithStatus(command.Context(), advice, func(client *dbusapi.Client, status *levels.Status) error {
+		return work(&setup{command, client, status})
+	})
 }
+
+func (s *setup) say(format string, args ...any) { replicated.Say(s.command, format, args...) }
 
 func (s *setup) initialize(ctx context.Context, where *location, settings shared) error {
 	self := s.status.Node
@@ -135,9 +132,9 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 		return err
 	}
 	text, err := (&token{i.shared, i.password}).encode()
-	say(s.command, "PostgreSQL %d runs on %s, port %d. On each standby, run:", i.Version, self, i.Port)
-	say(s.command, "  cssc-postgresql join --token %s", text)
-	say(s.command, "Keep the token secret: it contains the password for replication. To print it again: cssc-postgresql token")
+	s.say("PostgreSQL %d runs on %s, port %d. On each standby, run:", i.Version, self, i.Port)
+	s.say("  cssc-postgresql join --token %s", text)
+	s.say("Keep the token secret: it contains the password for replication. To print it again: cssc-postgresql token")
 
 	return err
 }
@@ -209,9 +206,9 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		return err
 	}
 	if i.IsExcluded {
-		say(s.command, "%s is current, and excluded from the in-sync set.", self)
+		s.say("%s is current, and excluded from the in-sync set.", self)
 	} else {
-		say(s.command, "%s is in sync.", self)
+		s.say("%s is in sync.", self)
 	}
 
 	return nil
@@ -245,7 +242,7 @@ func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	if host.Name == "" {
 		return errors.New("the cluster has no master; see: cssc status")
 	}
-	say(s.command, "%s: connecting to the primary on %s", s.status.Node, master)
+	s.say("%s: connecting to the primary on %s", s.status.Node, master)
 	for end := time.Now().Add(admissionTimeout); ; <-time.After(time.Second) {
 		_, err := i.confirm(ctx, host)
 		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
@@ -396,21 +393,17 @@ func (i *installation) requireMounts() error {
 // await shows the state of this node until it runs the primary, or a standby that has caught up. Reports count only once isCurrent holds.
 func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 	for shown := ""; ; {
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, waitInterval) {
 			return errors.New("interrupted; the set-up continues, see: cssc insync list")
-		case <-time.After(waitInterval):
 		}
 		status, err := s.client.Status(ctx)
 		if err != nil || status.ReplicationOf(component) == nil {
 			continue
 		}
-		replicas := status.ReplicationOf(component).Replicas
-		index := slices.IndexFunc(replicas, func(r levels.ReplicaView) bool { return r.Node == status.Node })
-		if index < 0 {
+		own, isListed := lists.Find(status.ReplicationOf(component).Replicas, func(r levels.ReplicaView) bool { return r.Node == status.Node })
+		if !isListed {
 			return errors.New("this node is no longer eligible; see: cssc status")
 		}
-		own := replicas[index]
 		hasCaughtUp := own.InSync != own.IsExcluded && own.Freshness != levels.FreshnessStale && strings.HasPrefix(own.State, "streaming")
 		if (hasCaughtUp || own.InSync && strings.HasPrefix(own.State, "primary")) && isCurrent() {
 			return nil
@@ -420,11 +413,11 @@ func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 		}
 		if own.State != shown && own.State != "" {
 			shown = own.State
-			say(s.command, "%s: %s", own.Node, own.State)
+			s.say("%s: %s", own.Node, own.State)
 		}
 	}
 }
 
-func isOwnFault(fault levels.Fault) bool { return isOwnName(fault.Name) }
-
-func isOwnName(name string) bool { return name == component || name == mainUnit || name == spareUnit }
+func isOwnFault(f levels.Fault) bool {
+	return f.Name == component || f.Name == mainUnit || f.Name == spareUnit
+}

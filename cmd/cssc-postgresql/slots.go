@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -29,12 +30,7 @@ const (
 )
 
 func slotList(nodes []string) string {
-	var slots []string
-	for _, node := range nodes {
-		slots = append(slots, slotName(node))
-	}
-
-	return strings.Join(slots, ",")
+	return strings.Join(lists.Map(nodes, slotName), ",")
 }
 
 func (s *server) dropUnusedSlots(ctx context.Context, peers []string) error {

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // transport says how the connections between the servers are protected. The keys are those of libpq. They are saved only if set,
@@ -72,10 +74,9 @@ func (t *transport) accessRules(addresses []string) []string {
 	if t.SSLCert != "" {
 		method += " clientcert=verify-ca"
 	}
-	var rules []string
-	for _, address := range addresses {
-		rules = append(rules, kind+" postgres,replication "+roleName+" "+address+" "+method)
-	}
+	rules := lists.Map(addresses, func(address string) string {
+		return kind + " postgres,replication " + roleName + " " + address + " " + method
+	})
 	if t.SSLMode != "" {
 		rules = append(rules, "host all,replication "+roleName+" all reject")
 	}

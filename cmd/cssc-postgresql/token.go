@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -36,14 +35,9 @@ func tokenCommand() *cobra.Command {
 				return err
 			}
 			text, err := (&token{c.shared, password}).encode()
-			say(command, "%s", text)
+			replicated.Say(command, "%s", text)
 
 			return err
 		},
 	}
-}
-
-// say prints a line. A failed write cannot be reported.
-func say(command *cobra.Command, format string, args ...any) {
-	_, _ = fmt.Fprintf(command.OutOrStdout(), format+"\n", args...)
 }

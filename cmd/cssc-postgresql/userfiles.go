@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
@@ -155,16 +157,8 @@ func ownLines(rows [][]string) (text string, isLoadable bool) {
 func (s *server) hasLoadedSettings(ctx context.Context) (bool, error) {
 	names := []string{"synchronous_standby_names", "primary_conninfo", "cssc.primary"}
 	row, err := queryRow(ctx, s.connection, loadedQuery, len(names))
-	if err != nil {
-		return false, err
-	}
-	for index, name := range names {
-		if row[index] != s.enforced[name] {
-			return false, nil
-		}
-	}
 
-	return true, nil
+	return err == nil && slices.Equal(row[:len(names)], lists.Map(names, func(name string) string { return s.enforced[name] })), err
 }
 
 func reloadCommand() *cobra.Command {

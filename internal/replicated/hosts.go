@@ -4,8 +4,8 @@ import (
 	"context"
 	"net"
 	"net/netip"
-	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -82,12 +82,7 @@ func (a *Agent) HostOf(node string) Host {
 
 // resolve looks up the names for which the agent shows no address, as one of version 0.4 never does.
 func (a *Agent) resolve(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(refreshInterval):
-		}
+	for async.Sleep(ctx, refreshInterval) {
 		status := a.status.Load()
 		if status == nil {
 			continue

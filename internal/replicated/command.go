@@ -1,0 +1,64 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Execute runs one command line of an adapter, whose commands all need root. It returns the exit status, which is 2 for a wrong line.
+func Execute(ctx context.Context, root *cobra.Command, args []string, stdout, stderr io.Writer) int {
+	status := 2
+	root.Version, root.SilenceErrors, root.SilenceUsage = release.Version(), true, true
+	root.CompletionOptions.DisableDefaultCmd = true
+	root.PersistentPreRunE = func(command *cobra.Command, _ []string) error {
+		if err := command.ValidateRequiredFlags(); err != nil {
+			return err
+		}
+		status = 1
+		if os.Geteuid() != 0 && command.Name() != "help" {
+			return errors.New(command.Name() + " needs root")
+		}
+
+		return nil
+	}
+	root.SetVersionTemplate(root.Use + " {{.Version}}\n")
+	root.SetArgs(args)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	if err := root.ExecuteContext(ctx); err != nil {
+		_, _ = fmt.Fprintln(stderr, root.Use+":", err)
+
+		return status
+	}
+
+	return 0
+}
+
+// Say prints a line. A failed write cannot be reported.
+func Say(command *cobra.Command, format string, args ...any) {
+	_, _ = fmt.Fprintf(command.OutOrStdout(), format+"\n", args...)
+}
+
+// WithStatus runs the work of a command that needs the agent. advice ends the error if that does not answer.
+func WithStatus(ctx context.Context, advice string, work func(*dbusapi.Client, *levels.Status) error) error {
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{})
+	if err != nil {
+		return fmt.Errorf("%w; %s", err, advice)
+	}
+	defer func() { _ = client.Close() }()
+	status, err := client.Status(ctx)
+	if err != nil {
+		return fmt.Errorf("%w; %s", err, advice)
+	}
+
+	return work(client, status)
+}

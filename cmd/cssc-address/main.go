@@ -19,10 +19,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/program"
 )
-
-var version = release.Version()
 
 // fallbackRole stands for an address of the vice whose unit is also active on the master.
 const fallbackRole = "vice-or-master"
@@ -45,7 +43,6 @@ type command struct {
 func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	var c command
 	flags := flag.NewFlagSet("cssc-address", flag.ContinueOnError)
-	flags.SetOutput(errOut)
 	flags.StringVar(&c.Role, "role", "master", "role that has the address: master, vice or "+fallbackRole)
 	flags.StringVar(&c.Record, "record", "", "file with the lease record (default: that of the role)")
 	flags.StringVar(&c.Interface, "interface", "", "interface of the address (default: the one with its network)")
@@ -62,17 +59,8 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.BoolVar(&c.detach, "detach", false, "give each address a process of its own, before a downgrade to version 0.2")
 	flags.IntVar(&c.readyFD, "ready-fd", 0, "file descriptor that receives a line when the address is added")
 	flags.BoolVar(&c.early, "early", false, "deprecated: wait for SIGTERM")
-	show := flags.Bool("version", false, "print the version and exit")
-	err := flags.Parse(args)
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		return 0
-	case err != nil:
-		return 2
-	case *show:
-		_, _ = fmt.Fprintf(out, "cssc-address %s\n", version)
-
-		return 0
+	if status, isDone := program.Parse(flags, args, out, errOut); isDone {
+		return status
 	}
 	if err := c.check(flags.Args()); err != nil {
 		_, _ = fmt.Fprintf(errOut, "cssc-address: %v\n", err)

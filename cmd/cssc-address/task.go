@@ -8,9 +8,9 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 // task serves the request of one unit, with a worker for each address.
@@ -214,9 +214,6 @@ func (t *task) hold(ctx context.Context, w *worker, r request, retries bool) {
 		}
 		report(addressunit.NotAdded + err.Error())
 		send(err, false)
-		select {
-		case <-time.After(checkInterval):
-		case <-ctx.Done():
-		}
+		async.Sleep(ctx, checkInterval)
 	}
 }

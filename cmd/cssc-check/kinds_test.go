@@ -26,7 +26,7 @@ func requireResult(t *testing.T, check config.HealthCheck, want string) {
 		check.Timeout = time.Minute
 	}
 	probe := prober{check: check, authorities: &systemAuthorities{}}
-	defer probe.close()
+	defer probe.link.close()
 	if got := probe.run(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 		t.Errorf("%+v: got %q, want %q and no password", check, got, want)
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 // linkWatch reads the state of an interface, and learns from the kernel when any interface has changed. The zero value is ready.
@@ -44,7 +45,7 @@ func (w *linkWatch) subscribe() error {
 			if _, err := w.events.Read(buffer); errors.Is(err, os.ErrClosed) {
 				return
 			}
-			signalChange(w.changed)
+			async.Wake(w.changed)
 		}
 	})
 

@@ -6,18 +6,15 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/signal"
 	"sync"
-	"syscall"
 
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/program"
 	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/units"
 )
-
-var version = release.Version()
 
 const usage = `Usage: cssc-check serve      run the checks that the agent asks for
        cssc-check wait NAME  repeat a check until it passes
@@ -26,12 +23,7 @@ const usage = `Usage: cssc-check serve      run the checks that the agent asks f
 systemd starts this program, see cssc-check(8).
 `
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-	status := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	os.Exit(status)
-}
+func main() { os.Exit(program.Run(run)) }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var err error
@@ -44,7 +36,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			err = waitForCheck(ctx, loaded.Checks, args[1], stderr)
 		}
 	case len(args) == 1 && args[0] == "--version":
-		_, _ = fmt.Fprintln(stdout, "cssc-check", version)
+		_, _ = fmt.Fprintln(stdout, "cssc-check", release.Version())
 	case len(args) == 1 && (args[0] == "--help" || args[0] == "-h"):
 		_, _ = io.WriteString(stdout, usage)
 	default:

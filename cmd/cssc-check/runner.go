@@ -45,7 +45,7 @@ type host struct {
 func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) {
 	v := verdict.New(order)
 	probe := &prober{check: order.Check, groups: h.groups, authorities: &h.authorities}
-	defer probe.close()
+	defer probe.link.close()
 	for retryDelay := firstRetryDelay; ; {
 		next := h.attempt(ctx, order, probe, v.Result().State)
 		if ctx.Err() != nil {
@@ -170,8 +170,6 @@ func kindOf(check config.HealthCheck, err error) levels.CheckFailure {
 		return ""
 	}
 }
-
-func (p *prober) close() { p.link.close() }
 
 // plainText returns one short line of valid UTF-8 without control characters.
 func plainText(text string) string {

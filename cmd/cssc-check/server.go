@@ -13,6 +13,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 )
 
@@ -131,7 +132,7 @@ func (c *client) set(result checkwire.Result) {
 	defer c.mu.Unlock()
 	if c.results[result.ID] != result {
 		c.results[result.ID] = result
-		signalChange(c.changed)
+		async.Wake(c.changed)
 	}
 }
 
@@ -139,13 +140,6 @@ func (c *client) forget(id uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.results, id)
-}
-
-func signalChange(changed chan<- struct{}) {
-	select {
-	case changed <- struct{}{}:
-	default:
-	}
 }
 
 // report sends the results until the connection fails. A client that does not read delays no check.

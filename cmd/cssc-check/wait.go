@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -33,7 +34,7 @@ func waitForCheck(ctx context.Context, checks []config.HealthCheck, name string,
 		return nil // the configuration was replaced during the start
 	}
 	probe := &prober{check: checks[i], authorities: &systemAuthorities{}}
-	defer probe.close()
+	defer probe.link.close()
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // the control group is the service's, so commands get none
 	service, _ := strconv.Atoi(os.Getenv("MAINPID"))
 	logAt := time.Now().Add(time.Second)
@@ -51,15 +52,13 @@ func waitForCheck(ctx context.Context, checks []config.HealthCheck, name string,
 			logAt = time.Now().Add(waitLogInterval)
 			_, _ = fmt.Fprintf(log, "waiting for check %s: %s\n", name, failure)
 		}
-		select {
-		case <-time.After(delay):
-			if hasExited {
-				return fmt.Errorf("the service has exited before check %s passed: %s", name, failure)
-			}
-		case <-ctx.Done():
+		if !async.Sleep(ctx, delay) {
 			_, _ = fmt.Fprintf(log, "the start was ended before check %s passed\n", name)
 
 			return nil // systemd has its own result; a failure would mark a unit that was merely stopped
+		}
+		if hasExited {
+			return fmt.Errorf("the service has exited before check %s passed: %s", name, failure)
 		}
 	}
 }

@@ -3,11 +3,12 @@ package main
 import (
 	"context"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/address"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // addressRemover removes addresses on its own goroutine, because another program may hold the kernel's lock of the network.
@@ -21,13 +22,8 @@ func newAddressRemover() *addressRemover {
 
 // request removes the addresses that the units have added. It returns at once.
 func (a *addressRemover) request(names []string) {
-	all := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !addressunit.Is(name) })
-	if len(all) == 0 {
-		return
-	}
-	select {
-	case a.requests <- all:
-	default:
+	if all := lists.Filter(names, addressunit.Is); len(all) > 0 {
+		async.Offer(a.requests, all)
 	}
 }
 
@@ -41,7 +37,7 @@ func (a *addressRemover) run(ctx context.Context) {
 				ips = append(ips, addressunit.Added(addressunit.RunDir, unit)...)
 			}
 			_ = address.RemoveAll(ips) // the next request tries again, and the kernel removes them in any case
-			rest(ctx, min(restFactor*time.Since(begin), defaultTick))
+			async.Sleep(ctx, min(restFactor*time.Since(begin), defaultTick))
 		case <-ctx.Done():
 			return
 		}

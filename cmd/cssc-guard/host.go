@@ -12,18 +12,20 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/sdnotify"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
 
 // systemHost implements host on the real system.
 type systemHost struct {
+	groups
+
 	record     *lease.Follower
 	recordPath string
 	runDir     string
 	reboots    rebootStore
 	timer      *lease.Timer
-	groups     groups
 	systemd    *systemdClient
 	notify     *sdnotify.Notifier
 	journal    *journal
@@ -44,10 +46,7 @@ func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
 	if err != nil {
 		return nil, err
 	}
-	interval, err := daemon.SdWatchdogEnabled(false)
-	if err != nil {
-		interval = 0
-	}
+	interval, _ := daemon.SdWatchdogEnabled(false) // 0 after an error
 	w := &systemHost{
 		record: lease.NewFollower(s.record), runDir: filepath.Dir(s.record), timer: timer, groups: findGroups(s.groups),
 		notify: sdnotify.New(os.Getenv("NOTIFY_SOCKET")), journal: newJournal(), interval: interval,
@@ -87,10 +86,10 @@ func (w *systemHost) start() {
 // disk fails.
 func (w *systemHost) warmUp() {
 	const missingGroup = "/cssc-guard-rehearsal"
-	_ = w.groups.killMember(missingGroup)
-	_ = w.groups.inspect(missingGroup)
-	_ = w.groups.populated(missingGroup)
-	_ = w.groups.hasUnexecutedChild(missingGroup)
+	_ = w.killMember(missingGroup)
+	_ = w.inspect(missingGroup)
+	_ = w.populated(missingGroup)
+	_ = w.hasUnexecutedChild(missingGroup)
 }
 
 func (w *systemHost) close() {
@@ -133,25 +132,20 @@ func (w *systemHost) forbidStarts() {
 }
 
 func (w *systemHost) stop(names []string) {
-	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.stop = merge(p.stop, names) })
+	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.stop = lists.AppendNew(p.stop, names...) })
 }
 
 func (w *systemHost) kill(names []string) {
-	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.kill = merge(p.kill, names) })
+	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.kill = lists.AppendNew(p.kill, names...) })
 }
 
 func (w *systemHost) removeAddresses(names []string) { w.addresses.request(names) }
 
-func (w *systemHost) killGroup(group string) error     { return w.groups.killMember(group) }
-func (w *systemHost) freeze(group string, on bool)     { w.groups.freeze(group, on) }
-func (w *systemHost) populated(group string) bool      { return w.groups.populated(group) }
-func (w *systemHost) isStartPending(group string) bool { return w.groups.isStartPending(group) }
-func (w *systemHost) lastError() string                { return w.systemd.lastError() }
-func (w *systemHost) ping()                            { w.notify.Send("WATCHDOG=1") }
+func (w *systemHost) killGroup(group string) error { return w.killMember(group) }
+func (w *systemHost) lastError() string            { return w.systemd.lastError() }
+func (w *systemHost) ping()                        { w.notify.Send("WATCHDOG=1") }
 
-func (w *systemHost) inspect(group string) threads         { return w.groups.inspect(group) }
-func (w *systemHost) isResourceStopping(group string) bool { return w.groups.isResourceStopping(group) }
-func (w *systemHost) isSystemdResponsive() bool            { return w.systemd.isResponsive() }
+func (w *systemHost) isSystemdResponsive() bool { return w.systemd.isResponsive() }
 
 func (w *systemHost) setWatchdog(timeout time.Duration) bool {
 	return w.notify.Send("WATCHDOG_USEC=" + signed(timeout.Microseconds()))

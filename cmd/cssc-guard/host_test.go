@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -180,7 +181,7 @@ func TestCommandLine(t *testing.T) {
 		code int
 		text string
 	}{
-		{[]string{"--version"}, 0, "cssc-guard " + version + "\n"},
+		{[]string{"--version"}, 0, "cssc-guard " + release.Version() + "\n"},
 		{[]string{"--help"}, 0, "-record"},
 		{[]string{"now"}, 2, `unknown argument "now"`},
 		{[]string{"--nonsense"}, 2, "nonsense"},

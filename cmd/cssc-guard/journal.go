@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	sd "github.com/coreos/go-systemd/v22/journal"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 // queueSize bounds the messages that wait for the journal.
@@ -34,10 +36,7 @@ func newJournal() *journal {
 }
 
 func (j *journal) put(kind messageKind, fields []field) {
-	select {
-	case j.entries <- entry{kind, fields}:
-	default:
-	}
+	async.Offer(j.entries, entry{kind, fields})
 }
 
 // run writes messages until ctx ends, and then the remaining ones.

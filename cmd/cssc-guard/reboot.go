@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -43,12 +44,8 @@ func (s rebootStore) save(reason rebootReason) error {
 	if err = errors.Join(json.NewEncoder(file).Encode(reason), file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	dir, err := os.Open(s.stateDir)
-	if err != nil {
-		return err
-	}
 
-	return errors.Join(marked, dir.Sync(), dir.Close())
+	return errors.Join(marked, atomicfile.Sync(s.stateDir))
 }
 
 // report sends the reason that an earlier boot has saved, and removes it.

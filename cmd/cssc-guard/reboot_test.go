@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 func TestRebootReasonIsReportedOnceAfterBoot(t *testing.T) {
@@ -40,7 +42,7 @@ func TestDiskDoesNotDelayReboot(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
 			begin := time.Now()
-			waitForReboot(ctx, time.Second, func() { rest(t.Context(), write) })
+			waitForReboot(ctx, time.Second, func() { async.Sleep(t.Context(), write) })
 			if got, want := time.Since(begin), min(write, time.Second); got != want {
 				t.Errorf("with a write of %v the reboot came after %v, want %v", write, got, want)
 			}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -86,10 +86,7 @@ func (r *requestQueue) enqueue(change func(p *pendingRequests)) {
 	r.mu.Lock()
 	change(&r.pending)
 	r.mu.Unlock()
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	async.Wake(r.wake)
 }
 
 func (r *requestQueue) take() pendingRequests {
@@ -99,17 +96,6 @@ func (r *requestQueue) take() pendingRequests {
 	r.pending = pendingRequests{}
 
 	return pending
-}
-
-// merge adds the names that are missing.
-func merge(names, more []string) []string {
-	for _, name := range more {
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-
-	return names
 }
 
 // relistDelay delays a new list after a signal from PID 1. A handover or takeover causes several
@@ -137,18 +123,7 @@ func (s *systemdClient) restAfterList(ctx context.Context, took, used time.Durat
 
 // skipRest ends the current pause between two lists, or else the next one.
 func (s *systemdClient) skipRest() {
-	select {
-	case s.urgent <- struct{}{}:
-	default:
-	}
-}
-
-// rest sleeps for the given time or until ctx ends.
-func rest(ctx context.Context, length time.Duration) {
-	select {
-	case <-time.After(length):
-	case <-ctx.Done():
-	}
+	async.Wake(s.urgent)
 }
 
 // run handles one queue until ctx ends. The list queue also requests a list after a reported

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -370,10 +371,5 @@ func (g *guard) thaw(group string) {
 }
 
 func unitNames(members []units.MasterMember) []string {
-	out := make([]string, len(members))
-	for i, member := range members {
-		out[i] = member.Unit
-	}
-
-	return out
+	return lists.Map(members, func(member units.MasterMember) string { return member.Unit })
 }

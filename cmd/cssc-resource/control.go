@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -170,10 +171,7 @@ func (c *control) cleanUp(ctx context.Context) error {
 		text := fmt.Sprintf("stop failed, retrying in %s: %v", delay, err)
 		_, _ = fmt.Fprintf(c.log, "<3>%s: %s\n", c.name, text)
 		c.notify("STATUS=" + text)
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
-		}
+		async.Sleep(ctx, delay)
 	}
 }
 

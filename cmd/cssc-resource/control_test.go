@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/release"
 )
 
 // agentText is a resource agent that writes its calls to the file of the parameter log, and whose answers are in files
@@ -216,7 +217,7 @@ func TestCommandLine(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"--version"}, 0, "cssc-resource " + version},
+		{[]string{"--version"}, 0, "cssc-resource " + release.Version()},
 		{[]string{"--help"}, 0, "-config-dir"},
 		{[]string{"start"}, 2, "want start, stop, clean-up, recover, monitor, probe, evict or relay, and the name of a resource"},
 		{[]string{"begin", "web"}, 2, "want start, stop"},

@@ -2,12 +2,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"runtime/debug"
 	"syscall"
 
@@ -15,41 +13,28 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/program"
 )
-
-var version = release.Version()
 
 // gcPercent keeps the process small, as in cssc-guard.
 const gcPercent = 20
 
 func main() {
 	debug.SetGCPercent(gcPercent)
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	os.Exit(code)
+	os.Exit(program.Run(run))
 }
 
 // run executes one command line and returns the exit status.
 func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	c := &control{log: errOut, systemctl: systemctl, notify: notify}
 	flags := flag.NewFlagSet("cssc-resource", flag.ContinueOnError)
-	flags.SetOutput(errOut)
 	flags.StringVar(&c.configDir, "config-dir", names.ConfigDir, "directory with cssc.toml and conf.d")
 	flags.StringVar(&c.runDir, "run-dir", names.RunDir, "directory for runtime state")
 	flags.StringVar(&c.root, "ocf-root", resource.Root, "root directory of the OCF resource agents")
-	show := flags.Bool("version", false, "print the version and exit")
-	err := flags.Parse(args)
+	if status, isDone := program.Parse(flags, args, out, errOut); isDone {
+		return status
+	}
 	switch {
-	case errors.Is(err, flag.ErrHelp):
-		return 0
-	case err != nil:
-		return 2
-	case *show:
-		_, _ = fmt.Fprintf(out, "cssc-resource %s\n", version)
-
-		return 0
 	case flags.NArg() == 1 && flags.Arg(0) == "validate":
 		return validate(ctx, c.root, os.Stdin, out, errOut)
 	case flags.NArg() == 1 && flags.Arg(0) == "fence":

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 // maxUnanswered is the number of monitors in a row without an answer after which the resource has failed.
@@ -81,9 +82,7 @@ func (c *control) watch(ctx context.Context, interval time.Duration, ask func() 
 		if repeat {
 			continue
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, interval) {
 			return nil
 		}
 	}

@@ -65,11 +65,7 @@ func (c *control) save(r *record) error {
 
 // writePrivate replaces a file atomically. Only root reads it, because parameters may be passwords.
 func writePrivate(path string, text []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-
-	return atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600})
+	return atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600, DirectoryMode: 0o700})
 }
 
 // lock serializes the start and the eviction of the resource.

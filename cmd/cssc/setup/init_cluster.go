@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -101,7 +102,7 @@ func normalAddress(address string) string {
 }
 
 func (c NewCluster) node(name levels.NodeID) (config.Node, bool) {
-	return OwnEntry(&config.Config{Nodes: c.nodes, Levels: levels.Config{Node: name}})
+	return lists.Find(c.nodes, func(node config.Node) bool { return node.Name == name })
 }
 
 // hasNodes reports whether the cluster has exactly these nodes, in any order.

@@ -125,12 +125,12 @@ func rootCause(err error) error {
 
 // checkListed refuses a file that does not list this machine.
 func (e *enrollment) checkListed(text []byte) error {
-	e.before.shortenName(listedNodes(text))
+	nodes := listedNodes(text)
+	e.before.shortenName(nodes)
 	name := e.before.name
 	if names := config.NodeNames(string(text)); len(names) == 0 || slices.Contains(names, name) {
 		return nil
 	}
-	nodes := listedNodes(text)
 	listed := cli.Map(nodes, func(node config.Node) levels.NodeID { return node.Name })
 	hints := []string{
 		fmt.Sprintf("add it, on a member: cssc node add %s=ADDRESS", shell.Quote(string(name))),

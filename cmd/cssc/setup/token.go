@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -68,13 +69,7 @@ func (m Machine) Invitation() (Invitation, error) {
 
 // OwnEntry returns the [[node]] of this machine.
 func OwnEntry(c *config.Config) (config.Node, bool) {
-	for _, node := range c.Nodes {
-		if node.Name == c.Levels.Node {
-			return node, true
-		}
-	}
-
-	return config.Node{}, false
+	return lists.Find(c.Nodes, func(node config.Node) bool { return node.Name == c.Levels.Node })
 }
 
 // WriteNewKey writes a keyring with one new key. Without force it does not replace an existing

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -199,13 +200,11 @@ func failNetwork(f Facts, text string, do ...string) Result {
 
 // ownNetworkProblem returns what the agent says about its connection to all other nodes, or the zero value.
 func ownNetworkProblem(f Facts) levels.Problem {
-	for _, problem := range f.Agent.Value.Attention {
-		if problem.Kind == levels.ProblemNetworkFailed || problem.Kind == levels.ProblemKeysDiffer {
-			return problem
-		}
-	}
+	found, _ := lists.Find(f.Agent.Value.Attention, func(problem levels.Problem) bool {
+		return problem.Kind == levels.ProblemNetworkFailed || problem.Kind == levels.ProblemKeysDiffer
+	})
 
-	return levels.Problem{}
+	return found
 }
 
 // reachedBy returns the other nodes that reach the node.

@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -15,12 +17,9 @@ import (
 // configuration checks that the files are valid.
 func configuration(f Facts) []Result {
 	if len(f.ConfigProblems) > 0 {
-		var results []Result
-		for _, problem := range f.ConfigProblems {
-			results = append(results, fail(problem, "correct it, then run: cssc verify && cssc reload").withKind(levels.ProblemConfigRejected))
-		}
-
-		return results
+		return lists.Map(f.ConfigProblems, func(problem string) Result {
+			return fail(problem, "correct it, then run: cssc verify && cssc reload").withKind(levels.ProblemConfigRejected)
+		})
 	}
 	if !f.Config.ok() {
 		return []Result{skip("the configuration", f.Config.Why)}
@@ -108,16 +107,9 @@ func configDrift(f Facts) []Result {
 // that agree. Hashes that this node does not know come from the other nodes' views.
 func configGroups(f Facts) (equal, agreed []levels.NodeID) {
 	hashes, own := map[levels.NodeID]string{}, ""
-	views := [][]levels.NodeView{f.Agent.Value.Nodes}
-	for _, other := range f.Others {
-		views = append(views, other.Nodes)
-	}
-	for _, view := range views {
-		for _, node := range view {
-			if hashes[node.Node] == "" {
-				hashes[node.Node] = node.ConfigHash
-			}
-		}
+	views := lists.Map(f.Others, func(other Other) []levels.NodeView { return other.Nodes })
+	for _, node := range slices.Concat(f.Agent.Value.Nodes, slices.Concat(views...)) {
+		hashes[node.Node] = cmp.Or(hashes[node.Node], node.ConfigHash)
 	}
 	groups := map[string][]levels.NodeID{}
 	for _, node := range f.Agent.Value.Nodes {
@@ -147,15 +139,8 @@ func voters(f Facts) []Result {
 			return []Result{warn(problem.Text, "details: cssc-safety(7), cssc.toml(5)")}
 		}
 	}
-	count, eligible := 0, 0
-	for _, node := range c.NodesAndWitness() {
-		if node.Vote {
-			count++
-		}
-		if node.Eligible {
-			eligible++
-		}
-	}
+	count := len(lists.Filter(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote }))
+	eligible := len(lists.Filter(c.Nodes, func(node config.Node) bool { return node.Eligible }))
 	if eligible == 1 {
 		return []Result{warn("only one node is eligible: no node can take over from it", "set eligible = true for another node")}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -160,13 +161,9 @@ func delayOf(f Facts, node levels.NodeID) string {
 	if node == f.Agent.Value.Node {
 		return f.Agent.Value.Delayed
 	}
-	for _, other := range f.Others {
-		if other.Node == node {
-			return other.Delayed
-		}
-	}
+	other, _ := lists.Find(f.Others, func(other Other) bool { return other.Node == node })
 
-	return ""
+	return other.Delayed
 }
 
 // successors returns the nodes that could take over from the lost one: only the vice if it can, otherwise all of them,

@@ -1,11 +1,10 @@
 package checks
 
+import "github.com/cssc-ha/cssc/internal/lists"
+
 // resources reports what keeps a resource from starting on this node, and disks that nothing protects.
 func resources(f Facts) []Result {
-	var results []Result
-	for _, text := range f.ResourceProblems {
-		results = append(results, fail(text, "correct it, then run: cssc verify"))
-	}
+	results := lists.Map(f.ResourceProblems, func(text string) Result { return fail(text, "correct it, then run: cssc verify") })
 	for _, text := range f.ResourceWarnings {
 		results = append(results, warn(text, "details: cssc verify"))
 	}

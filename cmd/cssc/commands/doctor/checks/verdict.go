@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -41,14 +42,7 @@ func (r Result) withKind(kind levels.ProblemKind) Result {
 
 // Count returns the number of results with the verdict.
 func Count(results []Result, verdict Verdict) int {
-	count := 0
-	for _, result := range results {
-		if result.Verdict == verdict {
-			count++
-		}
-	}
-
-	return count
+	return len(lists.Filter(results, func(r Result) bool { return r.Verdict == verdict }))
 }
 
 // WorstFirst returns the results in the order fail, warn, skip, pass, and otherwise as they are.

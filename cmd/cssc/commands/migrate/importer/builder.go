@@ -14,6 +14,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 )
@@ -148,10 +149,7 @@ func (b *Builder) check(text string) error {
 
 // Secret adds a secrets file.
 func (b *Builder) Secret(path string, values map[string]string) {
-	var fields []Field
-	for _, key := range slices.Sorted(maps.Keys(values)) {
-		fields = append(fields, F(key, values[key]))
-	}
+	fields := lists.Map(slices.Sorted(maps.Keys(values)), func(key string) Field { return F(key, values[key]) })
 	b.result.Secrets = append(b.result.Secrets, Secret{Path: path, Text: assignments(fields...)})
 }
 
@@ -195,22 +193,20 @@ func assignments(fields ...Field) string {
 // literal returns a value as TOML, or "" for nil and for an empty list or table.
 func literal(value any) string {
 	const longList = 100
-	var items []string
 	switch value := value.(type) {
 	case nil:
 		return ""
 	case time.Duration:
 		return literal(value.String())
 	case []string:
-		for _, item := range value {
-			items = append(items, literal(item))
-		}
+		items := lists.Map(value, func(item string) string { return literal(item) })
 		if line := strings.Join(items, ", "); len(line) > longList {
 			return "[\n  " + strings.Join(items, ",\n  ") + ",\n]"
 		} else if line != "" {
 			return "[" + line + "]"
 		}
 	case map[string]string:
+		var items []string
 		for _, key := range slices.Sorted(maps.Keys(value)) {
 			items = append(items, tomltext.KeyPath("", key)+" = "+literal(value[key]))
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/routing"
 )
 
@@ -52,7 +53,7 @@ func (t *translation) writeARPRate(at importer.Place, count int) {
 
 func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
 	var order []placement
-	lists := map[placement][]address{}
+	byPlace := map[placement][]address{}
 	for _, i := range r.all {
 		for _, a := range i.addresses {
 			if !t.isNew(r, a, seen) {
@@ -64,14 +65,14 @@ func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
 
 				continue
 			}
-			if lists[p] == nil {
+			if byPlace[p] == nil {
 				order = append(order, p)
 			}
-			lists[p] = append(lists[p], a)
+			byPlace[p] = append(byPlace[p], a)
 		}
 	}
 	for _, p := range order {
-		t.writeAddressList(r, p, lists[p])
+		t.writeAddressList(r, p, byPlace[p])
 	}
 }
 
@@ -151,10 +152,7 @@ func (i *instance) mac() string {
 
 // writeAddressList halves a list that cssc refuses, so that only the refused addresses are lost.
 func (t *translation) writeAddressList(r *router, p placement, list []address) {
-	var ips []string
-	for _, a := range list {
-		ips = append(ips, a.ip.String())
-	}
+	ips := lists.Map(list, func(a address) string { return a.ip.String() })
 	fields, role := []importer.Field{importer.F("ips", ips)}, "master"
 	if len(ips) == 1 {
 		fields[0] = importer.F("ip", ips[0])

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 var (
@@ -45,12 +46,9 @@ func (t *translation) nameMachines() error {
 			m.isNamed = m.name != ""
 		}
 	}
-	var free []string
-	for _, name := range t.eligibleNodes() {
-		if !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == name }) {
-			free = append(free, name)
-		}
-	}
+	free := lists.Filter(t.eligibleNodes(), func(name string) bool {
+		return !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == name })
+	})
 	for i, m := range t.machines {
 		switch {
 		case !m.isNamed && len(free) == 1:
@@ -302,12 +300,7 @@ func (t *translation) set(at importer.Place, key string, value any) bool {
 }
 
 func (t *translation) writeQuorum() {
-	voters := t.nodeCount
-	for _, node := range t.base.Config.Nodes {
-		if node.Vote {
-			voters++
-		}
-	}
+	voters := t.nodeCount + len(lists.Filter(t.base.Config.Nodes, func(node config.Node) bool { return node.Vote }))
 	switch nowhere := (importer.Place{}); {
 	case voters > 2 || t.base.Config.Witness != config.Witness{}:
 		t.Notef(importer.Differs, nowhere, "a master needs a majority of the voters, while keepalived serves as long as one node runs")

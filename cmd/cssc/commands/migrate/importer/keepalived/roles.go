@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // router is a virtual router: the instances of the nodes that compete for the same addresses.
@@ -44,11 +45,9 @@ func (i *instance) has(a address) bool {
 }
 
 func (r *router) on(m *machine) *instance {
-	if at := slices.IndexFunc(r.all, func(i *instance) bool { return i.machine == m }); at >= 0 {
-		return r.all[at]
-	}
+	found, _ := lists.Find(r.all, func(i *instance) bool { return i.machine == m })
 
-	return nil
+	return found
 }
 
 // isTied reports whether no node is preferred.
@@ -174,10 +173,7 @@ func (t *translation) noteRole(r *router) {
 }
 
 func (i *instance) tracked() string {
-	var names []string
-	for _, t := range i.tracks {
-		names = append(names, t.probe.String())
-	}
+	names := lists.Map(i.tracks, func(t track) string { return t.probe.String() })
 	slices.Sort(names)
 
 	return strings.Join(names, "\n")

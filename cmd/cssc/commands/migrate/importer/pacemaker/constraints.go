@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // operand is one side of a constraint.
@@ -51,7 +52,7 @@ func (t *translation) subjects(e *element) []*primitive {
 		members = slices.Clone(t.resolve(e, e.get("rsc")))
 	}
 	for _, reference := range e.below("resource_set", "resource_ref") {
-		members = union(members, t.resolve(reference, reference.get("id")))
+		members = lists.AppendNew(members, t.resolve(reference, reference.get("id"))...)
 	}
 	if !e.has("rsc-pattern") {
 		return members
@@ -65,7 +66,7 @@ func (t *translation) subjects(e *element) []*primitive {
 	}
 	for _, top := range t.topLevel {
 		if pattern.MatchString(top) != isInverted {
-			members = union(members, t.byID[top])
+			members = lists.AppendNew(members, t.byID[top]...)
 		}
 	}
 
@@ -83,7 +84,7 @@ func (t *translation) relate(e *element, stateKey, state string, link func(a, b 
 			if !isFalse(set.get("sequential")) {
 				link(last, next, true)
 			}
-			last, whole.members = next, union(whole.members, next.members)
+			last, whole.members = next, lists.AppendNew(whole.members, next.members...)
 		}
 		if isFalse(set.get("require-all")) {
 			t.notef(importer.Differs, set, "require-all: cssc waits for all members of the set")
@@ -115,8 +116,8 @@ func (t *translation) readOrder(e *element) {
 		}
 		ordered = append(ordered, [2]operand{first, then})
 		for _, p := range then.members {
-			if p.after = union(p.after, first.members); isMandatory {
-				p.needs = union(p.needs, first.members)
+			if p.after = lists.AppendNew(p.after, first.members...); isMandatory {
+				p.needs = lists.AppendNew(p.needs, first.members...)
 			}
 		}
 	}
@@ -172,14 +173,14 @@ func (p *primitive) colocate(other *primitive, role string, weight int) {
 	case other.isPromotable && (isReplica && weight > 0 || isPromoted && weight < 0):
 		p.followsReplica = true
 	case weight < 0:
-		p.avoids, other.avoids = union(p.avoids, []*primitive{other}), union(other.avoids, []*primitive{p})
+		p.avoids, other.avoids = lists.AppendNew(p.avoids, other), lists.AppendNew(other.avoids, p)
 	case (p.clone == nil || p.isPromotable) && (other.clone == nil || isPromoted):
 		p.join(other)
 	case weight == infinity && p.kind == kindService && !p.isPromotable && (!other.isPromotable || isPromoted):
-		p.hosts = union(p.hosts, []*primitive{other})
+		p.hosts = lists.AppendNew(p.hosts, other)
 	}
 	if weight == infinity {
-		p.needs = union(p.needs, []*primitive{other})
+		p.needs = lists.AppendNew(p.needs, other)
 		other.isRequired = true
 	}
 }

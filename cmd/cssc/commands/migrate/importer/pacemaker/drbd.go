@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
 
@@ -57,11 +58,7 @@ func (t *translation) recognizeMount(mount, device *primitive) {
 
 // device returns the DRBD resource that a file system needs, or nil.
 func (p *primitive) device() *primitive {
-	for _, other := range p.prerequisites() {
-		if other.isDRBD() {
-			return other
-		}
-	}
+	found, _ := lists.Find(p.prerequisites(), (*primitive).isDRBD)
 
-	return nil
+	return found
 }

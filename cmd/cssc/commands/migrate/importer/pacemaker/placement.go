@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -147,7 +148,7 @@ func (p *primitive) prerequisites() []*primitive {
 	all := slices.Clone(p.needs)
 	for i := 0; i < len(all); i++ {
 		if all[i].kind == kindAddress {
-			all = union(all, all[i].needs)
+			all = lists.AppendNew(all, all[i].needs...)
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // maxPrimitives bounds the time of a translation, which checks the whole configuration after each entry.
@@ -92,23 +93,13 @@ func (t *translation) readResources(cib *element) error {
 	for _, tag := range cib.below("tags", "tag") {
 		var members []*primitive
 		for _, reference := range tag.each("obj_ref") {
-			members = union(members, t.byID[reference.get("id")])
+			members = lists.AppendNew(members, t.byID[reference.get("id")]...)
 		}
 		t.byID[tag.get("id")] = members
 		t.notef(importer.Same, tag, "the tag %.80s stands for its members in constraints", tag.get("id"))
 	}
 
 	return nil
-}
-
-func union(to, more []*primitive) []*primitive {
-	for _, p := range more {
-		if !slices.Contains(to, p) {
-			to = append(to, p)
-		}
-	}
-
-	return to
 }
 
 // readMembers reads the resources in an element, and returns their primitives.

@@ -124,7 +124,7 @@ func TestManualsNameTheFlagsOfThePrograms(t *testing.T) {
 	declared := regexp.MustCompile(`flags\.\w+\((?:&[sc]\.\w+, )?"([a-z-]+)",`)
 	for _, program := range []string{"cssc-agent", "cssc-guard", "cssc-address", "cssc-resource"} {
 		flags := map[string]bool{}
-		for _, file := range glob(t, "cmd/"+program+"/*.go") {
+		for _, file := range append(glob(t, "cmd/"+program+"/*.go"), glob(t, "internal/program/*.go")...) {
 			for _, match := range declared.FindAllStringSubmatch(readFile(t, file), -1) {
 				flags[match[1]] = true
 			}

@@ -9,6 +9,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+func allNodes() []levels.NodeID { return []levels.NodeID{"n1", "n2", "n3"} }
+
 // startTogether boots three nodes at the same moment.
 func (c *cluster) startTogether(prepare func(id levels.NodeID, w *testEnv)) {
 	c.t.Helper()

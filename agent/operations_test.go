@@ -122,6 +122,26 @@ func TestSwitchoverWithFailedPromote(t *testing.T) {
 	}, delayGossip)
 }
 
+// TestOperationsEndDespiteFailingCallbacks has the callbacks that package simulation lacks. Each fails once, on every node.
+func TestOperationsEndDespiteFailingCallbacks(t *testing.T) {
+	for _, kind := range []levels.OperationKind{levels.OperationSwitchover, levels.OperationDisqualify, levels.OperationShutdown} {
+		runClusterTest(t, func(c *cluster) {
+			c.waitFormed()
+			for _, w := range c.nodes {
+				w.register(":1.5", &component{name: "web", takes: 3 * time.Second, fails: 1}, "promote:0", "demote:0", "disqualify:0", "shut:0")
+			}
+			request := levels.OperationRequested{Kind: kind}
+			if kind == levels.OperationShutdown {
+				request.Mode = levels.ModeNoboot
+			}
+			c.request("n1", request)
+			c.requireSingleMaster(30 * time.Second)
+			c.waitEnded("n1")
+			c.nodes["n3"].waitStatus("a master after "+kind.String(), func(s *levels.Status) bool { return s.MasterReady })
+		}, delayGossip)
+	}
+}
+
 // TestNoCandidateCanPromote checks that a cluster in which every promote fails explains that on every node, pauses the
 // attempts, and recovers when the cause is gone.
 func TestNoCandidateCanPromote(t *testing.T) {

@@ -3,126 +3,13 @@ package levels
 import (
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
-
-// simulate runs a test with several seeds, on two and on three nodes.
-func simulate(t *testing.T, seeds int, settings RecoveryConfig, test func(*simCluster, *rand.Rand)) {
-	t.Helper()
-	for seed := range seeds {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			random := rand.New(rand.NewPCG(uint64(seed), 0))
-			test(newSimCluster(t, random, 2+seed%2, settings), random)
-		})
-	}
-}
-
-func upTo(random *rand.Rand, limit time.Duration) time.Duration {
-	return time.Duration(random.Int64N(int64(limit)))
-}
-
-// TestRecoverySimulation injects random faults. The service must return within a bound after the last one, and every node must
-// become fit.
-func TestRecoverySimulation(t *testing.T) {
-	t.Parallel()
-	settings := RecoveryConfig{MoveLimit: 2, MoveWindow: 2 * time.Minute, Failback: 20 * time.Second}
-	simulate(t, 10, settings, func(c *simCluster, random *rand.Rand) {
-		for range 1 + random.IntN(20) {
-			c.injectFault(random)
-			c.run(upTo(random, 1<<random.IntN(5)*time.Second))
-		}
-		c.isGatewayDown = false
-		for _, node := range c.nodes {
-			node.isUnplugged, node.cannotStart = false, false
-		}
-		c.note("all causes are gone")
-		c.requireServed(15 * time.Second)
-		c.run(settings.MoveWindow + 2*settings.Failback)
-		for _, node := range c.nodes {
-			if view := node.view; len(view.Faults) > 0 || view.Recovery.Standing != (Standing{}) || node.machine.Check() != nil {
-				c.fail("%s has not recovered: %v, %+v, %v", node.id, view.Faults, view.Recovery.Standing, node.machine.Check())
-			}
-		}
-		if !c.isServed() || c.master != c.nodes[0] {
-			c.fail("the preferred node does not serve")
-		}
-	})
-}
-
-func (c *simCluster) injectFault(random *rand.Rand) {
-	node := c.nodes[random.IntN(len(c.nodes))]
-	if c.master != nil && random.IntN(2) == 0 {
-		node = c.master
-	}
-	switch random.IntN(6) {
-	case 0:
-		node.isUnplugged = !node.isUnplugged
-	case 1:
-		node.cannotStart = !node.cannotStart
-	case 2:
-		c.isGatewayDown = !c.isGatewayDown
-	default:
-		c.breakUnit(node, []string{simService, simProxy}[random.IntN(2)], []string{"failed", "hung"}[random.IntN(2)])
-	}
-	c.note("%s: unplugged %t, cannot start %t; gateway down %t", node.id, node.isUnplugged, node.cannotStart, c.isGatewayDown)
-}
-
-// TestSharedFaultMovesNothing lets the gateway, the switch and the proxy fail on all nodes for random times. The nodes notice that at
-// different times.
-func TestSharedFaultMovesNothing(t *testing.T) {
-	t.Parallel()
-	simulate(t, 10, RecoveryConfig{}, func(c *simCluster, random *rand.Rand) {
-		for range 6 {
-			kind, state := random.IntN(3), []string{"failed", "hung"}[random.IntN(2)]
-			for _, isBroken := range []bool{true, false} {
-				c.note("shared fault %d: %t", kind, isBroken)
-				c.isGatewayDown = isBroken && kind == 0
-				for _, node := range c.nodes {
-					if node.isUnplugged, node.cannotStart = isBroken && kind == 1, isBroken && kind == 2; node.cannotStart {
-						c.breakUnit(node, simProxy, state)
-					}
-				}
-				c.run(upTo(random, 8*time.Second))
-			}
-			c.requireServed(15 * time.Second)
-			c.run(15 * time.Second)
-		}
-		if c.term != 1 {
-			c.fail("the role has moved")
-		}
-	})
-}
-
-// TestSingleFaultIsBrief bounds the outage of each kind of fault, twice in a row.
-func TestSingleFaultIsBrief(t *testing.T) {
-	t.Parallel()
-	const reaction, detection = 600 * time.Millisecond, 2 * simInterval
-	simulate(t, 4, RecoveryConfig{}, func(c *simCluster, _ *rand.Rand) {
-		for range 2 {
-			node := c.master
-			node.isUnplugged = true
-			c.requireServed(reaction)
-			node.isUnplugged = false
-			c.run(5 * time.Second)
-		}
-		for _, unit := range []string{simService, simProxy, simService, simProxy} {
-			c.breakUnit(c.master, unit, "failed")
-			c.requireServed(reaction)
-			c.run(5 * time.Second)
-			c.breakUnit(c.master, unit, "hung")
-			c.requireServed(detection + reaction)
-			c.run(map[string]time.Duration{simService: 20 * time.Second, simProxy: 2 * time.Minute}[unit]) // a standby gives it its stop time
-		}
-	})
-}
 
 // TestPackedFaultsMayBeCut checks that every prefix that gossip may carry keeps the number of faults and invents no name.
 func TestPackedFaultsMayBeCut(t *testing.T) {

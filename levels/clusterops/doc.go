@@ -61,6 +61,6 @@
 // # Testing
 //
 // testdata/scenarios holds a case for every decision, with the events and the resulting actions. To
-// update the results, run: go test ./levels/clusterops -rewrite. sim_test.go simulates whole clusters
-// with random failures.
+// update the results, run: go test ./levels/clusterops -rewrite. Package internal/simulation of the module
+// runs whole clusters with random failures.
 package clusterops

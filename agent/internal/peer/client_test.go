@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,7 +20,7 @@ func TestMethodWithoutAccessIsRefusedToOthers(t *testing.T) {
 	c = New(Options{
 		Config: func() *config.Config { return cfg },
 		Call: func(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {
-			return c.Answer(ctx, Request{From: "n1", Outside: node == "outside", Data: data}), nil
+			return c.Answer(ctx, port.PeerRequest{From: "n1", Outside: node == "outside", Data: data}), nil
 		},
 	})
 	echo := func(_ context.Context, _ levels.NodeID, text string) (string, error) { return text, nil }

@@ -9,18 +9,24 @@ import (
 // The released ports cannot gain methods, so 0.3 and 0.4 added these extensions. Only compat.go looks for them.
 
 // TypedPeers is an optional extension of Peers.
+//
+// Deprecated: Only cssc-agent implements the ports. Programs use dbusapi.Client.
 type TypedPeers interface {
 	// TypedProblems returns Problems with their kinds.
 	TypedProblems() []levels.Problem
 }
 
 // TypedUnits is an optional extension of Units.
+//
+// Deprecated: Only cssc-agent implements the ports. Programs use dbusapi.Client.
 type TypedUnits interface {
 	// TypedUnstartable returns the result of Unstartable as one problem for each unit.
 	TypedUnstartable(ctx context.Context, units []string) ([]levels.Problem, error)
 }
 
 // KeyringPeers is an optional extension of Peers. With it, the keys follow the cluster state, and Peers.Keys only lists them.
+//
+// Deprecated: Only cssc-agent implements the ports. Programs use dbusapi.Client.
 type KeyringPeers interface {
 	// NewKey returns a random key.
 	NewKey() (secret, fingerprint string)
@@ -34,6 +40,8 @@ type KeyringPeers interface {
 
 // EditableFiles is an optional extension of ConfigFiles for files that people also edit. Without it, the agent takes
 // cssc.toml for the text that it has loaded, and keeps no copy of an edit.
+//
+// Deprecated: Only cssc-agent implements the ports. Programs use dbusapi.Client.
 type EditableFiles interface {
 	// Read returns the text of cssc.toml.
 	Read() (string, error)
@@ -45,6 +53,8 @@ type EditableFiles interface {
 }
 
 // PortProber is an optional extension of Peers. Without it, the agent finds no closed port.
+//
+// Deprecated: Only cssc-agent implements the ports. Programs use dbusapi.Client.
 type PortProber interface {
 	// ProbePort reports whether a node accepts TCP connections of this one. isKnown is false if it answers no datagrams either.
 	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)

@@ -101,17 +101,26 @@ type RecoveryState struct {
 	Restarts     []UnitRestart `json:"restarts,omitempty"`
 	Interruption Interruption  `json:"interruption,omitzero"`
 
-	// Only version 0.4 and earlier use the rest.
-	FaultSince    map[string]Instant `json:"fault_since,omitempty"`
-	Moves         []Instant          `json:"moves,omitempty"`
-	Request       MoveRequest        `json:"request,omitzero"`
-	HungUnits     []string           `json:"hung_units,omitempty"`
-	IsUrgent      bool               `json:"urgent,omitempty"`
-	UnsteadyUntil Instant            `json:"unsteady_until,omitempty"`
-	Lacked        Handicap           `json:"lacked,omitempty"`
-	LackedUntil   Instant            `json:"lacked_until,omitempty"`
-	WorksSince    Instant            `json:"works_since,omitempty"`
-	HasWorked     bool               `json:"has_worked,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	FaultSince map[string]Instant `json:"fault_since,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	Moves []Instant `json:"moves,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	Request MoveRequest `json:"request,omitzero"`
+	// Deprecated: only version 0.4 uses it.
+	HungUnits []string `json:"hung_units,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	IsUrgent bool `json:"urgent,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	UnsteadyUntil Instant `json:"unsteady_until,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	Lacked Handicap `json:"lacked,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	LackedUntil Instant `json:"lacked_until,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	WorksSince Instant `json:"works_since,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	HasWorked bool `json:"has_worked,omitempty"`
 }
 
 func (r *RecoveryState) clone() *RecoveryState {
@@ -173,8 +182,10 @@ type UnitRestart struct {
 	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
 	IsStuck bool `json:"stuck,omitempty"`
 
-	// Only version 0.4 and earlier use the rest.
+	// Deprecated: only version 0.4 uses it.
 	WasStopped bool `json:"was_stopped,omitempty"`
-	HasPassed  bool `json:"has_passed,omitempty"`
-	IsShaky    bool `json:"shaky,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	HasPassed bool `json:"has_passed,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	IsShaky bool `json:"shaky,omitempty"`
 }

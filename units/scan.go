@@ -50,6 +50,8 @@ type GeneratedMember struct {
 // Scan reads the unit search path below root, or that of this system if root is empty or "/". It
 // finds the members of the level targets and the order between them and other units. Files that
 // cannot be read are left out. The members that cssc-generator itself adds are passed to it.
+//
+// Deprecated: Use [Listed.Scan].
 func Scan(root string, generated ...GeneratedMember) *Installed {
 	return Listed{}.Scan(root, generated...)
 }

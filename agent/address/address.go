@@ -36,6 +36,8 @@ func (e Entry) IsSingle() bool {
 }
 
 // Find returns the entries of an address on all interfaces of this node.
+//
+// Deprecated: Use [FindAll].
 func Find(ip netip.Addr) ([]Entry, error) { return FindAll([]netip.Addr{ip}) }
 
 // FindAll is Find for many addresses.

@@ -50,18 +50,21 @@ func textSearches() map[string]string {
 	const display = "only shortens a text for display"
 
 	return map[string]string{
-		"levels noTakeoverReason":       display,
-		"agent/clusterview ShortReason": display,
-		"agent/clusterview fitReason":   display,
-		"internal/diagnose whyText":     display,
-		"levels IsWarning":              "PlanWarning is a part of the bus interface",
-		"agent probeCause":              display,
-		"agent asApplyError":            "only avoids a repeated prefix",
-		"cmd/cssc/cli Prefixed":         "only avoids a repeated prefix",
-		"cmd/cssc awaitedByOperation":   "only avoids a repeated prefix",
-		"cmd/cssc refusal":              "only replaces the prefix",
-		"cmd/cssc finish":               "only replaces a text of the bus",
-		"internal/fence effectOf":       "fence agents say it only in words; with other words, a virtual machine stays off",
+		"levels noTakeoverReason":            display,
+		"agent/clusterview ShortReason":      display,
+		"agent/clusterview fitReason":        display,
+		"internal/diagnose whyText":          display,
+		"levels IsWarning":                   "PlanWarning is a part of the bus interface",
+		"agent probeCause":                   display,
+		"agent asApplyError":                 "only avoids a repeated prefix",
+		"cmd/cssc/cli Prefixed":              "only avoids a repeated prefix",
+		"cmd/cssc/follow awaitedByOperation": "only avoids a repeated prefix",
+		"cmd/cssc/configure Refusal":         "only replaces the prefix",
+		"internal/fence effectOf":            "fence agents say it only in words; with other words, a virtual machine stays off",
+
+		"cmd/cssc/commands/migrate reviewApply":  "the steps of a plan do not name their address or node yet",
+		"cmd/cssc/commands/migrate describe":     display,
+		"cmd/cssc/commands/migrate describeBack": display,
 	}
 }
 
@@ -69,9 +72,9 @@ func textSearches() map[string]string {
 // when the message is reworded. Only the compat.go of a package does that, for the texts of earlier releases.
 func TestDecisionsDoNotSearchMessages(t *testing.T) {
 	t.Parallel()
-	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/(cli|doctor|edit|setup))?)$`)
+	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/.*)?)$`)
 	for _, s := range sources(t) {
-		if s.isTest() || !checked.MatchString(s.folder) || s.name == "compat.go" {
+		if s.isTest() || !checked.MatchString(s.folder) || s.name == "compat.go" || strings.Contains(s.folder, "/importer") {
 			continue
 		}
 		if matches("internal/simulation/...", s.folder) { // its operator reads the advice, as a person does

@@ -102,7 +102,8 @@ func (p *lockPart) hold() (hold mastership.Hold) {
 }
 
 func (p *lockPart) describe(report *host.Report) {
-	report.Found.PutIf(report.State == levels.StateJoining && !report.Qualified && p.Role.IsAllowed(), "joining", problems.Of(advice.InitWaits))
+	isWaiting := report.State == levels.StateJoining && !report.Qualified && p.Role.IsAllowed()
+	report.Found.PutIf(isWaiting, "joining", problems.Of(advice.InitWaits))
 }
 
 // deadline is the end of the delay after an attempt.

@@ -37,17 +37,13 @@ const (
 func Poll(ctx context.Context, what string, patience time.Duration, try func(*Wait) (isDone bool, err error)) error {
 	wait := BeginWait(ctx, what)
 	defer wait.End()
-	var obstacle error
 	for began, delay := time.Now(), firstPollDelay; ; delay = min(delay*3/2, PollInterval) {
 		isDone, err := try(wait)
-		switch {
-		case err != nil && ctx.Err() != nil:
-			return cmp.Or(obstacle, err)
-		case isDone, err != nil && patience > 0 && time.Since(began) > patience:
+		if isDone || err != nil && patience > 0 && time.Since(began) > patience {
 			return err
 		}
-		if obstacle = err; !Sleep(ctx, delay) {
-			return cmp.Or(obstacle, ctx.Err())
+		if !Sleep(ctx, delay) {
+			return cmp.Or(err, ctx.Err())
 		}
 	}
 }

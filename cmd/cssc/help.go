@@ -8,8 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/cssc-ha/cssc/cmd/cssc/setup"
-	"github.com/cssc-ha/cssc/internal/diagnose"
 )
 
 // firstHelp has the commands of an operator's first year. It must fit a screen of 80 by 30, with the prompt.
@@ -51,9 +49,11 @@ func addHelp(root *cobra.Command) {
 	help.Short, help.Example = "Show the usage of a command", "  cssc help switchover\n  cssc help --all"
 	help.Flags().BoolVar(&showsAll, "all", false, "list all commands")
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		switch {
+		switch hint := cli.ExpectedBy(help.Flags().Arg(0)); {
 		case cmd.HasParent():
 			printHelp(cmd)
+		case hint != "":
+			cmd.Println(cli.Wrapped(hint, 0, helpWidth))
 		case showsAll:
 			printAllCommands(root)
 		default:
@@ -73,72 +73,6 @@ func printAllCommands(root *cobra.Command) {
 		root.Println()
 	}
 	root.Print("Flags\n", root.LocalFlags().FlagUsagesWrapped(helpWidth))
-}
-
-// expectedCommand returns the hint for a command that users of similar programs expect, or "". A hint names the
-// least disruptive command.
-func expectedCommand(name string) string {
-	switch name {
-	case "stop":
-		return "stop one service: cssc service stop UNIT; all services of this node: cssc shutdown --noboot"
-	case "leave", "down":
-		return "stop the services of this node until cssc start: cssc shutdown --noboot"
-	case "setup", "create", "bootstrap":
-		return "found a cluster on this machine: " + setup.InitUsage
-	case "restart":
-		return "restart a service: cssc service restart UNIT"
-	case "poweroff", "halt":
-		return "stop the services of this node in order first: cssc shutdown --" + name
-	case "top", "mon", "monitor":
-		return "follow the state of the cluster: cssc watch"
-	case "logs", "journal", "why", "last":
-		return "what has happened in the cluster: cssc log"
-	case "replace":
-		return "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")
-	case "promote", "demote", "handover", "move":
-		return "hand over the master role: cssc switchover --to NODE"
-	case "maintenance", "maintenance-mode", "freeze", "unmanage":
-		return "take a node out for maintenance: cssc lock NODE; keep all roles and services as they are: cssc pause"
-	case "standby", "drain", "disqualify", "nofailover":
-		return "prevent a node from holding a role: cssc lock NODE"
-	case "qualify":
-		return "allow a node to hold a role again: cssc unlock NODE"
-	case "enable", "add":
-		return "add to the cluster: cssc service add, cssc address add, cssc node add"
-	case "disable", "remove":
-		return "remove from the cluster: cssc service remove, cssc address remove, cssc node remove"
-	case "list", "ls", "ps", "units", "topology":
-		return "show the cluster: cssc status; list one kind: cssc service list, cssc address list, cssc node list, cssc check list"
-	case "services", "addresses", "checks":
-		return "did you mean: cssc " + map[string]string{"services": "service", "addresses": "address", "checks": "check"}[name] + " list"
-	default:
-		return counterpartOf(name)
-	}
-}
-
-// counterpartOf returns the hint for a word of keepalived or Patroni, or "".
-func counterpartOf(word string) string {
-	switch strings.ReplaceAll(word, "_", "-") {
-	case "reinit":
-		return "copy the primary's data again, on the replica: cssc-postgresql copy"
-	case "edit-config", "show-config", "edit":
-		return "print the configuration: cssc config show; apply an edited copy: cssc apply FILE; " +
-			"for PostgreSQL's settings, edit postgresql.conf on each node, and run there: cssc-postgresql reload"
-	case "validate-config", "config-test":
-		return "check the configuration: cssc verify"
-	case "vip", "virtual-ip", "floating-ip", "virtual-ipaddress":
-		return "add a virtual IP: cssc address add ADDRESS/LENGTH"
-	case "track-script", "vrrp-script", "track-interface", "track-process":
-		return "check a service: cssc service add UNIT --check URL; other checks: [[check]] in cssc.toml(5)"
-	case "notify", "notify-master", "notify-backup", "notify-fault", "on-role-change", "hook":
-		return "run a script at a change of role: [[hook]] in cssc.toml(5); send a mail: [[alert]]"
-	case "priority", "failover-priority", "preempt", "nopreempt", "failback":
-		return "the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE"
-	case "tiebreaker", "arbiter", "qdevice":
-		return "add a third vote: cssc witness add NAME=ADDRESS"
-	default:
-		return ""
-	}
 }
 
 // helpWidth is the width of all help, also on a wider terminal.

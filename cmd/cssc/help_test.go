@@ -92,7 +92,7 @@ func TestWordsOfOtherToolsLeadToACommand(t *testing.T) {
 		theirs := strings.Join(strings.Split(row, "|")[2:4], " ")
 		for _, word := range regexp.MustCompile("`(?:patronictl |\\w+ --)?([a-z_-]+)`").FindAllStringSubmatch(theirs, -1) {
 			tried++
-			hint := expectedCommand(word[1])
+			hint := cli.ExpectedBy(word[1])
 			if hint == "" && wrongCommand(root, word[1]) != "" {
 				t.Errorf("cssc %s is no command, and gives no hint", word[1])
 			}

@@ -60,7 +60,6 @@ func rootCommand(a *cli.App) *cobra.Command {
 		version.Commands(a),
 		witness.Commands(a),
 	)...)
-	root.Args = cli.Subcommands(expectedCommand)
 	addHelp(root)
 
 	return root

@@ -1,15 +1,10 @@
 package cli
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
-	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 // GroupCommand returns a command that only has subcommands.
@@ -17,7 +12,7 @@ func GroupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 	group := &cobra.Command{
 		Use:   name,
 		Short: short,
-		Args:  Subcommands(func(string) string { return "" }),
+		Args:  subcommands,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return Fail(Usage, fmt.Errorf("%s: a subcommand is missing", cmd.CommandPath()),
 				"one of: "+strings.Join(Map(commands, (*cobra.Command).Name), ", "))
@@ -26,23 +21,6 @@ func GroupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 	group.AddCommand(commands...)
 
 	return group
-}
-
-// Subcommands checks the arguments of a command that only has subcommands. expected returns the hint for a word that users expect
-// to be one, or "".
-func Subcommands(expected func(word string) string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return nil
-		}
-		cmd.SuggestionsMinimumDistance = 2
-		hint := "the commands: " + cmd.CommandPath() + " --help"
-		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-			hint = "did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")
-		}
-
-		return Fail(Usage, fmt.Errorf("unknown command %q", args[0]), cmp.Or(expected(args[0]), hint))
-	}
 }
 
 // Arguments accepts least to len(names) arguments.
@@ -59,38 +37,6 @@ func Arguments(least int, names ...string) cobra.PositionalArgs {
 			return nil
 		}
 	}
-}
-
-// flagError adds a hint to a flag error: the most similar flag, if there is one.
-func flagError(cmd *cobra.Command, err error) error {
-	hints := []string{"all flags: " + cmd.CommandPath() + " --help"}
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		if near := nearestFlag(cmd, unknown.GetSpecifiedName()); near != "" {
-			hints = []string{"did you mean: --" + near}
-		}
-	}
-
-	return Fail(Usage, fmt.Errorf("%s: %w", cmd.CommandPath(), err), hints...)
-}
-
-func nearestFlag(cmd *cobra.Command, name string) string {
-	best, bestDistance := "", 3
-	consider := func(flag *pflag.Flag) {
-		if flag.Hidden {
-			return
-		}
-		distance := plaintext.Distance(name, flag.Name)
-		if strings.HasPrefix(flag.Name, name) && len(name) > 1 {
-			distance = 1
-		}
-		if distance < bestDistance {
-			best, bestDistance = flag.Name, distance
-		}
-	}
-	cmd.Flags().VisitAll(consider)
-	cmd.InheritedFlags().VisitAll(consider)
-
-	return best
 }
 
 // IfGiven returns the value of a flag, or nil if the command line lacks it.

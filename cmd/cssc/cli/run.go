@@ -22,6 +22,7 @@ func NewRoot(a *App, commands ...*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:               "cssc",
 		Short:             "Show and control the services of a cluster",
+		Args:              subcommands,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors:     true,
 		SilenceUsage:      true,

@@ -24,12 +24,8 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
-const (
-	// InitUsage is the form of the command.
-	InitUsage = "cssc init CLUSTER NODE=ADDRESS …"
-	// probeTimeout limits the attempt to connect to the other nodes. It allows for one lost packet.
-	probeTimeout = 1500 * time.Millisecond
-)
+// probeTimeout limits the attempt to connect to the other nodes. It allows for one lost packet.
+const probeTimeout = 1500 * time.Millisecond
 
 // InitDocument is the output of cssc init. The invitation is empty after --dry-run, and if the cluster has one node.
 type InitDocument struct {
@@ -164,7 +160,7 @@ func (f *founding) explainInvalid(err error) error {
 	alone := f.wanted.appendTo(config.JoinLocal("", fmt.Sprintf("node = %q\n", f.before.name)), &config.Config{}, "/keyring")
 	_, own := config.Check(f.Machine.ConfigDir, alone)
 	if invalid, ok := errors.AsType[*config.InvalidError](own); ok {
-		return cli.Fail(cli.Usage, errors.New(invalid.Problems[0].Text), "usage: "+InitUsage)
+		return cli.Fail(cli.Usage, errors.New(invalid.Problems[0].Text), "usage: "+cli.InitUsage)
 	}
 
 	err = fmt.Errorf("the cluster does not fit the settings in %s: %w", f.Machine.configFile(), err)

@@ -302,6 +302,6 @@ func (e *enrollment) confirm(ctx context.Context, address string, plan []string)
 	default:
 		return cli.Fail(cli.Refused, fmt.Errorf("%s is the master of a cluster of one, and the join would stop %s", e.before.name, stopped),
 			"to stop that and join, add --yes: cssc join "+shell.Quote(address)+" --yes …",
-			"to keep it running, found the cluster on this machine instead: "+InitUsage)
+			"to keep it running, found the cluster on this machine instead: "+cli.InitUsage)
 	}
 }

@@ -38,7 +38,7 @@ func (m Machine) Invitation() (Invitation, error) {
 	switch {
 	case len(c.Nodes) == 0:
 		return Invitation{}, cli.Fail(cli.Refused, errors.New("token: this machine is not in a cluster"),
-			"run cssc token on a member, or found a cluster here: "+InitUsage)
+			"run cssc token on a member, or found a cluster here: "+cli.InitUsage)
 	case c.ClusterOfOne() || !isListed:
 		return Invitation{}, cli.Fail(cli.Refused, errors.New("token: the cluster lists no other node, so none can join"),
 			"add one: cssc node add NODE=ADDRESS")

@@ -17,9 +17,6 @@ import (
 func nodeCommand(a *cli.App) *cobra.Command {
 	cmd := cli.GroupCommand("node", "List, add or remove nodes", nodeListCommand(a), nodeAddCommand(a), nodeRemoveCommand(a))
 	cmd.Long = cmd.Short + ". To replace a dead node, run on any other:\n  " + strings.ReplaceAll(diagnose.ReplaceSteps("NODE"), "; ", "\n  ")
-	cmd.Args = cli.Subcommands(func(word string) string {
-		return map[string]string{"replace": "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")}[word]
-	})
 
 	return cmd
 }

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/plaintext"
+)
+
+// InitUsage is the form of cssc init.
+const InitUsage = "cssc init CLUSTER NODE=ADDRESS …"
+
+// expectations has the hints for the words that users of keepalived, Patroni, Pacemaker and systemd type. A hint names the least
+// disruptive command.
+func expectations() []struct{ words, hint string } {
+	return []struct{ words, hint string }{
+		{"stop", "stop one service: cssc service stop UNIT; all services of this node: cssc shutdown --noboot"},
+		{"leave down", "stop the services of this node until cssc start: cssc shutdown --noboot"},
+		{"setup create bootstrap", "found a cluster on this machine: " + InitUsage},
+		{"restart", "restart a service: cssc service restart UNIT"},
+		{"poweroff", "stop the services of this node in order first: cssc shutdown --poweroff"},
+		{"halt", "stop the services of this node in order first: cssc shutdown --halt"},
+		{"top mon monitor", "follow the state of the cluster: cssc watch"},
+		{"logs journal why last", "what has happened in the cluster: cssc log"},
+		{"replace", "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")},
+		{
+			"promote demote handover move master leader primary relocate --candidate --leader --primary --master",
+			"hand over the master role: cssc switchover --to NODE",
+		},
+		{
+			"maintenance maintenance-mode freeze unmanage",
+			"take a node out for maintenance: cssc lock NODE; keep all roles and services as they are: cssc pause",
+		},
+		{"standby drain disqualify nofailover", "prevent a node from holding a role: cssc lock NODE"},
+		{"qualify", "allow a node to hold a role again: cssc unlock NODE"},
+		{"enable add", "add to the cluster: cssc service add, cssc address add, cssc node add"},
+		{"disable remove", "remove from the cluster: cssc service remove, cssc address remove, cssc node remove"},
+		{
+			"list ls ps units topology status quorum",
+			"show the cluster: cssc status; list one kind: cssc service list, cssc address list, cssc node list, cssc check list",
+		},
+		{"services", "did you mean: cssc service list"},
+		{"addresses", "did you mean: cssc address list"},
+		{"checks", "did you mean: cssc check list"},
+		{"reinit", "copy the primary's data again, on the replica: cssc-postgresql copy"},
+		{
+			"edit-config show-config edit",
+			"print the configuration: cssc config show; apply an edited copy: cssc apply FILE; " +
+				"for PostgreSQL's settings, edit postgresql.conf on each node, and run there: cssc-postgresql reload",
+		},
+		{"validate-config config-test", "check the configuration: cssc verify"},
+		{"vip virtual-ip floating-ip virtual-ipaddress ip", "add a virtual IP: cssc address add ADDRESS/LENGTH"},
+		{
+			"track-script vrrp-script track-interface track-process",
+			"check a service: cssc service add UNIT --check URL; other checks: [[check]] in cssc.toml(5)",
+		},
+		{
+			"notify notify-master notify-backup notify-fault on-role-change hook smtp-alert",
+			"run a script at a change of role: [[hook]] in cssc.toml(5); send a mail: [[alert]]",
+		},
+		{
+			"priority failover-priority preempt nopreempt failback",
+			"the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE",
+		},
+		{"tiebreaker arbiter qdevice split-brain", "add a third vote: cssc witness add NAME=ADDRESS"},
+		{"lag", "the lag of the replicas: cssc insync list"},
+		{"stonith", "show the fence devices: cssc fence list; add one: [[fence]] in cssc.toml(5)"},
+		{"cleanup", "start a failed service again: cssc service start UNIT; end the back-off of a node: cssc unlock NODE"},
+		{"advert-int ttl", "how soon a lost master is replaced: profile in [mastership] of cssc.toml(5)"},
+	}
+}
+
+// ExpectedBy returns the hint for a word that is no command or flag of cssc, or "".
+func ExpectedBy(word string) string {
+	for _, row := range expectations() {
+		if slices.Contains(strings.Fields(row.words), strings.ToLower(strings.ReplaceAll(word, "_", "-"))) {
+			return row.hint
+		}
+	}
+
+	return ""
+}
+
+// subcommands checks the arguments of a command that only has subcommands. A word's meaning comes before its spelling: "move" is
+// close to "remove".
+func subcommands(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	cmd.SuggestionsMinimumDistance = 2
+	hint := "the commands: " + cmd.CommandPath() + " --help"
+	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+		hint = "did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")
+	}
+	expected := ExpectedBy(args[0])
+	if cmd.HasParent() && slices.Contains(strings.Fields("add remove list ls stop restart enable disable create setup"), args[0]) {
+		expected = "" // the hint is about other things than those of this command
+	}
+
+	return Fail(Usage, fmt.Errorf("unknown command %q", args[0]), cmp.Or(expected, hint))
+}
+
+// flagError adds a hint to a flag error: the most similar flag, if there is one.
+func flagError(cmd *cobra.Command, err error) error {
+	hints := []string{"all flags: " + cmd.CommandPath() + " --help"}
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		if hint := ExpectedBy("--" + unknown.GetSpecifiedName()); hint != "" {
+			hints = []string{hint}
+		} else if near := nearestFlag(cmd, unknown.GetSpecifiedName()); near != "" {
+			hints = []string{"did you mean: --" + near}
+		}
+	}
+
+	return Fail(Usage, fmt.Errorf("%s: %w", cmd.CommandPath(), err), hints...)
+}
+
+func nearestFlag(cmd *cobra.Command, name string) string {
+	best, bestDistance := "", 3
+	consider := func(flag *pflag.Flag) {
+		if flag.Hidden {
+			return
+		}
+		distance := plaintext.Distance(name, flag.Name)
+		if strings.HasPrefix(flag.Name, name) && len(name) > 1 {
+			distance = 1
+		}
+		if distance < bestDistance {
+			best, bestDistance = flag.Name, distance
+		}
+	}
+	cmd.Flags().VisitAll(consider)
+	cmd.InheritedFlags().VisitAll(consider)
+
+	return best
+}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -41,7 +43,7 @@ func (f *fakeAgent) markStopped(services []levels.ServiceView) {
 }
 
 // scriptStarts is "starts fail NODE" or "starts busy NODE", which decide the next request there, or "starts were [REQUEST…]", which
-// compares the requests since its last use.
+// compares the requests since its last use. After "starts frozen NODE", that node counts as alive and does not answer.
 func scriptStarts(ts *testscript.TestScript, _ bool, args []string) {
 	f := scriptEnvOf(ts).agent
 	f.mu.Lock()
@@ -51,6 +53,8 @@ func scriptStarts(ts *testscript.TestScript, _ bool, args []string) {
 		f.startErrors = map[levels.NodeID]error{levels.NodeID(args[1]): errors.New("it has not started again: exit status 1")}
 	case "busy":
 		f.startErrors = map[levels.NodeID]error{levels.NodeID(args[1]): fmt.Errorf("%w: it is starting units", levels.ErrBusy)}
+	case "frozen":
+		f.status.Nodes[slices.IndexFunc(f.status.Nodes, func(n levels.NodeView) bool { return string(n.Node) == args[1] })].Version = clitest.UnreachableVersion
 	case "were":
 		if got, want := strings.Join(f.starts, " "), strings.Join(args[1:], " "); got != want {
 			ts.Fatalf("the requests were %q, want %q", got, want)

@@ -77,6 +77,13 @@ func RemoveWitness(name string) Edit {
 	e.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
 		return VoterWarnings(status, Voters(text)), nil
 	}
+	e.notes = func(text *tomltext.Document) []string {
+		if listed, _ := WitnessOf(text); listed != "" {
+			return nil
+		}
+
+		return []string{"the cluster has no witness; to list the nodes: cssc node list"}
+	}
 	e.isUnfinished = func(status *levels.Status) bool { return diagnose.Witness(status).Unlisted }
 
 	return e

@@ -162,20 +162,19 @@ func (c serviceControl) findNodes(ctx context.Context, agent *cli.Agent) (nodes,
 		return nil, nil, err
 	}
 	var isKnown bool
-	reachable := diagnose.NodeNames(diagnose.Agents(status), func(node levels.NodeView) bool { return node.Alive || node.Self })
-	for _, one := range cli.AskAll(ctx, c.App, reachable, cli.StatusOfNode) {
-		node, there := one.Node, one.Value
-		if one.Err != nil {
-			return nil, nil, one.Err
-		}
+	statuses, err := c.askNodes(ctx, status)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, there := range statuses {
 		at := slices.IndexFunc(there.Services, func(s levels.ServiceView) bool { return s.Unit == c.unit })
 		switch isKnown = isKnown || at >= 0; {
 		case at < 0:
 		case there.Services[at].KeptStopped:
 			return nil, nil, cli.Fail(cli.Refused, errKeptStopped, "start it: "+serviceunit.StartCommand(c.unit))
 		default:
-			if away = c.awayNodes(status, there.Services[at].Target); there.Services[at].Wanted && (c.only == "" || c.only == node) {
-				nodes = append(nodes, node)
+			if away = c.awayNodes(status, there.Services[at].Target); there.Services[at].Wanted && (c.only == "" || c.only == there.Node) {
+				nodes = append(nodes, there.Node)
 			}
 		}
 	}
@@ -194,6 +193,24 @@ func (c serviceControl) findNodes(ctx context.Context, agent *cli.Agent) (nodes,
 	default:
 		return nil, nil, cli.Fail(cli.Refused, errors.New("no reachable node has its role now"), "find out why: cssc explain")
 	}
+}
+
+// askNodes returns the statuses of the reachable nodes. One that does not answer is marked as unreachable in status, unless its lease
+// may still run.
+func (c serviceControl) askNodes(ctx context.Context, status *levels.Status) (statuses []*levels.Status, _ error) {
+	reachable := diagnose.NodeNames(diagnose.Agents(status), func(node levels.NodeView) bool { return node.Alive || node.Self })
+	for _, one := range cli.AskAll(ctx, c.App, reachable, cli.StatusOfNode) {
+		switch {
+		case one.Err == nil:
+			statuses = append(statuses, one.Value)
+		case one.Node == status.Node, one.Node == status.Master, one.Node == status.Vice:
+			return nil, cli.Fail(cli.Unreachable, fmt.Errorf("nothing was done: %w", one.Err), "find out why: cssc explain")
+		default:
+			status.Nodes[slices.IndexFunc(status.Nodes, func(node levels.NodeView) bool { return node.Node == one.Node })].Alive = false
+		}
+	}
+
+	return statuses, nil
 }
 
 // awayNodes returns the unreachable nodes that may still run the units of a target. Those of the master and the vice end with the lease.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -83,7 +83,7 @@ func (f *fakeAgent) PlanConfiguration(ctx context.Context, asked levels.ApplyReq
 	}
 	result, err := f.ApplyConfiguration(ctx, asked)
 
-	return levels.ConfigPlan{Base: result.Base, Steps: cli.Map(result.Plan, func(line string) levels.ConfigStep {
+	return levels.ConfigPlan{Base: result.Base, Steps: lists.Map(result.Plan, func(line string) levels.ConfigStep {
 		head, text, _ := strings.Cut(line, ": ")
 		if kind, node, isTyped := strings.Cut(head, "@"); isTyped {
 			return levels.ConfigStep{Kind: levels.ConfigStepKind(kind), Nodes: []levels.NodeID{levels.NodeID(node)}, Text: text}
@@ -124,7 +124,7 @@ func (f *fakeAgent) Rollout(_ context.Context, generation uint64) ([]levels.Node
 		return nil, dbusapi.ErrUnknownCall
 	}
 
-	return cli.Map(f.status.Nodes, func(node levels.NodeView) levels.NodeRollout {
+	return lists.Map(f.status.Nodes, func(node levels.NodeView) levels.NodeRollout {
 		if set, ok := f.config.nodes[node.Node]; ok {
 			return set
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 func TestHelpFitsOneScreen(t *testing.T) {
@@ -44,7 +45,7 @@ func TestEveryCommandIsInOneGroup(t *testing.T) {
 	t.Parallel()
 	root := rootCommand(cli.New())
 	root.InitDefaultCompletionCmd()
-	got, want := slices.Sorted(slices.Values(groupedCommands())), cli.Map(root.Commands(), (*cobra.Command).Name)
+	got, want := slices.Sorted(slices.Values(groupedCommands())), lists.Map(root.Commands(), (*cobra.Command).Name)
 	if !slices.Equal(got, want) {
 		t.Errorf("the groups have\n%q, want\n%q", got, want)
 	}

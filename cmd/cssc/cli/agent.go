@@ -55,14 +55,11 @@ func (c *Agent) NodeStatus(ctx context.Context, node string) (*levels.Status, er
 }
 
 func decodeStatus(text string, err error) (*levels.Status, error) {
+	documents, err := decodeAll[levels.StatusDocument]("the status", []string{text}, err)
 	if err != nil {
 		return nil, err
 	}
-	var document levels.StatusDocument
-	if err := json.Unmarshal([]byte(text), &document); err != nil {
-		return nil, fmt.Errorf("read the status: %w; cssc and the agent may have different versions: cssc version", err)
-	}
-	status := document.Merged()
+	status := documents[0].Merged()
 	diagnose.Complete(status)
 
 	return status, nil
@@ -71,32 +68,34 @@ func decodeStatus(text string, err error) (*levels.Status, error) {
 // NodeHistory returns the newest records of a node first; "" is this node, and limit 0 means all. Another node sends as
 // many as fit into one response. The request is repeated while the agent is busy with too many of them.
 func (c *Agent) NodeHistory(ctx context.Context, node string, limit int) ([]Record, error) {
-	if node == "" {
-		return decodeRecords(c.History(ctx, limit))
-	}
 	const patience = 3 * time.Second
 	var texts []string
 	err := WhileBusy(ctx, "", patience, func() (err error) {
-		texts, err = c.Client.NodeHistory(ctx, levels.NodeID(node), limit)
+		if node == "" {
+			texts, err = c.History(ctx, limit)
+		} else {
+			texts, err = c.Client.NodeHistory(ctx, levels.NodeID(node), limit)
+		}
 
 		return err
 	})
 
-	return decodeRecords(texts, err)
+	return decodeAll[Record]("the history", texts, err)
 }
 
-func decodeRecords(texts []string, err error) ([]Record, error) {
+// decodeAll decodes the JSON documents of an answer. what names them in an error.
+func decodeAll[T any](what string, texts []string, err error) ([]T, error) {
 	if err != nil {
 		return nil, err
 	}
-	records := make([]Record, len(texts))
+	decoded := make([]T, len(texts))
 	for i, text := range texts {
-		if err := json.Unmarshal([]byte(text), &records[i]); err != nil {
-			return nil, fmt.Errorf("read the history: %w; cssc and the agent may have different versions: cssc version", err)
+		if err := json.Unmarshal([]byte(text), &decoded[i]); err != nil {
+			return nil, fmt.Errorf("read %s: %w; cssc and the agent may have different versions: cssc version", what, err)
 		}
 	}
 
-	return records, nil
+	return decoded, nil
 }
 
 // NodeTimeout limits a request to another node whose answer is optional.
@@ -115,17 +114,11 @@ func AgreedEntry(ctx context.Context, agent *Agent) (levels.ConfigEntry, error) 
 // FenceHistory returns the newest attempts of a node first; "" is this node. An agent of an earlier release has none.
 func (c *Agent) FenceHistory(ctx context.Context, node string, limit int) ([]levels.FenceAttempt, error) {
 	texts, err := c.Client.FenceHistory(ctx, levels.NodeID(node), limit)
-	if err != nil && !errors.Is(err, dbusapi.ErrUnknownCall) {
-		return nil, err
-	}
-	attempts := make([]levels.FenceAttempt, len(texts))
-	for i, text := range texts {
-		if err := json.Unmarshal([]byte(text), &attempts[i]); err != nil {
-			return nil, fmt.Errorf("read the history of fencing: %w; cssc and the agent may have different versions: cssc version", err)
-		}
+	if errors.Is(err, dbusapi.ErrUnknownCall) {
+		err = nil
 	}
 
-	return attempts, nil
+	return decodeAll[levels.FenceAttempt]("the history of fencing", texts, err)
 }
 
 // History returns the newest records of a node; "" is this node.
@@ -135,7 +128,7 @@ func (a *App) History(ctx context.Context, node string, limit int) ([]Record, er
 	})
 }
 
-// RecentRuns is the number of runs in which explain searches for a failed one.
+// RecentRuns is the number of runs that a command reads if it needs only the last few.
 const RecentRuns = 20
 
 // Keys sends a key request to the agent, which contacts every node.

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // GroupCommand returns a command that only has subcommands.
@@ -15,7 +17,7 @@ func GroupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 		Args:  subcommands,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return Fail(Usage, fmt.Errorf("%s: a subcommand is missing", cmd.CommandPath()),
-				"one of: "+strings.Join(Map(commands, (*cobra.Command).Name), ", "))
+				"one of: "+strings.Join(lists.Map(commands, (*cobra.Command).Name), ", "))
 		},
 	}
 	group.AddCommand(commands...)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -47,7 +48,7 @@ func CompleteFixed(words ...string) cobra.CompletionFunc {
 // CompleteListed offers the words that list returns at the time of the completion.
 func CompleteListed(list func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return CompleteFrom(Map(list(), func(word string) Completion { return Completion{Word: word} }), begun)
+		return CompleteFrom(lists.Map(list(), func(word string) Completion { return Completion{Word: word} }), begun)
 	}
 }
 

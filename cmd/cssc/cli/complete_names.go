@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -23,7 +24,7 @@ func ComponentOffers(status *levels.Status) []Completion {
 
 // MemberOffers lists the units of the levels.
 func MemberOffers(status *levels.Status) []Completion {
-	return Map(status.Members, func(member levels.MemberView) Completion {
+	return lists.Map(status.Members, func(member levels.MemberView) Completion {
 		return Completion{member.Unit, member.Target.String() + " " + member.Outcome.String()}
 	})
 }

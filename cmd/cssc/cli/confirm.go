@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // AsksFirst reports whether the user must confirm a plan. yes is the value of --yes.
@@ -31,7 +33,7 @@ func (a *App) ConfirmPlan(ctx context.Context, yes bool, what string, plan []str
 
 // PlanText formats the steps of a plan, one per line.
 func (a *App) PlanText(indent string, plan []string) string {
-	return strings.Join(Map(plan, func(step string) string {
+	return strings.Join(lists.Map(plan, func(step string) string {
 		return indent + Wrapped(Printable(step), len(indent)+2, a.Width()) + "\n"
 	}), "")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -65,10 +66,7 @@ func (c *Agent) Changes(ctx context.Context) (<-chan struct{}, error) {
 	go func() {
 		defer close(changes)
 		for range source {
-			select {
-			case changes <- struct{}{}:
-			default:
-			}
+			async.Wake(changes)
 		}
 	}()
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // Grid is a table whose cells may contain colours.
@@ -30,7 +31,7 @@ func (a *App) PrintList(document any, g *Grid, nothing string) error {
 	default:
 		a.Printf("%s\n", strings.Join(g.Header, "\t"))
 		for _, row := range g.Rows {
-			a.Printf("%s\n", strings.Join(Map(row, OrDash), "\t"))
+			a.Printf("%s\n", strings.Join(lists.Map(row, OrDash), "\t"))
 		}
 	}
 
@@ -39,9 +40,9 @@ func (a *App) PrintList(document any, g *Grid, nothing string) error {
 
 // Render formats the table for a terminal of the given width; 0 = do not cut lines.
 func (g *Grid) Render(p Painter, width int) string {
-	lines := screen.Align(append([][]string{Map(g.Header, p.Dim)}, g.Rows...))
+	lines := screen.Align(append([][]string{lists.Map(g.Header, p.Dim)}, g.Rows...))
 	if width > 0 {
-		lines = Map(lines, func(line string) string { return screen.Cut(line, width) })
+		lines = lists.Map(lines, func(line string) string { return screen.Cut(line, width) })
 	}
 
 	return strings.Join(append(lines, g.Notes...), "\n")

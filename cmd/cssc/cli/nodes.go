@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -121,7 +122,7 @@ func StatusOfNode(ctx context.Context, agent *Agent, node levels.NodeID) (*level
 func FindNode(status *levels.Status, name string) (levels.NodeView, error) {
 	node := diagnose.FindNode(status.Nodes, levels.NodeID(name))
 	if node.Node == "" {
-		known := Map(status.Nodes, func(node levels.NodeView) string { return string(node.Node) })
+		known := lists.Map(status.Nodes, func(node levels.NodeView) string { return string(node.Node) })
 
 		return node, Fail(Refused, fmt.Errorf("node %q: not a node of this cluster", name), "the nodes are: "+OneOf(known))
 	}

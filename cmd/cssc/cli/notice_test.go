@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 func TestLongWaitsSayForWhat(t *testing.T) {
@@ -15,16 +17,16 @@ func TestLongWaitsSayForWhat(t *testing.T) {
 		ctx := WithNotices(t.Context(), func(what string) { told <- fmt.Sprint(time.Since(begin), " ", what) })
 		lasts := func(d time.Duration) func(context.Context) error {
 			return func(ctx context.Context) error {
-				Sleep(ctx, d)
+				async.Sleep(ctx, d)
 
 				return nil
 			}
 		}
 		_ = Await(ctx, "a quick answer", lasts(time.Second))
 		wait := BeginWait(ctx, "a master")
-		Sleep(ctx, 3*time.Second)
+		async.Sleep(ctx, 3*time.Second)
 		wait.Set("the vote")
-		Sleep(ctx, time.Minute)
+		async.Sleep(ctx, time.Minute)
 		wait.Set("what has ended")
 		wait.End()
 		_ = Await(ctx, "a master", lasts(time.Minute))

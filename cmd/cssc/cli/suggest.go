@@ -70,6 +70,7 @@ func expectations() []struct{ words, hint string } {
 			"the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE",
 		},
 		{"tiebreaker arbiter qdevice split-brain", "add a third vote: cssc witness add NAME=ADDRESS"},
+		{"off", "stop a node in order and switch it off: cssc shutdown NODE --poweroff"},
 		{"lag", "the lag of the replicas: cssc insync list"},
 		{"stonith", "show the fence devices: cssc fence list; add one: [[fence]] in cssc.toml(5)"},
 		{"cleanup", "start a failed service again: cssc service start UNIT; end the back-off of a node: cssc unlock NODE"},
@@ -94,13 +95,13 @@ func subcommands(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	cmd.SuggestionsMinimumDistance = 2
 	hint := "the commands: " + cmd.CommandPath() + " --help"
+	cmd.SuggestionsMinimumDistance = 2
 	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		hint = "did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")
 	}
 	expected := ExpectedBy(args[0])
-	if cmd.HasParent() && slices.Contains(strings.Fields("add remove list ls stop restart enable disable create setup"), args[0]) {
+	if cmd.HasParent() && slices.Contains(strings.Fields("add remove stop restart enable disable create setup"), args[0]) {
 		expected = "" // the hint is about other things than those of this command
 	}
 

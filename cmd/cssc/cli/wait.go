@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,7 +43,7 @@ func Poll(ctx context.Context, what string, patience time.Duration, try func(*Wa
 		if isDone || err != nil && patience > 0 && time.Since(began) > patience {
 			return err
 		}
-		if !Sleep(ctx, delay) {
+		if !async.Sleep(ctx, delay) {
 			return cmp.Or(err, ctx.Err())
 		}
 	}
@@ -69,16 +70,6 @@ func WhileBusy(ctx context.Context, what string, patience time.Duration, send fu
 
 		return !errors.Is(err, levels.ErrBusy), err
 	})
-}
-
-// Sleep waits for d and returns true, unless ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // UntilDone calls a function that cannot be interrupted, and returns early if ctx ends.

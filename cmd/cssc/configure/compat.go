@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -38,7 +39,7 @@ func (p *plannedChange) planWithOldAgent(ctx context.Context, agent *cli.Agent) 
 	if err := removal.Check(before); err != nil {
 		return fmt.Errorf("apply: %w", err)
 	}
-	p.plan, p.leaving = levels.ConfigPlan{Steps: cli.Map(planned.Plan, oldStep), Base: planned.Base}, removal.Leaving
+	p.plan, p.leaving = levels.ConfigPlan{Steps: lists.Map(planned.Plan, oldStep), Base: planned.Base}, removal.Leaving
 
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -28,7 +29,7 @@ func ConfigHistory(ctx context.Context, a *cli.App) (levels.ConfigHistory, error
 // CompleteGeneration offers the generations that the cluster keeps.
 func CompleteGeneration(a *cli.App) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return cli.CompleteFrom(cli.Map(knownGenerations(cmd.Context(), a), func(entry levels.ConfigEntry) cli.Completion {
+		return cli.CompleteFrom(lists.Map(knownGenerations(cmd.Context(), a), func(entry levels.ConfigEntry) cli.Completion {
 			return cli.Completion{Word: cli.Decimal(entry.Generation), About: cmp.Or(entry.Reason, strings.Join(entry.Changes, "; "), entry.By)}
 		}), begun)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -91,7 +92,7 @@ func addressEdit(action string, ips []netip.Addr) Edit {
 	}
 
 	return Edit{
-		Action: action, Subject: subject + more, Subjects: cli.Map(ips, netip.Addr.String), array: AddressArray, isSubject: hasAnyOf(ips...),
+		Action: action, Subject: subject + more, Subjects: lists.Map(ips, netip.Addr.String), array: AddressArray, isSubject: hasAnyOf(ips...),
 		change: func(text *tomltext.Document, found []int) error { return removeAddresses(text, found, ips...) },
 		outcome: func(entries []tomltext.Entry) string {
 			if len(entries) == 0 {
@@ -100,7 +101,7 @@ func addressEdit(action string, ips []netip.Addr) Edit {
 			if len(ips) == 1 {
 				subject = prefixIn(entries[0], ips[0]).String()
 			}
-			roles := slices.Compact(slices.Sorted(slices.Values(cli.Map(entries, RoleOf))))
+			roles := slices.Compact(slices.Sorted(slices.Values(lists.Map(entries, RoleOf))))
 
 			return fmt.Sprintf("%s%s %s the %s", subject, more, follows, strings.Join(roles, " or the "))
 		},
@@ -110,7 +111,7 @@ func addressEdit(action string, ips []netip.Addr) Edit {
 // AddressesOf returns the ip or the ips of an entry.
 func AddressesOf(entry tomltext.Entry) []string {
 	if list, isList := entry["ips"].([]any); isList {
-		return cli.Map(list, func(item any) string { return fmt.Sprint(item) })
+		return lists.Map(list, func(item any) string { return fmt.Sprint(item) })
 	}
 
 	return []string{TextOf(entry, "ip")}
@@ -140,7 +141,7 @@ func prefixIn(entry tomltext.Entry, ip netip.Addr) netip.Prefix {
 }
 
 func listSetting(ips []string) tomltext.Field {
-	return setting("ips", cli.Map(ips, func(ip string) any { return ip }))
+	return setting("ips", lists.Map(ips, func(ip string) any { return ip }))
 }
 
 // removeAddresses removes the addresses from the found entries, and the entries that have no others.

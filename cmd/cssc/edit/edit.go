@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -88,7 +89,7 @@ func (e Edit) IsUnfinished(status *levels.Status) bool {
 func (e Edit) Outcome(text *tomltext.Document) string {
 	entries := text.Entries(e.array)
 
-	return e.outcome(cli.Map(findEntries(text, e.array, e.isSubject), func(i int) tomltext.Entry { return entries[i] }))
+	return e.outcome(lists.Map(findEntries(text, e.array, e.isSubject), func(i int) tomltext.Entry { return entries[i] }))
 }
 
 // Wrap adds the command to an error.

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -122,7 +123,7 @@ func furtherAddresses(entry tomltext.Entry, first string, more []string) ([]toml
 	}
 	field := setting(moreAddressesKey, nil)
 	if list := nodeaddr.Further(config.Node{Address: first, MoreAddresses: parsed}); len(list) > 0 {
-		field.Value = cli.Map(list, func(address string) any { return address })
+		field.Value = lists.Map(list, func(address string) any { return address })
 	}
 	if more == nil || reflect.DeepEqual(field.Value, entry[field.Key]) {
 		return nil, nil
@@ -134,7 +135,7 @@ func furtherAddresses(entry tomltext.Entry, first string, more []string) ([]toml
 // commonPort returns the port that all nodes have, or else the default one.
 func commonPort(nodes []tomltext.Entry) string {
 	standard := strconv.Itoa(config.DefaultPort)
-	ports := slices.Compact(cli.Map(nodes, func(node tomltext.Entry) string {
+	ports := slices.Compact(lists.Map(nodes, func(node tomltext.Entry) string {
 		_, port := nodeaddr.HostAndPort(TextOf(node, "address"))
 
 		return cmp.Or(port, standard)

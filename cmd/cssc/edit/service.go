@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
@@ -128,7 +129,7 @@ func serviceEdit(action, name string) (Edit, error) {
 			return unit + " is a service of the cluster, and stopped until you run: " + serviceunit.StartCommand(unit)
 		}
 
-		return fmt.Sprintf("%s is a service of the cluster, role %s; its state: cssc status", unit, strings.Join(cli.Map(entries, RoleOf), ","))
+		return fmt.Sprintf("%s is a service of the cluster, role %s; its state: cssc status", unit, strings.Join(lists.Map(entries, RoleOf), ","))
 	}
 
 	return e, nil
@@ -145,7 +146,7 @@ func removeService(text *tomltext.Document, found []int, unit string) error {
 
 func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
 	o := &serviceOptions{}
-	for _, role := range cli.Map(flags.Roles, strings.TrimSpace) {
+	for _, role := range lists.Map(flags.Roles, strings.TrimSpace) {
 		if !slices.Contains(config.ServiceRoles(), role) {
 			return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %.20s: no such role", role),
 				"the roles are: "+strings.Join(config.ServiceRoles(), ", "))
@@ -201,7 +202,7 @@ func parseCheck(url string) (*tomltext.Field, error) {
 // put leaves one entry for each wanted role. An entry of another role is reused, so that it keeps its place and its comments.
 func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 	entries := text.Entries(ServiceArray)
-	present := cli.Map(found, func(index int) string { return RoleOf(entries[index]) })
+	present := lists.Map(found, func(index int) string { return RoleOf(entries[index]) })
 	roles := o.roles
 	if len(roles) == 0 {
 		roles = present
@@ -273,7 +274,7 @@ func (o *serviceOptions) putCheck(text *tomltext.Document) error {
 	} else if !strings.HasPrefix(strings.ToLower(url), "https:") {
 		obsolete = append(obsolete, "ca_file", "insecure")
 	}
-	fields := cli.Map(obsolete, func(key string) tomltext.Field { return setting(key, nil) })
+	fields := lists.Map(obsolete, func(key string) tomltext.Field { return setting(key, nil) })
 
 	return putEntry(text, checkArray, found, append(fields, *o.check)...)
 }

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // SplitList splits the addresses of NODE=ADDRESS,ADDRESS. more is nil only if the text has no comma.
 func SplitList(text string) (first string, more []string) {
-	all := cli.Map(strings.Split(text, ","), strings.TrimSpace)
+	all := lists.Map(strings.Split(text, ","), strings.TrimSpace)
 	if len(all) == 1 {
 		return all[0], nil
 	}
@@ -51,7 +51,7 @@ func HostAndPort(address string) (host, port string) {
 func Further(node config.Node) []string {
 	_, port := Split(node.Address)
 
-	return cli.Map(node.MoreAddresses.List(), func(address string) string {
+	return lists.Map(node.MoreAddresses.List(), func(address string) string {
 		if host, own := HostAndPort(address); own == strconv.Itoa(int(port)) {
 			return host
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/eventlog"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -50,7 +51,7 @@ func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
 		}
 	}
 	found.Entries, found.NotShown = eventlog.Merge(found.Entries), missing
-	found.MissingUntil = eventlog.MissingUntil(found.Entries, cli.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node }))
+	found.MissingUntil = eventlog.MissingUntil(found.Entries, lists.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node }))
 
 	return found, nil
 }

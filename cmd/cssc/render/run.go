@@ -7,13 +7,14 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // ParticipantNames joins the first few names, and counts the others.
 func ParticipantNames(participants []levels.Participant) string {
 	const maxNames = 6
-	names := cli.Map(participants, func(participant levels.Participant) string { return cli.Printable(participant.Name) })
+	names := lists.Map(participants, func(participant levels.Participant) string { return cli.Printable(participant.Name) })
 	if len(names) > maxNames {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -120,10 +121,10 @@ func (f *founding) checkRepetition() error {
 	default:
 		return nil
 	}
-	names := cli.Map(c.Nodes, func(node config.Node) string { return string(node.Name) + "=" + node.AddressesText() })
+	names := lists.Map(c.Nodes, func(node config.Node) string { return string(node.Name) + "=" + node.AddressesText() })
 
 	return cli.Fail(cli.Refused,
-		fmt.Errorf("%s is already a member of the cluster %s (%s)", f.before.name, orDash(c.Levels.Cluster), strings.Join(names, " ")),
+		fmt.Errorf("%s is already a member of the cluster %s (%s)", f.before.name, cli.OrDash(c.Levels.Cluster), strings.Join(names, " ")),
 		"change its nodes: cssc node add NODE=ADDRESS, cssc node remove NODE; anything else: cssc apply FILE",
 		"move this machine to another cluster: cssc join ADDRESS --force", "only if that cluster has removed it: "+cli.ResetCommand)
 }
@@ -247,7 +248,7 @@ func (f *founding) isRenamed() bool {
 
 // nodeNames lists the nodes but one.
 func (f *founding) nodeNames(without levels.NodeID) string {
-	names := cli.Map(f.config.Nodes, func(node config.Node) string { return string(node.Name) })
+	names := lists.Map(f.config.Nodes, func(node config.Node) string { return string(node.Name) })
 
 	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == string(without) }), ", ")
 }

@@ -209,5 +209,5 @@ func moreAddressesLine(node config.Node) string {
 		return ""
 	}
 
-	return "more_addresses = [" + strings.Join(cli.Map(list, strconv.Quote), ", ") + "]\n"
+	return "more_addresses = [" + strings.Join(lists.Map(list, strconv.Quote), ", ") + "]\n"
 }

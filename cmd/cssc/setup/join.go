@@ -182,7 +182,7 @@ func (e *enrollment) membership() string {
 		part = "the master"
 	}
 
-	return fmt.Sprintf("%s is %s of the cluster %s", e.before.name, part, orDash(e.before.config.Levels.Cluster))
+	return fmt.Sprintf("%s is %s of the cluster %s", e.before.name, part, cli.OrDash(e.before.config.Levels.Cluster))
 }
 
 // checkFile checks the next cssc.toml on this machine. hash is that of the member's settings.
@@ -276,10 +276,10 @@ func (e *enrollment) plan() (plan []string) {
 	}
 	status, stopped := e.before.status, e.stoppedServices()
 	add(stopped != "", "stop %s", stopped)
-	add(e.leavesCluster(), "leave the cluster %s, and forget its votes", orDash(e.before.config.Levels.Cluster))
+	add(e.leavesCluster(), "leave the cluster %s, and forget its votes", cli.OrDash(e.before.config.Levels.Cluster))
 	add(e.needsKeys, "write the key to %s", e.config.Security.Keyring)
 	add(e.keepsFormerFile(), "keep the present configuration as %s", e.Machine.configFile()+formerSuffix)
-	add(e.text != "", "write the configuration of the cluster %s to %s", orDash(e.config.Levels.Cluster), e.Machine.configFile())
+	add(e.text != "", "write the configuration of the cluster %s to %s", cli.OrDash(e.config.Levels.Cluster), e.Machine.configFile())
 	add(e.roleServices() != "", "%s", e.roleServices())
 	plan = append(plan, serviceSteps(e.before.service)...)
 	add(status != nil && !e.isOwnCluster, "restart cssc-agent.service")

@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -131,7 +132,7 @@ func (e *enrollment) checkListed(text []byte) error {
 	if names := config.NodeNames(string(text)); len(names) == 0 || slices.Contains(names, name) {
 		return nil
 	}
-	listed := cli.Map(nodes, func(node config.Node) levels.NodeID { return node.Name })
+	listed := lists.Map(nodes, func(node config.Node) levels.NodeID { return node.Name })
 	hints := []string{
 		fmt.Sprintf("add it, on a member: cssc node add %s=ADDRESS", shell.Quote(string(name))),
 		"or give it the name of a listed node: hostnamectl set-hostname NODE",

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -73,7 +74,7 @@ func (m Machine) bootFiles() []string {
 }
 
 // forgetBoot makes the next agent start as after a boot. No agent may run.
-func (m Machine) forgetBoot() error { return errors.Join(cli.Map(m.bootFiles(), os.RemoveAll)...) }
+func (m Machine) forgetBoot() error { return errors.Join(lists.Map(m.bootFiles(), os.RemoveAll)...) }
 
 // machineState is a machine before init or join has changed it.
 type machineState struct {
@@ -173,7 +174,7 @@ func (m Machine) read(s *machineState) error {
 			return cli.Fail(cli.Refused, s.configErr, "correct that, and check it with: cssc verify")
 		}
 	}
-	s.name, s.hasRun = own.Levels.Node, exists(m.bootFiles()[0])
+	s.name, s.hasRun = own.Levels.Node, cli.Exists(m.bootFiles()[0])
 	entries, _ := os.ReadDir(m.StateDir) // the vote is read next
 	s.hasState = len(entries) > 0
 	var vote struct {

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 )
@@ -50,7 +51,7 @@ func ownAddresses() string {
 		}
 	}
 
-	return orDash(strings.Join(list, ", "))
+	return cli.OrDash(strings.Join(list, ", "))
 }
 
 func firewallHint(port uint16) string {

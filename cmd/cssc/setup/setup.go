@@ -3,11 +3,9 @@
 package setup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -57,11 +55,3 @@ func interruptible(ctx context.Context, what string, err error) error {
 func notRoot(what, purpose string) error {
 	return cli.Fail(cli.Refused, fmt.Errorf("%s: only root can %s", what, purpose), "run it as root: sudo cssc "+what+" …")
 }
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-
-	return err == nil
-}
-
-func orDash(text string) string { return cmp.Or(text, "-") }

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -58,7 +59,7 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 	cli.SetCompletion(cmd, "interface", cli.CompleteListed(func() []string {
 		all, _ := config.Interfaces() // without a list nothing is offered
 
-		return cli.Map(all, func(one config.Interface) string { return one.Name })
+		return lists.Map(all, func(one config.Interface) string { return one.Name })
 	}))
 
 	return configure.EditCommand(a, "the address is in use, or ", cmd, func(args []string) (edit.Edit, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/units"
@@ -84,7 +85,7 @@ func runTestAlert(ctx context.Context, action alert.Action, environment []string
 }
 
 func alertNames(alerts []config.Alert) []string {
-	return cli.Map(alerts, func(entry config.Alert) string { return entry.Name })
+	return lists.Map(alerts, func(entry config.Alert) string { return entry.Name })
 }
 
 func configuredAlerts() []string {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -39,7 +40,7 @@ func attachCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			targets := append(cli.Map(positions, levels.SequenceTarget), roleTargets...)
+			targets := append(lists.Map(positions, levels.SequenceTarget), roleTargets...)
 			if ready {
 				targets = append(targets, levels.ReadyTarget())
 			}
@@ -114,7 +115,7 @@ func attachUnit(ctx context.Context, a *cli.App, unit string, targets []levels.T
 	if a.AsJSON {
 		return a.PrintJSON(Document{Unit: unit, Targets: targets, Warnings: warnings})
 	}
-	a.Printf("%s is attached to %s\n", cli.Printable(unit), strings.Join(cli.Map(targets, levels.Target.String), ", "))
+	a.Printf("%s is attached to %s\n", cli.Printable(unit), strings.Join(lists.Map(targets, levels.Target.String), ", "))
 	for _, warning := range warnings {
 		a.PrintWarning(warning)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -108,7 +109,7 @@ func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 		return nil, cli.Fail(cli.Usage, errors.New("run-callback: a level is missing"), "example: --init 3 --shut 7")
 	}
 
-	return cli.Map(positions, func(at levels.Position) dbusapi.Registration {
+	return lists.Map(positions, func(at levels.Position) dbusapi.Registration {
 		return dbusapi.Registration{
 			Component: o.component, Sequence: at.Sequence, Level: at.Level, Cookie: o.cookie, Timeout: o.limit, OnFailure: policy,
 		}
@@ -222,7 +223,7 @@ func completeComponent(a *cli.App) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		configured := a.Levels().Components
 		names := slices.Sorted(maps.Keys(configured))
-		list := cli.Map(names, func(name string) cli.Completion {
+		list := lists.Map(names, func(name string) cli.Completion {
 			return cli.Completion{Word: name, About: fmt.Sprintf("configured, required at %d levels", len(configured[name].Required))}
 		})
 		if status := cli.AskBriefly(cmd.Context(), a.Status); status != nil {

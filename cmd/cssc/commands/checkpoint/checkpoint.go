@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -132,7 +133,7 @@ func checkpointDeleteCommand(a *cli.App) *cobra.Command {
 }
 
 func checkpointOffers(status *levels.Status) []cli.Completion {
-	return cli.Map(status.Checkpoints, func(view levels.CheckpointView) cli.Completion {
+	return lists.Map(status.Checkpoints, func(view levels.CheckpointView) cli.Completion {
 		return cli.Completion{Word: view.Component, About: strconv.Itoa(view.Size) + " bytes"}
 	})
 }

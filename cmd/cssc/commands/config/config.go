@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -167,7 +168,7 @@ func showConfig(ctx context.Context, a *cli.App, agent *cli.Agent, history level
 	case a.AsJSON:
 		return a.PrintJSON(document)
 	case a.TerminalOut:
-		return a.Write(strings.Join(cli.Map(strings.Split(entry.Text, "\n"), cli.Printable), "\n"))
+		return a.Write(strings.Join(lists.Map(strings.Split(entry.Text, "\n"), cli.Printable), "\n"))
 	default:
 		return a.Write(entry.Text)
 	}

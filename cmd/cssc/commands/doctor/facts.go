@@ -18,7 +18,9 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/internal/watchdog"
@@ -165,7 +167,7 @@ func readOtherNodes(ctx context.Context, a *cli.App, status *levels.Status) []ch
 		}
 		other.Attention, other.Recovery = diagnose.Local(before.status), render.Explainer(a).Recovery(before.status)
 		other.Delayed, other.Master, other.Nodes = takeoverDelay(before.status), before.status.Master, before.status.Nodes
-		cli.Sleep(ctx, clockSampleTime)
+		async.Sleep(ctx, clockSampleTime)
 		after := read(ctx, a, agent, node, &clock)
 		if other.Clock = compareClocks(before, after); after.err == nil {
 			other.Master = cmp.Or(other.Master, after.status.Master)
@@ -174,7 +176,7 @@ func readOtherNodes(ctx context.Context, a *cli.App, status *levels.Status) []ch
 		return other, nil
 	})
 
-	return cli.Map(answers, func(one cli.Answer[checks.Other]) checks.Other {
+	return lists.Map(answers, func(one cli.Answer[checks.Other]) checks.Other {
 		if one.Value.Node = one.Node; one.Err != nil {
 			one.Value.Why = one.Why()
 		}

@@ -122,13 +122,8 @@ func mtuOf(address string) checks.Fact[int] {
 	if err != nil {
 		return checks.Fact[int]{Why: err.Error()}
 	}
-	for _, card := range interfaces {
-		addresses, _ := card.Addrs() // an interface without readable addresses is skipped
-		for _, own := range addresses {
-			if prefix, err := netip.ParsePrefix(own.String()); err == nil && prefix.Addr().Unmap() == wanted.Addr().Unmap() {
-				return checks.Fact[int]{Value: card.MTU}
-			}
-		}
+	if link := findLink(interfaces, wanted.Addr().Unmap()); link.Interface != "" {
+		return checks.Fact[int]{Value: link.MTU}
 	}
 
 	return checks.Fact[int]{Why: fmt.Sprintf("no interface has the address %s", wanted.Addr())}

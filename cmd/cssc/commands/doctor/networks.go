@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // linkFacts describes the interfaces of a node with several networks. It omits a first address that is a host name.
@@ -36,7 +36,7 @@ func linkFacts(c *config.Config) ([]checks.Link, error) {
 func findLink(interfaces []net.Interface, ip netip.Addr) checks.Link {
 	for _, card := range interfaces {
 		addresses, _ := card.Addrs() // an interface without readable addresses is skipped
-		prefixes := cli.Map(addresses, func(address net.Addr) netip.Prefix {
+		prefixes := lists.Map(addresses, func(address net.Addr) netip.Prefix {
 			prefix, _ := netip.ParsePrefix(address.String())
 
 			return prefix

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
@@ -149,7 +150,7 @@ func addressFindings(loaded config.Config) []finding {
 	}
 
 	problems := config.VerifyAddresses(loaded, all)
-	addresses := cli.Map(loaded.Addresses, func(a config.Address) units.Address {
+	addresses := lists.Map(loaded.Addresses, func(a config.Address) units.Address {
 		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
 	})
 	for _, advice := range listedUnits(loaded).CheckBinds("/", addresses) {
@@ -168,7 +169,7 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 	}
 	var mounts []resource.Mount
 	if own && !loaded.ClusterOfOne() {
-		mounts = cli.Map(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
+		mounts = lists.Map(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
 	}
 	warnings = append(warnings, resource.SharedDisks(ctx, loaded, mounts)...)
 
@@ -197,7 +198,7 @@ func keyringFindings(path string) []finding {
 }
 
 func problemFindings(severity, check string, problems []config.Problem) []finding {
-	return cli.Map(problems, func(problem config.Problem) finding {
+	return lists.Map(problems, func(problem config.Problem) finding {
 		return finding{
 			Severity: severity, Check: check, File: problem.File, Line: problem.Line,
 			Column: problem.Column, Key: problem.Key, Text: problem.Text, line: problem.String(),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -39,7 +40,7 @@ func readLimits(ctx context.Context) systemLimits {
 func checkGraph(ranges units.LevelRanges) []finding {
 	loaded, _ := config.Load(names.ConfigDir) // the callers report an invalid one
 
-	return cli.Map(listedUnits(loaded).CheckGraph("", ranges), graphFinding)
+	return lists.Map(listedUnits(loaded).CheckGraph("", ranges), graphFinding)
 }
 
 func graphFinding(found units.Finding) finding {

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -50,7 +51,7 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 		return systemLimits{window: 5 * time.Second, stopTimeout: time.Second}
 	}
 	sys.graph = func(units.LevelRanges) []finding {
-		return cli.Map([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
+		return lists.Map([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
 	}
 	if code := clitest.Run(sys.App, []string{"verify"}, sys.verifyCommand()); code != cli.Failed {
 		t.Errorf("exit status %d, want %d", code, cli.Failed)

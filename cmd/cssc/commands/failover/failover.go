@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -109,7 +110,7 @@ func (s statement) failover(ctx context.Context) error {
 		return err
 	}
 	if now, err := s.agent.Status(ctx); err == nil { // a node may have fallen silent during the question
-		fenced = cli.Map(fenced, func(node levels.NodeView) levels.NodeView {
+		fenced = lists.Map(fenced, func(node levels.NodeView) levels.NodeView {
 			node.Alive = node.Alive && diagnose.FindNode(now.Nodes, node.Node).Alive
 
 			return node

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -169,7 +170,7 @@ func printFenceDevices(a *cli.App, devices []DeviceDocument) error {
 	}
 	if a.TerminalOut {
 		withoutError := func(row []string) []string { return row[:len(row)-1] }
-		g.Header, g.Rows = withoutError(g.Header), cli.Map(g.Rows, withoutError)
+		g.Header, g.Rows = withoutError(g.Header), lists.Map(g.Rows, withoutError)
 	}
 	err := a.PrintList(devices, g, "no fence devices; see [[fence]] in cssc.toml(5)")
 	if a.TerminalOut && !a.AsJSON && len(details) > 0 {

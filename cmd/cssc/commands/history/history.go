@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 func historyCommand(a *cli.App) *cobra.Command {
@@ -252,7 +253,7 @@ func completeNodeOrRun(a *cli.App) cobra.CompletionFunc {
 func runsOf(ctx context.Context, a *cli.App, node string) []cli.Completion {
 	records := cli.AskBriefly(ctx, func(ctx context.Context) ([]cli.Record, error) { return a.History(ctx, node, cli.RecentRuns) })
 
-	return cli.Map(records, func(r cli.Record) cli.Completion {
+	return lists.Map(records, func(r cli.Record) cli.Completion {
 		return cli.Completion{Word: cli.Decimal(r.Run), About: fmt.Sprintf("%s %s %s", r.Sequence, r.Outcome, cli.ClockText(r.StartedAt))}
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/timeline"
 )
@@ -90,7 +91,7 @@ func renderTransition(a *cli.App, found transition, asText bool) (string, error)
 		return cli.Indented(transitionDocumentOf(found))
 	}
 	found.Loss = found.loss // it would move the start in the document
-	chart := timeline.NewChart(found.Transition, cli.Map(found.missing, cli.MissingNode.String))
+	chart := timeline.NewChart(found.Transition, lists.Map(found.missing, cli.MissingNode.String))
 	if !asText {
 		return chart.SVG(), nil
 	}
@@ -106,7 +107,7 @@ func transitionDocumentOf(found transition) TransitionDocument {
 	return TransitionDocument{
 		Title: found.Title(), Cause: found.Cause(), FirstTerm: first, LastTerm: last,
 		StartedAt: found.Begin().Format(time.RFC3339Nano), EndedAt: found.End().Format(time.RFC3339Nano),
-		Loss: found.loss, NotShown: found.missing, Runs: cli.Map(found.Runs, func(run timeline.Run) cli.Record {
+		Loss: found.loss, NotShown: found.missing, Runs: lists.Map(found.Runs, func(run timeline.Run) cli.Record {
 			return cli.Record{
 				RunRecord: run.RunRecord, Incarnation: run.Incarnation,
 				StartedAt: run.Begin.Format(time.RFC3339Nano), EndedAt: run.End.Format(time.RFC3339Nano),

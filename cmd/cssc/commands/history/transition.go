@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/timeline"
 )
@@ -102,7 +103,7 @@ func findTransition(ctx context.Context, a *cli.App, agent *cli.Agent, choice ru
 
 // transitionOf returns all runs that belong to the same transition as the chosen one.
 func (n *nodeHistories) transitionOf(chosen cli.Record, status *levels.Status) transition {
-	runs := timeline.TransitionOf(timed(chosen), cli.Map(n.records, timed))
+	runs := timeline.TransitionOf(timed(chosen), lists.Map(n.records, timed))
 
 	return transition{Transition: runs, missing: slices.Concat(n.missing, incompleteNodes(status, n.records, runs.Begin()))}
 }

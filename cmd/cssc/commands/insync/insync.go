@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -98,7 +99,7 @@ func inSyncChangeCommand(a *cli.App, verb levels.InSyncVerb, cmd *cobra.Command)
 		if err != nil {
 			return err
 		}
-		nodes := cli.Map(args[1:], func(name string) levels.NodeID { return levels.NodeID(name) })
+		nodes := lists.Map(args[1:], func(name string) levels.NodeID { return levels.NodeID(name) })
 		members, err := cli.Ask(cmd.Context(), a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) ([]levels.NodeID, error) {
 			if verb == levels.InSyncAdd {
 				return agent.AddInSync(ctx, args[0], term, nodes...)
@@ -200,7 +201,7 @@ func deleteInSync(ctx context.Context, a *cli.App, agent *cli.Agent, component s
 }
 
 func replicationOffers(status *levels.Status) []cli.Completion {
-	return cli.Map(status.Replication, func(view levels.ReplicationView) cli.Completion {
+	return lists.Map(status.Replication, func(view levels.ReplicationView) cli.Completion {
 		return cli.Completion{Word: view.Component, About: "in sync: " + cli.OrDash(cli.JoinNodes(view.Members()))}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 func importKeepalivedCommand(a *cli.App) *cobra.Command {
@@ -19,7 +20,7 @@ func importKeepalivedCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			result, err := translate(cmd.Context(), a, func(base importer.Base) (importer.Result, error) {
-				return keepalived.Translate(base, cli.Map(args, keepalived.ParseSource)...)
+				return keepalived.Translate(base, lists.Map(args, keepalived.ParseSource)...)
 			})
 			if err != nil {
 				return err

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/pacemaker"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -111,7 +112,7 @@ func agentFindings(ctx context.Context, a *cli.App, text string) []importer.Find
 	ofResources, _ := resource.Verify(ctx, resource.Root, loaded)
 	ofFences, _ := fence.Verify(ctx, loaded, false)
 
-	return cli.Map(slices.Concat(ofResources, ofFences), func(problem config.Problem) importer.Finding {
+	return lists.Map(slices.Concat(ofResources, ofFences), func(problem config.Problem) importer.Finding {
 		return importer.Finding{Kind: importer.Todo, Text: "cssc verify refuses this here: " + problem.String()}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -64,7 +65,7 @@ type move struct {
 
 func migrateCommand(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("migrate", "Take the addresses over from another tool, or give them back",
-		cli.Map(oldTools(), func(tool oldTool) *cobra.Command { return migrateToolCommand(a, tool) })...)
+		lists.Map(oldTools(), func(tool oldTool) *cobra.Command { return migrateToolCommand(a, tool) })...)
 }
 
 func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {

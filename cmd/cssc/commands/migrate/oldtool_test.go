@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -17,7 +17,7 @@ func TestAddressesOutsideTheFileMustStay(t *testing.T) {
 		Tool: "keepalived", Nodes: []levels.NodeID{"n1", "n2"}, Addresses: []migration.Address{{IP: netip.MustParsePrefix("192.0.2.100/24")}},
 	}
 	having := func(ips string) *migration.Report {
-		return &migration.Report{Units: []migration.Unit{{IsActive: true}}, IPs: cli.Map(strings.Fields(ips), netip.MustParseAddr)}
+		return &migration.Report{Units: []migration.Unit{{IsActive: true}}, IPs: lists.Map(strings.Fields(ips), netip.MustParseAddr)}
 	}
 	before := migration.Reports{"n1": having("192.0.2.1"), "n2": having("192.0.2.100 192.0.2.102 fe80::1")}
 	for name, c := range map[string]struct {

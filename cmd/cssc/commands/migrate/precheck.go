@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -37,7 +38,7 @@ func listedNodes(status *levels.Status) (nodes []levels.NodeID) {
 
 // nodeNames returns the sorted names in the node table of a configuration.
 func nodeNames(c *config.Config) []levels.NodeID {
-	return slices.Sorted(slices.Values(cli.Map(c.Nodes, func(node config.Node) levels.NodeID { return node.Name })))
+	return slices.Sorted(slices.Values(lists.Map(c.Nodes, func(node config.Node) levels.NodeID { return node.Name })))
 }
 
 func refuse(hint, format string, args ...any) error {

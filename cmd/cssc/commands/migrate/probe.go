@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
@@ -157,7 +158,7 @@ func try(ctx context.Context, target string) error {
 func publicURL(probe migration.Probe) string { return plaintext.PublicURL(probe.URL) }
 
 func describeProbes(probes []migration.Probe) string {
-	text := strings.Join(cli.Map(probes[:min(len(probes), maxShownProbes)], publicURL), ", ")
+	text := strings.Join(lists.Map(probes[:min(len(probes), maxShownProbes)], publicURL), ", ")
 	if len(probes) > maxShownProbes {
 		text += fmt.Sprintf(" and %d more", len(probes)-maxShownProbes)
 	}

@@ -56,13 +56,8 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 
 		return nil //nolint:nilerr // the error has become a warning
 	case m.text == nil:
-		m.text, m.source = []byte(result.Text), "the translation"
-		if !m.AsJSON {
-			m.PrintErrorf("%s", result.Verdict())
-		}
-		if !result.IsComplete() && !m.flags.acceptsLosses {
-			return cli.Fail(cli.Refused, errors.New("a part of keepalived.conf would be lost"),
-				"save and complete the output of cssc import keepalived, and pass it as FILE", "or proceed with --accept-losses")
+		if err := m.useTranslation(result, "keepalived.conf"); err != nil {
+			return err
 		}
 	}
 	if slices.ContainsFunc(old.Hooks, func(hook config.Hook) bool { return len(hook.Command["stop"]) > 0 }) {
@@ -79,6 +74,20 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 		return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", result.Balancer),
 			"replace virtual_server first, for example with HAProxy",
 			"or proceed with --accept-losses, and then start keepalived without its vrrp_instance blocks")
+	}
+
+	return nil
+}
+
+// useTranslation makes the translation the text of the move, unless it lacks a part of the old configuration, which is called source.
+func (m *move) useTranslation(result importer.Result, source string) error {
+	m.text, m.source = []byte(result.Text), "the translation"
+	if !m.AsJSON {
+		m.PrintErrorf("%s", result.Verdict())
+	}
+	if !result.IsComplete() && !m.flags.acceptsLosses {
+		return cli.Fail(cli.Refused, errors.New("a part of "+source+" would be lost"),
+			"save and complete the output of cssc import "+m.Tool+", and pass it as FILE", "or proceed with --accept-losses")
 	}
 
 	return nil

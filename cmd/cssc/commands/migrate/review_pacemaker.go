@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -31,14 +30,6 @@ func reviewPacemaker(ctx context.Context, m *move) error {
 	if m.text != nil {
 		return nil
 	}
-	m.text, m.source = []byte(result.Text), "the translation"
-	if !m.AsJSON {
-		m.PrintErrorf("%s", result.Verdict())
-	}
-	if !result.IsComplete() && !m.flags.acceptsLosses {
-		return cli.Fail(cli.Refused, errors.New("a part of the CIB would be lost"),
-			"save and complete the output of cssc import pacemaker, and pass it as FILE", "or proceed with --accept-losses")
-	}
 
-	return nil
+	return m.useTranslation(result, "the CIB")
 }

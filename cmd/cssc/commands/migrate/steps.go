@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -44,7 +45,7 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 	defer stop()
 	for _, node := range m.command.Plan.Nodes {
 		go func() {
-			for ; alive.Err() == nil; cli.Sleep(alive, migration.KeepAliveInterval) {
+			for ; alive.Err() == nil; async.Sleep(alive, migration.KeepAliveInterval) {
 				_ = m.request(alive, node, migration.KeepAlive) // a step finds out that the node is lost
 			}
 		}()

@@ -7,11 +7,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 func operationOffers(status *levels.Status) []cli.Completion {
-	return cli.Map(status.Operations, func(operation levels.OperationView) cli.Completion {
+	return lists.Map(status.Operations, func(operation levels.OperationView) cli.Completion {
 		return cli.Completion{Word: cli.Decimal(operation.ID),
 			About: fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result)}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -97,7 +98,7 @@ func heldSequence(ctx context.Context, agent *cli.Agent) (levels.Sequence, error
 	return status.Run.Sequence, nil
 }
 
-func sequenceNames() []string { return cli.Map(levels.Sequences(), levels.Sequence.String) }
+func sequenceNames() []string { return lists.Map(levels.Sequences(), levels.Sequence.String) }
 
 // completeHeld offers the held sequence, or all sequences if none is held or the agent does not
 // answer.

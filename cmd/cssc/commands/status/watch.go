@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -107,7 +108,7 @@ func (w *watcher) run(ctx context.Context) error {
 func (w *watcher) printChanges(facts []string) error {
 	now := w.app.Now().Format(render.EventTimeLayout)
 	var out strings.Builder
-	before, keys := cli.Map(w.facts, hideElectionRounds), cli.Map(facts, keyOf)
+	before, keys := lists.Map(w.facts, hideElectionRounds), lists.Map(facts, keyOf)
 	for _, fact := range facts {
 		if !slices.Contains(before, hideElectionRounds(fact)) {
 			fmt.Fprintf(&out, "%s %s\n", now, fact)

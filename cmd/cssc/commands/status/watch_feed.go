@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -37,7 +38,7 @@ func startOverviewFeed(ctx context.Context, a *cli.App) (feed *overviewFeed, sto
 
 func (f *overviewFeed) run(ctx context.Context) {
 	const minInterval = 250 * time.Millisecond
-	for cli.Sleep(ctx, minInterval) {
+	for async.Sleep(ctx, minInterval) {
 		select {
 		case <-f.wake:
 		case <-time.After(overviewInterval):
@@ -46,20 +47,13 @@ func (f *overviewFeed) run(ctx context.Context) {
 		}
 		if here := f.here.Load(); here != nil {
 			f.others.Store(new(cli.AskNodes(ctx, f.app, here)))
-			notify(f.updated)
+			async.Wake(f.updated)
 		}
 	}
 }
 
-func notify(to chan<- struct{}) {
-	select {
-	case to <- struct{}{}:
-	default:
-	}
-}
-
 // noteChange makes the feed ask the nodes soon.
-func (f *overviewFeed) noteChange() { notify(f.wake) }
+func (f *overviewFeed) noteChange() { async.Wake(f.wake) }
 
 // setStatus sets the status of this node. The first call waits for the other nodes.
 func (f *overviewFeed) setStatus(ctx context.Context, here *levels.Status) {

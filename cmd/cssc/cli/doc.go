@@ -3,12 +3,3 @@
 // status and hints, see [Fail].
 package cli
 
-// Map converts every element of a list.
-func Map[From, To any](list []From, convert func(From) To) []To {
-	converted := make([]To, len(list))
-	for i, element := range list {
-		converted[i] = convert(element)
-	}
-
-	return converted
-}

@@ -317,7 +317,8 @@ _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
 _node-back_, _boot_, _failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
 *time* is by the clock of the first node in *seen_by*. *operation* is the kind of an operation that has begun.
 *lost* is the master whose loss has caused an election, and *since* the time
-when the services were last known to work. *not_shown* has the nodes that did not answer.
+when the services were last known to work. *not_shown* has the nodes that did not answer, and *missing_until* the
+time up to which a node's own entries are lost.
 
 ; schema: log
 ```
@@ -337,6 +338,7 @@ entries[].seen_by[]                            string
 not_shown[]                                    object
 not_shown[].node                               string
 not_shown[].reason                             string
+missing_until                                  object, optional
 ```
 
 ## cssc history

@@ -143,7 +143,9 @@ func (c *Core) IsLocal(node levels.NodeID) (bool, error) {
 		names = append(names, string(entry.Name))
 	}
 	suggestion := ""
-	if near := config.Closest(string(node), names); near != "" {
+	if node == active.Witness.Name {
+		suggestion = " is the witness, which only votes"
+	} else if near := config.Closest(string(node), names); near != "" {
 		suggestion = fmt.Sprintf("; did you mean %q?", near)
 	}
 

@@ -19,7 +19,7 @@ type LogDocument struct {
 	Entries  []levels.LogEntry `json:"entries"`
 	NotShown []cli.MissingNode `json:"not_shown"`
 	// MissingUntil is the result of eventlog.MissingUntil.
-	MissingUntil map[levels.NodeID]time.Time `json:"-"`
+	MissingUntil map[levels.NodeID]time.Time `json:"missing_until,omitempty"`
 }
 
 // ReadLog joins the logs of all nodes that answer. It fails only without the log of this node.

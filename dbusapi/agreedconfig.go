@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -30,7 +31,7 @@ func (s *Server) prepareApplyConfiguration(c *call) (preparedCall, error) {
 	return prepareApplyWith(c, configurationOptions(), func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
 		applied, err := s.backend.ApplyConfiguration(ctx, request)
 
-		return []any{convert(applied.Plan, printable), applied.Base, applied.Generation}, err
+		return []any{lists.Map(applied.Plan, printable), applied.Base, applied.Generation}, err
 	})
 }
 
@@ -40,7 +41,7 @@ func (s *Server) prepareConfigHistory(_ *call) (preparedCall, error) {
 		run: func(ctx context.Context) ([]any, error) {
 			history, err := s.backend.ConfigHistory(ctx)
 
-			return []any{convert(history.Entries, newConfigRow), history.Confirmed}, err
+			return []any{lists.Map(history.Entries, newConfigRow), history.Confirmed}, err
 		},
 	}, nil
 }
@@ -49,7 +50,7 @@ func newConfigRow(entry levels.ConfigEntry) configRow {
 	return configRow{
 		Generation: entry.Generation, AtUSec: uint64(max(entry.At.UnixMicro(), 0)), By: printable(entry.By), Reason: printable(entry.Reason),
 		// The text is input for another apply, so only what D-Bus forbids is replaced.
-		Text: strings.ReplaceAll(strings.ToValidUTF8(entry.Text, "?"), "\x00", "?"), Changes: convert(entry.Changes, printable),
+		Text: strings.ReplaceAll(strings.ToValidUTF8(entry.Text, "?"), "\x00", "?"), Changes: lists.Map(entry.Changes, printable),
 	}
 }
 
@@ -59,7 +60,7 @@ func (s *Server) prepareRollout(c *call) (preparedCall, error) {
 	return slowCall(func(ctx context.Context) ([]rolloutRow, error) {
 		nodes, err := s.backend.Rollout(ctx, generation)
 
-		return convert(nodes, func(n levels.NodeRollout) rolloutRow {
+		return lists.Map(nodes, func(n levels.NodeRollout) rolloutRow {
 			return rolloutRow{printable(string(n.Node)), printable(string(n.State)), n.Generation, printable(n.Detail)}
 		}), err
 	}), nil
@@ -87,7 +88,7 @@ func (c *Client) ConfigHistory(ctx context.Context) (levels.ConfigHistory, error
 	if err := c.manager(ctx, "ConfigHistory", []any{uint64(0)}, &rows, &history.Confirmed); err != nil {
 		return levels.ConfigHistory{}, err
 	}
-	history.Entries = convert(rows, func(row configRow) levels.ConfigEntry {
+	history.Entries = lists.Map(rows, func(row configRow) levels.ConfigEntry {
 		entry := levels.ConfigEntry{Generation: row.Generation, Text: row.Text, By: row.By, Reason: row.Reason, Changes: row.Changes}
 		if row.AtUSec != 0 {
 			entry.At = time.UnixMicro(int64(row.AtUSec)).UTC() //nolint:gosec // the agent has converted an int64
@@ -106,7 +107,7 @@ func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeR
 		return nil, err
 	}
 
-	return convert(rows, func(row rolloutRow) levels.NodeRollout {
+	return lists.Map(rows, func(row rolloutRow) levels.NodeRollout {
 		return levels.NodeRollout{
 			Node: levels.NodeID(row.Node), State: levels.RolloutState(row.State), Generation: row.Generation, Detail: row.Detail,
 		}

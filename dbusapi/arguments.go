@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -38,7 +39,7 @@ func decodeOptions(given map[string]dbus.Variant, allowed []option) (map[string]
 }
 
 func optionList(allowed []option) string {
-	return strings.Join(convert(allowed, func(o option) string { return o.key + " (" + o.signature + ")" }), ", ")
+	return strings.Join(lists.Map(allowed, func(o option) string { return o.key + " (" + o.signature + ")" }), ", ")
 }
 
 func checkComponent(name string) error {

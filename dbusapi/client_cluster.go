@@ -5,6 +5,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -15,9 +16,9 @@ func (c *Client) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.
 	if err := c.manager(ctx, "Keys", []any{request.Verb.String(), request.Key, uint64(0)}, &rows); err != nil {
 		return nil, err
 	}
-	return convert(rows, func(row keyRow) levels.KeyView {
+	return lists.Map(rows, func(row keyRow) levels.KeyView {
 		return levels.KeyView{
-			Key: row.Key, Primary: row.Primary, Nodes: convertNames[levels.NodeID](row.Nodes), Missing: convertNames[levels.NodeID](row.Missing),
+			Key: row.Key, Primary: row.Primary, Nodes: lists.Convert[levels.NodeID](row.Nodes), Missing: lists.Convert[levels.NodeID](row.Missing),
 		}
 	}), nil
 }

@@ -61,10 +61,7 @@ func (c *Client) RequestOperation(ctx context.Context, request OperationRequest)
 
 // PlanOperation returns the steps of an operation without starting it.
 func (c *Client) PlanOperation(ctx context.Context, request OperationRequest) ([]string, error) {
-	var steps []string
-	err := c.manager(ctx, "PlanOperation", request.arguments(), &steps)
-
-	return steps, err
+	return fetch[[]string](ctx, c, "PlanOperation", request.arguments()...)
 }
 
 // WaitOperation waits until an operation has ended and returns it. It continues after a restart of
@@ -128,39 +125,36 @@ func (c *Client) Status(ctx context.Context) (*Status, error) {
 	return document.Merged(), nil
 }
 
+// fetch calls a method of the manager that has one result.
+func fetch[T any](ctx context.Context, c *Client, method string, arguments ...any) (answer T, err error) {
+	err = c.manager(ctx, method, arguments, &answer)
+
+	return answer, err
+}
+
+func historyLimit(limit int) uint32 { return uint32(max(0, min(limit, maxHistoryLimit))) }
+
 // StatusText returns the JSON document that Status decodes.
 func (c *Client) StatusText(ctx context.Context) (string, error) {
-	var text string
-	err := c.manager(ctx, "GetStatus", []any{uint64(0)}, &text)
-
-	return text, err
+	return fetch[string](ctx, c, "GetStatus", uint64(0))
 }
 
 // History returns the newest run records first, each as a JSON document. A limit of 0 returns all
 // stored records.
 func (c *Client) History(ctx context.Context, limit int) ([]string, error) {
-	var records []string
-	err := c.manager(ctx, "History", []any{uint32(max(0, min(limit, maxHistoryLimit))), uint64(0)}, &records)
-
-	return records, err
+	return fetch[[]string](ctx, c, "History", historyLimit(limit), uint64(0))
 }
 
 // NodeStatusText returns the status document of any node. It returns levels.ErrNoSuchNode for an
 // unknown node and levels.ErrUnreachable for one that does not answer.
 func (c *Client) NodeStatusText(ctx context.Context, node levels.NodeID) (string, error) {
-	var text string
-	err := c.manager(ctx, "NodeStatus", []any{string(node), uint64(0)}, &text)
-
-	return text, err
+	return fetch[string](ctx, c, "NodeStatus", string(node), uint64(0))
 }
 
 // NodeHistory returns the run records of any node that fit into one response. Errors are as for
 // NodeStatusText.
 func (c *Client) NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
-	var records []string
-	err := c.manager(ctx, "NodeHistory", []any{string(node), uint32(max(0, min(limit, maxHistoryLimit))), uint64(0)}, &records)
-
-	return records, err
+	return fetch[[]string](ctx, c, "NodeHistory", string(node), historyLimit(limit), uint64(0))
 }
 
 // MasterReady returns the master and its term if it is ready, or else levels.ErrTryAgain.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -29,8 +30,8 @@ func (s *Server) prepareKeys(c *call) (preparedCall, error) {
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 			keys, err := s.backend.Keys(ctx, request)
-			return result(convert(keys, func(key levels.KeyView) keyRow {
-				return keyRow{key.Key, key.Primary, convertNames[string](key.Nodes), convertNames[string](key.Missing)}
+			return result(lists.Map(keys, func(key levels.KeyView) keyRow {
+				return keyRow{key.Key, key.Primary, lists.Convert[string](key.Nodes), lists.Convert[string](key.Missing)}
 			}), err)
 		},
 	}, nil
@@ -56,11 +57,6 @@ func parseKeys(body []any) (levels.KeyRequest, error) {
 
 func isKeyName(text string) bool {
 	return len(text) == keyNameLength && strings.Trim(text, "0123456789abcdef") == ""
-}
-
-// convertNames converts between strings and node names.
-func convertNames[To, From ~string](names []From) []To {
-	return convert(names, func(name From) To { return To(name) })
 }
 
 // prepareVoter returns the preparation of ResetVoter or ForgetCluster.

@@ -3,6 +3,7 @@ package dbusapi
 import (
 	"context"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -18,8 +19,8 @@ func (s *Server) preparePlanConfiguration(c *call) (preparedCall, error) {
 		request.DryRun = true
 		plan, err := s.backend.PlanConfiguration(ctx, request)
 
-		return []any{convert(plan.Steps, func(step levels.ConfigStep) configStepRow {
-			nodes := convert(step.Nodes, func(node levels.NodeID) string { return printable(string(node)) })
+		return []any{lists.Map(plan.Steps, func(step levels.ConfigStep) configStepRow {
+			nodes := lists.Map(step.Nodes, func(node levels.NodeID) string { return printable(string(node)) })
 
 			return configStepRow{string(step.Kind), nodes, printable(step.Text)}
 		}), plan.Base}, err

@@ -138,10 +138,7 @@ func applyArguments(request levels.ApplyRequest) ([]any, error) {
 // field By of the request is not sent.
 func (c *Client) Join(ctx context.Context, request levels.JoinRequest) ([]string, error) {
 	options := map[string]dbus.Variant{"keyring": dbus.MakeVariant(request.Keyring)}
-	var steps []string
-	err := c.manager(ctx, "Join", []any{request.Address, dryRunFlag(request.DryRun), options}, &steps)
-
-	return steps, err
+	return fetch[[]string](ctx, c, "Join", request.Address, dryRunFlag(request.DryRun), options)
 }
 
 func dryRunFlag(dryRun bool) uint64 {

@@ -18,8 +18,5 @@ func (s *Server) prepareEndCompat(c *call) (preparedCall, error) {
 // EndCompat ends the behavior of earlier releases that an upgrade has kept, on every node. It returns the steps, which are empty if
 // nothing changes. An agent before version 0.5 returns ErrUnknownCall.
 func (c *Client) EndCompat(ctx context.Context, isDryRun bool) ([]string, error) {
-	var steps []string
-	err := c.manager(ctx, "EndCompat", []any{dryRunFlag(isDryRun)}, &steps)
-
-	return steps, err
+	return fetch[[]string](ctx, c, "EndCompat", dryRunFlag(isDryRun))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,7 +40,7 @@ func (s *Server) prepareGetInSync(component string, _ *call) (preparedCall, erro
 	return slowCall(func(ctx context.Context) ([]string, error) {
 		members, err := s.backend.InSync(ctx, component)
 
-		return convertNames[string](members), err
+		return lists.Convert[string](members), err
 	}), nil
 }
 
@@ -60,7 +61,7 @@ func (s *Server) prepareInSyncChange(verb levels.InSyncVerb) func(string, *call)
 				change.By = callerText(ctx)
 				members, err := s.backend.ChangeInSync(ctx, change)
 
-				return result(convertNames[string](members), err)
+				return result(lists.Convert[string](members), err)
 			},
 		}, nil
 	}
@@ -113,7 +114,7 @@ func parseReplicas(argument any) ([]levels.ReplicaReport, error) {
 		}
 	}
 
-	return convert(rows, func(row replicaRow) levels.ReplicaReport {
+	return lists.Map(rows, func(row replicaRow) levels.ReplicaReport {
 		return levels.ReplicaReport{
 			Node: levels.NodeID(row.Node), LagBytes: row.LagBytes, State: replicaText(row.State), Obstacle: replicaText(row.Obstacle),
 		}
@@ -142,7 +143,7 @@ func (c *Client) InSync(ctx context.Context, component string) ([]levels.NodeID,
 	var members []string
 	err := c.manager(ctx, "GetInSync", []any{component, uint64(0)}, &members)
 
-	return convertNames[levels.NodeID](members), err
+	return lists.Convert[levels.NodeID](members), err
 }
 
 // AddInSync adds nodes to the in-sync set of a component, and returns the members. Without nodes it only creates the set, with the
@@ -162,9 +163,9 @@ func (c *Client) RemoveInSync(ctx context.Context, component string, term levels
 
 func (c *Client) changeInSync(ctx context.Context, method string, change levels.InSyncChange) ([]levels.NodeID, error) {
 	var members []string
-	err := c.manager(ctx, method, []any{change.Component, uint64(change.Term), convertNames[string](change.Nodes), uint64(0)}, &members)
+	err := c.manager(ctx, method, []any{change.Component, uint64(change.Term), lists.Convert[string](change.Nodes), uint64(0)}, &members)
 
-	return convertNames[levels.NodeID](members), err
+	return lists.Convert[levels.NodeID](members), err
 }
 
 // DeleteInSync deletes the in-sync set of a component, so that it no longer restricts which nodes are promoted. It fails like AddInSync.
@@ -175,7 +176,7 @@ func (c *Client) DeleteInSync(ctx context.Context, component string, term levels
 // ReportReplicas replaces what this node's service has reported about a component, for status and metrics on all nodes. The master's
 // service may report on every node, any other one only on its own. A report expires after 30 seconds.
 func (c *Client) ReportReplicas(ctx context.Context, component string, reports ...levels.ReplicaReport) error {
-	rows := convert(reports, func(r levels.ReplicaReport) replicaRow {
+	rows := lists.Map(reports, func(r levels.ReplicaReport) replicaRow {
 		return replicaRow{string(r.Node), r.LagBytes, replicaText(r.State), replicaText(r.Obstacle)}
 	})
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -35,7 +36,7 @@ func (a *fakeAgent) ChangeInSync(_ context.Context, change levels.InSyncChange) 
 }
 
 func (a *fakeAgent) ReportReplicas(_ context.Context, component string, reports []levels.ReplicaReport) error {
-	a.health <- fmt.Sprint(component, " ", convert(reports, func(r levels.ReplicaReport) replicaRow {
+	a.health <- fmt.Sprint(component, " ", lists.Map(reports, func(r levels.ReplicaReport) replicaRow {
 		return replicaRow{string(r.Node), r.LagBytes, r.State, r.Obstacle}
 	}))
 

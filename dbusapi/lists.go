@@ -3,6 +3,7 @@ package dbusapi
 import (
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -54,18 +55,8 @@ func (s *Server) reading(read func(now *snapshot, c *call) any) preparer {
 	}
 }
 
-// convert applies a function to each element of a list. The result is never nil.
-func convert[From, To any](list []From, each func(From) To) []To {
-	converted := make([]To, len(list))
-	for index := range list {
-		converted[index] = each(list[index])
-	}
-
-	return converted
-}
-
 func nodeRows(now *snapshot, _ *call) any {
-	return convert(now.Nodes, func(n levels.NodeView) nodeRow {
+	return lists.Map(now.Nodes, func(n levels.NodeView) nodeRow {
 		return nodeRow{
 			string(n.Node), n.State.String(), n.Role.String(), uint64(n.Term), n.Eligible, n.Qualified, n.Alive,
 			n.Why, n.Address, NodePath(n.Node),
@@ -74,7 +65,7 @@ func nodeRows(now *snapshot, _ *call) any {
 }
 
 func registrationRows(now *snapshot, _ *call) any {
-	return convert(now.Registrations, func(r levels.Registration) registrationRow {
+	return lists.Map(now.Registrations, func(r levels.Registration) registrationRow {
 		return registrationRow{
 			uint64(r.ID), r.Component, r.Position.Sequence.String(), int32(r.Position.Level), string(r.Client), r.Unit,
 			uint64(r.Timeout.Microseconds()), r.OnFailure.String(), RegistrationPath(r.ID),
@@ -83,7 +74,7 @@ func registrationRows(now *snapshot, _ *call) any {
 }
 
 func operationRows(now *snapshot, _ *call) any {
-	return convert(now.Operations, func(o levels.OperationView) operationRow {
+	return lists.Map(now.Operations, func(o levels.OperationView) operationRow {
 		return operationRow{
 			uint64(o.ID), o.Kind.String(), string(o.Node), o.By, o.Step, o.Result.String(), micros(o.Started), OperationPath(o.ID),
 		}
@@ -91,7 +82,7 @@ func operationRows(now *snapshot, _ *call) any {
 }
 
 func memberRows(now *snapshot, _ *call) any {
-	return convert(now.Members, func(m levels.MemberView) memberRow {
+	return lists.Map(now.Members, func(m levels.MemberView) memberRow {
 		return memberRow{m.Unit, m.Target.String(), m.Outcome.String(), m.Reason}
 	})
 }

@@ -15,8 +15,5 @@ func (s *Server) prepareNodeLog(node levels.NodeID, c *call) (preparedCall, erro
 // NodeLog returns the newest entries of a node's log first, as JSON documents of levels.LogEntry. An empty name means the agent's node,
 // and a limit of 0 all that fit into one response.
 func (c *Client) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
-	var entries []string
-	err := c.manager(ctx, "NodeLog", []any{string(node), uint32(max(0, min(limit, maxHistoryLimit))), uint64(0)}, &entries)
-
-	return entries, err
+	return fetch[[]string](ctx, c, "NodeLog", string(node), historyLimit(limit), uint64(0))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -30,7 +31,7 @@ func (s *Server) preparePause(c *call) (preparedCall, error) {
 			request.By = callerText(ctx)
 			paused, err := s.backend.Pause(ctx, request)
 
-			return []any{uint64(max(paused.Until.UnixMicro(), 0)), convertNames[string](paused.Missed)}, err
+			return []any{uint64(max(paused.Until.UnixMicro(), 0)), lists.Convert[string](paused.Missed)}, err
 		},
 	}, nil
 }
@@ -63,13 +64,11 @@ func (c *Client) Pause(ctx context.Context, request levels.PauseRequest) (levels
 	}
 
 	return levels.PauseResult{
-		Until: time.UnixMicro(int64(until)), Missed: convertNames[levels.NodeID](missed), //nolint:gosec // the agent has converted an int64
+		Until: time.UnixMicro(int64(until)), Missed: lists.Convert[levels.NodeID](missed), //nolint:gosec // the agent has converted an int64
 	}, nil
 }
 
 // Resume ends the pause, and reports whether there was one.
 func (c *Client) Resume(ctx context.Context) (wasPaused bool, err error) {
-	err = c.manager(ctx, "Resume", []any{uint64(0)}, &wasPaused)
-
-	return wasPaused, err
+	return fetch[bool](ctx, c, "Resume", uint64(0))
 }

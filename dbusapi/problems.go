@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -18,10 +19,10 @@ type problemRow struct {
 }
 
 func problemRows(problems []levels.Problem) []problemRow {
-	return convert(problems, func(p levels.Problem) problemRow {
+	return lists.Map(problems, func(p levels.Problem) problemRow {
 		return problemRow{
 			Kind: printable(string(p.Kind)), Severity: printable(string(p.Severity)), Node: printable(string(p.Node)),
-			Unit: printable(p.Unit), Text: printable(p.Text), Commands: convert(p.Commands, printable), Forceable: p.Forceable,
+			Unit: printable(p.Unit), Text: printable(p.Text), Commands: lists.Map(p.Commands, printable), Forceable: p.Forceable,
 		}
 	})
 }

@@ -104,16 +104,6 @@ func propertySignals(before, after *Status) []*dbus.Message {
 	return messages
 }
 
-func find[T any](list []T, match func(*T) bool) *T {
-	for index := range list {
-		if match(&list[index]) {
-			return &list[index]
-		}
-	}
-
-	return nil
-}
-
 // electionAway is the state of the election on a node that has left the cluster and does not see the others.
 const electionAway = "away"
 
@@ -244,4 +234,14 @@ func operationSignal(member string, o *levels.OperationView) *dbus.Message {
 	info["error"] = dbus.MakeVariant(printable(o.Error))
 
 	return managerSignal(member, uint64(o.ID), OperationPath(o.ID), string(o.Node), o.Result.String(), info)
+}
+
+func find[T any](list []T, match func(*T) bool) *T {
+	for index := range list {
+		if match(&list[index]) {
+			return &list[index]
+		}
+	}
+
+	return nil
 }

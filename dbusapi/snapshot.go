@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -30,15 +31,15 @@ func newSnapshot(status *Status) *snapshot {
 }
 
 func (s *snapshot) nodeNames() []string {
-	return convert(s.Nodes, func(n levels.NodeView) string { return escape(string(n.Node)) })
+	return lists.Map(s.Nodes, func(n levels.NodeView) string { return escape(string(n.Node)) })
 }
 
 func (s *snapshot) operationNames() []string {
-	return convert(s.Operations, func(o levels.OperationView) string { return fmt.Sprint(o.ID) })
+	return lists.Map(s.Operations, func(o levels.OperationView) string { return fmt.Sprint(o.ID) })
 }
 
 func (s *snapshot) registrationNames() []string {
-	return convert(s.Registrations, func(r levels.Registration) string { return fmt.Sprint(r.ID) })
+	return lists.Map(s.Registrations, func(r levels.Registration) string { return fmt.Sprint(r.ID) })
 }
 
 // dynamicObject returns the object of a node, an operation or a registration.
@@ -122,7 +123,7 @@ func managerProperties() []property[Status] {
 		{"Reason", "s", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Reason }) }},
 		{"Run", "t", "true", func(s *Status) any { return ofRun(s, 0, func(r *levels.RunView) uint64 { return uint64(r.Run) }) }},
 		{"ReachedLevel", "s", "true", func(s *Status) any { return levelText(s.Reached, s.ReachedAny) }},
-		{"LostTargets", "as", "true", func(s *Status) any { return convert(s.LostTargets, levels.Target.String) }},
+		{"LostTargets", "as", "true", func(s *Status) any { return lists.Map(s.LostTargets, levels.Target.String) }},
 		{"Problems", "as", "true", func(s *Status) any { return append([]string{}, s.Problems...) }},
 		{"Diagnosis", problemsSignature, "true", func(s *Status) any { return problemRows(s.Diagnosis) }},
 		{"ConfigHash", "s", "true", func(s *Status) any { return s.ConfigHash }},

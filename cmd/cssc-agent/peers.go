@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
@@ -65,12 +66,7 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 }
 
 func peerTable(c config.Config) []serfcmm.Peer {
-	table := make([]serfcmm.Peer, 0, len(c.Nodes))
-	for _, entry := range c.Nodes {
-		table = append(table, serfcmm.Peer{Name: entry.Name, Address: entry.AddressesText()})
-	}
-
-	return table
+	return lists.Map(c.Nodes, func(n config.Node) serfcmm.Peer { return serfcmm.Peer{Name: n.Name, Address: n.AddressesText()} })
 }
 
 // Reconfigure replaces the node table.

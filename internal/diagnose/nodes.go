@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -88,14 +89,7 @@ func NodeNames(nodes []levels.NodeView, matches func(levels.NodeView) bool) []le
 }
 
 // JoinNodes joins node names with a separator.
-func JoinNodes(nodes []levels.NodeID, separator string) string {
-	names := make([]string, len(nodes))
-	for i, node := range nodes {
-		names[i] = string(node)
-	}
-
-	return strings.Join(names, separator)
-}
+func JoinNodes(nodes []levels.NodeID, separator string) string { return lists.Join(nodes, separator) }
 
 // FindNode returns the node with the name, or the zero value.
 func FindNode(nodes []levels.NodeView, name levels.NodeID) levels.NodeView {

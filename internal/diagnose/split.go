@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -25,10 +26,7 @@ func SplitOf(status *levels.Status) (split Split, exists bool) {
 	if len(status.Clusters) < 2 {
 		return Split{}, false
 	}
-	parts := make([]string, len(status.Clusters))
-	for i, cluster := range status.Clusters {
-		parts[i] = clusterText(cluster)
-	}
+	parts := lists.Map(status.Clusters, clusterText)
 	kept, moved := Leader(status.Clusters[0]), NodesToMerge(status.Clusters[1:])
 	if !HasOtherKeys(status) {
 		return Split{

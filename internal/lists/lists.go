@@ -1,7 +1,10 @@
 // Package lists has the operations on slices that package slices lacks. None of them changes an element of its argument.
 package lists
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Map converts every element. The result is never nil.
 func Map[From, To any](list []From, convert func(From) To) []To {
@@ -43,4 +46,14 @@ func AppendNew[T comparable](list []T, elements ...T) []T {
 	}
 
 	return list
+}
+
+// Convert converts between strings and names, such as those of nodes. The result is never nil.
+func Convert[To, From ~string](names []From) []To {
+	return Map(names, func(name From) To { return To(name) })
+}
+
+// Join is strings.Join for names.
+func Join[Name ~string](names []Name, separator string) string {
+	return strings.Join(Convert[string](names), separator)
 }

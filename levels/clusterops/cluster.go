@@ -2,8 +2,8 @@ package clusterops
 
 import (
 	"fmt"
-	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -149,11 +149,4 @@ func (c *Cluster) unfitViceReason() string {
 	return ""
 }
 
-func join(nodes []levels.NodeID) string {
-	names := make([]string, 0, len(nodes))
-	for _, node := range nodes {
-		names = append(names, string(node))
-	}
-
-	return strings.Join(names, ", ")
-}
+func join(nodes []levels.NodeID) string { return lists.Join(nodes, ", ") }

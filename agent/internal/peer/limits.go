@@ -1,10 +1,12 @@
 package peer
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -34,13 +36,24 @@ func Clean(text string) string {
 }
 
 // CleanLines applies Clean to each line.
-func CleanLines(lines []string) []string {
-	cleaned := make([]string, len(lines))
-	for i, line := range lines {
-		cleaned[i] = Clean(line)
+func CleanLines(lines []string) []string { return lists.Map(lines, Clean) }
+
+// Documents returns the JSON documents of a response as texts. D-Bus accepts only valid UTF-8.
+func Documents(list []json.RawMessage) []string {
+	return lists.Map(list, func(document json.RawMessage) string { return strings.ToValidUTF8(string(document), "?") })
+}
+
+// Fitting returns the first documents that fit into a response. empty is that response without them.
+func Fitting(documents []string, empty string) []json.RawMessage {
+	list, size := []json.RawMessage{}, len(empty)
+	for _, document := range documents {
+		if size += len(document) + 1; size > ResponseLimit {
+			break
+		}
+		list = append(list, json.RawMessage(document))
 	}
 
-	return cleaned
+	return list
 }
 
 // CleanList is CleanLines that also limits their number.

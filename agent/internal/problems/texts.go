@@ -2,7 +2,8 @@ package problems
 
 import (
 	"fmt"
-	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // Wrap puts a prefix before the text of err. It returns nil if err is nil.
@@ -24,11 +25,4 @@ func Text(err error) string {
 }
 
 // Names lists nodes for a message.
-func Names[Node ~string](nodes []Node) string {
-	words := make([]string, len(nodes))
-	for i, node := range nodes {
-		words[i] = string(node)
-	}
-
-	return strings.Join(words, ", ")
-}
+func Names[Node ~string](nodes []Node) string { return lists.Join(nodes, ", ") }

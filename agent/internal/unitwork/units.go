@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -343,12 +344,9 @@ func (u *Units) ReloadTimeout() time.Duration { return levels.ReloadTimeout + u.
 
 // skipped returns the results of units that were not touched.
 func skipped(units []string) []levels.Member {
-	members := make([]levels.Member, len(units))
-	for i, unit := range units {
-		members[i] = levels.Member{Unit: unit, Outcome: levels.OutcomeSkipped, Reason: errLeftToSystemd.Error()}
-	}
-
-	return members
+	return lists.Map(units, func(unit string) levels.Member {
+		return levels.Member{Unit: unit, Outcome: levels.OutcomeSkipped, Reason: errLeftToSystemd.Error()}
+	})
 }
 
 // taskSlack is added to the longest time limit of a participant.

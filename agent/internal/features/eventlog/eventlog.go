@@ -2,11 +2,11 @@
 package eventlog
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -145,23 +145,16 @@ func (f *Feature) write() {
 
 // NodeLog is agent.Agent.NodeLog.
 func (f *Feature) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
-	isLocal, err := f.IsLocal(node)
-	if err != nil {
+	if _, err := f.IsLocal(node); err != nil {
 		return nil, fmt.Errorf("log of a node: %w", err)
 	}
-	if isLocal {
-		node = f.Self()
-	}
+	node = cmp.Or(node, f.Self())
 	answer, err := f.method.Call(ctx, node, logRequest{Limit: limit})
 	if err != nil {
 		return nil, fmt.Errorf("log of %s: %w", node, err)
 	}
-	entries := make([]string, len(answer.Entries))
-	for i, entry := range answer.Entries {
-		entries[i] = strings.ToValidUTF8(string(entry), "?")
-	}
 
-	return entries, nil
+	return peer.Documents(answer.Entries), nil
 }
 
 // handle returns the newest entries that fit into a response.
@@ -180,13 +173,10 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request logReques
 	}
 	slices.Reverse(unwritten)
 	written = slices.DeleteFunc(written, func(document string) bool { return slices.Contains(unwritten, document) })
-	answer, size := logResponse{Entries: []json.RawMessage{}}, len(`{"entries":[]}`)
-	for _, document := range append(unwritten, written...) {
-		if size += len(document) + 1; size > peer.ResponseLimit || request.Limit > 0 && len(answer.Entries) == request.Limit {
-			break
-		}
-		answer.Entries = append(answer.Entries, json.RawMessage(document))
+	documents := slices.Concat(unwritten, written)
+	if request.Limit > 0 {
+		documents = documents[:min(len(documents), request.Limit)]
 	}
 
-	return answer, nil
+	return logResponse{peer.Fitting(documents, `{"entries":[]}`)}, nil
 }

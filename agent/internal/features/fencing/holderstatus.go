@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/holder"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -62,10 +63,7 @@ func (p *holderPart) waitProblem() levels.Problem {
 	waits := p.plan.Waits
 	text := fmt.Sprintf("%s is elected, and starts nothing until the master's services have stopped on %s (require_stopped)",
 		p.situation.Self.Node, problems.Names(waitNodes(waits)))
-	var facts []string
-	for _, wait := range waits[:min(len(waits), maxDescribedWaits)] {
-		facts = append(facts, p.describeWait(wait))
-	}
+	facts := lists.Map(waits[:min(len(waits), maxDescribedWaits)], p.describeWait)
 	text += ": " + strings.Join(facts, "; ")
 	silent := p.silentWaits(waits)
 	if len(silent) == 0 {

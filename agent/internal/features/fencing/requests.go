@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -57,12 +56,8 @@ func (f *Feature) FenceHistory(ctx context.Context, node levels.NodeID, limit in
 	if err != nil && !peer.IsUnknownRequest(err) { // an earlier release has fenced no node
 		return nil, fmt.Errorf("history of fencing: %w", err)
 	}
-	documents := make([]string, len(answer.Attempts))
-	for i, attempt := range answer.Attempts {
-		documents[i] = strings.ToValidUTF8(string(attempt), "?")
-	}
 
-	return documents, nil
+	return peer.Documents(answer.Attempts), nil
 }
 
 func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request historyRequest) (fenceHistoryResponse, error) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -55,12 +54,8 @@ func (f *Feature) NodeHistory(ctx context.Context, node levels.NodeID, limit int
 	if err != nil {
 		return nil, fmt.Errorf("history of %s: %w", node, err)
 	}
-	records := make([]string, len(answer.Records))
-	for i, record := range answer.Records {
-		records[i] = strings.ToValidUTF8(string(record), "?")
-	}
 
-	return records, nil
+	return peer.Documents(answer.Records), nil
 }
 
 // read first waits for the runs that have just ended, unless their disk hangs.
@@ -85,13 +80,6 @@ func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request hi
 	if err != nil {
 		return historyResponse{}, err
 	}
-	answer, size := historyResponse{Records: []json.RawMessage{}}, len(`{"records":[]}`)
-	for _, record := range records {
-		if size += len(record) + 1; size > peer.ResponseLimit {
-			break
-		}
-		answer.Records = append(answer.Records, json.RawMessage(record))
-	}
 
-	return answer, nil
+	return historyResponse{peer.Fitting(records, `{"records":[]}`)}, nil
 }

@@ -3,6 +3,7 @@
 package migrating
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -95,13 +96,10 @@ func (f *Feature) Migrate(ctx context.Context, node levels.NodeID, text, by stri
 	if err := json.Unmarshal([]byte(text), &request); err != nil {
 		return "", fmt.Errorf("%w: the request cannot be read: %s", levels.ErrInvalid, err.Error())
 	}
-	isLocal, err := f.IsLocal(node)
-	if err != nil {
+	if _, err := f.IsLocal(node); err != nil {
 		return "", err
 	}
-	if isLocal {
-		node = f.Self()
-	}
+	node = cmp.Or(node, f.Self())
 	method := f.change
 	if isRead(request.Action) {
 		method = f.read

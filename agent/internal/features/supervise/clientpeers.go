@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/reach"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -93,10 +94,7 @@ func (p *clientPart) selectListening(ctx context.Context, targets []netip.AddrPo
 	if err != nil {
 		return nil // the checks report a checker that fails
 	}
-	var checks []config.HealthCheck
-	for _, target := range targets {
-		checks = append(checks, connectCheck(target))
-	}
+	checks := lists.Map(targets, connectCheck)
 	results, _ := attempts.Run(checks...)
 	for i, result := range results {
 		if result.Output != syscall.ECONNREFUSED.Error() {

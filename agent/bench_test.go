@@ -93,7 +93,8 @@ func (idleUnits) StatusTexts(context.Context, []string) (map[string]string, erro
 
 func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { return nil, nil }
 
-func (idleUnits) SetCompat(levels.Compat)                                         {}
+func (idleUnits) SetCompat(levels.Compat) {}
+
 func (idleUnits) Restart(context.Context, string) error                           { return nil }
 func (idleUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }
 func (idleUnits) Probe(context.Context, string, bool) (bool, string, error)       { return false, "", nil }

@@ -20,9 +20,9 @@ import (
 )
 
 // withPort gives all nodes of a file a port.
-func withPort(text string, port int) string {
+func withPort(text string, number int) string {
 	for _, node := range []string{"n1", "n2", "n3"} {
-		text = strings.Replace(text, fmt.Sprintf("address = %q", node), fmt.Sprintf("address = \"%s:%d\"", node, port), 1)
+		text = strings.Replace(text, fmt.Sprintf("address = %q", node), fmt.Sprintf("address = \"%s:%d\"", node, number), 1)
 	}
 
 	return text
@@ -94,7 +94,7 @@ func (p *losingPeers) Call(ctx context.Context, node levels.NodeID, data []byte)
 // on makes p the connection of a node.
 func (p *losingPeers) on(node election.NodeID) func(*cluster) {
 	return func(c *cluster) {
-		c.network.wrap = func(peers *fakePeers) port.Peers {
+		c.network.wrap = func(peers *fakePeers) port.Connection[PeerRequest] {
 			if peers.self != node {
 				return peers
 			}

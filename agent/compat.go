@@ -24,7 +24,7 @@ type completePorts struct {
 	System    port.System
 	Store     port.Store
 	Files     port.ConfigFiles
-	NewPeers  func(c config.Config) (port.Peers, error)
+	NewPeers  func(c config.Config) (port.Connection[PeerRequest], error)
 }
 
 // complete adapts the ports that have only the released methods. active returns the active configuration.
@@ -38,13 +38,13 @@ func complete(given Ports, log journal.Writer, active func() *config.Config) com
 		System:    adapt[port.System](log, given.System, oldSystem{given.System}),
 		Store:     adapt[port.Store](log, given.Store, oldStore{given.Store}),
 		Files:     adapt[port.ConfigFiles](log, given.Files, oldFiles{given.Files, editable}),
-		NewPeers: func(c config.Config) (port.Peers, error) {
+		NewPeers: func(c config.Config) (port.Connection[PeerRequest], error) {
 			peers, err := given.NewPeers(c)
 			if err != nil {
 				return nil, err
 			}
 
-			return adapt[port.Peers](log, peers, oldPeers{peers, extension[PortProber](peers, noPortProber{})}), nil
+			return adapt[port.Connection[PeerRequest]](log, peers, oldPeers{peers, extension[PortProber](peers, noPortProber{})}), nil
 		},
 	}
 }

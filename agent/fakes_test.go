@@ -152,7 +152,8 @@ func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list 
 	return list, err
 }
 
-func (*fakeUnits) SetCompat(levels.Compat)                                         {}
+func (*fakeUnits) SetCompat(levels.Compat) {}
+
 func (*fakeUnits) Restart(context.Context, string) error                           { return errors.ErrUnsupported }
 func (*fakeUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }
 func (*fakeUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }

@@ -99,7 +99,7 @@ func runKeyTest(t *testing.T, first []string, scenario func(c keyCluster), prepa
 		scenario(keyCluster{c, files})
 	}, func(c *cluster) {
 		files.t = c.t
-		c.network.wrap = func(peers *fakePeers) port.Peers { return keyringPeers{peers, files} }
+		c.network.wrap = func(peers *fakePeers) port.Connection[PeerRequest] { return keyringPeers{peers, files} }
 		for id := range c.nodes {
 			files.rings[id] = first
 		}

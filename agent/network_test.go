@@ -31,7 +31,7 @@ type network struct {
 	// stuck holds gossip states that replace the present ones.
 	stuck map[levels.NodeID]levels.GossipState
 	// wrap changes the connection of a node. It can be nil.
-	wrap func(*fakePeers) port.Peers
+	wrap func(*fakePeers) port.Connection[PeerRequest]
 	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
 	// For a datagram, the address of the receiver suffices.
 	tables       map[election.NodeID]map[election.NodeID]string
@@ -74,10 +74,10 @@ func (t *testEnv) newPeers(c config.Config) (Peers, error) {
 	t.network.setTable(c)
 	peers := &fakePeers{network: t.network, self: self, box: t.network.boxes[self]}
 	if t.network.wrap != nil {
-		return port.Peers(t.network.wrap(peers)), nil
+		return port.Connection[PeerRequest](t.network.wrap(peers)), nil //nolint:unconvert // see TestOwnPortsAreComplete
 	}
 
-	return port.Peers(peers), nil
+	return port.Connection[PeerRequest](peers), nil
 }
 
 // setTable records the addresses of a node's configuration. The caller holds the lock.

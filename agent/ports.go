@@ -12,7 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/fence"
-	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -114,15 +113,13 @@ type Peers interface {
 }
 
 // PeerRequest is a request of another node. Respond may be called once. It waits no longer than the other node.
-// Outside means that the sender need not be in the node table. From is then its own claim.
-//
-//	struct {
-//		From    levels.NodeID
-//		Outside bool
-//		Data    []byte
-//		Respond func(answer []byte) error
-//	}
-type PeerRequest = port.PeerRequest
+type PeerRequest struct {
+	From levels.NodeID
+	// Outside means that the sender need not be in the node table. From is then its own claim.
+	Outside bool
+	Data    []byte
+	Respond func(answer []byte) error
+}
 
 // LeaseRecord contains the end of the lease of the master or the vice, for cssc-guard, cssc-address and the next agent. It is
 // implemented by lease.Writer.

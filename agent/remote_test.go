@@ -415,7 +415,7 @@ func FuzzPeerRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		answer := l.Peers.Answer(ctx, PeerRequest{From: "n2", Data: data})
+		answer := l.Peers.Answer(ctx, port.PeerRequest{From: "n2", Data: data})
 		_, err := peer.DecodeResponse[json.RawMessage]("n1", answer)
 		if err != nil && (!peer.IsAnswer(err) || strings.ContainsFunc(err.Error(), unicode.IsControl)) {
 			t.Errorf("%q is answered %q: %v", data, answer, err)
@@ -432,7 +432,7 @@ func TestStateBeforeTheFirstStatusIsUnknown(t *testing.T) {
 	stop()
 	l := New(Options{}).loop
 	l.Shared.Config.Store(&config.Config{})
-	data := l.Peers.Answer(ctx, PeerRequest{From: "n2", Data: []byte(`{"version":1,"ask":"operation-state","body":{"id":1}}`)})
+	data := l.Peers.Answer(ctx, port.PeerRequest{From: "n2", Data: []byte(`{"version":1,"ask":"operation-state","body":{"id":1}}`)})
 	if answer, err := peer.DecodeResponse[json.RawMessage]("n1", data); !errors.Is(err, levels.ErrTryAgain) {
 		t.Errorf("state = %v, %v, want ErrTryAgain", answer, err)
 	}

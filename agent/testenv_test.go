@@ -325,8 +325,8 @@ func (t *testEnv) startAgent() *agentProcess {
 	options := Options{
 		Ports: Ports{
 			Units: port.Units((*fakeUnits)(t)), RoleFiles: port.RoleFiles((*fakeRoleFiles)(t)), System: port.System((*fakeSystem)(t)),
-			Bus: (*fakeBus)(t), Store: port.Store(saved),
-			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: port.ConfigFiles(t.files()), AskAt: t.askAt,
+			Bus: (*fakeBus)(t), Store: port.Store(saved), //nolint:unconvert // see TestOwnPortsAreComplete
+			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: port.ConfigFiles(t.files()), AskAt: t.askAt, //nolint:unconvert // the same
 			Notify: (*fakeNotify)(t), Clock: t.clock, LeaseClock: t.leaseClock, DialChecker: t.dialChecker,
 			Watchdog: t.watchdog, Fence: t.fence, FenceRight: t.fenceRight, Witness: t.witness,
 		},

@@ -107,7 +107,7 @@ func returnedPeers(s source, signature *ast.FuncType, function ast.Node) (values
 // TestOwnPortsAreComplete checks that the compiler compares each implementation and each fake with the complete interface.
 func TestOwnPortsAreComplete(t *testing.T) {
 	t.Parallel()
-	conversion, wired := regexp.MustCompile(`^(bus|agent)?port\.\w+\(`), 0
+	conversion, wired := regexp.MustCompile(`^(bus|agent)?port\.\w+[\[(]`), 0
 	for _, s := range sources(t) {
 		if s.isAdapter() {
 			continue

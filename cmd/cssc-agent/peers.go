@@ -61,7 +61,7 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 		keys := witnessKeys{n.witness, c.Security.Keyring}
 		keys.load(nil)
 
-		return port.Peers(peers{made, keys}), nil
+		return port.Connection[agent.PeerRequest](peers{made, keys}), nil
 	}
 }
 

@@ -20,7 +20,6 @@ type Peers interface {
 	Problems() []string
 	TypedProblems() []levels.Problem
 	Call(ctx context.Context, node levels.NodeID, peerRequest []byte) ([]byte, error)
-	Requests(ctx context.Context) (PeerRequest, error)
 	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)
 	HasAccepted() bool
 	Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error)
@@ -29,6 +28,12 @@ type Peers interface {
 	Reconfigure(c config.Config) error
 	Leave(ctx context.Context) error
 	Join(ctx context.Context) error
+}
+
+// Connection is Peers as the loop gets it. Request is agent.PeerRequest, which is released and cannot move here.
+type Connection[Request any] interface {
+	Peers
+	Requests(ctx context.Context) (Request, error)
 }
 
 // Keyring lets the keys of a node follow the cluster state. agent.KeyringPeers documents the methods.

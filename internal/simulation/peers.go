@@ -57,7 +57,7 @@ func (p *process) newPeers(c config.Config) (agent.Peers, error) {
 		return nil
 	})
 
-	return agentport.Peers(n), err
+	return agentport.Connection[agent.PeerRequest](n), err
 }
 
 func (n *peers) setTable(c *config.Config) {

@@ -185,8 +185,13 @@ const (
 	FileKeepEdit                     // the file holds an edit, of which a copy must stay
 )
 
-// TrialWarning begins the warnings of a plan about the trial of a check. They announce no disruption.
-const TrialWarning = levels.PlanWarning + "check "
+// The kinds of steps that a move from another tool acts on. The kind of a probe ends with its address.
+const (
+	StepInUse        levels.ConfigStepKind = "in-use:"
+	StepNotProbed    levels.ConfigStepKind = "not-probed:"
+	StepKeepsRunning levels.ConfigStepKind = "keeps-running"
+	StepStartsAtBoot levels.ConfigStepKind = "starts-at-boot"
+)
 
 // EditNotice follows the name of a node in the line of a plan that announces FileKeepEdit.
 const EditNotice = ": cssc.toml was edited there; the edit is replaced, and kept as cssc.toml.edited-*"

@@ -170,7 +170,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 		return result, err
 	}
 	probed, err := r.probeAddresses(ctx)
-	if r.trial = append(levels.ConfigSteps(levels.ConfigStepTrial, tried...), plainSteps(probed...)...); err != nil {
+	if r.trial = append(tried, probed...); err != nil {
 		return result, err
 	}
 	if result.Steps = r.plan(); r.asked.DryRun || len(result.Steps) == 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -43,7 +44,7 @@ func hasAddress(c *config.Config, ip netip.Addr) bool {
 }
 
 // probeAddresses refuses a new address that is in use, unless the apply is forced. It returns warnings for the plan.
-func (r *applyRun) probeAddresses(ctx context.Context) ([]string, error) {
+func (r *applyRun) probeAddresses(ctx context.Context) ([]levels.ConfigStep, error) {
 	var request addressProbeRequest
 	for _, address := range r.next.Addresses {
 		if !hasAddress(&r.now, address.IP.Addr()) {
@@ -58,7 +59,7 @@ func (r *applyRun) probeAddresses(ctx context.Context) ([]string, error) {
 		answer, err = r.calls.probeAddresses.Call(ctx, node, request)
 	}
 	if err != nil {
-		return []string{levels.PlanWarning + "it is not known whether the new addresses are in use: " + peer.Clean(err.Error())}, nil
+		return warningSteps("it is not known whether the new addresses are in use: " + peer.Clean(err.Error())), nil
 	}
 
 	return judgeAddressProbes(node, answer, r.asked.Force)
@@ -77,17 +78,17 @@ func (r *applyRun) addressProber() levels.NodeID {
 	return ""
 }
 
-func judgeAddressProbes(node levels.NodeID, answer addressProbeResponse, force bool) (lines []string, _ error) {
+func judgeAddressProbes(node levels.NodeID, answer addressProbeResponse, force bool) (steps []levels.ConfigStep, _ error) {
 	var refusals []error
 	for _, result := range answer.Results {
-		output := probeCause(result)
-		inUse := fmt.Sprintf("%s cannot take %s: %s", node, peer.Clean(result.Name), output)
+		output, ip := probeCause(result), levels.ConfigStepKind(peer.Clean(result.Name))
+		inUse := fmt.Sprintf("%s cannot take %s: %s", node, ip, output)
 		switch {
 		case result.State == levels.CheckPassing:
 		case !slices.Contains(answer.InUse, result.Name):
-			lines = append(lines, fmt.Sprintf("%s%s cannot tell whether %s is in use: %s", levels.PlanWarning, node, result.Name, output))
+			steps = append(steps, warningStep(agreed.StepNotProbed+ip, fmt.Sprintf("%s cannot tell whether %s is in use: %s", node, ip, output)))
 		case force:
-			lines = append(lines, levels.PlanWarning+inUse)
+			steps = append(steps, warningStep(agreed.StepInUse+ip, inUse))
 		default:
 			refusals = append(refusals, errors.New(inUse))
 		}
@@ -96,7 +97,7 @@ func judgeAddressProbes(node levels.NodeID, answer addressProbeResponse, force b
 		return nil, fmt.Errorf("%w: %w; then run the command again", levels.ErrRefused, firstOf(refusals))
 	}
 
-	return peer.CleanLines(lines), nil
+	return steps, nil
 }
 
 // probeCause returns the output of a probe without its prefixes.

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -41,8 +42,8 @@ func (r *applyRun) plan() []levels.ConfigStep {
 	if needsRestart(&r.now, &r.next) {
 		lines = append(lines, restart)
 	}
-	plan = slices.Concat(plan, plainSteps(slices.Concat(lines, r.memberSteps(), serviceSteps)...), r.trial,
-		warningSteps(slices.Concat(warnings, serviceNotices, r.notices())), r.replacedEdits(), warningSteps(r.networkNotices()))
+	plan = slices.Concat(plan, plainSteps(append(lines, r.memberSteps()...)...), serviceSteps, r.trial,
+		warningSteps(warnings...), serviceNotices, warningSteps(r.notices()...), r.replacedEdits(), warningSteps(r.networkNotices()...))
 	for i := range plan {
 		plan[i].Text = peer.Clean(plan[i].Text)
 	}
@@ -54,12 +55,12 @@ func plainSteps(lines ...string) []levels.ConfigStep {
 	return levels.ConfigSteps(levels.ConfigStepOther, lines...)
 }
 
-func warningSteps(warnings []string) (steps []levels.ConfigStep) {
-	for _, warning := range warnings {
-		steps = append(steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
-	}
+func warningStep(kind levels.ConfigStepKind, text string, nodes ...levels.NodeID) levels.ConfigStep {
+	return levels.ConfigStep{Kind: kind, Nodes: nodes, Text: levels.PlanWarning + text}
+}
 
-	return steps
+func warningSteps(warnings ...string) []levels.ConfigStep {
+	return lists.Map(warnings, func(text string) levels.ConfigStep { return warningStep(levels.ConfigStepOther, text) })
 }
 
 // listedVoters returns the nodes to which a configuration gives a vote.
@@ -147,8 +148,7 @@ func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
 		// A node may not have learned of the agreed text yet.
 		isAgreed := answer.Edit == r.state.Configuration.Digest
 		if answer.Edit != "" && !becomesFirst && !isAgreed {
-			text := levels.PlanWarning + string(r.members[i]) + agreed.EditNotice
-			steps = append(steps, levels.ConfigStep{Kind: levels.ConfigStepReplaceEdit, Nodes: []levels.NodeID{r.members[i]}, Text: text})
+			steps = append(steps, warningStep(levels.ConfigStepReplaceEdit, string(r.members[i])+agreed.EditNotice, r.members[i]))
 		}
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -192,33 +193,37 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 }
 
 // serviceLines describes where the changed services run, start and stop. isDisruptive reports that one of them stops somewhere.
-func (r *applyRun) serviceLines() (steps, warnings []string, isDisruptive bool) {
+func (r *applyRun) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive bool) {
 	for _, p := range r.servicePlans() {
 		isNew, isRemoved := len(config.ServicesOf(r.now.Services, p.unit)) == 0, len(config.ServicesOf(r.next.Services, p.unit)) == 0
 		stopping := p.nodesOf[serviceStops]
 		isDisruptive = isDisruptive || len(stopping) > 0
+		kind := levels.ConfigStepOther
+		if len(p.nodesOf[serviceKeepsRunning]) > 0 {
+			kind = agreed.StepKeepsRunning
+		}
 		// Stopping the copies on the standbys is the purpose of a new entry.
-		isAdoption := isNew && len(p.nodesOf[serviceKeepsRunning]) > 0 && !slices.Contains(stopping, r.seen.Master)
+		isAdoption := isNew && kind == agreed.StepKeepsRunning && !slices.Contains(stopping, r.seen.Master)
 		if len(stopping) == 0 || isAdoption || config.IsStopped(r.next.Services, p.unit) {
-			steps = append(steps, p.summary())
+			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
 		} else {
-			warnings = append(warnings, p.summary())
+			warnings = append(warnings, warningStep(kind, p.summary()))
 		}
 		if len(p.atBoot) > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s is enabled on %s, and starts there at the next boot whatever the role; "+
-				"to prevent that, run there: systemctl disable %s", p.unit, sortedNames(p.atBoot), shell.Quote(p.unit)))
+			warnings = append(warnings, warningStep(agreed.StepStartsAtBoot, fmt.Sprintf("%s is enabled on %s, and starts there at the next boot "+
+				"whatever the role; to prevent that, run there: systemctl disable %s", p.unit, sortedNames(p.atBoot), shell.Quote(p.unit))))
 		}
 		if absent := sortedNames(r.away); absent != "" && isRemoved {
-			warnings = append(warnings, fmt.Sprintf("%s may be enabled on %s, which is away; "+
-				"to keep it from starting at boot, run there: systemctl disable %s", p.unit, absent, shell.Quote(p.unit)))
+			warnings = append(warnings, warningSteps(fmt.Sprintf("%s may be enabled on %s, which is away; "+
+				"to keep it from starting at boot, run there: systemctl disable %s", p.unit, absent, shell.Quote(p.unit)))...)
 		} else if absent != "" {
-			steps = append(steps, fmt.Sprintf("%s is not checked on %s, and may run there until that node has the file", p.unit, absent))
+			steps = append(steps, plainSteps(p.unit+" is not checked on "+absent+", and may run there until that node has the file")...)
 		}
 		if config.IsStopped(r.next.Services, p.unit) {
-			steps = append(steps, "a service that needs "+p.unit+" will fail, which may move the master role")
+			steps = append(steps, plainSteps("a service that needs "+p.unit+" will fail, which may move the master role")...)
 		}
 		for _, text := range p.warnings {
-			warnings = append(warnings, fmt.Sprintf("%s on %s: %s", p.unit, sortedNames(p.warnedBy[text]), text))
+			warnings = append(warnings, warningSteps(fmt.Sprintf("%s on %s: %s", p.unit, sortedNames(p.warnedBy[text]), text))...)
 		}
 	}
 

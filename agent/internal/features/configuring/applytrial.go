@@ -14,7 +14,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
-	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -73,7 +72,7 @@ func changedChecks(now, next *config.Config) []string {
 }
 
 // tryChecks tries the changed checks on all members, and returns lines for the plan.
-func (r *applyRun) tryChecks(ctx context.Context) ([]string, error) {
+func (r *applyRun) tryChecks(ctx context.Context) ([]levels.ConfigStep, error) {
 	request := trialRequest{File: []byte(r.text), Names: changedChecks(&r.now, &r.next)}
 	if len(request.Names) == 0 {
 		return nil, nil
@@ -86,13 +85,13 @@ func (r *applyRun) tryChecks(ctx context.Context) ([]string, error) {
 		}
 		answers = append(answers, answer)
 	}
-	lines, err := judgeTrial(request.Names, r.members, answers, r.asked.Force)
 
-	return peer.CleanLines(lines), err
+	return judgeTrial(request.Names, r.members, answers, r.asked.Force)
 }
 
 // judgeTrial describes the answers of the nodes. Without force, a check that fails on a node without a fault is an error.
-func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse, force bool) (lines []string, _ error) {
+func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse, force bool) (lines []levels.ConfigStep, _ error) {
+	const trial = levels.ConfigStepTrial
 	var refusals []error
 	for _, name := range checks {
 		var passing []levels.NodeID
@@ -106,19 +105,19 @@ func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse,
 			case levels.CheckPassing:
 				passing = append(passing, nodes[i])
 			case levels.CheckFailing:
-				text := fmt.Sprintf("%s fails on %s: %s", name, nodes[i], peer.Clean(check.Output))
-				if lines = append(lines, agreed.TrialWarning+text); !answer.HasFault && !force {
-					refusals = append(refusals, errors.New("check "+text))
+				text := fmt.Sprintf("check %s fails on %s: %s", name, nodes[i], peer.Clean(check.Output))
+				if lines = append(lines, warningStep(trial, text, nodes[i])); !answer.HasFault && !force {
+					refusals = append(refusals, errors.New(text))
 				}
 			case levels.CheckIdle, levels.CheckUnknown:
-				lines = append(lines, fmt.Sprintf("%s%s was not tried on %s: %s", agreed.TrialWarning, name, nodes[i], check.Output))
+				lines = append(lines, warningStep(trial, fmt.Sprintf("check %s was not tried on %s: %s", name, nodes[i], check.Output)))
 			}
 		}
 		switch {
 		case len(passing) > 0:
-			lines = slices.Insert(lines, before, fmt.Sprintf("check %s passes on %s", name, problems.Names(passing)))
+			lines = slices.Insert(lines, before, levels.ConfigStep{Kind: trial, Text: "check " + name + " passes on " + problems.Names(passing)})
 		case len(lines) == before:
-			lines = append(lines, fmt.Sprintf("%s%s was not tried: it would run on no reachable node now", agreed.TrialWarning, name))
+			lines = append(lines, warningStep(trial, "check "+name+" was not tried: it would run on no reachable node now"))
 		}
 	}
 	if len(refusals) > 0 {

@@ -15,17 +15,17 @@ func TestTrialOfChecksIsJudged(t *testing.T) {
 		return trialResponse{Checks: []levels.CheckView{{Name: "web", State: state, Output: "why"}}, HasFault: hasFault}
 	}
 	passing, failing := answer(levels.CheckPassing, false), answer(levels.CheckFailing, false)
-	const warned = "[check web passes on n1 " + levels.PlanWarning + "check web fails on n2: why]"
+	const warned = "[{trial [] check web passes on n1} {trial [n2] warning: check web fails on n2: why}]"
 	for _, c := range []struct {
 		first, second    trialResponse
 		force, isRefused bool
 		want             string
 	}{
-		{first: passing, second: passing, want: "[check web passes on n1, n2]"},
+		{first: passing, second: passing, want: "[{trial [] check web passes on n1, n2}]"},
 		{first: passing, second: failing, isRefused: true, want: "check web fails on n2: why; correct the check"},
 		{first: passing, second: failing, force: true, want: warned},
 		{first: passing, second: answer(levels.CheckFailing, true), want: warned},
-		{first: answer(levels.CheckUnknown, false), want: "check web was not tried on n1: why"},
+		{first: answer(levels.CheckUnknown, false), want: "[] warning: check web was not tried on n1: why"},
 		{want: "it would run on no reachable node"},
 	} {
 		lines, err := judgeTrial([]string{"web"}, []levels.NodeID{"n1", "n2"}, []trialResponse{c.first, c.second}, c.force)

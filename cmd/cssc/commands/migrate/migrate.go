@@ -231,7 +231,7 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 	if !m.flags.isBack || m.text == nil {
 		m.text, m.source = []byte(plan.Previous), "the configuration before the move"
 	}
-	var lines []string
+	var applied levels.ConfigPlan
 	if len(m.Current.Addresses) > 0 {
 		change := configure.Change{Action: "apply", Source: m.source, Text: m.text}
 		back, err := config.Check(names.ConfigDir, string(m.text))
@@ -239,14 +239,13 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 			return nil, cli.Fail(cli.Refused, fmt.Errorf("%s has addresses, or other nodes than the cluster", m.source),
 				"save the output of cssc config show, remove its addresses and services, and run: cssc "+m.name()+" --back FILE")
 		}
-		applied, err := m.planApply(ctx, change)
+		applied, err = m.planApply(ctx, change)
 		if err = cmp.Or(err, m.checkWayBack(ctx)); err != nil {
 			return nil, err
 		}
-		lines = applied.Lines()
 	}
 
-	return append([]string{"the move is undone"}, describeBack(plan, m.Reports, lines)...), nil
+	return append([]string{"the move is undone"}, describeBack(plan, m.Reports, applied)...), nil
 }
 
 // checkWayBack refuses to remove the addresses if the old tool would not take them.
@@ -269,6 +268,7 @@ func (m *move) planApply(ctx context.Context, change configure.Change) (levels.C
 	if err != nil {
 		return plan, change.Refusal(err)
 	}
+	plan.Steps = lists.Map(plan.Steps, completeStep)
 
 	return plan, nil
 }

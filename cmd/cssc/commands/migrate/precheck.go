@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -123,24 +124,23 @@ func holders(plan *migration.Plan, reports migration.Reports, ip netip.Addr) []l
 
 func nodeList(nodes []levels.NodeID) string { return diagnose.JoinNodes(nodes, ", ") }
 
-// reviewApply returns the lines of a forced dry run without the warnings that the old tool has the addresses. It refuses an address
-// that another machine has, and a check that fails on the holder, unless isForced is set.
+// reviewApply returns the lines of a forced dry run without those that the old tool explains or outdates. It refuses an address that
+// another machine has, and a check that fails on the holder, unless isForced is set.
 func reviewApply(plan *migration.Plan, reports migration.Reports, steps []levels.ConfigStep, isForced bool) (lines []string, _ error) {
 	for _, step := range steps {
-		text := strings.TrimPrefix(step.Text, levels.PlanWarning)
-		at := slices.IndexFunc(plan.Addresses, func(a migration.Address) bool {
-			ip := a.IP.Addr().String()
-
-			return step.IsWarning() &&
-				(strings.Contains(text, " cannot take "+ip+": ") || strings.Contains(text, ip+" is an address of this node"))
-		})
-		switch {
-		case at >= 0 && len(holders(plan, reports, plan.Addresses[at].IP.Addr())) > 0:
-			continue
-		case !isForced && (at >= 0 || step.Kind == levels.ConfigStepTrial && strings.Contains(text, " fails on "+string(plan.Holder)+": ")):
-			return nil, refuse("fix that, or proceed with --force", "%s", text)
+		isHeld, isInUse := false, false
+		for _, address := range plan.Addresses {
+			if ip := levels.ConfigStepKind(address.IP.Addr().String()); step.Kind == agreed.StepInUse+ip || step.Kind == agreed.StepNotProbed+ip {
+				isHeld, isInUse = len(holders(plan, reports, address.IP.Addr())) > 0, step.Kind == agreed.StepInUse+ip
+			}
 		}
-		lines = append(lines, step.Text)
+		switch {
+		case isHeld, step.Kind == agreed.StepKeepsRunning && plan.RunsServices():
+		case !isForced && (isInUse || step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, plan.Holder)):
+			return nil, refuse("fix that, or proceed with --force", "%s", strings.TrimPrefix(step.Text, levels.PlanWarning))
+		default:
+			lines = append(lines, step.Text)
+		}
 	}
 
 	return lines, nil
@@ -158,7 +158,6 @@ func describe(f *facts, plan *migration.Plan, change []string) (lines []string) 
 		lines = append(lines, fmt.Sprintf("%s is stopped and disabled on %s", f.Tool, nodeList(backups)))
 	}
 	if last := fmt.Sprintf("%s is stopped and disabled on %s", f.Tool, plan.Holder); plan.RunsServices() {
-		change = slices.DeleteFunc(slices.Clone(change), func(line string) bool { return strings.Contains(line, " keeps running on ") })
 		lines = slices.Concat(lines, []string{last + "; clients wait until cssc has started the services"}, change)
 	} else {
 		lines = slices.Concat(lines, change, []string{last + ", and cssc takes over"})
@@ -171,10 +170,10 @@ func describe(f *facts, plan *migration.Plan, change []string) (lines []string) 
 }
 
 // describeBack returns the steps of the way back.
-func describeBack(plan *migration.Plan, reports migration.Reports, change []string) []string {
-	lines := slices.DeleteFunc(slices.Clone(change), func(line string) bool {
-		return strings.Contains(line, "starts there at the next boot") // as it did before the move
-	})
+func describeBack(plan *migration.Plan, reports migration.Reports, change levels.ConfigPlan) []string {
+	// A service started at boot before the move, too.
+	change.Steps = lists.Filter(change.Steps, func(step levels.ConfigStep) bool { return step.Kind != agreed.StepStartsAtBoot })
+	lines := change.Lines()
 	for _, node := range plan.Nodes {
 		report := reports[node]
 		if report == nil {

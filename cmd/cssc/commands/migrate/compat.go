@@ -1,0 +1,30 @@
+package migrate
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+var oldFailure = regexp.MustCompile(`^warning: (?:check \S+ fails on (\S+): |\S+ cannot take (\S+): |\S+ cannot tell whether (\S+) is in use: )`)
+
+// completeStep adds the kind or the node that version 0.4 gives only in the text.
+func completeStep(step levels.ConfigStep) levels.ConfigStep {
+	switch found := oldFailure.FindStringSubmatch(step.Text); {
+	case found != nil && found[1] != "":
+		step.Nodes = []levels.NodeID{levels.NodeID(found[1])}
+	case step.Kind != levels.ConfigStepOther:
+	case found != nil && found[2] != "":
+		step.Kind = agreed.StepInUse + levels.ConfigStepKind(found[2])
+	case found != nil:
+		step.Kind = agreed.StepNotProbed + levels.ConfigStepKind(found[3])
+	case strings.Contains(step.Text, " keeps running on "):
+		step.Kind = agreed.StepKeepsRunning
+	case strings.Contains(step.Text, "starts there at the next boot"):
+		step.Kind = agreed.StepStartsAtBoot
+	}
+
+	return step
+}

@@ -47,24 +47,33 @@ func TestManualListsEveryProblemKind(t *testing.T) {
 
 // textSearches returns the functions that may search a message, with the reason.
 func textSearches() map[string]string {
-	const display = "only shortens a text for display"
+	const (
+		outage  = "a renewal carries the outage only as a text"
+		reason  = "the reason of a failed sequence is stored only as a text, and must fit into gossip"
+		remote  = "an error of another process is only a text; it is shortened for display"
+		advice  = "cuts the advice, which is no field, from a text for display"
+		program = "reads the output of another program"
+	)
 
 	return map[string]string{
-		"levels noTakeoverReason":            display,
-		"agent/clusterview ShortReason":      display,
-		"agent/clusterview fitReason":        display,
-		"internal/diagnose whyText":          display,
-		"levels IsWarning":                   "PlanWarning is a part of the bus interface",
-		"agent probeCause":                   display,
-		"agent asApplyError":                 "only avoids a repeated prefix",
-		"cmd/cssc/cli Prefixed":              "only avoids a repeated prefix",
-		"cmd/cssc/follow awaitedByOperation": "only avoids a repeated prefix",
-		"cmd/cssc/configure Refusal":         "only replaces the prefix",
-		"internal/fence effectOf":            "fence agents say it only in words; with other words, a virtual machine stays off",
-
-		"cmd/cssc/commands/migrate reviewApply":  "the steps of a plan do not name their address or node yet",
-		"cmd/cssc/commands/migrate describe":     display,
-		"cmd/cssc/commands/migrate describeBack": display,
+		"agent/clusterview formerOutage":     outage,
+		"internal/diagnose checkOutput":      outage,
+		"internal/diagnose outageFix":        outage,
+		"internal/eventlog isDoubt":          outage,
+		"levels MayBeServing":                outage,
+		"agent/clusterview ShortReason":      reason,
+		"agent/clusterview fitReason":        reason,
+		"agent joinEqual":                    remote,
+		"cmd/cssc/cli Why":                   remote,
+		"cmd/cssc/configure Refusal":         remote,
+		"internal/eventlog fact":             advice,
+		"levels noTakeoverReason":            advice,
+		"agent probeCause":                   program,
+		"agent replicaWarnings":              program,
+		"internal/fence effectOf":            program,
+		"internal/diagnose whyText":          "Status.Why begins with \"no master\" since 0.1; it is shortened for display",
+		"internal/eventlog OfConfiguration":  "the history stores the command of an edit only as its reason",
+		"cmd/cssc/commands/operate lockPlan": "the bus gives the plan of an operation only as lines",
 	}
 }
 
@@ -72,6 +81,7 @@ func textSearches() map[string]string {
 // when the message is reworded. Only the compat.go of a package does that, for the texts of earlier releases.
 func TestDecisionsDoNotSearchMessages(t *testing.T) {
 	t.Parallel()
+	exceptions, unused := textSearches(), textSearches()
 	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/.*)?)$`)
 	for _, s := range sources(t) {
 		if s.isTest() || !checked.MatchString(s.folder) || s.name == "compat.go" || strings.Contains(s.folder, "/importer") {
@@ -85,11 +95,16 @@ func TestDecisionsDoNotSearchMessages(t *testing.T) {
 			owner = "agent"
 		}
 		for _, declaration := range s.file.Decls {
-			if function, ok := declaration.(*ast.FuncDecl); ok && textSearches()[owner+" "+function.Name.Name] != "" {
-				continue
+			name := ""
+			if function, ok := declaration.(*ast.FuncDecl); ok {
+				name = owner + " " + function.Name.Name
 			}
 			ast.Inspect(declaration, func(node ast.Node) bool {
-				if expression, ok := node.(ast.Expr); ok && searchesMessage(expression) {
+				switch expression, ok := node.(ast.Expr); {
+				case !ok || !searchesMessage(expression):
+				case exceptions[name] != "":
+					delete(unused, name)
+				default:
 					t.Errorf("%s: %s depends on the wording of a message; decide by a levels.ProblemKind or a field", s.line(node), types.ExprString(expression))
 				}
 
@@ -97,28 +112,38 @@ func TestDecisionsDoNotSearchMessages(t *testing.T) {
 			})
 		}
 	}
+	for name := range unused {
+		t.Errorf("%s searches no message; remove it from textSearches", name)
+	}
 }
 
 var (
-	searchCall   = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut|CutPrefix|CutSuffix|Index|LastIndex)$`)
-	messageField = regexp.MustCompile(`\.(Why|Trouble|Problem|Text|Step|Cause|\w*Reason|Error\(\))$`)
+	searchCall = regexp.MustCompile(
+		`^strings\.(Contains|(Has|Cut|Trim)(Prefix|Suffix)|Cut|(Last)?Index|Replace(All)?|Split\w*|NewReplacer)$|^regexp\.(MustCompile|MatchString)$`)
+	patternCall  = regexp.MustCompile(`\.(Match|Find\w*|ReplaceAll\w*)String\w*$`)
+	messageField = regexp.MustCompile(`(\.(Why|Trouble|Problem|Text|Step|Cause|\w*Reason|Error\(\))|\b[Oo]utage|^reason|^step)$`)
 	phrase       = regexp.MustCompile(`"[^"]*([a-z]{2}:? | [a-z]{2})[^"]*"`)
+	// noWording matches line breaks, the marks of formats, and patterns for secrets.
+	noWording = regexp.MustCompile(`^"(\\n|\\x00|level |uid 0 | election=.*)"$|\bPlanWarning$|\[left out|\[(\\s)?"'`)
 )
 
 func searchesMessage(expression ast.Expr) bool {
 	switch e := expression.(type) {
 	case *ast.CallExpr:
-		if !searchCall.MatchString(types.ExprString(e.Fun)) {
+		function := types.ExprString(e.Fun)
+		if len(e.Args) == 0 || !searchCall.MatchString(function) && !patternCall.MatchString(function) {
 			return false
 		}
-		needle := types.ExprString(e.Args[1])
+		subject, needle := types.ExprString(e.Args[0]), types.ExprString(e.Args[min(1, len(e.Args)-1)])
+		cutsClause := needle == `"; "` && !strings.Contains(function, "Trim") && !strings.Contains(function, "Replace")
 
-		return messageField.MatchString(types.ExprString(e.Args[0])) || phrase.MatchString(needle) && needle != `"level "` // a row of a timeline
+		return !noWording.MatchString(needle) && (messageField.MatchString(subject) || phrase.MatchString(needle) || cutsClause)
 	case *ast.BinaryExpr:
-		literal, ok := e.Y.(*ast.BasicLit)
+		_, isJoined := e.Y.(*ast.BinaryExpr)
+		literal, isLiteral := e.Y.(*ast.BasicLit)
 
-		return ok && (e.Op == token.EQL || e.Op == token.NEQ) && literal.Kind == token.STRING && literal.Value != `""` &&
-			messageField.MatchString(types.ExprString(e.X))
+		return (e.Op == token.EQL || e.Op == token.NEQ) && messageField.MatchString(types.ExprString(e.X)) &&
+			(isJoined || isLiteral && literal.Kind == token.STRING && literal.Value != `""`)
 	default:
 		return false
 	}

@@ -3,7 +3,6 @@ package clusterview
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
@@ -20,7 +19,7 @@ func (b *builder) whyPaused(nodes []levels.NodeView) string {
 	}
 	switch node := &nodes[i]; {
 	case mastership.BarsTakeover(node.ReportedProblem().Kind):
-		return fmt.Sprintf("no master: %s takes no role: %s", node.Node, strings.TrimPrefix(node.Trouble, levels.TakesNoRole)) + b.pauseEffect()
+		return fmt.Sprintf("no master: %s cannot serve: %s", node.Node, node.Trouble) + b.pauseEffect()
 	case node.Role != levels.RoleMaster:
 		return fmt.Sprintf("no master: %s answers, but does not have the role", node.Node) + b.pauseEffect()
 	default: // it may serve, and its messages do not arrive

@@ -195,7 +195,7 @@ func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacl
 	case kind == levels.ProblemCannotVote && c.ByProbe && node.Version == c.Version:
 		o.purposes = unready.purposes()
 	case mastership.BarsTakeover(kind):
-		o.Brief, o.Hold, o.Details = "takes no role ("+string(kind)+")", strings.TrimPrefix(node.Trouble, levels.TakesNoRole), explain(node)
+		o.Brief, o.Hold, o.Details = "takes no role ("+string(kind)+")", node.Trouble, explain(node)
 	case kind == levels.ProblemNotInSync:
 		o.Brief, o.Hold, o.Details = "is not in sync", "it is not in sync for "+strings.Join(node.OutOfSync, ", "), advice.ListSets
 	case kind == levels.ProblemStateLags:

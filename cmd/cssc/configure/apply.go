@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -196,7 +197,10 @@ func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 	}
 	document.Generation = cmp.Or(applied.Generation, document.Generation)
 	document.Changed = p.follower.isOldAgent || len(applied.Plan) > 0
-	document.Plan = withWarnings(applied.Plan, document.Plan)
+	document.Plan = applied.Plan
+	for _, step := range lists.Filter(p.plan.Steps, levels.ConfigStep.IsWarning) { // some are found only by the dry run
+		document.Plan = lists.AppendNew(document.Plan, step.Text)
+	}
 
 	return p.follower.report(ctx, document, c.flags.NoWait)
 }
@@ -245,17 +249,6 @@ func commit(ctx context.Context, a *cli.App, agent *cli.Agent, p *plannedChange)
 	default:
 		return applied, change.Refusal(err)
 	}
-}
-
-// withWarnings adds the warnings that only the dry run has found to a plan.
-func withWarnings(plan, dryRun []string) []string {
-	for _, line := range dryRun {
-		if strings.HasPrefix(line, levels.PlanWarning) && !slices.Contains(plan, line) {
-			plan = append(plan, line)
-		}
-	}
-
-	return plan
 }
 
 // Refusal replaces the path of the installed file in the agent's error with the name of the applied text.

@@ -355,9 +355,10 @@ func field(happened cli.Event, name string) string {
 
 // awaitedByOperation says what an operation waits for. status is that of its node, as far as it is known.
 func awaitedByOperation(status *levels.Status, operation levels.OperationView) string {
-	if what, isWaiting := strings.CutPrefix(operation.Step, "waiting for "); isWaiting && status.Master != "" {
-		return what
+	what := operation.Kind.String() + " on " + string(operation.Node)
+	if operation.IsWaiting() && status.Master != "" {
+		return what + ", which is " + operation.Step
 	}
 
-	return cmp.Or(render.AwaitedByNode(status), operation.Kind.String()+" on "+string(operation.Node)+cli.Optional(": ", operation.Step))
+	return cmp.Or(render.AwaitedByNode(status), what+cli.Optional(": ", operation.Step))
 }

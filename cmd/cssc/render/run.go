@@ -56,7 +56,7 @@ func AwaitedByNode(status *levels.Status) string {
 
 		return LevelText(status.Run) + " on " + string(status.Node) + cli.Optional(": ", ParticipantNames(running))
 	case status.State == levels.StateJoining && status.Master == "":
-		return "a master" + cli.Optional(": ", strings.TrimPrefix(status.Why, "no master: "))
+		return "the election" + cli.Optional(": ", status.Why)
 	case status.Syncing:
 		return "the start of missing units"
 	default:

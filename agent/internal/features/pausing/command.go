@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
@@ -114,7 +113,7 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 		return pauseResponse{}, err
 	}
 	if facts.master != "" && facts.seen.Master == "" && facts.isMasterGone {
-		return pauseResponse{}, fmt.Errorf("%w: %s", levels.ErrRefused, strings.TrimPrefix(facts.seen.Why, "no master: "))
+		return pauseResponse{}, fmt.Errorf("%w: %s", levels.ErrRefused, facts.seen.Why)
 	}
 	master := cmp.Or(levels.NodeID(facts.seen.Master), facts.master, f.Self())
 	answer, err := f.command.Call(ctx, master, request)

@@ -313,7 +313,7 @@ func faultCases() []faultCase {
 		{"heir held", func(f *Facts) {
 			node(f, "n2").Problem = levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+"no guard")
 			node(f, "n3").Eligible, f.Agent.Value.Vice = false, ""
-		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 cannot take over: no guard"}},
+		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 cannot take over: takes no role: no guard"}},
 		{"not installed", func(f *Facts) {
 			node(f, "n3").InStep, node(f, "n3").Problem = false, levels.NewProblem(levels.ProblemConfigNotInstalled, "not installed")
 		}, []string{"drift fail n3 takes no new role: the agreed configuration is not installed there"}},

@@ -71,14 +71,15 @@ func TestOnlyAdaptersAskForMethods(t *testing.T) {
 	}
 }
 
+var portField = regexp.MustCompile(`^(agent\.Ports\.(Units|RoleFiles|System|Store|Files)|dbusapi\.Options\.Backend)$`)
+
 // passedPorts returns the values that a node passes as released interfaces.
 func passedPorts(s source, node ast.Node) (values []ast.Expr) {
-	field := regexp.MustCompile(`^(agent\.Ports\.(Units|RoleFiles|System|Store|Files)|dbusapi\.Options\.Backend)$`)
 	switch node := node.(type) {
 	case *ast.CompositeLit:
 		for _, element := range node.Elts {
 			pair, isPair := element.(*ast.KeyValueExpr)
-			if isPair && node.Type != nil && field.MatchString(s.qualified(node.Type)+"."+types.ExprString(pair.Key)) {
+			if isPair && node.Type != nil && portField.MatchString(s.qualified(node.Type)+"."+types.ExprString(pair.Key)) {
 				values = append(values, pair.Value)
 			}
 		}

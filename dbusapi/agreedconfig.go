@@ -36,14 +36,11 @@ func (s *Server) prepareApplyConfiguration(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareConfigHistory(_ *call) (preparedCall, error) {
-	return preparedCall{
-		details: map[string]string{"operation": "config-history"},
-		run: func(ctx context.Context) ([]any, error) {
-			history, err := s.backend.ConfigHistory(ctx)
+	return namedCall("config-history", func(ctx context.Context) ([]any, error) {
+		history, err := s.backend.ConfigHistory(ctx)
 
-			return []any{lists.Map(history.Entries, newConfigRow), history.Confirmed}, err
-		},
-	}, nil
+		return []any{lists.Map(history.Entries, newConfigRow), history.Confirmed}, err
+	}), nil
 }
 
 func newConfigRow(entry levels.ConfigEntry) configRow {
@@ -116,13 +113,9 @@ func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeR
 
 // applyOptions returns the options of Apply and ApplyConfiguration. Apply rejects a base, so that it is never ignored.
 func applyOptions(request levels.ApplyRequest) map[string]dbus.Variant {
-	options := reasonOption(request.Reason)
+	options := givenOptions(map[string]any{"reason": request.Reason, "force": request.Force})
 	if request.Base != nil {
 		options["base"] = dbus.MakeVariant(*request.Base)
 	}
-	if request.Force {
-		options["force"] = dbus.MakeVariant(true)
-	}
-
 	return options
 }

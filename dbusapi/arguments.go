@@ -62,12 +62,14 @@ func checkText(what, text string, limit int) error {
 	return nil
 }
 
-// checkReason returns the option reason on one line, or "" if it is missing.
-func checkReason(values map[string]any) (string, error) {
-	text, _ := values["reason"].(string)
-	text = joinLines(text)
-
-	return text, checkText("option reason", text, MaxMessage)
+// decodeRequest is decodeOptions for a call that may have the option reason. It also returns that on one line, or "".
+func decodeRequest(given any, allowed []option) (values map[string]any, reason string, err error) {
+	if values, err = decodeOptions(given.(map[string]dbus.Variant), allowed); err != nil {
+		return nil, "", err
+	}
+	reason, _ = values["reason"].(string)
+	reason = joinLines(reason)
+	return values, reason, checkText("option reason", reason, MaxMessage)
 }
 
 // printable replaces control characters except line feeds and tabs, because terminals would
@@ -171,20 +173,18 @@ func parseHealth(body []any) (levels.ComponentHealth, error) {
 // method.check has checked their types.
 func parseOperation(body []any) (levels.OperationRequested, error) {
 	var request levels.OperationRequested
-	text, flags, given := body[0].(string), body[2].(uint64), body[3].(map[string]dbus.Variant)
+	text, flags := body[0].(string), body[2].(uint64)
 	kind, err := levels.ParseOperationKind(text)
 	if err != nil {
 		return request, fmt.Errorf("operation %s: %w", quote(text), err)
 	}
-	values, err := decodeOptions(given, []option{{"mode", "s"}, {"to", "s"}, {"force", "b"}, {"reason", "s"}, {"callbacks-only", "b"}})
+	allowed := []option{{"mode", "s"}, {"to", "s"}, {"force", "b"}, {"reason", "s"}, {"callbacks-only", "b"}}
+	values, reason, err := decodeRequest(body[3], allowed)
 	if err != nil {
 		return request, err
 	}
-	request = levels.OperationRequested{Kind: kind}
+	request = levels.OperationRequested{Kind: kind, Reason: reason}
 	request.Force, _ = values["force"].(bool)
-	if request.Reason, err = checkReason(values); err != nil {
-		return request, err
-	}
 	request.CallbacksOnly, _ = values["callbacks-only"].(bool)
 	if request.CallbacksOnly && kind != levels.OperationShutdown {
 		return request, fmt.Errorf("%w: option callbacks-only applies to shutdown, not to %s", levels.ErrInvalid, kind)

@@ -56,45 +56,40 @@ func (c *call) wantsReply() bool { return c.flags&dbus.FlagNoReplyExpected == 0 
 // interactive reports whether polkit may ask the user for a password.
 func (c *call) interactive() bool { return c.flags&dbus.FlagAllowInteractiveAuthorization != 0 }
 
+// headerValues has the values of the fields of a message.
+type headerValues map[dbus.HeaderField]any
+
+// busMessage returns a message, and adds the signature of its body.
+func busMessage(kind dbus.Type, fields headerValues, body ...any) *dbus.Message {
+	message := &dbus.Message{Type: kind, Headers: map[dbus.HeaderField]dbus.Variant{}, Body: body}
+	for field, value := range fields {
+		message.Headers[field] = dbus.MakeVariant(value)
+	}
+	if len(body) > 0 {
+		message.Headers[dbus.FieldSignature] = dbus.MakeVariant(dbus.SignatureOf(body...))
+	}
+	return message
+}
+
 // reply returns the message for a successful call.
 func (c *call) reply(values []any) *dbus.Message {
-	headers := map[dbus.HeaderField]dbus.Variant{
-		dbus.FieldDestination: dbus.MakeVariant(c.sender),
-		dbus.FieldReplySerial: dbus.MakeVariant(c.serial),
-	}
-	if len(values) > 0 {
-		headers[dbus.FieldSignature] = dbus.MakeVariant(dbus.SignatureOf(values...))
-	}
-
-	return &dbus.Message{Type: dbus.TypeMethodReply, Headers: headers, Body: values}
+	return busMessage(dbus.TypeMethodReply, headerValues{dbus.FieldDestination: c.sender, dbus.FieldReplySerial: c.serial}, values...)
 }
 
 // failure returns the message for a failed call.
 func (c *call) failure(err error) *dbus.Message {
 	name, text := encodeError(err)
-	text = printable(text)
-
-	return &dbus.Message{Type: dbus.TypeError, Headers: map[dbus.HeaderField]dbus.Variant{
-		dbus.FieldDestination: dbus.MakeVariant(c.sender),
-		dbus.FieldReplySerial: dbus.MakeVariant(c.serial),
-		dbus.FieldErrorName:   dbus.MakeVariant(name),
-		dbus.FieldSignature:   dbus.MakeVariant(dbus.SignatureOf(text)),
-	}, Body: []any{text}}
+	fields := headerValues{dbus.FieldDestination: c.sender, dbus.FieldReplySerial: c.serial, dbus.FieldErrorName: name}
+	return busMessage(dbus.TypeError, fields, printable(text))
 }
 
 // signalMessage returns a signal. Without a destination it is a broadcast.
 func signalMessage(destination string, path dbus.ObjectPath, iface, member string, body ...any) *dbus.Message {
-	headers := map[dbus.HeaderField]dbus.Variant{
-		dbus.FieldPath:      dbus.MakeVariant(path),
-		dbus.FieldInterface: dbus.MakeVariant(iface),
-		dbus.FieldMember:    dbus.MakeVariant(member),
-		dbus.FieldSignature: dbus.MakeVariant(dbus.SignatureOf(body...)),
-	}
+	fields := headerValues{dbus.FieldPath: path, dbus.FieldInterface: iface, dbus.FieldMember: member}
 	if destination != "" {
-		headers[dbus.FieldDestination] = dbus.MakeVariant(destination)
+		fields[dbus.FieldDestination] = destination
 	}
-
-	return &dbus.Message{Type: dbus.TypeSignal, Headers: headers, Body: body}
+	return busMessage(dbus.TypeSignal, fields, body...)
 }
 
 // preparedCall is a call with valid arguments: the required authorization and the function to run.

@@ -14,14 +14,11 @@ import (
 const EventCheckpointChanged = "CheckpointChanged"
 
 func (s *Server) prepareGetCheckpoint(component string, _ *call) (preparedCall, error) {
-	return preparedCall{
-		details: map[string]string{"component": component},
-		run: func(ctx context.Context) ([]any, error) {
-			found, err := s.backend.Checkpoint(ctx, component)
+	return componentCall(component, func(ctx context.Context) ([]any, error) {
+		found, err := s.backend.Checkpoint(ctx, component)
 
-			return []any{found.Data, found.Version, uint64(found.Term)}, err
-		},
-	}, nil
+		return []any{found.Data, found.Version, uint64(found.Term)}, err
+	}), nil
 }
 
 func (s *Server) prepareSetCheckpoint(component string, c *call) (preparedCall, error) {
@@ -30,12 +27,9 @@ func (s *Server) prepareSetCheckpoint(component string, c *call) (preparedCall, 
 		return preparedCall{}, err
 	}
 
-	return preparedCall{
-		details: map[string]string{"component": component},
-		run: func(ctx context.Context) ([]any, error) {
-			return result(s.backend.SetCheckpoint(ctx, component, term, data))
-		},
-	}, nil
+	return componentCall(component, func(ctx context.Context) ([]any, error) {
+		return result(s.backend.SetCheckpoint(ctx, component, term, data))
+	}), nil
 }
 
 func checkCheckpoint(component string, data []byte) error {

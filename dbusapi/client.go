@@ -12,6 +12,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -221,10 +222,8 @@ func (c *Client) reconnect(ctx context.Context, lost *clientLink) *clientLink {
 	c.mu.Unlock()
 	c.log.DebugContext(ctx, "message bus lost, reconnecting")
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, delay) {
 			return nil
-		case <-time.After(delay):
 		}
 		if link, err := c.connect(ctx); err == nil {
 			if ctx.Err() != nil {
@@ -333,15 +332,11 @@ func (l *clientLink) manager(ctx context.Context, method string, arguments []any
 	bounded, cancel := context.WithTimeoutCause(ctx, timeout, ErrTimeout)
 	defer cancel()
 	// godbus's Call would drop the flag for interactive authorization.
-	message := &dbus.Message{Type: dbus.TypeMethodCall, Flags: flags, Body: arguments, Headers: map[dbus.HeaderField]dbus.Variant{
-		dbus.FieldDestination: dbus.MakeVariant(BusName),
-		dbus.FieldPath:        dbus.MakeVariant(dbus.ObjectPath(RootPath)),
-		dbus.FieldInterface:   dbus.MakeVariant(ManagerInterface),
-		dbus.FieldMember:      dbus.MakeVariant(method),
-	}}
-	if len(arguments) > 0 {
-		message.Headers[dbus.FieldSignature] = dbus.MakeVariant(dbus.SignatureOf(arguments...))
-	}
+	message := busMessage(dbus.TypeMethodCall, headerValues{
+		dbus.FieldDestination: BusName, dbus.FieldPath: dbus.ObjectPath(RootPath),
+		dbus.FieldInterface: ManagerInterface, dbus.FieldMember: method,
+	}, arguments...)
+	message.Flags = flags
 	call := <-l.conn.SendWithContext(bounded, message, make(chan *dbus.Call, 1)).Done
 	err := decodeError(call.Err)
 	switch {

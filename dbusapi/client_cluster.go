@@ -2,6 +2,7 @@ package dbusapi
 
 import (
 	"context"
+	"reflect"
 
 	"github.com/godbus/dbus/v5"
 
@@ -32,13 +33,7 @@ func (c *Client) ResetVoter(ctx context.Context) error {
 // Failover passes on an operator's statement that a node is off. The field By of the request is not
 // sent.
 func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) error {
-	options := reasonOption(request.Reason)
-	if request.AcceptsDataLoss {
-		options[optionAcceptLoss] = dbus.MakeVariant(true)
-	}
-	if request.Force {
-		options[optionForce] = dbus.MakeVariant(true)
-	}
+	options := givenOptions(map[string]any{"reason": request.Reason, optionAcceptLoss: request.AcceptsDataLoss, optionForce: request.Force})
 	err := c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
 	if request.Force && isUnknownOption(err, optionForce) {
 		request.Force = false // an agent of version 0.3 asks no fence device
@@ -49,11 +44,17 @@ func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) e
 	return err
 }
 
-// reasonOption returns the options of a request, with the reason if there is one.
-func reasonOption(reason string) map[string]dbus.Variant {
-	if reason == "" {
-		return map[string]dbus.Variant{}
+// givenOptions returns the a{sv} of a request. It omits zero values, because an earlier agent refuses the keys that it does not know.
+func givenOptions(values map[string]any) map[string]dbus.Variant {
+	options := map[string]dbus.Variant{}
+	for key, value := range values {
+		if !reflect.ValueOf(value).IsZero() {
+			options[key] = dbus.MakeVariant(value)
+		}
 	}
+	return options
+}
 
-	return map[string]dbus.Variant{"reason": dbus.MakeVariant(reason)}
+func reasonOption(reason string) map[string]dbus.Variant {
+	return givenOptions(map[string]any{"reason": reason})
 }

@@ -28,18 +28,9 @@ type OperationRequest struct {
 }
 
 func (r *OperationRequest) arguments() []any {
-	options := reasonOption(r.Reason)
+	options := givenOptions(map[string]any{"reason": r.Reason, "to": string(r.To), "force": r.Force, "callbacks-only": r.CallbacksOnly})
 	if r.Mode != levels.ModeNone {
 		options["mode"] = dbus.MakeVariant(r.Mode.String())
-	}
-	if r.To != "" {
-		options["to"] = dbus.MakeVariant(string(r.To))
-	}
-	if r.Force {
-		options["force"] = dbus.MakeVariant(true)
-	}
-	if r.CallbacksOnly {
-		options["callbacks-only"] = dbus.MakeVariant(true)
 	}
 
 	return []any{r.Kind.String(), string(r.Node), flagsOf(r.Mode == levels.ModeNoboot, false, false), options}

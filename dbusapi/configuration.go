@@ -32,11 +32,8 @@ func (s *Server) prepareApply(c *call) (preparedCall, error) {
 // prepareApplyWith accepts the file as plain text or compressed with gzip, because a call has at most
 // MaxCall bytes.
 func prepareApplyWith(c *call, allowed []option, apply func(context.Context, levels.ApplyRequest) ([]any, error)) (preparedCall, error) {
-	request := levels.ApplyRequest{DryRun: c.body[1].(uint64)&FlagDryRun != 0}
-	values, err := decodeOptions(c.body[2].(map[string]dbus.Variant), allowed)
-	if err == nil {
-		request.Reason, err = checkReason(values)
-	}
+	values, reason, err := decodeRequest(c.body[2], allowed)
+	request := levels.ApplyRequest{DryRun: c.body[1].(uint64)&FlagDryRun != 0, Reason: reason}
 	if err == nil {
 		request.File, err = unpackFile(c.body[0].([]byte))
 	}
@@ -48,13 +45,10 @@ func prepareApplyWith(c *call, allowed []option, apply func(context.Context, lev
 		request.Base = &base
 	}
 
-	return preparedCall{
-		details: map[string]string{"operation": "apply"},
-		run: func(ctx context.Context) ([]any, error) {
-			request.By = callerText(ctx)
-			return apply(ctx, request)
-		},
-	}, nil
+	return namedCall("apply", func(ctx context.Context) ([]any, error) {
+		request.By = callerText(ctx)
+		return apply(ctx, request)
+	}), nil
 }
 
 func unpackFile(data []byte) ([]byte, error) {
@@ -141,13 +135,7 @@ func (c *Client) Join(ctx context.Context, request levels.JoinRequest) ([]string
 	return fetch[[]string](ctx, c, "Join", request.Address, dryRunFlag(request.DryRun), options)
 }
 
-func dryRunFlag(dryRun bool) uint64 {
-	if dryRun {
-		return FlagDryRun
-	}
-
-	return 0
-}
+func dryRunFlag(dryRun bool) uint64 { return flagIf(dryRun, FlagDryRun) }
 
 // ForgetCluster removes the agent's node from its cluster, so that it can join another one.
 func (c *Client) ForgetCluster(ctx context.Context) error {

@@ -7,12 +7,9 @@ import (
 func (s *Server) prepareEndCompat(c *call) (preparedCall, error) {
 	isDryRun := c.body[0].(uint64)&FlagDryRun != 0
 
-	return preparedCall{
-		details: map[string]string{"operation": "apply"},
-		run: func(ctx context.Context) ([]any, error) {
-			return result(s.backend.EndCompat(ctx, callerText(ctx), isDryRun))
-		},
-	}, nil
+	return namedCall("apply", func(ctx context.Context) ([]any, error) {
+		return result(s.backend.EndCompat(ctx, callerText(ctx), isDryRun))
+	}), nil
 }
 
 // EndCompat ends the behavior of earlier releases that an upgrade has kept, on every node. It returns the steps, which are empty if

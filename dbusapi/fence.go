@@ -42,20 +42,11 @@ func (s *Server) prepareFence(node levels.NodeID, c *call) (preparedCall, error)
 	}, nil
 }
 
-func (s *Server) prepareFenceHistory(node levels.NodeID, c *call) (preparedCall, error) {
-	limit := int(min(c.body[1].(uint32), maxHistoryLimit))
-
-	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.FenceHistory(ctx, node, limit) }), nil
-}
-
 // Fence begins a check of all fence devices, a test of a node's wiring, or a power-on. It returns the ID of the attempt in
 // [Client.FenceHistory], or 0 for a check or a dry run. The field By of the request is not sent.
 func (c *Client) Fence(ctx context.Context, request levels.FenceRequest) (uint64, error) {
-	var id uint64
 	method := uint32(max(0, min(request.Method, maxFenceMethod)))
-	err := c.manager(ctx, "Fence", []any{string(request.Node), string(request.Action), method, dryRunFlag(request.DryRun)}, &id)
-
-	return id, err
+	return fetch[uint64](ctx, c, "Fence", string(request.Node), string(request.Action), method, dryRunFlag(request.DryRun))
 }
 
 // FenceHistory returns the newest attempts that a node has made first, as JSON documents of levels.FenceAttempt. An empty name

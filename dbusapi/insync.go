@@ -87,12 +87,9 @@ func (s *Server) prepareReportReplicas(component string, c *call) (preparedCall,
 		return preparedCall{}, fmt.Errorf("report the replicas of %s: %w", component, err)
 	}
 
-	return preparedCall{
-		details: map[string]string{"component": component},
-		run: func(ctx context.Context) ([]any, error) {
-			return nil, s.backend.ReportReplicas(ctx, component, reports)
-		},
-	}, nil
+	return componentCall(component, func(ctx context.Context) ([]any, error) {
+		return nil, s.backend.ReportReplicas(ctx, component, reports)
+	}), nil
 }
 
 func parseReplicas(argument any) ([]levels.ReplicaReport, error) {
@@ -125,23 +122,17 @@ func replicaText(given string) string { return shorten(failureText(given), level
 
 // parseFailover reads the arguments of Failover. method.check has checked their types.
 func parseFailover(body []any) (levels.FailoverRequest, error) {
-	request := levels.FailoverRequest{Fenced: levels.NodeID(body[0].(string))}
-	values, err := decodeOptions(body[2].(map[string]dbus.Variant), []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}})
-	if err != nil {
-		return request, err
-	}
+	values, reason, err := decodeRequest(body[2], []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}})
+	request := levels.FailoverRequest{Fenced: levels.NodeID(body[0].(string)), Reason: reason}
 	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
 	request.Force, _ = values[optionForce].(bool)
-	request.Reason, err = checkReason(values)
-
 	return request, err
 }
 
 // InSync returns the nodes that have every acknowledged write of a component, or none if it has no set. The master confirms the
 // answer, so the call fails without one. Status.Replication has this node's copy.
 func (c *Client) InSync(ctx context.Context, component string) ([]levels.NodeID, error) {
-	var members []string
-	err := c.manager(ctx, "GetInSync", []any{component, uint64(0)}, &members)
+	members, err := fetch[[]string](ctx, c, "GetInSync", component, uint64(0))
 
 	return lists.Convert[levels.NodeID](members), err
 }
@@ -162,8 +153,7 @@ func (c *Client) RemoveInSync(ctx context.Context, component string, term levels
 }
 
 func (c *Client) changeInSync(ctx context.Context, method string, change levels.InSyncChange) ([]levels.NodeID, error) {
-	var members []string
-	err := c.manager(ctx, method, []any{change.Component, uint64(change.Term), lists.Convert[string](change.Nodes), uint64(0)}, &members)
+	members, err := fetch[[]string](ctx, c, method, change.Component, uint64(change.Term), lists.Convert[string](change.Nodes), uint64(0))
 
 	return lists.Convert[levels.NodeID](members), err
 }

@@ -105,18 +105,14 @@ func pendingRows(now *snapshot, c *call) any {
 }
 
 func flagsOf(noboot, failover, initial bool) uint64 {
-	flags := uint64(0)
-	if noboot {
-		flags |= FlagNoboot
-	}
-	if failover {
-		flags |= FlagFailover
-	}
-	if initial {
-		flags |= FlagInitial
-	}
+	return flagIf(noboot, FlagNoboot) | flagIf(failover, FlagFailover) | flagIf(initial, FlagInitial)
+}
 
-	return flags
+func flagIf(isSet bool, flag uint64) uint64 {
+	if isSet {
+		return flag
+	}
+	return 0
 }
 
 // infoOf returns the last argument of the signal Callback.

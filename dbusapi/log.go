@@ -6,10 +6,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-func (s *Server) prepareNodeLog(node levels.NodeID, c *call) (preparedCall, error) {
-	limit := int(min(c.body[1].(uint32), maxHistoryLimit))
-
-	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.NodeLog(ctx, node, limit) }), nil
+// prepareRecords returns the preparation of NodeLog or FenceHistory.
+func prepareRecords(read func(ctx context.Context, node levels.NodeID, limit int) ([]string, error)) preparer {
+	return ofNode(func(node levels.NodeID, c *call) (preparedCall, error) {
+		limit := int(min(c.body[1].(uint32), maxHistoryLimit))
+		return slowCall(func(ctx context.Context) ([]string, error) { return read(ctx, node, limit) }), nil
+	})
 }
 
 // NodeLog returns the newest entries of a node's log first, as JSON documents of levels.LogEntry. An empty name means the agent's node,

@@ -49,7 +49,7 @@ func (s *Server) managerMethods() []method {
 		{m, "History", "ut", "as", s.prepareHistory},
 		{m, "NodeStatus", "st", "s", s.prepareNodeStatus},
 		{m, "NodeHistory", "sut", "as", s.prepareNodeHistory},
-		{m, "NodeLog", "sut", "as", ofNode(s.prepareNodeLog)},
+		{m, "NodeLog", "sut", "as", prepareRecords(s.backend.NodeLog)},
 		{m, "StartService", "ssta{sv}", "", s.prepareStartService},
 		{m, "Migrate", "sayt", "s", ofNode(s.prepareMigrate)},
 		{m, "Retry", "st", "", prepareHeld(s.backend.Retry)},
@@ -65,7 +65,7 @@ func (s *Server) managerMethods() []method {
 		{m, "ForgetCluster", "t", "", prepareVoter("forget", s.backend.ForgetCluster)},
 		{m, "MergeNode", "st", "", s.prepareMerge},
 		{m, "Fence", "ssut", "t", ofNode(s.prepareFence)},
-		{m, "FenceHistory", "sut", "as", ofNode(s.prepareFenceHistory)},
+		{m, "FenceHistory", "sut", "as", prepareRecords(s.backend.FenceHistory)},
 		{m, "Apply", "ayta{sv}", "as", s.prepareApply},
 		{m, "ApplyConfiguration", "ayta{sv}", "astt", s.prepareApplyConfiguration},
 		{m, "PlanConfiguration", "ayta{sv}", "a(sass)t", s.preparePlanConfiguration},
@@ -84,6 +84,16 @@ func immediateCall(values []any) preparedCall {
 // slowCall returns a call that may take long.
 func slowCall[T any](read func(context.Context) (T, error)) preparedCall {
 	return preparedCall{isSlow: true, run: func(ctx context.Context) ([]any, error) { return result(read(ctx)) }}
+}
+
+// namedCall returns a call of which polkit learns only the name of the operation.
+func namedCall(operation string, run func(context.Context) ([]any, error)) preparedCall {
+	return preparedCall{details: map[string]string{"operation": operation}, run: run}
+}
+
+// componentCall returns a call of which polkit learns only the component.
+func componentCall(component string, run func(context.Context) ([]any, error)) preparedCall {
+	return preparedCall{details: map[string]string{"component": component}, run: run}
 }
 
 func (s *Server) prepareRegister(c *call) (preparedCall, error) {
@@ -142,9 +152,7 @@ func (s *Server) prepareHealth(c *call) (preparedCall, error) {
 	}
 	health.Client = c.client()
 
-	return preparedCall{details: map[string]string{"component": health.Component}, run: func(ctx context.Context) ([]any, error) {
-		return nil, s.backend.ReportHealth(ctx, health)
-	}}, nil
+	return componentCall(health.Component, func(ctx context.Context) ([]any, error) { return nil, s.backend.ReportHealth(ctx, health) }), nil
 }
 
 // prepareSubscribe serves clients that subscribe before they register. A polkit rule for one component cannot allow that call,
@@ -310,9 +318,6 @@ func prepareHeld(decide func(context.Context, levels.Sequence) error) preparer {
 // prepareSimple returns the preparation of a method that takes only flags.
 func prepareSimple(operation string, do func(context.Context) error) preparer {
 	return func(*call) (preparedCall, error) {
-		return preparedCall{
-			details: map[string]string{"operation": operation},
-			run:     func(ctx context.Context) ([]any, error) { return nil, do(ctx) },
-		}, nil
+		return namedCall(operation, func(ctx context.Context) ([]any, error) { return nil, do(ctx) }), nil
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -16,31 +14,21 @@ func (s *Server) preparePause(c *call) (preparedCall, error) {
 	if usec < uint64(levels.MinPause/time.Microsecond) || usec > uint64(levels.MaxPause/time.Microsecond) {
 		return preparedCall{}, fmt.Errorf("pause: %w: %d microseconds, want one second to 24 hours", levels.ErrInvalid, usec)
 	}
-	request := levels.PauseRequest{Length: time.Duration(usec) * time.Microsecond}
-	values, err := decodeOptions(c.body[2].(map[string]dbus.Variant), []option{{"reason", "s"}})
-	if err == nil {
-		request.Reason, err = checkReason(values)
-	}
+	length := time.Duration(usec) * time.Microsecond
+	_, reason, err := decodeRequest(c.body[2], []option{{"reason", "s"}})
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("pause: %w", err)
 	}
 
-	return preparedCall{
-		details: map[string]string{"operation": "pause"},
-		run: func(ctx context.Context) ([]any, error) {
-			request.By = callerText(ctx)
-			paused, err := s.backend.Pause(ctx, request)
+	return namedCall("pause", func(ctx context.Context) ([]any, error) {
+		paused, err := s.backend.Pause(ctx, levels.PauseRequest{Length: length, Reason: reason, By: callerText(ctx)})
 
-			return []any{uint64(max(paused.Until.UnixMicro(), 0)), lists.Convert[string](paused.Missed)}, err
-		},
-	}, nil
+		return []any{uint64(max(paused.Until.UnixMicro(), 0)), lists.Convert[string](paused.Missed)}, err
+	}), nil
 }
 
 func (s *Server) prepareResume(_ *call) (preparedCall, error) {
-	return preparedCall{
-		details: map[string]string{"operation": "resume"},
-		run:     func(ctx context.Context) ([]any, error) { return result(s.backend.Resume(ctx, callerText(ctx))) },
-	}, nil
+	return namedCall("resume", func(ctx context.Context) ([]any, error) { return result(s.backend.Resume(ctx, callerText(ctx))) }), nil
 }
 
 func pausedUntil(s *Status) any {

@@ -173,20 +173,6 @@ func noticeSignal(notice levels.Action, status *Status) *dbus.Message {
 
 		return managerSignal("RoleChanged", string(status.Node), n.Role.String(), n.OldRole.String(),
 			uint64(status.Term), map[string]dbus.Variant{})
-	case levels.ReportSequenceStarted, levels.ReportLevelReached, levels.ReportSequenceFinished, levels.ReportFailed:
-		return runSignal(notice)
-	case levels.ReportOperationStarted:
-		return operationSignal("OperationNew", &n.Operation)
-	case levels.ReportOperationFinished:
-		return operationSignal("OperationRemoved", &n.Operation)
-	default:
-		return nil // properties, qualifiedSignals or only the journal report it
-	}
-}
-
-// runSignal returns the signal for a notice about a run.
-func runSignal(notice levels.Action) *dbus.Message {
-	switch n := notice.(type) {
 	case levels.ReportSequenceStarted:
 		return managerSignal("SequenceStarted", uint64(n.Run), n.Sequence.String(), n.Cause,
 			map[string]dbus.Variant{"term": dbus.MakeVariant(uint64(n.Term))})
@@ -214,8 +200,12 @@ func runSignal(notice levels.Action) *dbus.Message {
 
 		return managerSignal("ComponentFailed", n.Participant.Name, n.Participant.Position.Sequence.String(),
 			int32(n.Participant.Position.Level), printable(n.Participant.Reason), info)
+	case levels.ReportOperationStarted:
+		return operationSignal("OperationNew", &n.Operation)
+	case levels.ReportOperationFinished:
+		return operationSignal("OperationRemoved", &n.Operation)
 	default:
-		return nil
+		return nil // properties, qualifiedSignals or only the journal report it
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
-	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -100,10 +100,8 @@ func (s *Server) Run(ctx context.Context) error {
 		default:
 			s.log.DebugContext(ctx, "message bus not reachable", "error", err, "pause", delay)
 		}
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, delay) {
 			return nil
-		case <-time.After(delay):
 		}
 		delay = min(2*delay, maxRetryDelay)
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -16,11 +14,8 @@ const flagRestart uint64 = 1
 const maxUnitName = 255
 
 func (s *Server) prepareStartService(c *call) (preparedCall, error) {
-	request := levels.ServiceRequest{Unit: c.body[1].(string), Restart: c.body[2].(uint64)&flagRestart != 0}
-	values, err := decodeOptions(c.body[3].(map[string]dbus.Variant), []option{{"reason", "s"}})
-	if err == nil {
-		request.Reason, err = checkReason(values)
-	}
+	_, reason, err := decodeRequest(c.body[3], []option{{"reason", "s"}})
+	request := levels.ServiceRequest{Unit: c.body[1].(string), Restart: c.body[2].(uint64)&flagRestart != 0, Reason: reason}
 	if err == nil {
 		request.Node, err = parseNode(c.body[0].(string))
 	}
@@ -44,10 +39,7 @@ func (s *Server) prepareStartService(c *call) (preparedCall, error) {
 // StartService starts or restarts a unit on a node that runs it in its role. It returns when the status of that node shows the result.
 // The field By of the request is not sent.
 func (c *Client) StartService(ctx context.Context, request levels.ServiceRequest) error {
-	var flags uint64
-	if request.Restart {
-		flags = flagRestart
-	}
+	flags := flagIf(request.Restart, flagRestart)
 
 	return c.manager(ctx, "StartService", []any{string(request.Node), request.Unit, flags, reasonOption(request.Reason)})
 }

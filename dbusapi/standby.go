@@ -17,19 +17,15 @@ func (s *Server) prepareReportStandby(component string, c *call) (preparedCall, 
 		IsExcluded: c.body[2].(uint64)&flagExcluded != 0,
 	}
 
-	return preparedCall{
-		details: map[string]string{"component": component},
-		run:     func(ctx context.Context) ([]any, error) { return nil, s.backend.ReportStandby(ctx, component, report) },
-	}, nil
+	return componentCall(component, func(ctx context.Context) ([]any, error) {
+		return nil, s.backend.ReportStandby(ctx, component, report)
+	}), nil
 }
 
 // ReportStandby says how long this node's copy of a component's data is recent enough for readers, up to levels.MaxCurrentFor. After
 // the first report in a boot, the vice has its addresses only during that time.
 func (c *Client) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
-	var flags uint64
-	if report.IsExcluded {
-		flags = flagExcluded
-	}
+	flags := flagIf(report.IsExcluded, flagExcluded)
 
 	return c.manager(ctx, "ReportStandby", []any{component, uint64(max(0, report.CurrentFor.Microseconds())), flags})
 }

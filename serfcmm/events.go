@@ -86,14 +86,7 @@ func (n *Node) Events() <-chan Event { return n.events }
 
 // drainEvents reads Serf's events without delay, because Serf silently drops them if its channel is full.
 func (n *Node) drainEvents(ctx context.Context, s *session) {
-	for {
-		select {
-		case event := <-s.events:
-			n.handleEvent(s, event)
-		case <-ctx.Done():
-			return
-		}
-	}
+	receiveUntil(ctx.Done(), s.events, func(event serf.Event) { n.handleEvent(s, event) })
 }
 
 func (n *Node) handleEvent(s *session, event serf.Event) {

@@ -209,22 +209,18 @@ func (n *Node) reportUndecryptable(from string) {
 
 // saveAddresses stores the addresses of all nodes for a start without a name service.
 func (n *Node) saveAddresses() {
-	known := n.table.Load().addresses
-	if n.options.StateFile == "" || maps.Equal(known, n.last) {
+	table := n.table.Load()
+	if n.options.StateFile == "" || maps.Equal(table.addresses, n.last) {
 		return
 	}
-	texts := map[levels.NodeID]string{}
-	for name, address := range known {
-		texts[name] = address.String()
-	}
-	text, err := json.MarshalIndent(texts, "", "  ")
+	text, err := json.MarshalIndent(table.addressTexts, "", "  ")
 	if err == nil {
 		err = keyring.ReplaceFile(n.options.StateFile, text, stateMode)
 	}
 	if err != nil {
 		n.log.to.Warn("cannot save the addresses of the other nodes", "cause", err)
 	}
-	n.last = maps.Clone(known)
+	n.last = maps.Clone(table.addresses)
 }
 
 // loadAddresses reads the file of saveAddresses. It ignores a damaged file.

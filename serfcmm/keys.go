@@ -280,21 +280,15 @@ func (n *Node) rotationProblem(verb string, report KeyReport) {
 
 // serveKeyCommands runs the received key commands, one at a time.
 func (n *Node) serveKeyCommands(ctx context.Context, s *session) {
-	for {
-		select {
-		case query := <-s.keyQueries:
-			reply := n.applyKeyCommand(s, query.data)
-			text, err := json.Marshal(reply)
-			if err == nil {
-				err = query.query.Respond(text)
-			}
-			if err != nil {
-				n.log.to.WarnContext(ctx, "the reply to a key command was not sent", "cause", err)
-			}
-		case <-ctx.Done():
-			return
+	receiveUntil(ctx.Done(), s.keyQueries, func(query keyQuery) {
+		text, err := json.Marshal(n.applyKeyCommand(s, query.data))
+		if err == nil {
+			err = query.query.Respond(text)
 		}
-	}
+		if err != nil {
+			n.log.to.WarnContext(ctx, "the reply to a key command was not sent", "cause", err)
+		}
+	})
 }
 
 func (n *Node) applyKeyCommand(s *session, data []byte) keyReply {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -101,10 +102,7 @@ func (r *requestTable) reply(from levels.NodeID, rpc *wire.RPC) {
 	if rpc.Kind == wire.RPCRetry {
 		r.peerSessions[from] = rpc.Session
 	}
-	select {
-	case waiting.replies <- *rpc:
-	default:
-	}
+	async.Offer(waiting.replies, *rpc)
 }
 
 // accept opens a request or returns the rejection to send. For a repeated request it returns neither.

@@ -15,7 +15,9 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
@@ -171,10 +173,7 @@ func (n *Node) loadKeyring(s *session) error {
 	if err != nil {
 		return err
 	}
-	keys := make([][]byte, 0, len(file))
-	for _, key := range file {
-		keys = append(keys, key)
-	}
+	keys := lists.Map(file, func(key keyring.Key) []byte { return key })
 	s.file = file
 	if s.ring, err = memberlist.NewKeyring(keys, file[0]); err != nil {
 		return err
@@ -298,29 +297,14 @@ func (n *Node) serveSession(ctx context.Context, s *session) {
 // sendQueued sends the messages that Send has queued.
 func (n *Node) sendQueued(ctx context.Context, s *session) {
 	box := outbox{datagram: make([]byte, 0, wire.MaxSize), packet: make([]byte, 0, wire.MaxSize+sealOverhead)}
-	for {
-		select {
-		case message := <-n.outgoing:
-			n.send(s, &box, &message)
-		case <-ctx.Done():
-			return
-		}
-	}
+	receiveUntil(ctx.Done(), n.outgoing, func(message election.Message) { n.send(s, &box, &message) })
 }
 
 // shutdownSerf stops Serf. It reads the remaining events, because Serf's goroutines would block otherwise.
 func (n *Node) shutdownSerf(s *session) {
 	done := make(chan struct{})
 	var drain sync.WaitGroup
-	drain.Go(func() {
-		for {
-			select {
-			case <-s.events:
-			case <-done:
-				return
-			}
-		}
-	})
+	drain.Go(func() { receiveUntil(done, s.events, func(serf.Event) {}) })
 	if err := s.serf.Shutdown(); err != nil {
 		n.log.to.Warn("serf shutdown failed", "cause", err)
 	}
@@ -340,6 +324,18 @@ func push[T any](queue chan T, value T, dropped *atomic.Uint64) {
 		case <-queue:
 			dropped.Add(1)
 		default:
+		}
+	}
+}
+
+// receiveUntil handles the values of a channel one after the other, until done is closed.
+func receiveUntil[T any](done <-chan struct{}, from <-chan T, handle func(T)) {
+	for {
+		select {
+		case value := <-from:
+			handle(value)
+		case <-done:
+			return
 		}
 	}
 }

@@ -35,15 +35,10 @@ func newStreamLimiter(stop <-chan struct{}) *streamLimiter {
 // run starts a goroutine for each stream. It ends at most streamTimeout after stop. The transport limits
 // their number.
 func (s *streamLimiter) run(from <-chan net.Conn) {
-	for {
-		select {
-		case conn := <-from:
-			s.hasAccepted.Store(true)
-			go s.admit(conn)
-		case <-s.stop:
-			return
-		}
-	}
+	receiveUntil(s.stop, from, func(conn net.Conn) {
+		s.hasAccepted.Store(true)
+		go s.admit(conn)
+	})
 }
 
 // admit waits for the first byte and for a free slot.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 
@@ -67,32 +68,21 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 		tagOrigin: hex.EncodeToString(origin[:]), tagHash: state.ConfigHash, tagFingerprint: state.Fingerprint,
 		tagVersion: state.Version, tagIncarnation: state.Incarnation, tagWire: strconv.Itoa(int(wire.Version)),
 	}
-	if state.FileDigest != "" {
-		tags[tagFile] = state.FileDigest[:min(len(state.FileDigest), maxDigestLength)]
+	optional := map[string]string{
+		tagFile: state.FileDigest[:min(len(state.FileDigest), maxDigestLength)], tagQualified: flagLetters("1", state.Qualified),
+		tagProblem: state.Problem, tagProblemKind: string(state.ProblemKind),
+		tagBackoff: flagLetters("1", state.InBackoff), tagServing: flagLetters("1", state.StillServing),
 	}
+	maps.DeleteFunc(optional, func(_, value string) bool { return value == "" })
+	maps.Copy(tags, optional)
 	if state.InitStarted {
 		tags[tagLevel] = state.Reached.String()
 	}
 	if state.Operation != levels.OperationUnknown {
 		tags[tagOperation] = operationTag(state)
 	}
-	if state.Qualified {
-		tags[tagQualified] = "1"
-	}
 	if state.RunningLevel.Sequence != levels.SequenceUnknown {
 		tags[tagDoing] = state.RunningLevel.String()
-	}
-	if state.Problem != "" {
-		tags[tagProblem] = state.Problem
-	}
-	if state.ProblemKind != "" {
-		tags[tagProblemKind] = string(state.ProblemKind)
-	}
-	if state.InBackoff {
-		tags[tagBackoff] = "1"
-	}
-	if state.StillServing {
-		tags[tagServing] = "1"
 	}
 	if state.Standing != (levels.Standing{}) {
 		tags[tagStanding] = standingTag(state.Standing)

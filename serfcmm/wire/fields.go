@@ -64,16 +64,10 @@ func appendFields(dst []byte, m *election.Message) []byte {
 			dst = append(binary.BigEndian.AppendUint64(dst, uint64(vote.ID)), vote.Votes)
 		}
 	}
-	if m.Leaving {
-		dst = append(dst, tagLeaving, 0)
-	}
-	if m.MayLeave {
-		dst = append(dst, tagMayLeave, 0)
-	}
+	dst = appendFlagField(dst, tagLeaving, m.Leaving)
+	dst = appendFlagField(dst, tagMayLeave, m.MayLeave)
 	dst = appendNumberField(dst, tagReceived, m.Received)
-	if m.HasViceLease {
-		dst = append(dst, tagViceLease, 0)
-	}
+	dst = appendFlagField(dst, tagViceLease, m.HasViceLease)
 	dst = appendNumberField(dst, tagViceBound, uint64(m.ViceBound))
 	if m.Echo != 0 {
 		dst = binary.BigEndian.AppendUint64(append(dst, tagEcho, 8), m.Echo)
@@ -95,21 +89,13 @@ func appendSummary(dst []byte, summary string, room int) []byte {
 // appendLaterFields appends the fields that follow the summary.
 func appendLaterFields(dst []byte, m *election.Message) []byte {
 	dst = appendNumberField(dst, tagPauseLeft, uint64(m.PauseLeft))
-	if m.MasterIsOff {
-		dst = append(dst, tagMasterOff, 0)
-	}
+	dst = appendFlagField(dst, tagMasterOff, m.MasterIsOff)
 	dst = appendNumberField(dst, tagWindow, uint64(m.Window))
 	dst = appendNumberField(dst, tagExtends, m.Extends)
 	dst = appendNumberField(dst, tagRight, uint64(m.Right))
 	dst = appendNumberField(dst, tagResigns, uint64(m.Resignation))
-	if m.Readiness.InBackoff {
-		dst = append(dst, tagBackoff, 0)
-	}
-	if m.Readiness.IsStale {
-		dst = append(dst, tagStale, 0)
-	}
-
-	return dst
+	dst = appendFlagField(dst, tagBackoff, m.Readiness.InBackoff)
+	return appendFlagField(dst, tagStale, m.Readiness.IsStale)
 }
 
 func appendRegisterFields(dst []byte, m *election.Message) []byte {
@@ -122,14 +108,16 @@ func appendRegisterFields(dst []byte, m *election.Message) []byte {
 		dst = binary.BigEndian.AppendUint64(dst, m.Stamp.Digest)
 		dst[begin-1] = byte(len(dst) - begin)
 	}
-	if m.Committed {
-		dst = append(dst, tagCommitted, 0)
-	}
-	if m.Caretaker {
-		dst = append(dst, tagCaretaker, 0)
-	}
+	dst = appendFlagField(dst, tagCommitted, m.Committed)
+	return appendFlagField(dst, tagCaretaker, m.Caretaker)
+}
 
-	return dst
+// appendFlagField appends an empty field if the flag is set.
+func appendFlagField(dst []byte, tag byte, isSet bool) []byte {
+	if !isSet {
+		return dst
+	}
+	return append(dst, tag, 0)
 }
 
 // appendNumberField appends a field with a varint, unless that is zero.
@@ -197,38 +185,26 @@ func readField(r *reader, tag byte, m *election.Message) {
 	case tagMayLeave:
 		m.MayLeave = true
 	case tagReceived:
-		if m.Received = r.uvarint(); m.Received == 0 {
-			r.fail("a zero serial")
-		}
+		m.Received = r.positive(maxNumber, "a zero serial")
 	case tagViceLease:
 		m.HasViceLease = true
 	case tagViceBound:
-		if m.ViceBound = time.Duration(r.uvarint()); m.ViceBound <= 0 {
-			r.fail("an invalid bound for the lease of the vice")
-		}
+		m.ViceBound = time.Duration(r.positive(maxDuration, "an invalid bound for the lease of the vice"))
 	case tagEcho:
 		m.Echo = r.fixed()
 	case tagSummary:
 		m.Summary = r.bytes(uint64(len(r.rest)))
 	case tagFaults:
-		faults := r.uvarint()
-		if faults == 0 || faults > 1<<8-1 {
-			r.fail("an invalid number of faults")
-		}
-		m.Readiness.Faults = uint8(faults)
+		m.Readiness.Faults = uint8(r.positive(maxByte, "an invalid number of faults"))
 	default:
-		readRegisterField(r, tag, m)
+		readLaterField(r, tag, m)
 	}
 }
 
-func readRegisterField(r *reader, tag byte, m *election.Message) {
+func readLaterField(r *reader, tag byte, m *election.Message) {
 	switch tag {
 	case tagFeatures:
-		features := r.uvarint()
-		if features == 0 || features > 1<<8-1 {
-			r.fail("invalid features")
-		}
-		m.Features = uint8(features)
+		m.Features = uint8(r.positive(maxByte, "invalid features"))
 	case tagStamp:
 		m.Stamp = election.Stamp{Term: election.Term(r.uvarint()), Serial: r.uvarint()}
 		if digest := r.bytes(8); len(digest) == 8 {
@@ -242,43 +218,34 @@ func readRegisterField(r *reader, tag byte, m *election.Message) {
 	case tagCaretaker:
 		m.Caretaker = true
 	case tagPauseLeft:
-		if m.PauseLeft = time.Duration(r.uvarint()); m.PauseLeft <= 0 {
-			r.fail("an invalid rest of a pause")
-		}
+		m.PauseLeft = time.Duration(r.positive(maxDuration, "an invalid rest of a pause"))
 	case tagMasterOff:
 		m.MasterIsOff = true
-	default:
-		readRightField(r, tag, m)
-	}
-}
-
-func readRightField(r *reader, tag byte, m *election.Message) {
-	switch tag {
 	case tagWindow:
-		if m.Window = time.Duration(r.uvarint()); m.Window <= 0 {
-			r.fail("an invalid window")
-		}
+		m.Window = time.Duration(r.positive(maxDuration, "an invalid window"))
 	case tagExtends:
-		if m.Extends = r.uvarint(); m.Extends == 0 {
-			r.fail("a zero serial")
-		}
+		m.Extends = r.positive(maxNumber, "a zero serial")
 	case tagRight:
-		right := r.uvarint()
-		if right == 0 || right > 1<<8-1 {
-			r.fail("an invalid state of a right")
-		}
-		m.Right = election.RightState(right)
+		m.Right = election.RightState(r.positive(maxByte, "an invalid state of a right"))
 	case tagResigns:
-		resignation := r.uvarint()
-		if resignation == 0 || resignation > 1<<8-1 {
-			r.fail("an invalid resignation")
-		}
-		m.Resignation = election.Resignation(resignation)
+		m.Resignation = election.Resignation(r.positive(maxByte, "an invalid resignation"))
 	case tagBackoff:
 		m.Readiness.InBackoff = true
 	case tagStale:
 		m.Readiness.IsStale = true
 	}
+}
+
+// The highest numbers that the types of the fields hold.
+const maxByte, maxDuration, maxNumber = 1<<8 - 1, 1<<63 - 1, 1<<64 - 1
+
+// positive decodes a number from 1 to highest, and fails with why for any other.
+func (r *reader) positive(highest uint64, why string) uint64 {
+	number := r.uvarint()
+	if number == 0 || number > highest {
+		r.fail(why)
+	}
+	return number
 }
 
 // bytes returns the next length bytes.

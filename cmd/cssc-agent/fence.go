@@ -3,10 +3,7 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/fence"
@@ -26,31 +23,16 @@ type fenceUnits struct {
 
 // Run returns the result of the agent, or a failure if there is none.
 func (f fenceUnits) Run(ctx context.Context, request fence.Request) fence.Result {
-	self, err := os.Executable()
-	if err != nil {
-		return fence.Failure(err)
-	}
 	device := request.Device
 	ctx, cancel := context.WithTimeout(ctx, device.Timeout+fenceUnitTime)
 	defer cancel()
 	unit := names.FencePrefix + fmt.Sprintf("%s-%d-%s.service", device.Node, device.Number, rand.Text()[:8])
-	conn, err := f.system.StartTransient(ctx, units.Transient{
+	result, err := askResourceProgram[fence.Result](ctx, f.system, "fence", request, units.Transient{
 		Unit: unit, Description: fmt.Sprintf("Fence device %s: %s", device.Name(), request.Action), Timeout: device.Timeout + fenceUnitTime,
-		Command: []string{filepath.Join(filepath.Dir(self), names.ResourceProgram), "fence"}, RunDir: f.runDir,
-		HasNoSyslog: true, // agents write their passwords there, past the redaction
+		RunDir: f.runDir, HasNoSyslog: true, // agents write their passwords there, past the redaction
 	})
 	if err != nil {
 		return fence.Failure(err)
 	}
-	defer func() { _ = conn.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
-	var result fence.Result
-	if err = json.NewEncoder(conn).Encode(request); err == nil {
-		err = json.NewDecoder(conn).Decode(&result)
-	}
-	if err != nil {
-		return fence.Failure(fmt.Errorf("%s returned no result: %w", unit, err))
-	}
-
 	return result
 }

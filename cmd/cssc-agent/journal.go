@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -38,7 +39,7 @@ func openLog(ctx context.Context, level slog.Leveler, text io.Writer) logOutput 
 	return logOutput{agent.NewJournalHandler(level, queue.put), queue.flush, true}
 }
 
-// ended logs the error that ends the process. It marks the error, so that main does not print it
+// ended logs the error that ends the process. It replaces the error, so that main does not print it
 // again.
 func (l logOutput) ended(ctx context.Context, err error) error {
 	if err == nil || !l.journal {
@@ -46,17 +47,11 @@ func (l logOutput) ended(ctx context.Context, err error) error {
 	}
 	agent.LogEnded(ctx, l.handler, err)
 
-	return &loggedError{err}
+	return errLogged
 }
 
-// loggedError is an error that is already in the journal.
-type loggedError struct{ cause error }
-
-// Error returns the text of the cause.
-func (e *loggedError) Error() string { return e.cause.Error() }
-
-// Unwrap returns the cause.
-func (e *loggedError) Unwrap() error { return e.cause }
+// errLogged replaces an error that is already in the journal.
+var errLogged = errors.New("see the journal")
 
 // entry is one journal message. If done is set, the entry marks the end of a flush instead.
 type entry struct {

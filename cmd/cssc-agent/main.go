@@ -7,19 +7,15 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
-	"syscall"
 
+	"github.com/cssc-ha/cssc/internal/program"
 	"github.com/cssc-ha/cssc/internal/release"
 )
 
 var version = release.Version()
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	os.Exit(code)
+	os.Exit(program.Run(run))
 }
 
 // run executes the command line and returns the exit status.
@@ -49,11 +45,9 @@ func run(ctx context.Context, args []string, out, complaints io.Writer) int {
 		act = func(ctx context.Context, _ settings, _ io.Writer) error { return printOutdated(ctx, out) }
 	}
 	if err := act(ctx, s, complaints); err != nil {
-		if _, logged := errors.AsType[*loggedError](err); logged {
-			return 1
+		if !errors.Is(err, errLogged) {
+			_, _ = fmt.Fprintf(complaints, "cssc-agent: %v\n", err)
 		}
-		_, _ = fmt.Fprintf(complaints, "cssc-agent: %v\n", err)
-
 		return 1
 	}
 

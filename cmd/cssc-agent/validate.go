@@ -43,27 +43,32 @@ type validatingFiles struct {
 
 // ValidateResources runs "cssc-resource validate" as a service, since agents need what the sandbox of this process hides.
 func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config, changed []string) ([]config.Problem, error) {
+	unit, limit := names.ValidatePrefix+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
+	request := resource.Validation{Config: c, Changed: changed, Timeout: limit}
+	return askResourceProgram[[]config.Problem](ctx, f.system, "validate", request, units.Transient{
+		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout, RunDir: f.runDir,
+	})
+}
+
+// askResourceProgram runs a command of cssc-resource as the service, sends it the request, and returns its answer. Both are JSON.
+func askResourceProgram[T any](ctx context.Context, system *units.System, command string, request any, service units.Transient) (T, error) {
+	var answer, none T
 	self, err := os.Executable()
 	if err != nil {
-		return nil, err
+		return none, err
 	}
-	unit, limit := names.ValidatePrefix+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
-	conn, err := f.system.StartTransient(ctx, units.Transient{
-		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout,
-		Command: []string{filepath.Join(filepath.Dir(self), names.ResourceProgram), "validate"}, RunDir: f.runDir,
-	})
+	service.Command = []string{filepath.Join(filepath.Dir(self), names.ResourceProgram), command}
+	conn, err := system.StartTransient(ctx, service)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
-	var warnings []config.Problem
-	if err = json.NewEncoder(conn).Encode(resource.Validation{Config: c, Changed: changed, Timeout: limit}); err == nil {
-		err = json.NewDecoder(conn).Decode(&warnings)
+	if err = json.NewEncoder(conn).Encode(request); err == nil {
+		err = json.NewDecoder(conn).Decode(&answer)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s returned no result: %w", unit, err)
+		return none, fmt.Errorf("%s returned no result: %w", service.Unit, err)
 	}
-
-	return warnings, nil
+	return answer, nil
 }

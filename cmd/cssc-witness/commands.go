@@ -7,12 +7,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
@@ -101,11 +101,8 @@ func remove(s settings, out io.Writer) error {
 	if err != nil {
 		return withAdvice(err, s.dir)
 	}
-	tokens = slices.DeleteFunc(tokens, func(token witness.Token) bool { return token.ID != s.cluster && token.Cluster != s.cluster })
-	var ids []string
-	for _, token := range tokens {
-		ids = append(ids, token.ID)
-	}
+	tokens = lists.Filter(tokens, func(token witness.Token) bool { return token.ID == s.cluster || token.Cluster == s.cluster })
+	ids := lists.Map(tokens, func(token witness.Token) string { return token.ID })
 	switch {
 	case len(ids) == 0:
 		return fmt.Errorf("no cluster has that name or ID; see: cssc-witness list --state %s", s.dir)

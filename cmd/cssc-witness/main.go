@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"runtime"
 	"runtime/debug"
 	"strconv"
-	"syscall"
 
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/program"
 	"github.com/cssc-ha/cssc/internal/release"
 )
 
@@ -34,10 +33,9 @@ const gcPercent = 40
 func main() {
 	debug.SetGCPercent(gcPercent)
 	runtime.GOMAXPROCS(1) // each message takes microseconds, and waking a second thread costs more
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	code := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
-	stop()
-	os.Exit(code)
+	os.Exit(program.Run(func(ctx context.Context, args []string, out, errOut io.Writer) int {
+		return run(ctx, args, os.Stdin, out, errOut)
+	}))
 }
 
 // settings are the values of the command line.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 func (d *description) missingParameters(r config.Resource) []config.Problem {
@@ -23,10 +24,7 @@ func (d *description) missingParameters(r config.Resource) []config.Problem {
 
 func (d *description) unknownParameters(r config.Resource) []config.Problem {
 	var problems []config.Problem
-	var names []string
-	for _, p := range d.Parameters {
-		names = append(names, p.Name)
-	}
+	names := lists.Map(d.Parameters, func(p Parameter) string { return p.Name })
 	for _, name := range slices.Sorted(maps.Keys(r.Parameters)) {
 		if slices.Contains(names, name) || strings.HasPrefix(name, "trace_") { // all agents of resource-agents know those
 			continue

@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // metadata is an agent's description of itself.
@@ -75,12 +77,7 @@ func (m metadata) switchesPower() bool {
 
 // parameter returns the parameter of an option. Agents take "-" for "_".
 func (m metadata) parameter(name string) (parameter, bool) {
-	i := slices.IndexFunc(m.Parameters, func(p parameter) bool { return canonical(p.Name) == canonical(name) })
-	if i < 0 {
-		return parameter{}, false
-	}
-
-	return m.Parameters[i], true
+	return lists.Find(m.Parameters, func(p parameter) bool { return canonical(p.Name) == canonical(name) })
 }
 
 // currentName returns the name that has replaced an obsolete one, or else the name itself.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -178,10 +179,7 @@ func (v *verifier) checkEffect(agent metadata, secrets map[string]string) {
 }
 
 func suggestion(agent metadata, name string) string {
-	var names []string
-	for _, p := range agent.Parameters {
-		names = append(names, agent.currentName(p.Name))
-	}
+	names := lists.Map(agent.Parameters, func(p parameter) string { return agent.currentName(p.Name) })
 	if near := config.Closest(name, names); near != "" {
 		return fmt.Sprintf("; did you mean %q?", near)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -104,9 +105,7 @@ func (d Driver) awaitBoot(ctx context.Context, node levels.NodeID) string {
 		if boot := d.Boot(ctx, node); boot != "" {
 			return boot
 		}
-		select {
-		case <-time.After(bootInterval):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, bootInterval) {
 			return ""
 		}
 	}

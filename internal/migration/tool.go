@@ -5,6 +5,8 @@
 // open Record how to make its old tool match the configuration, so that one tool serves even if the command is gone.
 package migration
 
+import "github.com/cssc-ha/cssc/internal/lists"
+
 // Tool is a program that cssc can replace.
 type Tool struct {
 	Name string
@@ -29,11 +31,5 @@ func Tools() []Tool {
 
 // FindTool returns the tool of a name.
 func FindTool(name string) (_ Tool, exists bool) {
-	for _, tool := range Tools() {
-		if tool.Name == name {
-			return tool, true
-		}
-	}
-
-	return Tool{}, false
+	return lists.Find(Tools(), func(tool Tool) bool { return tool.Name == name })
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -230,10 +231,7 @@ func (m *Machine) Result() checkwire.Result {
 }
 
 func (m *Machine) failureText() string {
-	var names []string
-	for _, ip := range m.Watched() {
-		names = append(names, ip.String())
-	}
+	names := lists.Map(m.Watched(), netip.Addr.String)
 	text := "there is a carrier, but no machine answers"
 	if len(names) > 0 {
 		text += ", such as " + strings.Join(names, " or ")

@@ -3,6 +3,7 @@ package witness
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -20,13 +21,8 @@ type session struct {
 }
 
 func (v *Voter) session(id Session) *session {
-	for _, s := range v.sessions {
-		if s.id == id {
-			return s
-		}
-	}
-
-	return nil
+	found, _ := lists.Find(v.sessions, func(s *session) bool { return s.id == id })
+	return found
 }
 
 // hearsSeveral reports whether more than one node is connected. The owner closes a silent connection.

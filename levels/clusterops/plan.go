@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -103,11 +104,8 @@ func (p *PlanItem) endsNode() bool { return p.Action != ItemSwitchover && !p.Dem
 
 // demotion returns the item that stops the master's services, or a zero one.
 func (p *Plan) demotion() PlanItem {
-	if at := slices.IndexFunc(p.Items, func(i PlanItem) bool { return i.DemoteOnly }); at >= 0 {
-		return p.Items[at]
-	}
-
-	return PlanItem{}
+	item, _ := lists.Find(p.Items, func(i PlanItem) bool { return i.DemoteOnly })
+	return item
 }
 
 // group returns the bounds of the first unfinished group. They are equal if all have finished.

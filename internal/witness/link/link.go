@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -84,10 +85,10 @@ func (l *Link) Configure(target witness.Target) {
 func (l *Link) deriveKeys() {
 	if l.keys = nil; l.target.ID != "" && len(l.ring) > 0 {
 		if l.keys = witness.DeriveKeys(l.ring, l.target.Hello.Witness, l.target.ID); l.memory.Follow(l.target.ID, l.keys) {
-			notify(l.unsaved)
+			async.Wake(l.unsaved)
 		}
 	}
-	notify(l.changed)
+	async.Wake(l.changed)
 }
 
 // Keys implements witness.Link.
@@ -102,12 +103,7 @@ func (l *Link) Keys() *witness.Keys {
 func (l *Link) AllowRekey(isAllowed bool) { l.mayRekey.Store(isAllowed) }
 
 // Send implements witness.Link.
-func (l *Link) Send(frame witness.Frame) {
-	select {
-	case l.frames <- frame:
-	default:
-	}
-}
+func (l *Link) Send(frame witness.Frame) { async.Offer(l.frames, frame) }
 
 // Events implements witness.Link.
 func (l *Link) Events() <-chan witness.Event { return l.events }
@@ -211,16 +207,6 @@ func (l *Link) saveMemory(ctx context.Context) {
 		if err != nil {
 			l.log.WarnContext(ctx, "cannot save what this node knows of the witness", "error", err)
 		}
-		select {
-		case <-time.After(minSaveInterval):
-		case <-ctx.Done():
-		}
-	}
-}
-
-func notify(channel chan struct{}) {
-	select {
-	case channel <- struct{}{}:
-	default:
+		async.Sleep(ctx, minSaveInterval)
 	}
 }

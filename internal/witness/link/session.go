@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
@@ -81,9 +82,7 @@ func (s *session) replaceIfDead(ctx context.Context) {
 		}
 		heardAt := s.heardAt.Load()
 		s.Send(witness.Frame{Kind: witness.KindPing}) // not every frame has an answer
-		select {
-		case <-time.After(s.settings().AnswerTimeout() / 2):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, s.settings().AnswerTimeout()/2) {
 			return
 		}
 		if heardAt != s.heardAt.Load() {
@@ -122,7 +121,7 @@ func (s *session) confirm(status *witness.Status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.keys != nil && s.target.ID == s.dialed.ID && s.memory.Confirm(s.keys, s.secret, status) {
-		notify(s.unsaved)
+		async.Wake(s.unsaved)
 	}
 }
 

@@ -26,7 +26,8 @@ func (s *State) SetCheckpoint(component string, term levels.Term, data []byte) e
 	case len(s.Checkpoints) >= maxCheckpoints:
 		return fmt.Errorf("%w: %d components have a checkpoint, which is the limit"+advice.DeleteCheckpoint, levels.ErrInvalid, maxCheckpoints)
 	case total > maxCheckpointBytes:
-		return fmt.Errorf("%w: all checkpoints would have %d bytes, limit %d"+advice.DeleteCheckpoint, levels.ErrInvalid, total, maxCheckpointBytes)
+		return fmt.Errorf("%w: all checkpoints would have %d bytes, limit %d"+advice.DeleteCheckpoint,
+			levels.ErrInvalid, total, maxCheckpointBytes)
 	case s.Checkpoints == nil:
 		s.Checkpoints = map[string]levels.Checkpoint{}
 	}

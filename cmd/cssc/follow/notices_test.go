@@ -20,16 +20,20 @@ func TestOperationSaysWhatItWaitsFor(t *testing.T) {
 		isTerminal bool
 		want       string
 	}{
-		{func(s *levels.Status) { s.Operations[0].Step = "waiting for n2 to take over" }, false,
-			"shutdown on n1, which is waiting for n2 to take over"},
+		{
+			func(s *levels.Status) { s.Operations[0].Step = "waiting for n2 to take over" }, false,
+			"shutdown on n1, which is waiting for n2 to take over",
+		},
 		{func(s *levels.Status) { s.Operations[0].Step = "releasing the role" }, false, "shutdown on n1: releasing the role"},
 		{func(s *levels.Status) {
 			s.Run = &levels.RunView{Sequence: levels.Shut, Level: 3, Participants: []levels.Participant{
 				{Name: "db.service", Outcome: levels.OutcomeRunning}, {Name: "web.service", Outcome: levels.OutcomeDone},
 			}}
 		}, false, "shut level 3 on n1: db.service"},
-		{func(s *levels.Status) { s.State, s.Master, s.Why = levels.StateJoining, "", "no master: n2 is silent" }, false,
-			"the election: no master: n2 is silent"},
+		{
+			func(s *levels.Status) { s.State, s.Master, s.Why = levels.StateJoining, "", "no master: n2 is silent" }, false,
+			"the election: no master: n2 is silent",
+		},
 		{func(*levels.Status) {}, true, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -26,8 +26,10 @@ func TakeoverObstacle(ctx context.Context, agent *cli.Agent, status *levels.Stat
 	if status.Master == "" || status.Vice == "" || !status.MasterReady {
 		return levels.Problem{}
 	}
-	obstacles, _ := agent.ListObstacles(ctx, dbusapi.OperationRequest{Kind: levels.OperationSwitchover,
-		To: status.Vice}) // the check is optional
+	obstacles, _ := agent.ListObstacles(ctx, dbusapi.OperationRequest{
+		Kind: levels.OperationSwitchover,
+		To:   status.Vice,
+	}) // the check is optional
 	obstacles = slices.DeleteFunc(obstacles, func(p levels.Problem) bool { return p.Node != status.Vice || takeover.IsPrecaution(p.Kind) })
 	if len(obstacles) == 0 {
 		return levels.Problem{}

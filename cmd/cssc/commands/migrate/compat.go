@@ -8,7 +8,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-var oldFailure = regexp.MustCompile(`^warning: (?:check \S+ fails on (\S+): |\S+ cannot take (\S+): |\S+ cannot tell whether (\S+) is in use: )`)
+var oldFailure = regexp.MustCompile(
+	`^warning: (?:check \S+ fails on (\S+): |\S+ cannot take (\S+): |\S+ cannot tell whether (\S+) is in use: )`)
 
 // completeStep adds the kind or the node that version 0.4 gives only in the text.
 func completeStep(step levels.ConfigStep) levels.ConfigStep {

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
+	"github.com/cssc-ha/cssc/units"
 )
 
 // configFiles implements agent.ConfigFiles for the files in the configuration directory.
@@ -28,6 +29,9 @@ type configFiles struct {
 	peerNode func() *serfcmm.Node
 	// handedOver, unless nil, returns the addresses of a migration.
 	handedOver func() []netip.Addr
+	// system and runDir serve the checks of the resource agents.
+	system *units.System
+	runDir string
 }
 
 func (f configFiles) main() string { return filepath.Join(f.dir, names.ConfigName) }

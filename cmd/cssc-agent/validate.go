@@ -33,16 +33,8 @@ func validationTime(ctx context.Context, changed int) time.Duration {
 	return limit
 }
 
-// validatingFiles adds the checks of the resource agents to configFiles.
-type validatingFiles struct {
-	configFiles
-
-	system *units.System
-	runDir string
-}
-
 // ValidateResources runs "cssc-resource validate" as a service, since agents need what the sandbox of this process hides.
-func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config, changed []string) ([]config.Problem, error) {
+func (f configFiles) ValidateResources(ctx context.Context, c config.Config, changed []string) ([]config.Problem, error) {
 	unit, limit := names.ValidatePrefix+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
 	request := resource.Validation{Config: c, Changed: changed, Timeout: limit}
 	return askResourceProgram[[]config.Problem](ctx, f.system, "validate", request, units.Transient{

@@ -166,14 +166,14 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	n.witness = link.New(filepath.Join(s.stateDir, names.WitnessKeysName), n.log)
 	n.server = dbusapi.New(dbusapi.Options{Backend: busport.Backend(backend), Logger: n.log, Address: s.bus})
 	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{backend, n.peerNode.Load}, Log: n.log})
-	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.agent.MigratingAddresses() }}
+	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.agent.MigratingAddresses() }, n.system, s.runDir}
 	n.agent = agent.New(agent.Options{
 		Ports: agent.Ports{
 			Units: port.Units(n.driver), RoleFiles: port.RoleFiles(units.RoleFiles{RunDir: s.runDir}), System: port.System(n.system),
 			Store: port.Store(state), NewPeers: n.newPeers(s),
 			Lease: masterLease, ViceLease: viceLease, Bus: &busAdapter{n.server, n.endpointServer}, Endpoints: n.endpointServer,
 			FenceRight: fenceRight, Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
-			Files: port.ConfigFiles(validatingFiles{files, n.system, s.runDir}), AskAt: askAt, DialChecker: dialChecker,
+			Files: port.ConfigFiles(files), AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),

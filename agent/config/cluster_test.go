@@ -203,7 +203,7 @@ func TestNodeTables(t *testing.T) {
 		{
 			"two voters", three + "vote = false\n",
 			`8:1: node: two voters cannot distinguish a failed node from a broken link: the master continues alone when the other is lost, ` +
-				`and no node takes over from a lost master (two_node = "hold"); add a third with eligible = false as witness, or see two_node in cssc.toml(5)`,
+				`and no node takes over from a lost master (two_node = "hold"); see two_node in cssc.toml(5), or add a third voter: cssc witness add NAME=ADDRESS`,
 		},
 		{
 			"one voter", strings.ReplaceAll(three, "[[node]]\nname = \"n", "[[node]]\nvote = false\nname = \"n") + "[[node]]\nname = \"n4\"\naddress = \"n4\"\n",

@@ -147,7 +147,7 @@ func (r *reader) checkVoters(nodes []Node) {
 	case count == 2:
 		r.warn(r.nodes[voters[1].Name], "two voters cannot distinguish a failed node from a broken link: "+
 			"the master continues alone when the other is lost, and no node takes over from a lost master (two_node = \"hold\"); "+
-			"add a third with eligible = false as witness, or see two_node in cssc.toml(5)")
+			"see two_node in cssc.toml(5), or add a third voter: cssc witness add NAME=ADDRESS")
 	case count > election.MaxVoters:
 		r.warn(r.nodes[voters[election.MaxVoters].Name],
 			"%d nodes have vote = true, but at most %d can vote; set vote = false for the others", count, election.MaxVoters)

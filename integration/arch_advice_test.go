@@ -51,14 +51,15 @@ func adviceRow(node ast.Node) (name, row string) {
 	return selector.Sel.Name, adviceTable()[selector.Sel.Name]
 }
 
-// TestOnlyTheTableWordsAdvice allows no command in the messages of the machines and of the status, and none that can destroy data in
-// any other message.
+// TestOnlyTheTableWordsAdvice allows no command in the messages of the agent and of its machines, and none that can destroy data in
+// any other message. The hints of agent/config stay beside the keys that they explain.
 func TestOnlyTheTableWordsAdvice(t *testing.T) {
 	t.Parallel()
 	destructive := regexp.MustCompile(`cssc (failover|voter (reset|forget))|(^"|failover) *--(fenced|accept-data-loss)`)
 	anyCommand := regexp.MustCompile(`(^.|: |; |\\"|\()cssc [a-z]`)
-	deciding := regexp.MustCompile(`^(levels(/clusterops)?|serfcmm/election|agent/(clusterview|internal/problems)|` +
-		`internal/(agreed|diagnose|holder|mastership|membership|migration|outdated|standby|takeover|vacancy))$`)
+	// These are sentences about cssc, and the labels from which keys are derived.
+	noCommand := regexp.MustCompile(`cssc (still has|runs one|(election|outside|witness) 1|(key|notice|origin) ")`)
+	ofAgent := regexp.MustCompile(`^(agent|levels|serfcmm|internal)(/|$)`)
 	for _, s := range sources(t) {
 		isReader := strings.HasPrefix(s.folder, "integration") || matches("internal/simulation/...", s.folder) || s.String() == "levels/compat.go"
 		definesThem := matches("cmd/cssc/commands/...", s.folder) && (s.name == "failover.go" || s.name == "voter.go")
@@ -66,11 +67,11 @@ func TestOnlyTheTableWordsAdvice(t *testing.T) {
 			continue
 		}
 		forbidden := destructive
-		if deciding.MatchString(s.folder) {
+		if ofAgent.MatchString(s.folder) && s.folder != "agent/config" {
 			forbidden = regexp.MustCompile(destructive.String() + "|" + anyCommand.String())
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {
-			if literal, ok := node.(*ast.BasicLit); ok && forbidden.MatchString(literal.Value) {
+			if literal, ok := node.(*ast.BasicLit); ok && forbidden.MatchString(noCommand.ReplaceAllString(literal.Value, "")) {
 				t.Errorf("%s words a command; move %s to %s", s.line(node), literal.Value, adviceFile)
 			}
 

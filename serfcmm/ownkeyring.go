@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
@@ -58,7 +59,7 @@ func (n *Node) checkKeyringFile(inUse, next keyring.Ring) error {
 	case err != nil:
 		return err
 	case !isSameRing(file, inUse) && !isSameRing(file, next):
-		return fmt.Errorf("%w: %s was edited and is not loaded; run there: cssc reload", keyring.ErrKeyring, n.options.KeyringFile)
+		return fmt.Errorf(advice.KeyringNotLoaded, keyring.ErrKeyring, n.options.KeyringFile)
 	}
 
 	return nil

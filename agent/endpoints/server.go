@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -102,8 +103,7 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) logState(ctx context.Context, wanted string, current *endpointServer, err error) {
 	text := ""
 	if err != nil {
-		text = fmt.Sprintf("load balancers and monitoring get no answer: %v; "+
-			"free the address, or choose another one as [endpoints] listen and \"cssc reload\"", err)
+		text = fmt.Sprintf(advice.EndpointsUnbound, err)
 	}
 	switch {
 	case err == nil && wanted != "":

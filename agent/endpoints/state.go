@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -102,7 +103,7 @@ func exportNode(to exporter, s *levels.Status) {
 	to.flag("cssc_ready", "Whether init is complete on this node.", s.Ready)
 	to.flag("cssc_master_ready", "Whether the master that the node knows is ready for service.", s.IsServing())
 	to.flag("cssc_reload_needed", "Whether the configuration files differ from the loaded configuration.", s.NeedReload)
-	to.gauge("cssc_problems", "Standing problems, which \"cssc status\" explains.", float64(len(s.Problems)))
+	to.gauge("cssc_problems", advice.ProblemsMetric, float64(len(s.Problems)))
 
 	export := to.family(gauge, "cssc_diagnosis", "Problems of a kind that need an operator.", "kind", "severity")
 	counts := map[levels.ProblemKind]float64{}

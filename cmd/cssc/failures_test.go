@@ -50,8 +50,12 @@ func TestAdviceNamesRealCommands(t *testing.T) {
 		t.Fatal("the list has no commands")
 	}
 	for _, line := range lines {
-		if problem := wrongCommand(root, line[1]); problem != "" {
-			t.Errorf("%s: %s", line[0], problem)
+		for _, tool := range []string{"keepalived", "pacemaker"} { // the operand of migrate is a command with its own flags
+			if problem := wrongCommand(root, strings.Replace(line[1], "migrate", "migrate "+tool, 1)); problem != "" {
+				t.Errorf("%s: %s", line[0], problem)
+
+				break
+			}
 		}
 	}
 }

@@ -81,6 +81,7 @@ const (
 	ExplainNode = "cssc explain %s"
 	Unlock      = "cssc unlock %s"
 	ListSets    = "cssc insync list"
+	Token       = "cssc token"
 	Merge       = "cssc merge"
 	ApplyFile   = "cssc apply /etc/cssc/cssc.toml"
 	EqualFiles  = "on the node with the correct file, run: " + ApplyFile
@@ -255,4 +256,96 @@ const (
 	GuardStopped  = "[guard-stopped] %s does not run: this node takes no role, because nothing would stop its services if the agent failed; to find the cause: {systemctl status %[1]s}; then run: {systemctl start %[1]s}"
 	UnitsOutdated = "[units-outdated] the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; to find the cause: {journalctl -b -t cssc-generator}"
 	CheckerFailed = "[checker-failed] the checks of this node are unknown, because %s does not answer: %v; to find the cause: {systemctl status %[1]s}"
+)
+
+// Refusals and notes of a change of the configuration.
+const (
+	StaysAttached       = "it stays attached to %s; to end that, run: cssc detach %s"
+	MemberWithoutFile   = "cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot"
+	TooOldForFile       = "%w: %s runs an older release, which cannot take the file: upgrade it first, or copy the file to every node and run there: cssc reload"
+	UpgradeOrCopy       = "%w: %w, or copy the file to every node and run there: cssc reload"
+	LastNetworkRemoved  = "%w: the file removes the only network that carries messages from %s to %s; first repair network %d, see: cssc doctor"
+	NameOfWitness       = "%w: %s is the name of the witness; first run: cssc witness remove"
+	NameOfNode          = "%w: %s is the name of a node; first run: cssc node remove %[2]s"
+	WitnessNeeded       = "%w: the master needs the vote of the witness %s while %s cannot be reached; first start that, or run: cssc witness remove --force"
+	JoinerUnlisted      = "no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again"
+	MasterUnlisted      = "%w: the file does not list %s, which is the master; first run: cssc switchover"
+	EditedSince         = "it has loaded an edited cssc.toml since; to make that the agreed one, run there: cssc apply /etc/cssc/cssc.toml"
+	EditNotLoaded       = "%w: %s has an edit that is not loaded; undo it, or run: cssc reload"
+	CompatForbidden     = `%w: remote_operations of %s lacks "apply"; delete %s/compat*.toml on every node, and run there: cssc reload`
+	CompatStillLoaded   = "%w: the cluster has agreed, but the files are still loaded on %s; to see why, run there: cssc status"
+	EncryptionChanges   = `%w: the file turns encryption on or off, which would split the cluster; run "cssc shutdown --all --noboot", put the file on every node, and run there: cssc reload; cssc start`
+	KeyringDiffers      = "%w: %s has other keys than the cluster uses, which would split it; put the keys in use into that file; to change the keys: cssc keys rotate"
+	AwaitOperation      = "%w: %s on %s; wait for its end, see: cssc status"
+	FileWithoutNodes    = "%w: the file lists no node, and the cluster has %d; to leave a cluster, run: cssc shutdown --noboot"
+	UnlistedNodeRuns    = "%w: the file does not list %s, which runs: stop its services first: cssc shutdown %s --noboot"
+	PausedWithoutMaster = "%w: the cluster is paused, and %s is not its master now; see: cssc explain %[2]s"
+	VerifyAfterApply    = "; after the apply, run there: cssc verify"
+	JoinedAlready       = "%w: this node already belongs to that cluster, and %s has no newer configuration; see: cssc explain"
+	JoinTargetAlone     = `%w: that node is alone; list this one in its file and run "cssc apply FILE" there`
+	JoinerServes        = "%w: its services run as those of a cluster of one; stop them first: cssc shutdown --noboot"
+	NoOtherNode         = "its node table has no other node; run there: cssc node add NODE=ADDRESS; then join again"
+	LeaveAndJoin        = "to stop its services and leave that cluster: " + JoinByForce
+)
+
+// Refusals and warnings about fence devices.
+const (
+	NoSuchMethod       = "%w: %s has no method %d; to list its methods: cssc fence list"
+	SwitchingAlready   = "%w: this node is switching a node already; see: cssc fence history"
+	TestInPause        = "%w: %w; to end the pause: cssc resume"
+	TestOfSilentNode   = "%w: %s does not answer, so the test would prove nothing; to switch it on: cssc fence on %[2]s"
+	TestNeedsLock      = "%w: the test cuts the power of %s, so it must be locked; run: cssc lock %[2]s"
+	TestOfServingNode  = "%w: %s still runs services of the master; to find the cause: cssc explain %[2]s"
+	TestLosesQuorum    = "%w: without %s the cluster has no quorum; first bring the other voters back, see: cssc node list"
+	LeftOff            = "%s is left off: it may be only suspended, and would resume with its services and mounts; in its hypervisor, power it off or discard its saved state, then run: cssc fence on %[1]s"
+	TestOffUnconfirmed = "the power-off was not confirmed: %w; if %s is off now: cssc fence on %[2]s"
+	TestOnUnconfirmed  = "the power-on was not confirmed: %w; to try again: cssc fence on %s"
+	FenceAgentUnknown  = "%s is not known to stop a node; prove that it does: cssc fence test %s"
+	PlugUnproven       = "%s always has missing_as_off, so a wrong plug confirms a power-off; prove the plug: cssc fence test %s"
+)
+
+// The other refusals and notes of the agent.
+const (
+	MergeWithoutMaster   = "%w: the cluster of this node has no master; to find the cause: cssc explain"
+	MergeInPause         = "%w: its cluster is paused; first run on %s: cssc resume"
+	UnitNotInRole        = "%w: %s does not run %.80q in its role; see: cssc service list"
+	WayBackBlocked       = "%w: a node does not answer, and may still have the addresses; bring it back or switch it off, then run: cssc migrate %s --back"
+	NothingToProbe       = "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"
+	ChangeUnconfirmed    = "%w: a change of the cluster state is not confirmed yet; see: cssc status"
+	UnknownSetMember     = "%w: %q; to list the nodes: cssc node list"
+	UnknownReplica       = "report the replicas of %s: %w: %q; to list the nodes: cssc node list"
+	NoClusterToOperate   = `%s: %w; see "cssc shutdown"`
+	MayHaveBegun         = "%s on %s: it does not answer and may have begun; see: cssc status %s: %w"
+	PermitUnsaved        = "%v: %w: no majority of the voters has saved its permit, so nothing has begun; see: cssc status"
+	KeysOvertaken        = "%w on every node: %w; see its result with: cssc keys list"
+	OldKeysRemain        = "those nodes delete the old keys as soon as they can; see: cssc keys list"
+	NewKeyPending        = "those nodes switch to the new key as soon as they can, and the old keys are accepted until then; see: cssc keys list"
+	KeysChangedFirst     = "%w: %w; see its result with: cssc keys list"
+	SeeStatus            = "see: cssc status"
+	NoMasterToPause      = "%w: there is no master whose role could stay; see: cssc explain"
+	WitnessHasNoAgent    = "%w: %s is a cssc-witness, which has no agent; see: cssc explain %[2]s"
+	ChangeInDoubt        = `%w: %w: %s; check the result with "cssc status" before you repeat the command`
+	ChangeWithoutQuorum  = "%w: %w; see: cssc explain"
+	NothingChanged       = "%w: nothing was changed: %s; see: cssc status"
+	PeerSilent           = `%w: %s does not answer; see: cssc explain %s; if it is off, wait until "cssc node list" shows it as silent`
+	VotersInPause        = "%w: the voters do not change while the cluster is paused; first run: cssc resume"
+	EndpointsUnbound     = `load balancers and monitoring get no answer: %v; free the address, or choose another one as [endpoints] listen and "cssc reload"`
+	ProblemsMetric       = `Standing problems, which "cssc status" explains.`
+	KeyringNotLoaded     = "%w: %s was edited and is not loaded; run there: cssc reload"
+	FenceCheckSlow       = "it is slow; to check them: cssc verify"
+	MoreInStatus         = "%d more; to list them: cssc status"
+	WatchdogSettingsLost = "%s is armed, but its settings were removed from /run/cssc; hand the role over: cssc switchover"
+)
+
+// Advice about services, and obstacles to a downgrade.
+const (
+	StopInPause         = "; to stop it without a failover: cssc pause && systemctl stop "
+	StopMount           = "; to stop the use of the disk, stop its services and then its mount: cssc service stop UNIT"
+	StopService         = "cssc service stop "
+	RemoveService       = "cssc service remove "
+	RestartService      = "cssc service restart "
+	EndCompat           = "cssc config end-compat"
+	DowngradeCheckpoint = "%s has a checkpoint, which it could neither read nor save; stop that service, then run on the master: cssc checkpoint delete %[1]s"
+	DowngradeInPause    = "the cluster is paused; end the pause: cssc resume"
+	DowngradeSet        = "%s has an in-sync set, without which any node could be promoted; stop that service, then see: cssc insync delete --help"
 )

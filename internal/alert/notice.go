@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
@@ -135,7 +136,7 @@ func statusLines(status *levels.Status) []string {
 		}
 	}
 	if more := len(lines) - maxLines; more > 0 {
-		lines = append(lines[:maxLines], fmt.Sprintf("%d more; to list them: cssc status", more))
+		lines = append(lines[:maxLines], fmt.Sprintf(advice.MoreInStatus, more))
 	}
 	for i, line := range lines {
 		lines[i] = plainLine(line)

@@ -8,12 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
-
-// EndCommand removes the files from all nodes.
-const EndCommand = "cssc config end-compat"
 
 // markName is the file with the ID of the last agreement that this node has installed. It tells a file that an operator has deleted from
 // one that the node never had. It lies beside the files, so that it is lost and restored with them.
@@ -21,7 +19,7 @@ const markName = ".compat-agreed"
 
 // text04 is contrib/dist/compat/0.4.toml.
 const text04 = `# An upgrade wrote this file, so that the cluster behaves as with cssc 0.4 and earlier. cssc.toml overrides it.
-# For the current behavior on all nodes, run: cssc config end-compat
+# For the current behavior on all nodes, run: ` + advice.EndCompat + `
 # See [compat] in cssc.toml(5).
 
 [compat]

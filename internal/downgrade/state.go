@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -13,19 +14,17 @@ import (
 func State(state *agreed.State, release Release) (found []string) {
 	if release.lacks(V04) {
 		for _, component := range slices.Sorted(maps.Keys(state.Checkpoints)) {
-			found = append(found, fmt.Sprintf("%s has a checkpoint, which it could neither read nor save; "+
-				"stop that service, then run on the master: cssc checkpoint delete %[1]s", component))
+			found = append(found, fmt.Sprintf(advice.DowngradeCheckpoint, component))
 		}
 	}
 	if !release.lacks(V03) {
 		return found
 	}
 	if state.IsPaused() {
-		found = append(found, "the cluster is paused; end the pause: cssc resume")
+		found = append(found, advice.DowngradeInPause)
 	}
 	for _, component := range slices.Sorted(maps.Keys(state.InSync)) {
-		found = append(found, fmt.Sprintf("%s has an in-sync set, without which any node could be promoted; "+
-			"stop that service, then see: cssc insync delete --help", component))
+		found = append(found, fmt.Sprintf(advice.DowngradeSet, component))
 	}
 
 	return found

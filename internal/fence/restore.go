@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -57,6 +58,5 @@ func Restorable(methods []Method, steps []levels.FenceStep) (restorable []Method
 
 // LeftOffText tells the operator how to start a node that is not [Restorable].
 func LeftOffText(node levels.NodeID) string {
-	return fmt.Sprintf("%s is left off: it may be only suspended, and would resume with its services and mounts; "+
-		"in its hypervisor, power it off or discard its saved state, then run: cssc fence on %[1]s", node)
+	return fmt.Sprintf(advice.LeftOff, node)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 )
 
@@ -157,10 +158,10 @@ func (v *verifier) checkEffect(agent metadata, secrets map[string]string) {
 	case isTrue(agent.effective(options, "network_fencing")):
 		v.warn("with network_fencing, the network is cut instead of the power, so a fenced node could still serve; remove it")
 	case !isKnownToStop(name):
-		v.warn("%s is not known to stop a node; prove that it does: cssc fence test %s", name, v.device.Node)
+		v.warn(advice.FenceAgentUnknown, name, v.device.Node)
 	}
 	if p, _ := agent.parameter("missing_as_off"); isTrue(p.Content.Default) {
-		v.warn("%s always has missing_as_off, so a wrong plug confirms a power-off; prove the plug: cssc fence test %s", name, v.device.Node)
+		v.warn(advice.PlugUnproven, name, v.device.Node)
 	} else if isTrue(agent.given(options, "missing_as_off")) {
 		v.warn("with missing_as_off, a wrong plug confirms a power-off that has not happened; remove it if you can")
 	}

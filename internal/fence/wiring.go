@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -52,13 +53,13 @@ func (d Driver) Test(ctx context.Context, method Method, bystanders []levels.Nod
 	case evidence != "":
 		return &MiswiredError{evidence}
 	case offErr != nil && isLeftOff:
-		return fmt.Errorf("the power-off was not confirmed: %w; if %s is off now: cssc fence on %[2]s", offErr, node)
+		return fmt.Errorf(advice.TestOffUnconfirmed, offErr, node)
 	case offErr != nil:
 		return fmt.Errorf("the power-off was not confirmed: %w", offErr)
 	case isLeftOff:
 		return errors.New(LeftOffText(node))
 	case onErr != nil:
-		return fmt.Errorf("the power-on was not confirmed: %w; to try again: cssc fence on %s", onErr, node)
+		return fmt.Errorf(advice.TestOnUnconfirmed, onErr, node)
 	}
 	switch next := d.awaitBoot(ctx, node); next {
 	case "":

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -80,8 +81,8 @@ func bindWarnings(c config.Config) []config.Problem {
 		addresses = append(addresses, units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !c.AllowsNonlocalBind()})
 	}
 	var warnings []config.Problem
-	for _, advice := range units.Listed(activeconfig.Services(&c)).CheckBinds("/", addresses) {
-		warnings = append(warnings, config.Problem{Key: "address", Text: advice})
+	for _, finding := range units.Listed(activeconfig.Services(&c)).CheckBinds("/", addresses) {
+		warnings = append(warnings, config.Problem{Key: "address", Text: finding})
 	}
 
 	return warnings
@@ -96,7 +97,7 @@ func checkResources(ctx context.Context, c *config.Config) error {
 	problems, warnings := resource.Verify(ctx, resource.Root, *c)
 	if end, isLimited := ctx.Deadline(); isLimited {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(end)/fenceShare, errors.New("it is slow; to check them: cssc verify"))
+		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(end)/fenceShare, errors.New(advice.FenceCheckSlow))
 		defer cancel()
 	}
 	fenceProblems, fenceWarnings := fence.Verify(ctx, *c, true)

@@ -3,6 +3,7 @@ package serviceunit
 import (
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
@@ -16,9 +17,9 @@ func AdapterAdvice(unit string) string {
 	restart := "to restart it, run on its node: systemctl restart " + shell.Quote(unit)
 	switch {
 	case isPostgreSQL(unit):
-		return restart + "; to stop it without a failover: cssc pause && systemctl stop " + shell.Quote(unit)
+		return restart + advice.StopInPause + shell.Quote(unit)
 	case strings.HasPrefix(unit, names.DRBDUnitPrefix):
-		return restart + "; to stop the use of the disk, stop its services and then its mount: cssc service stop UNIT"
+		return restart + advice.StopMount
 	default:
 		return ""
 	}

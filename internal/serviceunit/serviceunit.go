@@ -22,13 +22,13 @@ func StartCommand(unit string) string {
 }
 
 // StopCommand returns the command that stops a service on all nodes.
-func StopCommand(unit string) string { return "cssc service stop " + quotedName(unit) }
+func StopCommand(unit string) string { return advice.StopService + quotedName(unit) }
 
 // RemoveCommand returns the command that removes a service from the cluster.
-func RemoveCommand(unit string) string { return "cssc service remove " + quotedName(unit) }
+func RemoveCommand(unit string) string { return advice.RemoveService + quotedName(unit) }
 
 // RestartCommand returns the command that restarts a service.
-func RestartCommand(unit string) string { return "cssc service restart " + quotedName(unit) }
+func RestartCommand(unit string) string { return advice.RestartService + quotedName(unit) }
 
 func quotedName(unit string) string {
 	if short := strings.TrimSuffix(unit, ".service"); !strings.Contains(short, ".") {

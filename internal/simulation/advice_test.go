@@ -9,7 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
-// checkAdviceWasTyped requires a step for each command of the table of advice, unless its list gives a reason.
+// checkAdviceWasTyped requires a step for each command of the table of advice, unless its list says that it changes nothing.
 func checkAdviceWasTyped(t *testing.T, steps []history.Step) {
 	t.Helper()
 	list, err := os.ReadFile("../advice/testdata/commands.txt")
@@ -17,15 +17,16 @@ func checkAdviceWasTyped(t *testing.T, steps []history.Step) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(list)) {
-		command, _, hasReason := strings.Cut(strings.TrimSpace(line), "  ")
+		command, changesNothing := strings.CutSuffix(strings.TrimSpace(line), "  changes nothing")
+		command = strings.TrimSpace(command)
 		isTyped := slices.ContainsFunc(steps, func(step history.Step) bool { return commandLine(step) == command })
-		if strings.HasPrefix(command, "cssc") && isTyped == hasReason {
+		if strings.HasPrefix(command, "cssc") && isTyped == changesNothing {
 			t.Errorf("%q: typed with success is %t; correct the list, or add a step to a history testdata/fixed/advice-*", line, isTyped)
 		}
 	}
 }
 
-// commandLine returns the command of a step with its flags in alphabetical order, and without operands.
+// commandLine returns the command of a step with its flags in the order of the table, and without operands.
 func commandLine(step history.Step) string {
 	words := []string{"cssc", strings.Replace(step.Kind, "-", " ", 1)}
 	switch step.Kind {
@@ -35,8 +36,10 @@ func commandLine(step history.Step) string {
 		words = append(words, step.Words[0])
 	case "edit":
 		words[1] = "reload"
+	case "shutdown-all":
+		words[1] = "shutdown --all"
 	}
-	for _, flag := range []string{"accept-data-loss", "fenced", "for", "force", "noboot", "to"} {
+	for flag := range strings.FieldsSeq("accept-data-loss back fenced for force noboot role level start-period to witness") {
 		if step.Has(flag) || step.Option(flag) != "" {
 			words = append(words, "--"+flag)
 		}

@@ -24,7 +24,11 @@ func commands() map[string]func(shell, context.Context) error {
 		"voter-forget": shell.voterForget, "keys-rotate": shell.rotateKeys,
 		"service-restart": shell.startService, "service-start": shell.startService, "service-stop": shell.stopService,
 		"apply": shell.apply, "edit": shell.edit, "node-add": shell.addNode, "node-remove": shell.removeNode, "join": shell.join,
-		"migrate": shell.migrate,
+		"migrate": shell.migrate, "attach": shell.attach, "detach": shell.detach, "address-add": shell.addAddress,
+		"service-add": shell.addService, "service-remove": shell.removeService,
+		"witness-add": shell.putWitness, "witness-replace": shell.putWitness, "witness-remove": shell.removeWitness,
+		"config-rollback": shell.rollBack, "config-end-compat": shell.endCompat,
+		"insync-delete": shell.deleteSet, "checkpoint-delete": shell.deleteCheckpoint,
 	}
 }
 
@@ -231,6 +235,7 @@ func (s shell) voterForget(ctx context.Context) error {
 
 func (s shell) pause(ctx context.Context) error {
 	const slack = 15 * time.Second
+	s.step.Words = slices.Concat(s.step.Words, []string{"for=1h"}) // the default; the first one counts
 	before, length := s.pausedUntil, s.step.Duration("for")
 	end := max(before, s.world.now()+length+slack)
 	s.pausedUntil = end

@@ -90,7 +90,11 @@ func (s shell) addNode(ctx context.Context) error {
 	m := s.world.machine(string(s.named("node")))
 	nodes := append(s.process.settings().Nodes(), m.name)
 	slices.Sort(nodes)
-	err := s.applyChanges(ctx, "nodes="+strings.Join(slices.Compact(nodes), ","))
+	changes := []string{"nodes=" + strings.Join(slices.Compact(nodes), ",")}
+	if s.step.Has("witness") {
+		changes = append(changes, "witness="+m.name)
+	}
+	err := s.applyChanges(ctx, changes...)
 	if err == nil && s.step.Has("join") {
 		m.powerOn()
 		s.joinAfterBoot(m)

@@ -9,13 +9,18 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
 )
 
-// configDir is where the loader looks for further files. It does not exist.
-const configDir = "/nonexistent/cssc"
+// The loader looks for further files in configDir, which does not exist, or in upgradedDir, which has the compat file of an upgrade.
+const (
+	configDir   = "/nonexistent/cssc"
+	upgradedDir = "testdata/upgraded"
+)
 
-// etcFiles is /etc/cssc.
+// etcFiles is /etc/cssc, and the links of systemd.
 type etcFiles struct {
 	text     string
 	settings history.Settings
@@ -24,6 +29,11 @@ type etcFiles struct {
 	keptEdits []string
 	// startsOldTool reports that the old tool is enabled.
 	startsOldTool bool
+	// attached has the target of each unit that "cssc attach" has linked.
+	attached map[string]levels.Target
+	// isCompatRemoved reports that the agent has removed the file of the setting upgraded.
+	isCompatRemoved bool
+	compatMark      string
 }
 
 // writeConfig replaces cssc.toml. It adds a missing [local], which stands for the name of the host.
@@ -37,12 +47,17 @@ func (m *machine) writeConfig(text string) {
 
 // parse runs the real loader.
 func (m *machine) parse(text string) (config.Config, error) {
-	if c, known := m.parsed[text]; known {
+	dir := configDir
+	if m.world.judge.initial.Has("upgraded") && !m.etc.isCompatRemoved {
+		dir = upgradedDir
+	}
+	key := [2]string{dir, text}
+	if c, known := m.parsed[key]; known {
 		return c, nil
 	}
-	c, err := config.Check(configDir, text)
+	c, err := config.Check(dir, text)
 	if err == nil {
-		m.parsed[text] = c
+		m.parsed[key] = c
 	}
 
 	return c, err
@@ -76,13 +91,10 @@ func (f filesPort) HasNewKeys(string) (bool, error) {
 
 func (f filesPort) Read() (string, error) { return read(f.p, func() string { return f.p.etc.text }) }
 
-// A simulated node has no permissions and no compat files, and it has its addresses and what its resources need.
+// A simulated node has no permissions, and it has its addresses and what its resources need.
 func (filesPort) CheckReplace(string) error                                { return nil }
 func (filesPort) Mode() fs.FileMode                                        { return 0 }
 func (filesPort) Restrict(fs.FileMode) error                               { return nil }
-func (filesPort) WriteCompat(compatfiles.Texts) error                      { return nil }
-func (filesPort) CompatMark() string                                       { return "" }
-func (filesPort) SetCompatMark(string) error                               { return nil }
 func (filesPort) MissingAddresses(context.Context, config.Config) []string { return nil }
 
 func (filesPort) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
@@ -105,4 +117,26 @@ func (f filesPort) KeptEdits() []string {
 	paths, _ := read(f.p, func() []string { return f.p.etc.keptEdits })
 
 	return paths
+}
+
+func (f filesPort) WriteCompat(texts compatfiles.Texts) error {
+	return f.p.do(func() error {
+		f.p.etc.isCompatRemoved = texts[names.Compat04Name] == ""
+
+		return nil
+	})
+}
+
+func (f filesPort) CompatMark() string {
+	id, _ := read(f.p, func() string { return f.p.etc.compatMark })
+
+	return id
+}
+
+func (f filesPort) SetCompatMark(id string) error {
+	return f.p.do(func() error {
+		f.p.etc.compatMark = id
+
+		return nil
+	})
 }

@@ -29,8 +29,8 @@ type machine struct {
 	etc    etcFiles
 	state  stateDisk
 	faults map[fault]time.Duration
-	// parsed caches the loader by text.
-	parsed map[string]config.Config
+	// parsed caches the loader by directory and text.
+	parsed map[[2]string]config.Config
 	// writes is the number of acknowledged writes in the copy of the database.
 	writes int
 
@@ -80,7 +80,7 @@ type system struct {
 func newMachine(w *world, index int) *machine {
 	return &machine{
 		world: w, index: index, name: fmt.Sprintf("n%d", index+1), skew: time.Duration(index*index+index+1) * 1013,
-		faults: map[fault]time.Duration{}, parsed: map[string]config.Config{},
+		faults: map[fault]time.Duration{}, parsed: map[[2]string]config.Config{},
 	}
 }
 

@@ -64,6 +64,10 @@ func (s shell) migrate(ctx context.Context) error {
 		case migration.Moved:
 			return nil
 		case migration.Undone, migration.Stuck:
+			if outcome == migration.Undone && s.step.Has("back") { // the nodes have not moved, which is what it has asked for
+				s.typed = append(s.typed, s.step)
+			}
+
 			return fmt.Errorf("%w: outcome %d", errNotMoved, outcome)
 		}
 		s.world.judge.noteStep()

@@ -99,6 +99,9 @@ func (d *systemd) addMembers(c *config.Config) {
 			add(service.Target, service.Unit)
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(d.system.etc.attached)) {
+		add(d.system.etc.attached[name], name)
+	}
 	for _, address := range c.Addresses {
 		unit := address.Unit()
 		if d.addresses[unit] = append(d.addresses[unit], address.IP.Addr().String()); len(d.addresses[unit]) > 1 {

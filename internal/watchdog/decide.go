@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // Lease is what the guard knows of this node's lease.
@@ -84,7 +86,7 @@ func admit(s State, seen Observation, r Request) (mayChange bool, err error) {
 	case r.Term != 0 && (seen.Lease != LeaseValid || seen.Term != r.Term):
 		return false, fmt.Errorf("this node has no lease for term %d", r.Term)
 	case s.Term == unknownTerm:
-		return false, fmt.Errorf("%s is armed, but its settings were removed from /run/cssc; hand the role over: cssc switchover", s.Device)
+		return false, fmt.Errorf(advice.WatchdogSettingsLost, s.Device)
 	case s.Term != 0:
 		return r.Term != 0 && r.Term != s.Term, nil
 	default:

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -96,8 +97,7 @@ func (c *Client) Answer(ctx context.Context, request port.PeerRequest) []byte {
 		return EncodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemUnknownRequest, text)))
 	}
 	if request.Outside && c.options.Config().ClusterOfOne() && !method.access.isOpenAlone {
-		return EncodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemNotListed,
-			"its node table has no other node; run there: cssc node add NODE=ADDRESS; then join again")))
+		return EncodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemNotListed, advice.NoOtherNode)))
 	}
 	if err := c.Permit(received, request.Outside, c.options.Config().Security); err != nil {
 		return EncodeResponse(nil, err)

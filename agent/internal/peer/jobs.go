@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -112,8 +113,7 @@ func runJob[A any](ctx context.Context, c *Client, node levels.NodeID, request [
 		case err != nil && ctx.Err() != nil && isSlow:
 			return none, fmt.Errorf("%w: %s answers, but has not finished in time; look at its load", levels.ErrTryAgain, node)
 		case errors.Is(err, context.DeadlineExceeded), errors.Is(err, levels.ErrUnreachable):
-			return none, fmt.Errorf("%w: %s does not answer; see: cssc explain %s; if it is off, wait until \"cssc node list\" shows it as silent",
-				levels.ErrTryAgain, node, node)
+			return none, fmt.Errorf(advice.PeerSilent, levels.ErrTryAgain, node, node)
 		case err != nil:
 			return none, err
 		}

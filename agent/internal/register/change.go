@@ -138,13 +138,12 @@ func WriteError(err error) error {
 func ExchangeError(last error, isInDoubt bool) error {
 	switch {
 	case isInDoubt:
-		return fmt.Errorf("%w: %w: %s; check the result with \"cssc status\" before you repeat the command",
-			levels.ErrTryAgain, agreed.ErrUnknownOutcome, last.Error())
+		return fmt.Errorf(advice.ChangeInDoubt, levels.ErrTryAgain, agreed.ErrUnknownOutcome, last.Error())
 	case errors.Is(last, ErrOldNodes), errors.Is(last, ErrCannotSave), errors.Is(last, errNeedsBoth):
 		return fmt.Errorf("%w: %w", levels.ErrRefused, last)
 	case errors.Is(last, errNoQuorum):
-		return fmt.Errorf("%w: %w; see: cssc explain", levels.ErrRefused, last)
+		return fmt.Errorf(advice.ChangeWithoutQuorum, levels.ErrRefused, last)
 	}
 
-	return fmt.Errorf("%w: nothing was changed: %s; see: cssc status", levels.ErrTryAgain, last.Error())
+	return fmt.Errorf(advice.NothingChanged, levels.ErrTryAgain, last.Error())
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -174,7 +175,7 @@ func (r *Roster) CheckPresence(ctx context.Context, name levels.NodeID) error {
 		return err
 	}
 	if node := c.Find(name); node.Witness {
-		return fmt.Errorf("%w: %s is a cssc-witness, which has no agent; see: cssc explain %[2]s", levels.ErrRefused, name)
+		return fmt.Errorf(advice.WitnessHasNoAgent, levels.ErrRefused, name)
 	} else if !node.MayAnswer() {
 		return fmt.Errorf("%w: %s", levels.ErrUnreachable, node.Shown.Why)
 	}

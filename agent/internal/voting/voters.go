@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -139,7 +140,7 @@ func (e *Election) RefuseInPause(ctx context.Context) error {
 		return e.Machine.IsPaused()
 	})
 	if isPaused {
-		return fmt.Errorf("%w: the voters do not change while the cluster is paused; first run: cssc resume", levels.ErrRefused)
+		return fmt.Errorf(advice.VotersInPause, levels.ErrRefused)
 	}
 
 	return err

@@ -150,7 +150,15 @@ func commandKinds() []kind {
 	}
 }
 
-// Kinds returns the names of all kinds of steps.
+// Remedies returns the commands that no seed draws. Kept histories give them, because the table of advice names them.
+func Remedies() []string {
+	return []string{
+		"attach", "detach", "address-add", "service-add", "service-remove", "witness-add", "witness-replace", "witness-remove",
+		"config-rollback", "config-end-compat", "insync-delete", "checkpoint-delete",
+	}
+}
+
+// Kinds returns the names of all kinds of steps that seeds draw.
 func Kinds() []string {
 	names := []string{"settle", "restore", "migrate", "no-adapter", "stop-unit", "slow-save"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds()) {

@@ -92,8 +92,8 @@ func parseStep(words []string) (Step, error) {
 	if err != nil {
 		return Step{}, err
 	}
-	if len(words) < 2 || !slices.Contains(Kinds(), words[1]) {
-		return Step{}, fmt.Errorf("the delay must be followed by one of %v", Kinds())
+	if kinds := append(Kinds(), Remedies()...); len(words) < 2 || !slices.Contains(kinds, words[1]) {
+		return Step{}, fmt.Errorf("the delay must be followed by one of %v", kinds)
 	}
 	step := Step{After: after, Kind: words[1]}
 	if len(words) > 2 {

@@ -214,6 +214,9 @@ func (d *document) addServices() {
 	}
 	d.addSet("resource", "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = true")
 	d.addSet("web_check", "[[check]]\nname = \"web\"\nunit = \"web.service\"\nhttp = \"http://localhost/\"")
+	if d.settings.Has("web_check") {
+		d.addSet("start_period", `start_period = "$"`)
+	}
 	d.addSet("wrong_check", "[[check]]\nname = \"wrong\"\nunit = \"web.service\"\nhttp = \"http://localhost:81/\"")
 	d.addSet("node_check", "[[check]]\nname = \"space\"\ncommand = [\"/bin/true\"]")
 	switch d.settings["node_check"] {

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -212,7 +213,7 @@ func (r *applyRun) observe(ctx context.Context) (err error) {
 func (r *applyRun) checkHere(ctx context.Context) (err error) {
 	if listed := config.NodeNames(r.text); len(listed) > 0 && !r.Config().ClusterOfOne() {
 		if master := r.seen.Master; master != "" && !slices.Contains(listed, master) {
-			return fmt.Errorf("%w: the file does not list %s, which is the master; first run: cssc switchover", levels.ErrRefused, master)
+			return fmt.Errorf(advice.MasterUnlisted, levels.ErrRefused, master)
 		}
 		if !slices.Contains(listed, r.Self()) {
 			return fmt.Errorf("%w: the file does not list %s, which is this node; run the command on one of: %s",

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -121,8 +122,7 @@ func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err err
 	case node == r.Self():
 		err = problems.Wrap(err, string(node))
 	case peer.IsUnknownRequest(err):
-		err = fmt.Errorf("%w: %s runs an older release, which cannot take the file: upgrade it first, "+
-			"or copy the file to every node and run there: cssc reload", levels.ErrRefused, node)
+		err = fmt.Errorf(advice.TooOldForFile, levels.ErrRefused, node)
 	case err == nil && len(differing) > 0:
 		err = fmt.Errorf("%w: %s would have another %s: make conf.d and compat.toml in /etc/cssc the same there",
 			levels.ErrRefused, node, strings.Join(differing, ", "))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -34,8 +35,7 @@ func (r *applyRun) checkNetworks() error {
 		for _, network := range to.Networks {
 			for _, from := range network.Silent {
 				if sender := diagnose.FindNode(r.seen.Nodes, from); sharesOnlySilentNetworks(&r.next, &sender, to) {
-					return fmt.Errorf("%w: the file removes the only network that carries messages from %s to %s; "+
-						"first repair network %d, see: cssc doctor", levels.ErrRefused, from, to.Node, network.Network)
+					return fmt.Errorf(advice.LastNetworkRemoved, levels.ErrRefused, from, to.Node, network.Network)
 				}
 			}
 		}

@@ -23,14 +23,13 @@ func (r *applyRun) checkIdle(state *agreed.State) error {
 		return nil
 	}
 
-	return fmt.Errorf("%w: %s on %s; wait for its end, see: cssc status", levels.ErrOperationInProgress, operation.Kind, operation.Owner)
+	return fmt.Errorf(advice.AwaitOperation, levels.ErrOperationInProgress, operation.Kind, operation.Owner)
 }
 
 // sortNodes finds out what the file changes for each node.
 func (r *applyRun) sortNodes() error {
 	if len(r.next.Nodes) == 0 && len(r.now.Nodes) > 1 {
-		return fmt.Errorf("%w: the file lists no node, and the cluster has %d; to leave a cluster, run: cssc shutdown --noboot",
-			levels.ErrRefused, len(r.now.Nodes))
+		return fmt.Errorf(advice.FileWithoutNodes, levels.ErrRefused, len(r.now.Nodes))
 	}
 	r.members = []levels.NodeID{r.Self()}
 	for i := range r.cluster.Nodes {
@@ -40,8 +39,7 @@ func (r *applyRun) sortNodes() error {
 		case !listed && view.Answers() && r.asked.DryRun:
 			r.running = append(r.running, view.Node)
 		case !listed && view.Answers():
-			return fmt.Errorf("%w: the file does not list %s, which runs: stop its services first: cssc shutdown %s --noboot",
-				levels.ErrRefused, view.Node, view.Node)
+			return fmt.Errorf(advice.UnlistedNodeRuns, levels.ErrRefused, view.Node, view.Node)
 		case !listed:
 			r.removed = append(r.removed, view.Node)
 		case view.Answers():
@@ -88,7 +86,7 @@ func (r *applyRun) checkPausedMaster() error {
 	case !r.cluster.Find(pause.Master).Answers():
 		return fmt.Errorf(advice.ApplyWithoutPausedMaster, levels.ErrRefused, pause.Master)
 	case r.cluster.Election.Master == "":
-		return fmt.Errorf("%w: the cluster is paused, and %s is not its master now; see: cssc explain %[2]s", levels.ErrRefused, pause.Master)
+		return fmt.Errorf(advice.PausedWithoutMaster, levels.ErrRefused, pause.Master)
 	}
 
 	return nil

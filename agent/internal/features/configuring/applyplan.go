@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/membership"
@@ -80,7 +81,7 @@ func (r *applyRun) memberSteps() (plan []string) {
 		plan = append(plan, problems.Names(gone)+": loses its vote and is no member any more")
 	}
 	if len(r.added) > 0 {
-		plan = append(plan, problems.Names(r.added)+": joins with the command that cssc token prints")
+		plan = append(plan, problems.Names(r.added)+": joins with the command that "+advice.Token+" prints")
 	}
 
 	return append(plan, r.voterSteps()...)

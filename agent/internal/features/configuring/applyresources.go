@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -81,7 +82,7 @@ func (f *Feature) validateOn(ctx context.Context, node levels.NodeID, file []byt
 const notValidatedPrefix = "resources not validated: "
 
 func notValidated(why string) string {
-	return notValidatedPrefix + why + "; after the apply, run there: cssc verify"
+	return notValidatedPrefix + why + advice.VerifyAfterApply
 }
 
 // handleValidate checks the resources of a file on this node.

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -146,7 +147,7 @@ func (c *serviceChange) effect(status *levels.Status) serviceEffect {
 		effect.Warnings = append(effect.Warnings, c.adapterWarnings(status)...)
 	} else if len(c.Attached) > 0 && !c.isStopped {
 		effect.Warnings = append(effect.Warnings,
-			fmt.Sprintf("it stays attached to %s; to end that, run: cssc detach %s", c.Attached[0], shell.Quote(c.Unit)))
+			fmt.Sprintf(advice.StaysAttached, c.Attached[0], shell.Quote(c.Unit)))
 	}
 
 	return effect

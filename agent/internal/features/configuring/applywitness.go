@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -16,11 +17,11 @@ func (r *applyRun) checkWitness() error {
 	isNode := func(name levels.NodeID) bool { return r.cluster.Find(name).Node != "" && !r.cluster.Find(name).Witness }
 	switch {
 	case active.Name != "" && slices.Contains(r.added, active.Name):
-		return fmt.Errorf("%w: %s is the name of the witness; first run: cssc witness remove", levels.ErrRefused, active.Name)
+		return fmt.Errorf(advice.NameOfWitness, levels.ErrRefused, active.Name)
 	case next.Name == "" || next.Name == active.Name && next.ID == active.ID && next.Address == active.Address:
 		return nil
 	case isNode(next.Name):
-		return fmt.Errorf("%w: %s is the name of a node; first run: cssc node remove %[2]s", levels.ErrRefused, next.Name)
+		return fmt.Errorf(advice.NameOfNode, levels.ErrRefused, next.Name)
 	}
 	isOld := func(node levels.NodeView) bool {
 		return knowsNoWitness(node.Version, r.Version) && !slices.Contains(r.removed, node.Node)
@@ -33,8 +34,7 @@ func (r *applyRun) checkWitness() error {
 	if active.Name != "" && 2*left <= all {
 		absent := diagnose.NodeNames(r.seen.Nodes, func(node levels.NodeView) bool { return node.Vote && !node.Alive && !node.Witness })
 
-		return fmt.Errorf("%w: the master needs the vote of the witness %s while %s cannot be reached; first start that, "+
-			"or run: cssc witness remove --force", levels.ErrRefused, active.Name, problems.Names(absent))
+		return fmt.Errorf(advice.WitnessNeeded, levels.ErrRefused, active.Name, problems.Names(absent))
 	}
 
 	return nil

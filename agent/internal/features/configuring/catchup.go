@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/peerwire"
@@ -213,8 +214,7 @@ func checkJoiner(status *levels.Status, joiner levels.NodeID, outdatedBy electio
 		return fmt.Errorf("%w: the cluster has continued without %s, and has other keys; join with the token of %s",
 			levels.ErrRefused, status.Node, outdatedBy)
 	case at < 0:
-		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(
-			"no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again",
+		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(advice.JoinerUnlisted,
 			string(joiner), shell.Quote(string(joiner)))))
 	case status.Nodes[at].Alive && !status.Nodes[at].OtherCluster:
 		return fmt.Errorf("%w: a machine that is called %s is a member already; "+

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -34,7 +35,7 @@ func refuseOldApply(_ context.Context, from levels.NodeID, _ json.RawMessage) (s
 }
 
 func upgradeFirst(nodes string) error {
-	return fmt.Errorf("%w: %w, or copy the file to every node and run there: cssc reload", levels.ErrRefused, register.OldNodesError(nodes))
+	return fmt.Errorf(advice.UpgradeOrCopy, levels.ErrRefused, register.OldNodesError(nodes))
 }
 
 func (r *applyRun) removeOldNodes(ctx context.Context, old []levels.NodeID) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -68,8 +69,7 @@ func (f *Feature) loadedCompat(ctx context.Context, nodes []levels.NodeID) (file
 			return nil, nil, result.Err
 		case len(result.Answer.Files) == 0:
 		case result.Answer.IsForbidden:
-			return nil, nil, fmt.Errorf("%w: remote_operations of %s lacks \"apply\"; delete %s/compat*.toml on every node, and run there: "+
-				"cssc reload", levels.ErrRefused, result.Node, names.ConfigDir)
+			return nil, nil, fmt.Errorf(advice.CompatForbidden, levels.ErrRefused, result.Node, names.ConfigDir)
 		default:
 			maps.Copy(files, result.Answer.Files)
 			holders = append(holders, result.Node)
@@ -84,8 +84,7 @@ func (f *Feature) awaitCompatEnded(ctx context.Context, nodes []levels.NodeID) e
 	defer cancel()
 	for len(nodes) > 0 {
 		if !tasks.Sleep(ctx, settleInterval) {
-			return fmt.Errorf("%w: the cluster has agreed, but the files are still loaded on %s; to see why, run there: cssc status",
-				levels.ErrTryAgain, problems.Names(slices.Sorted(slices.Values(nodes))))
+			return fmt.Errorf(advice.CompatStillLoaded, levels.ErrTryAgain, problems.Names(slices.Sorted(slices.Values(nodes))))
 		}
 		if _, holders, err := f.loadedCompat(ctx, nodes); err == nil {
 			nodes = holders

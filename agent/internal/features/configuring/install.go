@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -73,8 +74,7 @@ func (f *Feature) checkKeys(now, next *config.Config) error {
 	case now.ClusterOfOne() || next.ClusterOfOne():
 		return nil
 	case (now.Security.Keyring == "") != (path == ""):
-		return fmt.Errorf("%w: the file turns encryption on or off, which would split the cluster; "+
-			"run \"cssc shutdown --all --noboot\", put the file on every node, and run there: cssc reload; cssc start", levels.ErrRefused)
+		return fmt.Errorf(advice.EncryptionChanges, levels.ErrRefused)
 	case path == "":
 		return nil
 	}
@@ -83,8 +83,7 @@ func (f *Feature) checkKeys(now, next *config.Config) error {
 	case err != nil:
 		return fmt.Errorf("%w: %s", levels.ErrInvalid, err.Error())
 	case differs:
-		return fmt.Errorf("%w: %s has other keys than the cluster uses, which would split it; put the keys in use into that file; "+
-			"to change the keys: cssc keys rotate", levels.ErrRefused, path)
+		return fmt.Errorf(advice.KeyringDiffers, levels.ErrRefused, path)
 	}
 
 	return nil

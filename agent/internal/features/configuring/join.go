@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -59,7 +60,7 @@ func (f *Feature) checkSameCluster(ctx context.Context, request levels.JoinReque
 }
 
 func leaveHint(request levels.JoinRequest) string {
-	return "to stop its services and leave that cluster: cssc join " + shell.Quote(request.Address) + " --force"
+	return fmt.Sprintf(advice.LeaveAndJoin, shell.Quote(request.Address))
 }
 
 // joinAgain takes the newer configuration of this node's own cluster.
@@ -72,8 +73,7 @@ func (f *Feature) joinAgain(ctx context.Context, request levels.JoinRequest, see
 	case answer.Cluster != own.Cluster:
 		return nil, fmt.Errorf("%w: this node belongs to a cluster with the voters %s; %s", levels.ErrRefused, seen.Record, leaveHint(request))
 	case len(answer.File) == 0:
-		return nil, fmt.Errorf("%w: this node already belongs to that cluster, and %s has no newer configuration; see: cssc explain",
-			levels.ErrRefused, request.Address)
+		return nil, fmt.Errorf(advice.JoinedAlready, levels.ErrRefused, request.Address)
 	}
 	next, err := f.checkFile(ctx, string(answer.File))
 	if err != nil {
@@ -101,7 +101,7 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	case err != nil:
 		return nil, fmt.Errorf("the file of that cluster: %w", err)
 	case next.ClusterOfOne():
-		return nil, fmt.Errorf("%w: that node is alone; list this one in its file and run \"cssc apply FILE\" there", levels.ErrRefused)
+		return nil, fmt.Errorf(advice.JoinTargetAlone, levels.ErrRefused)
 	case next.Hash != answer.Hash:
 		return nil, fmt.Errorf("%w: the settings differ although the file is the same: make /etc/cssc/conf.d and compat.toml as they are there",
 			levels.ErrRefused)
@@ -117,7 +117,7 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	case request.DryRun:
 		return steps, nil
 	case isServing:
-		return nil, fmt.Errorf("%w: its services run as those of a cluster of one; stop them first: cssc shutdown --noboot", levels.ErrRefused)
+		return nil, fmt.Errorf(advice.JoinerServes, levels.ErrRefused)
 	}
 	var refused error
 	forget := voting.ForgetRequest()

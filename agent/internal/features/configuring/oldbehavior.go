@@ -154,7 +154,7 @@ func (f *Feature) installCompat(ctx context.Context, wanted agreed.Compat) error
 	case !c.Security.RemoteApply:
 		return peer.ErrApplyForbidden
 	case onDisk != "" && onDisk != c.Digest: // the reload would load an edit that nobody has asked for
-		return fmt.Errorf("%w: %s has an edit that is not loaded; undo it, or run: cssc reload", levels.ErrTryAgain, names.ConfigDir)
+		return fmt.Errorf(advice.EditNotLoaded, levels.ErrTryAgain, names.ConfigDir)
 	default:
 		err := f.ports.Files.WriteCompat(compatfiles.Complete(wanted.Files))
 		if err == nil {

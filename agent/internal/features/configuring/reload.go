@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -73,8 +74,7 @@ func (f *Feature) reload(ctx context.Context) (restarts bool, err error) {
 	status := f.Status()
 	isMember := !f.Config().ClusterOfOne() && status != nil && !status.State.HasLeft()
 	if err == nil && len(next.Nodes) == 0 && isMember {
-		err = errors.New("cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, " +
-			"see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot")
+		err = errors.New(advice.MemberWithoutFile)
 	}
 	newKeys := false
 	if files := f.ports.Files; err == nil && files != nil && !next.ClusterOfOne() && next.Security.Keyring != "" {

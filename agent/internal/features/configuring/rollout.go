@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -230,7 +231,7 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 	default:
 		answer.State = levels.RolloutActive
 		if answer.Digest != "" && answer.Generation == files.current.Generation && answer.Digest != files.current.Digest {
-			answer.Detail = "it has loaded an edited cssc.toml since; to make that the agreed one, run there: cssc apply /etc/cssc/cssc.toml"
+			answer.Detail = advice.EditedSince
 		}
 	}
 

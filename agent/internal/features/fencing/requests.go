@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -176,11 +177,11 @@ func (p *fencePart) refusal(request levels.FenceRequest, methods int) error {
 	case !p.hasDevice(request.Node):
 		return fmt.Errorf("%w: %s has no [[fence]] entry, see cssc.toml(5)", levels.ErrRefused, request.Node)
 	case methods == 0:
-		return fmt.Errorf("%w: %s has no method %d; to list its methods: cssc fence list", levels.ErrRefused, request.Node, request.Method)
+		return fmt.Errorf(advice.NoSuchMethod, levels.ErrRefused, request.Node, request.Method)
 	case !c.Levels.Eligible:
 		return fmt.Errorf("%w: this node takes no role, so it fences no node; run the command on one that does", levels.ErrRefused)
 	case len(p.running) > 0:
-		return fmt.Errorf("%w: this node is switching a node already; see: cssc fence history", levels.ErrOperationInProgress)
+		return fmt.Errorf(advice.SwitchingAlready, levels.ErrOperationInProgress)
 	default:
 		return nil
 	}
@@ -195,19 +196,17 @@ func (p *fencePart) testObstacle(target levels.NodeID, nodes []levels.NodeView) 
 	reachable, all := levels.CountVotes(nodes)
 	switch node := &nodes[i]; {
 	case p.Election.Machine.IsPaused():
-		return fmt.Errorf("%w: %w; to end the pause: cssc resume", levels.ErrRefused, ErrPaused)
+		return fmt.Errorf(advice.TestInPause, levels.ErrRefused, ErrPaused)
 	case !node.Alive:
-		return fmt.Errorf("%w: %s does not answer, so the test would prove nothing; to switch it on: cssc fence on %[2]s",
-			levels.ErrRefused, target)
+		return fmt.Errorf(advice.TestOfSilentNode, levels.ErrRefused, target)
 	case node.Qualified && node.Eligible || node.Role.Leads():
-		return fmt.Errorf("%w: the test cuts the power of %s, so it must be locked; run: cssc lock %[2]s", levels.ErrRefused, target)
+		return fmt.Errorf(advice.TestNeedsLock, levels.ErrRefused, target)
 	case node.Version == "":
 		return fmt.Errorf("%w: the state of %s has not arrived yet", levels.ErrTryAgain, target)
 	case node.TroubleKind == levels.ProblemLeftoverUnits:
-		return fmt.Errorf("%w: %s still runs services of the master; to find the cause: cssc explain %[2]s", levels.ErrRefused, target)
+		return fmt.Errorf(advice.TestOfServingNode, levels.ErrRefused, target)
 	case 2*(reachable-node.Votes()) <= all:
-		return fmt.Errorf("%w: without %s the cluster has no quorum; first bring the other voters back, see: cssc node list",
-			levels.ErrRefused, target)
+		return fmt.Errorf(advice.TestLosesQuorum, levels.ErrRefused, target)
 	default:
 		return nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -93,7 +94,7 @@ func (f *Feature) changeKeys(ctx context.Context, keyring port.Keyring, request 
 	switch hasTakenEffect := command.IsEffective() || command.New != "" && command.Base.Active == command.New; {
 	case err == nil:
 	case hasTakenEffect && errors.Is(err, agreed.ErrKeysChanged):
-		return fmt.Errorf("%w on every node: %w; see its result with: cssc keys list", levels.ErrUnknownOutcome, agreed.ErrKeysChanged)
+		return fmt.Errorf(advice.KeysOvertaken, levels.ErrUnknownOutcome, agreed.ErrKeysChanged)
 	case hasTakenEffect: // a refusal would mean that nothing has changed
 		return fmt.Errorf("%w on every node: %s; %s", levels.ErrUnknownOutcome, err.Error(), keyAdvice(&command))
 	case isUnconfirmed:
@@ -109,9 +110,9 @@ func (f *Feature) changeKeys(ctx context.Context, keyring port.Keyring, request 
 func keyAdvice(command *agreed.KeyCommand) string {
 	switch {
 	case command.IsEffective():
-		return "those nodes delete the old keys as soon as they can; see: cssc keys list"
+		return advice.OldKeysRemain
 	case command.New != "" && command.Base.Active == command.New:
-		return "those nodes switch to the new key as soon as they can, and the old keys are accepted until then; see: cssc keys list"
+		return advice.NewKeyPending
 	}
 
 	return "the old key stays in use; start or repair those nodes, or remove them from the configuration, then repeat the command"
@@ -168,7 +169,7 @@ func (f *Feature) runKeyCommand(ctx context.Context, command *agreed.KeyCommand,
 		case isDone, errors.Is(err, agreed.ErrUnchanged):
 			return nil
 		case errors.Is(err, agreed.ErrKeysChanged):
-			return fmt.Errorf("%w: %w; see its result with: cssc keys list", levels.ErrRefused, err)
+			return fmt.Errorf(advice.KeysChangedFirst, levels.ErrRefused, err)
 		case err != nil && !errors.Is(err, errOvertaken):
 			return err
 		case err != nil:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -69,8 +70,7 @@ func (f *Feature) requireNoSilentHolder(ctx context.Context, tool migration.Tool
 		return err
 	}
 
-	return fmt.Errorf("%w: a node does not answer, and may still have the addresses; bring it back or switch it off, then run: "+
-		"cssc migrate %s --back", levels.ErrRefused, tool.Name)
+	return fmt.Errorf(advice.WayBackBlocked, levels.ErrRefused, tool.Name)
 }
 
 // begin saves what restore needs. A request can thus start only a service that this agent has seen running.

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
@@ -145,7 +146,7 @@ func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, 
 func (f *Feature) startClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
 	var given core.Response
 	if f.clusterOps.machine == nil {
-		given.Err = fmt.Errorf("%s: %w; see \"cssc shutdown\"", request.Kind, core.ErrNoCluster)
+		given.Err = fmt.Errorf(advice.NoClusterToOperate, request.Kind, core.ErrNoCluster)
 	} else if err := cmp.Or(f.checkUnpaused(request.Kind), f.checkLastSwitchover(now, next)); err != nil {
 		given.Err = fmt.Errorf("%s: %w", request.Kind, err)
 	} else {

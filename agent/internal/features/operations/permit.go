@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
@@ -44,8 +45,7 @@ func (f *Feature) acquirePermit(id clusterops.RequestID, request levels.Operatio
 			case errors.Is(err, register.ErrCannotSave) && request.Kind == levels.OperationSwitchover && f.othersCanElect():
 				f.beginWithoutRecord(id, "it has no permit: "+err.Error()) // it is the way to a master that can save
 			case errors.Is(err, levels.ErrUnknownOutcome) && !changesLock(request.Kind) && !clusterops.MayBeginWithoutPermit(request.Kind):
-				f.rejectRequest(id, fmt.Errorf("%v: %w: no majority of the voters has saved its permit, so nothing has begun; see: cssc status",
-					request.Kind, levels.ErrRefused))
+				f.rejectRequest(id, fmt.Errorf(advice.PermitUnsaved, request.Kind, levels.ErrRefused))
 			case errors.Is(err, levels.ErrOperationInProgress) || !clusterops.MayBeginWithoutPermit(request.Kind):
 				f.rejectRequest(id, fmt.Errorf("%v: %w", request.Kind, err))
 			default:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -93,7 +94,7 @@ func (f *Feature) requestRemote(
 
 		return answer, err
 	case errors.Is(err, context.DeadlineExceeded):
-		return answer, fmt.Errorf("%s on %s: it does not answer and may have begun; see: cssc status %s: %w", operation.Kind, node, node, err)
+		return answer, fmt.Errorf(advice.MayHaveBegun, operation.Kind, node, node, err)
 	default:
 		return answer, fmt.Errorf("%s on %s: nothing was asked of it: %w", operation.Kind, node, err)
 	}

@@ -176,7 +176,7 @@ func (f *Feature) awaitAnswers(ctx context.Context) (pauseFacts, error) {
 		}
 		if time.Now().After(end) || !tasks.Sleep(ctx, register.PollInterval) {
 			return facts, fmt.Errorf("%w: no majority of the voters answers, so the master would stop its services; the pause is unchanged; "+
-				"first start the other agents or repair the network; %s", levels.ErrRefused, cmp.Or(facts.wayOut, "see: cssc status"))
+				"first start the other agents or repair the network; %s", levels.ErrRefused, cmp.Or(facts.wayOut, advice.SeeStatus))
 		}
 	}
 }
@@ -252,7 +252,7 @@ func (facts *pauseFacts) checkMaster() error {
 	slices.Sort(old)
 	switch {
 	case facts.seen.Phase != election.PhaseLeading:
-		return fmt.Errorf("%w: there is no master whose role could stay; see: cssc explain", levels.ErrRefused)
+		return fmt.Errorf(advice.NoMasterToPause, levels.ErrRefused)
 	case len(old) > 0:
 		return fmt.Errorf("%w: %w", levels.ErrRefused, register.OldNodesError(problems.Names(slices.Compact(old))))
 	case facts.operation != "":

@@ -62,7 +62,7 @@ func (f *Feature) InSync(ctx context.Context, component string) ([]levels.NodeID
 		result = inSyncResult{members: state.InSync[component].Nodes()}
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("%w: a change of the cluster state is not confirmed yet; see: cssc status", levels.ErrTryAgain)
+		err = fmt.Errorf(advice.ChangeUnconfirmed, levels.ErrTryAgain)
 	}
 	if err = errors.Join(err, result.err); err != nil {
 		return nil, fmt.Errorf("read the in-sync set of %s: %w", component, err)
@@ -150,7 +150,7 @@ func (p *inSyncPart) checkAdded(change levels.InSyncChange) error {
 		id := election.NodeID(node)
 		switch at := slices.IndexFunc(table, func(n election.Node) bool { return n.ID == id }); {
 		case at < 0:
-			return fmt.Errorf("%w: %q; to list the nodes: cssc node list", levels.ErrNoSuchNode, node)
+			return fmt.Errorf(advice.UnknownSetMember, levels.ErrNoSuchNode, node)
 		case !table[at].Eligible:
 			return fmt.Errorf("%w: %s is not eligible by its configuration", levels.ErrInvalid, node)
 		case slices.ContainsFunc(peers, func(other election.PeerView) bool { return other.Node == id && other.Outdated }):

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -77,7 +78,7 @@ func (p *replicaPart) setOwn(component string, reports []levels.ReplicaReport) e
 	for _, report := range reports {
 		isNamed := func(node config.Node) bool { return node.Name == report.Node }
 		if report.Node != c.Levels.Node && !slices.ContainsFunc(c.Nodes, isNamed) {
-			return fmt.Errorf("report the replicas of %s: %w: %q; to list the nodes: cssc node list", component, levels.ErrNoSuchNode, report.Node)
+			return fmt.Errorf(advice.UnknownReplica, component, levels.ErrNoSuchNode, report.Node)
 		}
 	}
 	own := p.own()

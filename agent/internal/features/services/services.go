@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -103,7 +104,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 
 		return
 	case !isWanted:
-		reply <- fmt.Errorf("%w: %s does not run %.80q in its role; see: cssc service list", levels.ErrRefused, f.Self(), request.Unit)
+		reply <- fmt.Errorf(advice.UnitNotInRole, levels.ErrRefused, f.Self(), request.Unit)
 
 		return
 	case isRunning && !request.Restart:

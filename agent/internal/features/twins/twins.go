@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/vacancy"
 	"github.com/cssc-ha/cssc/levels"
@@ -76,7 +77,7 @@ func (f *feature) follow(now levels.Instant) {
 // configuration.
 func (f *feature) veto() string {
 	if len(f.Config().ProbedAddresses()) == 0 {
-		return "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"
+		return advice.NothingToProbe
 	}
 	for _, s := range f.Levels.Services() {
 		if s.Target.Group == levels.RoleMaster.String() && strings.HasSuffix(s.Unit, ".mount") {

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -76,7 +77,7 @@ func (f *Feature) MergeNode(ctx context.Context, request levels.MergeRequest) er
 	case isMoving:
 		return fmt.Errorf("%w: this node is moving to another cluster itself", levels.ErrOperationInProgress)
 	case seen.Master == "":
-		return fmt.Errorf("%w: the cluster of this node has no master; to find the cause: cssc explain", levels.ErrRefused)
+		return fmt.Errorf(advice.MergeWithoutMaster, levels.ErrRefused)
 	}
 	if err := f.Election.RefuseInPause(ctx); err != nil {
 		return err
@@ -108,7 +109,7 @@ func (f *Feature) handleMerge(ctx context.Context, from levels.NodeID, request m
 	case current != 0:
 		return none, fmt.Errorf("%w: it is moving to another cluster already", levels.ErrOperationInProgress)
 	case isPaused: // it could not forget its cluster
-		return none, fmt.Errorf("%w: its cluster is paused; first run on %s: cssc resume", levels.ErrRefused, f.Self())
+		return none, fmt.Errorf(advice.MergeInPause, levels.ErrRefused, f.Self())
 	}
 	_, _, err := f.Operations.Start(ctx, levels.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true, DryRun: request.DryRun, By: by,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 )
 
@@ -22,7 +23,7 @@ func oldBehavior(f Facts) []Result {
 	if len(keys) > 0 {
 		what = strings.ReplaceAll(strings.Trim(fmt.Sprint(keys), "[]"), " ", ", ")
 	}
-	end := "to end it on all nodes: " + compatfiles.EndCommand
+	end := "to end it on all nodes: " + advice.EndCompat
 	if f.Config.ok() && len(files) == 0 {
 		end = "to end it, remove [compat] from cssc.toml and run: cssc apply FILE"
 	}

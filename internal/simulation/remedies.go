@@ -1,0 +1,128 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// The commands of history.Remedies.
+
+// attach links a unit to a target on one node, and reloads systemd. The agent is not asked.
+func (s shell) attach(ctx context.Context) error {
+	role, err := levels.ParseRole(s.step.Option("role"))
+	if err != nil {
+		return err
+	}
+	target := levels.PlainTarget(role.String())
+	if word := s.step.Option("level"); word != "" {
+		level, err := levels.ParseLevel(word)
+		if err != nil {
+			return err
+		}
+		target = levels.RoleTarget(role, level)
+	}
+	attached := map[string]levels.Target{unitOf(s.step.Option("unit")): target}
+	maps.Copy(attached, s.process.etc.attached)
+	s.process.etc.attached = attached
+
+	return s.call(func() error { return unitsPort{s.process}.Reload(ctx) })
+}
+
+func (s shell) detach(ctx context.Context) error {
+	name := unitOf(s.step.Option("unit"))
+	if _, isAttached := s.process.etc.attached[name]; !isAttached {
+		return levels.ErrInvalid
+	}
+	delete(s.process.etc.attached, name)
+
+	return s.call(func() error { return unitsPort{s.process}.Reload(ctx) })
+}
+
+func (s shell) addAddress(ctx context.Context) error { return s.applyChanges(ctx, "address=yes") }
+
+// addService gives the check of web a start period.
+func (s shell) addService(ctx context.Context) error {
+	if !s.process.settings().Has("web_check") {
+		return levels.ErrInvalid
+	}
+
+	return s.applyChanges(ctx, "start_period="+s.step.Option("start-period"))
+}
+
+func (s shell) removeService(ctx context.Context) error {
+	return s.applyChanges(ctx, s.step.Option("unit")+"=")
+}
+
+// putWitness lists the witness under an ID that it has not had. Only "witness add" needs a cluster without one.
+func (s shell) putWitness(ctx context.Context) error {
+	if s.process.settings().Has("cssc_witness") != (s.step.Kind == "witness-replace") {
+		return levels.ErrInvalid
+	}
+
+	return s.applyChanges(ctx, fmt.Sprint("cssc_witness=", 100+s.edits))
+}
+
+func (s shell) removeWitness(ctx context.Context) error { return s.applyChanges(ctx, "cssc_witness=") }
+
+// rollBack applies the generation before the agreed one.
+func (s shell) rollBack(ctx context.Context) error {
+	var found levels.ConfigHistory
+	if err := s.call(func() (err error) {
+		found, err = s.process.agent.ConfigHistory(ctx)
+
+		return err
+	}); err != nil {
+		return err
+	}
+	if len(found.Entries) < 2 {
+		return levels.ErrInvalid
+	}
+	previous := s.numbered(history.SettingsOf(found.Entries[1].Text))
+	_, err := s.applySettings(ctx, previous, levels.ApplyRequest{Base: &found.Entries[0].Generation})
+
+	return err
+}
+
+// endCompat counts only if it has found a file to remove.
+func (s shell) endCompat(ctx context.Context) error {
+	return s.call(func() error {
+		plan, err := s.process.agent.EndCompat(ctx, requester, false)
+		if err == nil && len(plan) == 0 {
+			return levels.ErrInvalid
+		}
+
+		return err
+	})
+}
+
+func (s shell) deleteSet(ctx context.Context) error {
+	change := levels.InSyncChange{Verb: levels.InSyncDelete, Component: database, Term: s.process.run.term, By: requester}
+	err := s.call(func() error {
+		_, err := s.process.agent.ChangeInSync(ctx, change)
+
+		return err
+	})
+	if l := &s.world.judge.ledger; err == nil {
+		l.mayHaveSet, l.members = false, nil
+	}
+
+	return err
+}
+
+func (s shell) deleteCheckpoint(ctx context.Context) error {
+	term := s.process.run.term
+	err := s.call(func() error {
+		_, err := s.process.agent.SetCheckpoint(ctx, "web", term, nil)
+
+		return err
+	})
+	if !hadNoEffect(err) {
+		s.world.judge.ledger.savedCheckpoint = 0
+	}
+
+	return err
+}

@@ -95,10 +95,12 @@ func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { ret
 
 func (idleUnits) SetCompat(levels.Compat) {}
 
-func (idleUnits) Restart(context.Context, string) error                           { return nil }
-func (idleUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }
-func (idleUnits) Probe(context.Context, string, bool) (bool, string, error)       { return false, "", nil }
-func (idleUnits) StartedResources(context.Context, []string) ([]string, error)    { return nil, nil }
+func (idleUnits) Restart(context.Context, string) error                     { return nil }
+func (idleUnits) ReloadUnit(context.Context, string) (string, error)        { return "", nil }
+func (idleUnits) Probe(context.Context, string, bool) (bool, string, error) { return false, "", nil }
+
+func (idleUnits) StartedResources(context.Context, []string) ([]string, error) { return nil, nil }
+
 func (idleUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
 
 func (idleUnits) TypedUnstartable(context.Context, []string) ([]levels.Problem, error) {

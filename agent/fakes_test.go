@@ -154,8 +154,10 @@ func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list 
 
 func (*fakeUnits) SetCompat(levels.Compat) {}
 
-func (*fakeUnits) Restart(context.Context, string) error                           { return errors.ErrUnsupported }
-func (*fakeUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }
+func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsupported }
+
+func (*fakeUnits) ReloadUnit(context.Context, string) (string, error) { return "", nil }
+
 func (*fakeUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
 
 func (f *fakeUnits) Changed() <-chan struct{} { return f.changed }

@@ -26,7 +26,7 @@ func (f *fakeAgent) Pause(_ context.Context, asked levels.PauseRequest) (result 
 	return result, nil
 }
 
-func (f *fakeAgent) Resume(context.Context, string) (wasPaused bool, err error) { //nolint:unparam // for the interface
+func (f *fakeAgent) Resume(context.Context, string) (wasPaused bool, err error) {
 	f.change(func(status *levels.Status) { wasPaused, status.Pause = status.Pause != nil, nil })
 
 	return wasPaused, nil

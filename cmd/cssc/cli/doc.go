@@ -2,4 +2,3 @@
 // for a condition, [AskAll] the one way to ask several nodes, and the Print methods of App the one way to print. Errors carry an exit
 // status and hints, see [Fail].
 package cli
-

@@ -82,8 +82,10 @@ func ScenarioTrouble() *levels.Status {
 	status := ScenarioUp()
 	status.Master, status.Role, status.MasterReady, status.Quorate, status.Headless = "", levels.RoleSpare, false, false, true
 	status.NeedReload = true
-	status.Problems = []string{"the configuration files have changed; to load them: cssc reload",
-		"logind waits 5s, a shutdown may take 5m5s; set InhibitDelayMaxSec=305"}
+	status.Problems = []string{
+		"the configuration files have changed; to load them: cssc reload",
+		"logind waits 5s, a shutdown may take 5m5s; set InhibitDelayMaxSec=305",
+	}
 	status.LostTargets = []levels.Target{levels.SequenceTarget(levels.Position{Sequence: levels.Init, Level: 5})}
 	status.Nodes = ScenarioCluster().Nodes
 	status.Nodes[0].Role, status.Nodes[0].Self, status.Nodes[0].Heard = levels.RoleSpare, true, 0

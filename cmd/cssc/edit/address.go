@@ -294,8 +294,8 @@ func putInList(text *tomltext.Document, found []int, prefix netip.Prefix, wanted
 	if err := removeAddresses(text, found, prefix.Addr()); err != nil {
 		return err
 	}
-	if lists := findEntries(text, AddressArray, isWanted); len(lists) > 0 {
-		return text.Set(AddressArray, lists[0], listSetting(append(AddressesOf(text.Entries(AddressArray)[lists[0]]), prefix.String())))
+	if known := findEntries(text, AddressArray, isWanted); len(known) > 0 {
+		return text.Set(AddressArray, known[0], listSetting(append(AddressesOf(text.Entries(AddressArray)[known[0]]), prefix.String())))
 	}
 	fields := []tomltext.Field{listSetting([]string{prefix.String()})}
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {

@@ -159,8 +159,10 @@ func (a installer) join(ctx context.Context, agent *cli.Agent, status *levels.St
 	}
 	wasAlone := !diagnose.HasSeveralVoters(status)
 	if wasAlone && status.State != levels.StateDown {
-		if err := follow.Step(ctx, a.App, agent, dbusapi.OperationRequest{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot,
-			Reason: what}); err != nil {
+		if err := follow.Step(ctx, a.App, agent, dbusapi.OperationRequest{
+			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot,
+			Reason: what,
+		}); err != nil {
 			return err
 		}
 	}

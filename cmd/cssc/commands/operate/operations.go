@@ -13,8 +13,10 @@ import (
 
 func operationOffers(status *levels.Status) []cli.Completion {
 	return lists.Map(status.Operations, func(operation levels.OperationView) cli.Completion {
-		return cli.Completion{Word: cli.Decimal(operation.ID),
-			About: fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result)}
+		return cli.Completion{
+			Word:  cli.Decimal(operation.ID),
+			About: fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result),
+		}
 	})
 }
 

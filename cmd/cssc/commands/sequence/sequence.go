@@ -106,8 +106,10 @@ func completeHeld(a *cli.App) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		status := cli.AskBriefly(cmd.Context(), a.Status)
 		if status != nil && diagnose.IsHeld(status) {
-			return cli.CompleteFrom([]cli.Completion{{Word: status.Run.Sequence.String(),
-				About: fmt.Sprintf("held at level %s", status.Run.Level)}}, begun)
+			return cli.CompleteFrom([]cli.Completion{{
+				Word:  status.Run.Sequence.String(),
+				About: fmt.Sprintf("held at level %s", status.Run.Level),
+			}}, begun)
 		}
 
 		return cli.CompleteFixed(sequenceNames()...)(cmd, nil, begun)

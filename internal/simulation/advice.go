@@ -125,6 +125,7 @@ func (s *session) tryCommands() {
 		if off := list[i].switchOff; off != nil && off.system != nil {
 			j.noteFault()
 			off.powerOff()
+			fromRefusals = append(fromRefusals, list[i]) // the status that has named the next step is gone with its node
 			s.world.await(j.calmTime(), s.isDone)
 
 			continue

@@ -58,3 +58,11 @@ func (m *Machine) noteOverlap() {
 	}
 	m.vacancy.alone = Overlap{}
 }
+
+// isReleased reports whether a renewal is of a term that has ended, so that it needs no answer. The other node of a pair may have missed
+// all later terms, and gives its own up only for an answer: see mayBeFromDeafRival.
+func (m *Machine) isReleased(renewal Message) bool {
+	mayHaveMissedTerms := renewal.From == m.Twin() && renewal.Term < m.state.Record.Term
+
+	return renewal.Term <= m.released && !mayHaveMissedTerms
+}

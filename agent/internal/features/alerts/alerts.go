@@ -36,8 +36,7 @@ type feature struct {
 	*host.Host
 
 	runner Runner
-	// store can be nil.
-	store port.Store
+	store  port.Store
 
 	machines map[string]*alert.Machine
 	// seenStatus and seenConfig are the inputs of the last step, wake is the time of the next.

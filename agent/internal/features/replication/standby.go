@@ -20,7 +20,6 @@ import (
 type standbyPart struct {
 	*Feature
 
-	// store can be nil.
 	store   port.Store
 	reports map[string]store.Standby
 	// verdicts are those of the reports that count now.

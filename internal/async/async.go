@@ -18,11 +18,13 @@ func Sleep(ctx context.Context, pause time.Duration) bool {
 	}
 }
 
-// Offer sends a value unless the channel is full.
-func Offer[T any](to chan<- T, value T) {
+// Offer sends a value unless the channel is full, and reports whether it has.
+func Offer[T any](to chan<- T, value T) bool {
 	select {
 	case to <- value:
+		return true
 	default:
+		return false
 	}
 }
 

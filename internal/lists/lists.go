@@ -28,6 +28,29 @@ func Filter[T any](list []T, keep func(T) bool) []T {
 	return kept
 }
 
+// FilterMap converts the elements for which pick reports true. The result is nil if there are none.
+func FilterMap[From, To any](list []From, pick func(From) (To, bool)) []To {
+	var picked []To
+	for _, element := range list {
+		if converted, ok := pick(element); ok {
+			picked = append(picked, converted)
+		}
+	}
+
+	return picked
+}
+
+// Count returns the number of elements that match.
+func Count[T any](list []T, matches func(T) bool) (count int) {
+	for _, element := range list {
+		if matches(element) {
+			count++
+		}
+	}
+
+	return count
+}
+
 // Find returns the first element that matches, or the zero value and false.
 func Find[T any](list []T, matches func(T) bool) (found T, ok bool) {
 	if at := slices.IndexFunc(list, matches); at >= 0 {

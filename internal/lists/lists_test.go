@@ -17,6 +17,12 @@ func TestOperationsKeepTheOrderAndTheirArgument(t *testing.T) {
 	if got := lists.Filter(numbers, isEven); !slices.Equal(got, []int{4, 2}) {
 		t.Errorf("Filter = %v", got)
 	}
+	if got := lists.FilterMap(numbers, func(n int) (string, bool) { return strconv.Itoa(n), isEven(n) }); !slices.Equal(got, []string{"4", "2"}) {
+		t.Errorf("FilterMap = %v", got)
+	}
+	if got := lists.Count(numbers, isEven); got != 2 {
+		t.Errorf("Count = %v", got)
+	}
 	if got, ok := lists.Find(numbers, isEven); got != 4 || !ok {
 		t.Errorf("Find = %v, %v", got, ok)
 	}

@@ -53,8 +53,8 @@ type node struct {
 	// reported is the newest write that this process has reported as committed.
 	reported election.Stamp
 	releases int // number of releases without a successor
-	// removed are the nodes that an operator has removed through this node as master.
-	removed uint8
+	// removed are the nodes that an operator has removed through this node as master, declaredOff those that a statement here has named.
+	removed, declaredOff uint8
 	// off reports that the node has no power until its next start.
 	off bool
 
@@ -236,7 +236,7 @@ func (w *simulation) start(n *node) {
 	if n.machine.Lease().Term > n.mem.Record.Term { // it continues a mastership that could not be saved
 		n.founding = n.leads
 	}
-	n.leading, n.lost, n.planned, n.releasing, n.away, n.leaving, n.removed = false, false, false, false, 0, false, 0
+	n.leading, n.lost, n.planned, n.releasing, n.away, n.leaving, n.removed, n.declaredOff = false, false, false, false, 0, false, 0, 0
 	n.resumedAt, n.startedAt, n.openCampaign, n.qualified = w.t, w.t, 0, n.standing.Qualified
 	n.todo, n.inbox, n.paused, n.frozen, n.held, n.midway = n.todo[:0], n.inbox[:0], false, false, nil, midStepFault{}
 	w.noteStart(n, options)

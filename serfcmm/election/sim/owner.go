@@ -299,6 +299,9 @@ func (w *simulation) accepted(n *node, event election.Event) {
 	case election.FencingConfirmed:
 		w.rare.met(RareFenced)
 		w.noteStatement(n)
+		for _, id := range event.Nodes {
+			n.declaredOff |= 1 << w.index(id)
+		}
 		promises := &w.truth.voters[n.voter].promises
 		for i := range w.nodes {
 			if !n.founds && !slices.Contains(event.Nodes, w.nodes[i].id) {

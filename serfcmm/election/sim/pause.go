@@ -228,7 +228,8 @@ func (w *simulation) needsOtherVoters(master *node) bool {
 	record := &master.mem.Record
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		if isWanted := n.table.Vote && (master.listed&^master.removed)>>i&1 == 1 && !n.leaving && !n.left; isWanted != n.mayVote(record) {
+		isWanted := n.table.Vote && (master.listed&^master.removed)>>i&1 == 1 && !n.leaving && !n.left
+		if hasVote := n.mayVote(record); isWanted != hasVote || hasVote && master.declaredOff>>i&1 == 1 {
 			return true
 		}
 	}

@@ -52,14 +52,14 @@ func adviceRow(node ast.Node) (name, row string) {
 }
 
 // TestOnlyTheTableWordsAdvice allows no command in the messages of the agent and of its machines, and none that can destroy data in
-// any other message. The hints of agent/config stay beside the keys that they explain.
+// any other message.
 func TestOnlyTheTableWordsAdvice(t *testing.T) {
 	t.Parallel()
 	destructive := regexp.MustCompile(`cssc (failover|voter (reset|forget))|(^"|failover) *--(fenced|accept-data-loss)`)
 	anyCommand := regexp.MustCompile(`(^.|: |; |\\"|\()cssc [a-z]`)
-	// These are sentences about cssc, and the labels from which keys are derived.
-	noCommand := regexp.MustCompile(`cssc (still has|runs one|(election|outside|witness) 1|(key|notice|origin) ")`)
-	ofAgent := regexp.MustCompile(`^(agent|levels|serfcmm|internal)(/|$)`)
+	// These are sentences about cssc, the labels from which keys are derived, and the names to which package units adds the flags of a target.
+	noCommand := regexp.MustCompile(`cssc (still has|runs one|(election|outside|witness) 1|(key|notice|origin) "|apply keeps it)|^"cssc (attach|service add|address add) ("$|%s --role)`)
+	ofAgent := regexp.MustCompile(`^(agent|levels|serfcmm|internal|units|dbusapi|cmd/cssc-[a-z]+/[a-z]+)(/|$)`)
 	for _, s := range sources(t) {
 		isReader := strings.HasPrefix(s.folder, "integration") || matches("internal/simulation/...", s.folder) || s.String() == "levels/compat.go"
 		definesThem := matches("cmd/cssc/commands/...", s.folder) && (s.name == "failover.go" || s.name == "voter.go")
@@ -67,7 +67,7 @@ func TestOnlyTheTableWordsAdvice(t *testing.T) {
 			continue
 		}
 		forbidden := destructive
-		if ofAgent.MatchString(s.folder) && s.folder != "agent/config" {
+		if ofAgent.MatchString(s.folder) {
 			forbidden = regexp.MustCompile(destructive.String() + "|" + anyCommand.String())
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -109,12 +110,12 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 		return fmt.Errorf("%w: %s", levels.ErrInvalid, obstacle)
 	}
 	if states[name].unitFileState == "generated" {
-		return fmt.Errorf("%w: its unit file is generated; name %s in the WantedBy= of its source, or run: cssc service add %s",
+		return fmt.Errorf(advice.UnitGenerated,
 			levels.ErrInvalid, listed[1], shell.Quote(name))
 	}
 	for _, target := range listed[1:] {
 		if states[target].loadState != "loaded" {
-			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload",
+			return fmt.Errorf(advice.NoSuchTarget,
 				levels.ErrInvalid, target, names.ConfigFile)
 		}
 	}
@@ -212,7 +213,7 @@ func (a Attacher) Detach(ctx context.Context, text string) error {
 		return fmt.Errorf("detach %s: %w", name, err)
 	}
 	if t := activeListed(a.Root).open(a.Root, searchPath()); !removed && t.listedAt(t.canonical(name)) != nil {
-		return fmt.Errorf("detach %s: %w: a [[service]] attaches it on all nodes; run: cssc service remove %s",
+		return fmt.Errorf(advice.UnitListed,
 			name, levels.ErrInvalid, shell.Quote(name))
 	}
 	if !removed {

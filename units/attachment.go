@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -58,7 +59,7 @@ func (a Attacher) attachment(name string) attachment {
 // write replaces the drop-in of a unit.
 func (a Attacher) write(name string, content attachment) error {
 	var text strings.Builder
-	text.WriteString("# Made by cssc attach. To remove it and restore what [" + attachSection + "] lists, run: cssc detach " +
+	text.WriteString("# Made by cssc attach. To remove it and restore what [" + attachSection + "] lists, run: " + advice.Detach +
 		shell.Quote(name) + "\n[Install]\nWantedBy=\nRequiredBy=\n")
 	for _, target := range content.targets {
 		text.WriteString("WantedBy=" + target + "\n")
@@ -180,8 +181,7 @@ func (a Attacher) disabled() []Finding {
 			if target, own := ParseTargetUnit(text); own && !a.linked(name, text) {
 				out = append(out, Finding{
 					Kind: FindingDisabled, Unit: name,
-					Text: "it was attached to " + text + ", but was disabled since, so the level does not start it; run: " +
-						attachCommand(name, []levels.Target{target}) + ", or: cssc detach " + shell.Quote(name),
+					Text: fmt.Sprintf(advice.UnitDisabled, text, attachCommand(name, []levels.Target{target}), shell.Quote(name)),
 				})
 			}
 		}

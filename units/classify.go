@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -66,7 +67,7 @@ const noUnitFile = "it has no unit file; install it, or run: "
 func classifyLoad(s *state) (levels.Outcome, string) {
 	switch s.loadState {
 	case "not-found":
-		return levels.OutcomeSkipped, noUnitFile + "cssc detach " + shell.Quote(s.id)
+		return levels.OutcomeSkipped, noUnitFile + advice.Detach + shell.Quote(s.id)
 	case "masked":
 		return levels.OutcomeSkipped, "masked"
 	case "bad-setting", "error":

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -239,7 +240,7 @@ func (o *orderBuilder) findings() []Finding {
 	for _, name := range o.installed.Missing {
 		out = append(out, Finding{
 			Kind: FindingMissing, Unit: name,
-			Text: "a level wants it, but it has no unit file; install it, or run: cssc detach " + shell.Quote(name),
+			Text: fmt.Sprintf(advice.WantedWithoutFile, shell.Quote(name)),
 		})
 	}
 

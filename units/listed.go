@@ -1,11 +1,13 @@
 package units
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
@@ -176,7 +178,7 @@ func (t *tree) otherRoles(unit string) []string {
 	var out []string
 	for _, target := range t.attachedAt(unit) {
 		if len(listed) > 0 && !slices.ContainsFunc(listed, func(own levels.Target) bool { return roleWord(own) == roleWord(target) }) {
-			out = append(out, "it is also attached to "+target.String()+", which its [[service]] does not name; run: cssc detach "+shell.Quote(unit))
+			out = append(out, fmt.Sprintf(advice.AlsoAttached, target.String(), shell.Quote(unit)))
 		}
 	}
 

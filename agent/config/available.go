@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -51,6 +52,6 @@ func (r *reader) checkAvailable() {
 	case c.Mastership.RequireStopped:
 		refuse("allows two masters in a split network, which require_stopped forbids" + instead)
 	case len(c.ProbedAddresses()) == 0 && (len(c.Services) > 0 || len(c.Addresses) > 0):
-		refuse("needs an address of the master, not on lo, for which the other node can probe; add one: cssc address add ADDRESS/LENGTH")
+		refuse(advice.NoAddressToProbe)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -131,7 +132,7 @@ func (r *reader) checkCluster(nodes []Node) {
 	}
 	if r.config.Security.Keyring == "" && !r.config.Security.Insecure {
 		r.relation(r.nodes[nodes[1].Name], "security.keyring",
-			"missing; a cluster of more than one node needs a key, or security.insecure = true; create a key with: cssc keys generate")
+			advice.KeyMissing)
 	}
 }
 
@@ -147,7 +148,7 @@ func (r *reader) checkVoters(nodes []Node) {
 	case count == 2:
 		r.warn(r.nodes[voters[1].Name], "two voters cannot distinguish a failed node from a broken link: "+
 			"the master continues alone when the other is lost, and no node takes over from a lost master (two_node = \"hold\"); "+
-			"see two_node in cssc.toml(5), or add a third voter: cssc witness add NAME=ADDRESS")
+			advice.OrThirdVoter)
 	case count > election.MaxVoters:
 		r.warn(r.nodes[voters[election.MaxVoters].Name],
 			"%d nodes have vote = true, but at most %d can vote; set vote = false for the others", count, election.MaxVoters)

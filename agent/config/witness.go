@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -40,7 +41,7 @@ func (c Config) NodesAndWitness() []Node {
 
 // witness reads a [[witness]] entry.
 func (r *reader) witness(t *table) {
-	const create = "create the entry with: cssc witness add NAME=ADDRESS"
+	const create = advice.CreateWitness
 	var w Witness
 	for _, key := range []string{"name", "address", "id"} {
 		t.require(key, create)
@@ -74,7 +75,7 @@ func withWitnessPort(address string) string {
 }
 
 func (r *reader) checkWitness() {
-	const remove = "; to remove the witness: cssc witness remove"
+	const remove = advice.RemoveWitness
 	c := &r.config
 	switch _, isNode := r.nodes[c.Witness.Name]; {
 	case c.Witness.Name == "":

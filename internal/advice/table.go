@@ -349,3 +349,26 @@ const (
 	DowngradeInPause    = "the cluster is paused; end the pause: cssc resume"
 	DowngradeSet        = "%s has an in-sync set, without which any node could be promoted; stop that service, then see: cssc insync delete --help"
 )
+
+// Advice about the configuration and about units.
+const (
+	NoAddressToProbe  = "needs an address of the master, not on lo, for which the other node can probe; add one: cssc address add ADDRESS/LENGTH"
+	KeyMissing        = "missing; a cluster of more than one node needs a key, or security.insecure = true; create a key with: cssc keys generate"
+	OrThirdVoter      = "see two_node in cssc.toml(5), or add a third voter: cssc witness add NAME=ADDRESS"
+	CreateWitness     = "create the entry with: cssc witness add NAME=ADDRESS"
+	RemoveWitness     = "; to remove the witness: cssc witness remove"
+	UnitGenerated     = "%w: its unit file is generated; name %s in the WantedBy= of its source, or run: cssc service add %s"
+	NoSuchTarget      = "%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload"
+	UnitListed        = "detach %s: %w: a [[service]] attaches it on all nodes; run: cssc service remove %s"
+	UnitDisabled      = "it was attached to %s, but was disabled since, so the level does not start it; run: %s, or: cssc detach %s"
+	WantedWithoutFile = "a level wants it, but it has no unit file; install it, or run: cssc detach %s"
+	AlsoAttached      = "it is also attached to %s, which its [[service]] does not name; run: cssc detach %s"
+	Detach            = "cssc detach "
+)
+
+// Advice of the machine for PostgreSQL.
+const (
+	HandoverRefused  = "the standby on %s%s; the primary keeps running, see: cssc insync list"
+	DataIncomplete   = "this node has no complete data; restore them, or let another node take over: cssc insync list"
+	PrimaryOutOfSync = "this node is not in the in-sync set; see: cssc insync list; if the set is deleted: man cssc-postgresql"
+)

@@ -44,8 +44,11 @@ func (s shell) detach(ctx context.Context) error {
 
 func (s shell) addAddress(ctx context.Context) error { return s.applyChanges(ctx, "address=yes") }
 
-// addService gives the check of web a start period.
+// addService lists a unit for the master, or else gives the check of web a start period.
 func (s shell) addService(ctx context.Context) error {
+	if unit := s.step.Option("unit"); unit != "" {
+		return s.applyChanges(ctx, unit+"=master")
+	}
 	if !s.process.settings().Has("web_check") {
 		return levels.ErrInvalid
 	}

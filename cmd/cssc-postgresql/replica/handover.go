@@ -1,6 +1,11 @@
 package replica
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 const (
 	// handoverTimeout is how long a successor may need to replay the primary's log, or to confirm its last record, and the archiver to
@@ -37,7 +42,7 @@ func (m *Machine) prepareHandover() {
 	}
 	refuse := func(why string) {
 		h.holdUntil = 0
-		m.answer("the standby on " + name + why + "; the primary keeps running, see: cssc insync list")
+		m.answer(fmt.Sprintf(advice.HandoverRefused, name, why))
 	}
 	isArchiving := m.server.sample != nil && m.server.sample.Archive.IsBusy
 	switch {

@@ -3,6 +3,8 @@ package replica
 import (
 	"cmp"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // Row describes the data of one node for operators.
@@ -22,13 +24,13 @@ func (m *Machine) Problem() string {
 	case isStopped && m.data.State == DataForeign:
 		return "the data directory holds another database; after an upgrade, run: cssc-postgresql join; otherwise move it away"
 	case isStopped && m.data.State == DataMissing && m.leads():
-		return "this node has no complete data; restore them, or let another node take over: cssc insync list"
+		return advice.DataIncomplete
 	case m.failures >= maxFailures && m.fault != "":
 		return m.fault
 	case m.server != nil && m.server.fault != "":
 		return m.server.fault
 	case m.leads() && m.leader.term == m.view.Term && !m.isMember(m.view.Self) && m.now >= m.leader.since+viewDelay:
-		return "this node is not in the in-sync set; see: cssc insync list; if the set is deleted: man cssc-postgresql"
+		return advice.PrimaryOutOfSync
 	default:
 		return ""
 	}

@@ -42,7 +42,7 @@ type loop struct {
 	// isConnected reports that the agent has its bus name, isReady that systemd knows.
 	isConnected, isReady bool
 	// outage is that of the last status, apart from a wait of an elected master.
-	outage string
+	outage levels.Outage
 }
 
 // newLoop connects the parts, each of which uses only those before it.

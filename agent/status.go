@@ -12,9 +12,10 @@ import (
 // nextStatus returns the status to publish. The renewals of a master repeat its outage for the other nodes to show.
 func (l *loop) nextStatus() *levels.Status {
 	report := l.describe()
-	l.outage = report.Outage
-	l.Roster.ReportOutage(cmp.Or(report.WaitElsewhere, report.Outage))
-	report.Outage = cmp.Or(report.Wait, report.Outage)
+	l.outage = report.OutageCause
+	l.Roster.ReportOutage(cmp.Or(report.WaitElsewhere, l.outage))
+	report.OutageCause = cmp.Or(report.Wait, l.outage)
+	report.Outage = report.OutageCause.Text
 	diagnose.DropSplitEffects(report.Status)
 	report.Diagnosis, report.Guarantee = diagnose.Attention(report.Status), diagnose.GuaranteeOf(report.Status)
 
@@ -51,7 +52,8 @@ func (l *loop) describe() *host.Report {
 	report.Diagnosis = report.Found.List(view.Node)
 	report.Problems = append([]string{}, levels.ProblemTexts(report.Diagnosis)...)
 	reported, isReported := l.Roster.ReportedOutage(report.Master)
-	report.Outage = clusterview.Outage(report.Status, l.outage, reported, isReported)
+	report.OutageCause = clusterview.NextOutage(report.Status, l.outage, diagnose.CompleteOutage(report.Status, reported), isReported)
+	report.Outage = report.OutageCause.Text
 
 	return report
 }

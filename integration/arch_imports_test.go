@@ -79,7 +79,7 @@ func rules() map[string]rule {
 		"agent":              {imports: ofAgent},
 		"agent/internal/...": {imports: ofAgent},
 
-		"agent/internal/liveness": {std: slices.Concat(pure, []string{"encoding/binary", "hash/fnv"}), imports: []string{"agent/config", "serfcmm/election"}},
+		"agent/internal/liveness": {std: slices.Concat(pure, []string{"encoding/binary", "hash/fnv"}), imports: []string{"levels", "agent/config", "serfcmm/election"}},
 
 		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
 		"internal/mastership/...": {std: pure, imports: []string{"levels", "serfcmm/election"}},

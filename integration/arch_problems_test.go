@@ -48,32 +48,18 @@ func TestManualListsEveryProblemKind(t *testing.T) {
 // textSearches returns the functions that may search a message, with the reason.
 func textSearches() map[string]string {
 	const (
-		outage  = "a renewal carries the outage only as a text"
-		reason  = "the reason of a failed sequence is stored only as a text, and must fit into gossip"
-		remote  = "an error of another process is only a text; it is shortened for display"
-		advice  = "cuts the advice, which is no field, from a text for display"
+		doubled = "leaves out of an error of the agent what the line says already; nothing depends on the match"
 		program = "reads the output of another program"
 	)
 
 	return map[string]string{
-		"agent/clusterview formerOutage":     outage,
-		"internal/diagnose checkOutput":      outage,
-		"internal/diagnose outageFix":        outage,
-		"internal/eventlog isDoubt":          outage,
-		"levels MayBeServing":                outage,
-		"agent/clusterview ShortReason":      reason,
-		"agent/clusterview fitReason":        reason,
-		"agent joinEqual":                    remote,
-		"cmd/cssc/cli Why":                   remote,
-		"cmd/cssc/configure Refusal":         remote,
-		"internal/eventlog fact":             advice,
-		"levels noTakeoverReason":            advice,
+		"internal/advice Fact":               "a semicolon separates fact and advice in every message",
+		"cmd/cssc/commands/operate lockPlan": "takes the name of a sequence from the plain output of a plan, which is stable",
+		"cmd/cssc/cli Why":                   doubled,
+		"cmd/cssc/configure Refusal":         doubled,
 		"agent probeCause":                   program,
 		"agent replicaWarnings":              program,
 		"internal/fence effectOf":            program,
-		"internal/diagnose whyText":          "Status.Why begins with \"no master\" since 0.1; it is shortened for display",
-		"internal/eventlog OfConfiguration":  "the history stores the command of an edit only as its reason",
-		"cmd/cssc/commands/operate lockPlan": "the bus gives the plan of an operation only as lines",
 	}
 }
 

@@ -88,7 +88,7 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 		m.finishStart(ResultFailed, reason)
 	case Promote:
 		m.state.MustReleaseRole, m.state.PromoteAgain = true, false
-		m.recordPromoteFailure(run.To, reason)
+		m.recordPromoteFailure(run.To, reason, run.firstFailure())
 	case Demote:
 		m.state.Failed = nil // the operation reports the reason, and the node promotes again
 		m.state.PromoteAgain = m.state.Role.Leads()

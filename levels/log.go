@@ -44,4 +44,6 @@ type LogEntry struct {
 	// Since is when the services were last known to work, for LogMaster and LogServing. It is zero if that is not known.
 	Since  time.Time `json:"since,omitzero"`
 	SeenBy []NodeID  `json:"seen_by"`
+	// Outage is set for LogOutage until the entry is stored.
+	Outage Outage `json:"-"`
 }

@@ -98,8 +98,7 @@ func (m *Machine) applyPolicy(i int) {
 	}
 }
 
-// failureText describes a failed participant to an operator. clusterview.ShortReason looks for " failed at " in
-// this text to shorten it.
+// failureText describes a failed participant to an operator.
 func failureText(participant *ParticipantState) string {
 	return fmt.Sprintf("%v %s failed at %v: %s", participant.Kind, participant.Name, participant.Position, participant.Reason)
 }

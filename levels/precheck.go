@@ -294,11 +294,7 @@ func (m *Machine) noTakeoverReason(ev OperationRequested) string {
 	var list []string
 	for _, candidate := range ev.ClusterSummary.Candidates {
 		if len(candidate.Obstacles) > 0 && len(list) < 5 {
-			text := candidate.Obstacles[0]
-			if end := strings.LastIndex(text, "; "); end >= 0 {
-				text = text[:end] // without the advice, because the caller gives its own
-			}
-			list = append(list, fmt.Sprintf("%s: %s", candidate.Node, text))
+			list = append(list, fmt.Sprintf("%s: %s", candidate.Node, advice.Fact(candidate.Obstacles[0]))) // the caller gives its own advice
 		}
 	}
 

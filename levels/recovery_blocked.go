@@ -125,7 +125,7 @@ func (m *Machine) abandonRun(reason string) {
 	run := m.state.Run
 	if m.noteGivingUp(); run == nil || run.Sequence == Init {
 		m.state.MustReleaseRole = true
-		m.recordPromoteFailure(RoleMaster, reason)
+		m.recordPromoteFailure(RoleMaster, reason, run.firstFailure())
 	}
 	if run != nil {
 		m.cancel(outcomeFailed, reason)

@@ -33,6 +33,7 @@ const (
 type failure struct {
 	Kind  failureKind `json:"kind"`
 	Fault Fault       `json:"fault,omitzero"`
+	Step  Fault       `json:"step,omitzero"`
 	Unit  string      `json:"unit,omitempty"`
 	Role  Role        `json:"role,omitempty"`
 	Term  Term        `json:"term,omitempty"`

@@ -13,6 +13,8 @@ type PromoteBackoff struct {
 	Until  Instant `json:"until"`
 	// Reason is that of the last failure.
 	Reason string `json:"reason"`
+	// Step has the name and the reason of the first member or callback that has failed then, if one has.
+	Step Fault `json:"-"`
 	// Since is when the back-off began. IsRecent means that the failure counts as a fault.
 	Since    Instant `json:"since,omitempty"`
 	IsRecent bool    `json:"recent,omitempty"`
@@ -48,7 +50,7 @@ func (m *Machine) backoff() *PromoteBackoff {
 	if f == nil || f.Count == 0 {
 		return nil
 	}
-	backoff := &PromoteBackoff{Failures: f.Count, Role: f.Role, Reason: f.Fault.Text, Since: f.At, IsRecent: f.RecentUntil != 0}
+	backoff := &PromoteBackoff{Failures: f.Count, Role: f.Role, Reason: f.Fault.Text, Step: f.Step, Since: f.At, IsRecent: f.RecentUntil != 0}
 	if f.IsBarring {
 		backoff.Active, backoff.Until = true, m.backoffEnd(f)
 	} else if f.Fault.Text == ReasonResets {
@@ -59,8 +61,9 @@ func (m *Machine) backoff() *PromoteBackoff {
 }
 
 // recordPromoteFailure counts a failed promote and starts the back-off. The role stays master, even if a promote to vice fails later.
-func (m *Machine) recordPromoteFailure(role Role, reason string) {
+func (m *Machine) recordPromoteFailure(role Role, reason string, step Fault) {
 	f := m.remember(failedPromote, Fault{Text: reason})
+	f.Step = step
 	if f.IsBarring = true; f.Count == 1 || role == RoleMaster {
 		f.Role = role
 	}
@@ -69,7 +72,7 @@ func (m *Machine) recordPromoteFailure(role Role, reason string) {
 
 func (m *Machine) recordResets(ev ResetsCounted) {
 	f := m.remember(failedPromote, Fault{Text: ReasonResets})
-	f.Role, f.Count, f.RecentUntil, f.Until = RoleMaster, ev.Resets, ev.Until, ev.Until
+	f.Role, f.Count, f.RecentUntil, f.Until, f.Step = RoleMaster, ev.Resets, ev.Until, ev.Until, Fault{}
 }
 
 // restartBackoff lets the time of an active back-off start now. That happens at the failure, and again when the role has been released.

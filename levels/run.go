@@ -311,3 +311,14 @@ func (m *Machine) setStateAndRole(state NodeState, role Role) {
 	m.emit(ReportStateChanged{State: state, Role: role, OldState: m.state.State, OldRole: m.state.Role})
 	m.state.State, m.state.Role = state, role
 }
+
+// firstFailure returns the name and the reason of the first failed participant of the level, if there is a run and it has one.
+func (r *RunState) firstFailure() Fault {
+	for i := 0; r != nil && i < len(r.Participants); i++ {
+		if p := &r.Participants[i]; p.Outcome == OutcomeFailed {
+			return Fault{Name: p.Name, Text: p.Reason}
+		}
+	}
+
+	return Fault{}
+}

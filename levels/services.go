@@ -136,54 +136,6 @@ func (m *Machine) taskState(target Target, unit string) ServiceState {
 // checker is silent.
 func (c *CheckView) isInDoubt() bool { return c.State == CheckUnknown && c.Output != "" }
 
-// Impairment says why services that this node has started cannot be used: a member has failed, restarts or was stopped, or a
-// check fails or is in doubt. It is empty without such a reason. The text has no output of a check, so it lasts as long as the cause.
-func (v *View) Impairment() string { return v.ImpairmentOf(func(Target) bool { return true }) }
-
-// ImpairmentOf is Impairment for the members of some targets, their checks, and the checks of the node.
-func (v *View) ImpairmentOf(counts func(Target) bool) string {
-	stopped := ""
-	for _, member := range slices.Concat(v.MissingMembers, v.EndedMembers) {
-		switch {
-		case member.Optional || !counts(member.Target):
-		case member.Unstarted && !member.Ended: // the cause says more
-			stopped = cmp.Or(stopped, member.FailureText())
-		case !member.Ended:
-			return member.Unit + " did not start"
-		case member.Outcome == OutcomeFailed:
-			return member.FailureText()
-		case member.Outcome == OutcomeWaiting:
-			return member.Unit + " is not active: " + member.Reason
-		case stopped == "":
-			stopped = member.Unit + " was stopped, but not by the agent"
-		}
-	}
-	if stopped != "" {
-		return stopped
-	}
-	unanswered, doubt := "", ""
-	for _, check := range v.Checks {
-		isOwner := func(member MemberView) bool { return member.Unit == check.Unit }
-		isCounted := func(member MemberView) bool { return isOwner(member) && counts(member.Target) }
-		switch {
-		case check.Weight == CheckMinor, slices.ContainsFunc(v.Members, isOwner) && !slices.ContainsFunc(v.Members, isCounted):
-		case check.State == CheckFailing && check.isPing():
-			unanswered = cmp.Or(unanswered, check.failureText())
-		case check.State == CheckFailing:
-			return check.failureText()
-		case check.isInDoubt() && doubt == "":
-			doubt = "check " + check.Name + " is not passing"
-		}
-	}
-
-	return cmp.Or(doubt, unanswered)
-}
-
-// isPing reports whether the check of a node may fail only because its target is silent. Any other impairment says more.
-func (c *CheckView) isPing() bool { return c.isOfReach() && c.Kind != checkOfLink }
-
-func (c *CheckView) failureText() string { return "check " + c.Name + " fails" }
-
 // ServiceRequest asks a node to start one of its units.
 type ServiceRequest struct {
 	// Node is empty for the node that is asked.

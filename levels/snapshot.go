@@ -126,7 +126,7 @@ func (m *Machine) runView() *RunView {
 
 	return &RunView{
 		Run: run.Number, Sequence: run.Sequence, Level: run.level(), Top: run.LevelRange.Top, Phase: run.Phase,
-		Reason: run.Reason, Cause: run.Cause, Term: run.Info.Term, Started: run.Started, Participants: []Participant{},
+		Reason: run.Reason, Step: run.firstFailure(), Cause: run.Cause, Term: run.Info.Term, Started: run.Started, Participants: []Participant{},
 		RetriesStop: run.retriesStop(),
 	}
 }

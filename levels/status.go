@@ -1,7 +1,5 @@
 package levels
 
-import "slices"
-
 // Status is everything that the agent publishes. Its Document is the reply to GetStatus. A published status must
 // not be changed.
 type Status struct {
@@ -52,7 +50,8 @@ type Status struct {
 	ClientProbes []CheckView `json:"client_probes,omitempty"`
 	// Outage says why the services of the master cannot be used: one has failed or was stopped, or a check fails. It begins with
 	// the name of that node, and stays until a master serves again.
-	Outage string `json:"outage,omitempty"`
+	Outage      string `json:"outage,omitempty"`
+	OutageCause Outage `json:"outage_cause,omitzero"`
 	// RecoveryPlan lists what this node will do about its faults.
 	RecoveryPlan []RecoveryItem `json:"recovery,omitempty"`
 	// Replication lists the components that have an in-sync set or report on their replicas, by name.
@@ -80,17 +79,7 @@ func (s *Status) IsServing() bool { return s.Master != "" && s.MasterReady && s.
 // MayBeServing reports whether the outage is only a failing ping or port check of a ready master. The machines that it asks may be all
 // that has failed.
 func (s *Status) MayBeServing() bool {
-	isCause := func(check CheckView) bool { return s.Outage == string(s.Master)+": "+check.failureText() }
-	votesOnly := slices.ContainsFunc(s.Nodes, func(n NodeView) bool { return n.Self && !n.Eligible })
-	if votesOnly { // it runs no such check, so it cannot tell a ping from a link
-		return s.MasterReady && slices.ContainsFunc(s.Nodes, func(n NodeView) bool {
-			return n.Node == s.Master && n.Handicap.IsUnreachable() && slices.ContainsFunc(n.Faults, func(f Fault) bool {
-				return f.Kind == FaultCheck && isCause(CheckView{Name: f.Name})
-			})
-		})
-	}
-
-	return s.MasterReady && slices.ContainsFunc(s.Checks, func(check CheckView) bool { return check.isPing() && isCause(check) })
+	return s.MasterReady && s.OutageCause.Kind == OutagePing && s.OutageCause.Node == s.Master
 }
 
 // MayAnswer reports whether a request to the node is worth a try.

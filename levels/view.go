@@ -92,6 +92,8 @@ type RunView struct {
 	Started  Instant   `json:"started"`
 	// Participants are those of the current level.
 	Participants []Participant `json:"participants"`
+	// Step has the name and the reason of the first of them that has failed.
+	Step Fault `json:"-"`
 	// RetriesStop means that a unit has failed to stop in a demote, and that the policy retry keeps the run from ending.
 	RetriesStop bool `json:"-"`
 }

@@ -1,6 +1,8 @@
 package clusterview
 
 import (
+	"strings"
+
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -32,4 +34,27 @@ func LeftoverProblem(units []string) string { return DescribeLeftovers(units).Te
 // Deprecated: Use DescribeLocal, which also has the kind.
 func LocalProblem(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) string {
 	return DescribeLocal(view, until, strays).Text
+}
+
+// Outage is NextOutage for the texts alone.
+//
+// Deprecated: Use NextOutage, which also has the cause.
+func Outage(status *levels.Status, before, reported string, isReported bool) string {
+	node, _, _ := strings.Cut(before, ":")
+
+	return NextOutage(status, levels.Outage{Node: levels.NodeID(node), Text: before}, levels.Outage{Text: reported}, isReported).Text
+}
+
+// ShortReason shortens the reason of a failed sequence, as in "naming failed: no disk".
+//
+// Deprecated: Use BriefReason, which does not depend on the wording.
+func ShortReason(reason string) string {
+	who, what, found := strings.Cut(reason, " failed at ")
+	_, why, because := strings.Cut(what, ": ")
+	if !found || !because {
+		return reason
+	}
+	_, name, _ := strings.Cut(who, " ")
+
+	return name + " failed: " + why
 }

@@ -69,11 +69,11 @@ func (b *builder) describeUnknown(node *levels.NodeView) {
 func (b *builder) why(nodes []levels.NodeView) (string, levels.Problem) {
 	switch local, paused := b.Problem, b.whyPaused(nodes); {
 	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified && b.PausedMaster == b.Self.Node:
-		return "no master; this node is no candidate: " + local.Text + b.pauseEffect(), local
+		return "this node is no candidate: " + local.Text + b.pauseEffect(), local
 	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified:
-		return "no master; this node is no candidate: " + local.Text, local
+		return "this node is no candidate: " + local.Text, local
 	case local.Kind == levels.ProblemConfigNotInstalled && b.lacksQuorumAsServer(nodes): // it would refuse a failover
-		return "no master; this node is no candidate: " + local.Text, local
+		return "this node is no candidate: " + local.Text, local
 	case paused != "":
 		return paused, levels.NewProblem(levels.ProblemNoMaster, paused)
 	case b.Election.Why != "":

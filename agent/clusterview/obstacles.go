@@ -17,9 +17,9 @@ func DescribeLeftovers(units []string) levels.Problem {
 func DescribeLocal(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) levels.Problem {
 	switch run := view.Run; {
 	case run != nil && run.Phase == levels.PhaseHeld:
-		return gossipProblem(levels.ProblemHeld, fitReason("held: ", run.Reason))
+		return gossipProblem(levels.ProblemHeld, fitReason("held: ", run.Reason, run.Step))
 	case view.Barred != nil:
-		return gossipProblem(levels.ProblemPromoteFailed, fitReason("promote failed, no role "+until(view.Barred)+": ", view.Barred.Reason))
+		return gossipProblem(levels.ProblemPromoteFailed, fitReason("promote failed, no role "+until(view.Barred)+": ", view.Barred.Reason, view.Barred.Step))
 	case len(strays) > 0:
 		return gossipProblem(levels.ProblemStrayUnits, levels.WithoutRole+strings.Join(strays, " "))
 	default:
@@ -48,24 +48,20 @@ func gossipProblem(kind levels.ProblemKind, text string) levels.Problem {
 	return levels.NewProblem(kind, truncate(text, levels.MaxGossipProblem))
 }
 
-// ShortReason shortens the reason of a failed sequence, as in "naming failed: no disk".
-func ShortReason(reason string) string {
-	who, what, found := strings.Cut(reason, " failed at ")
-	_, why, because := strings.Cut(what, ": ")
-	if !found || !because {
+// BriefReason words the reason of a failed sequence by its failed step, if it has one, as in "naming failed: no disk".
+func BriefReason(reason string, step levels.Fault) string {
+	if step.Name == "" {
 		return reason
 	}
-	_, name, _ := strings.Cut(who, " ")
 
-	return name + " failed: " + why
+	return step.Name + " failed: " + step.Text
 }
 
 // fitReason appends the most informative form of a reason that fits into a gossip state. It omits a cause of which little would be left.
-func fitReason(front, reason string) string {
+func fitReason(front, reason string, step levels.Fault) string {
 	const minCauseSize = 24
-	short, room := ShortReason(reason), levels.MaxGossipProblem-len(front)
-	name, why, found := strings.Cut(short, " failed: ")
-	if !found || len(short) <= room {
+	name, why, room := step.Name, step.Text, levels.MaxGossipProblem-len(front)
+	if short := BriefReason(reason, step); name == "" || len(short) <= room {
 		return front + short
 	}
 	name = strings.TrimSuffix(name, ".service")

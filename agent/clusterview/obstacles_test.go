@@ -82,7 +82,7 @@ func TestObstaclesAreCurrent(t *testing.T) {
 
 func TestReasonInGossipIsComplete(t *testing.T) {
 	for cause, want := range map[string]string{"exit status 1": "nginx: exit status 1", "one of its commands exited with an error": "nginx failed"} {
-		view := &levels.View{Barred: &levels.PromoteBackoff{Reason: "member nginx.service failed at promote:last: " + cause}}
+		view := &levels.View{Barred: &levels.PromoteBackoff{Reason: "a long text", Step: levels.Fault{Name: "nginx.service", Text: cause}}}
 		got := DescribeLocal(view, func(*levels.PromoteBackoff) string { return "until 14:03:22" }, nil).Text
 		if want = "promote failed, no role until 14:03:22: " + want; got != want {
 			t.Errorf("got %q, want %q", got, want)

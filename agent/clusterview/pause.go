@@ -19,9 +19,9 @@ func (b *builder) whyPaused(nodes []levels.NodeView) string {
 	}
 	switch node := &nodes[i]; {
 	case mastership.BarsTakeover(node.ReportedProblem().Kind):
-		return fmt.Sprintf("no master: %s cannot serve: %s", node.Node, node.Trouble) + b.pauseEffect()
+		return fmt.Sprintf("%s cannot serve: %s", node.Node, node.Trouble) + b.pauseEffect()
 	case node.Role != levels.RoleMaster:
-		return fmt.Sprintf("no master: %s answers, but does not have the role", node.Node) + b.pauseEffect()
+		return fmt.Sprintf("%s answers, but does not have the role", node.Node) + b.pauseEffect()
 	default: // it may serve, and its messages do not arrive
 		return ""
 	}

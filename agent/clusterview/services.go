@@ -2,7 +2,6 @@ package clusterview
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
@@ -64,41 +63,34 @@ func withStopped(services []levels.ServiceView, c *config.Config) []levels.Servi
 	return services
 }
 
-// Outage returns Status.Outage. before is that of the last status: an outage lasts until a master serves again, and so
+// NextOutage returns the outage of a status. before is that of the last one: an outage lasts until a master serves again, and so
 // through the demote and the promote that follow it. reported is what the renewals of another master say, if isReported.
-func Outage(status *levels.Status, before, reported string, isReported bool) string {
-	cause, where := "", status.Master
+func NextOutage(status *levels.Status, before, reported levels.Outage, isReported bool) levels.Outage {
+	var outage levels.Outage
 	master := slices.IndexFunc(status.Nodes, func(node levels.NodeView) bool { return node.Node == status.Master })
+	isLost := func(node levels.NodeView) bool { return node.Node == before.Node && !node.Alive && !node.Self }
 	switch {
 	case status.State == levels.StateDown:
-		return ""
+		return levels.Outage{}
 	case status.Role == levels.RoleMaster:
-		cause, where = status.Impairment(), status.Node
-	case isReported && reported != "":
+		outage = status.OwnOutage()
+	case isReported && reported.Text != "":
 		return reported
-	case isReported:
-	case master >= 0 && !status.Nodes[master].Self: // an earlier release
-		cause = levels.DescribeFaults(status.Nodes[master].Faults)
+	case !isReported && master >= 0 && !status.Nodes[master].Self: // an earlier release
+		outage = levels.Outage{Kind: levels.OutageFailure, Node: status.Master, Text: levels.DescribeFaults(status.Nodes[master].Faults)}
 	}
 	switch {
-	case cause != "":
-		return string(where) + ": " + cause
-	case status.Master == "" || !status.MasterReady:
-		return formerOutage(status, before)
+	case outage.Text != "":
+		outage.Text = string(outage.Node) + ": " + outage.Text
+
+		return outage
+	case status.Master != "" && status.MasterReady:
+		return levels.Outage{}
+	case slices.ContainsFunc(status.Nodes, isLost):
+		return levels.Outage{Kind: levels.OutageFailure, Node: before.Node, Text: "no master has served since the loss of " + string(before.Node)}
 	default:
-		return ""
+		return before
 	}
-}
-
-// formerOutage returns what still holds of an outage that no master reports any more. Its text begins with its node.
-func formerOutage(status *levels.Status, outage string) string {
-	name, _, _ := strings.Cut(outage, ":")
-	former := levels.NodeID(name)
-	if slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Node == former && !node.Alive && !node.Self }) {
-		return "no master has served since the loss of " + name
-	}
-
-	return outage
 }
 
 // mergeMonitor gives a resource the failure of its monitor. The monitor loses its name, unless it was stopped by itself.

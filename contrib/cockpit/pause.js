@@ -23,11 +23,8 @@ const faultWarnings = (status) =>
 	);
 
 // mayBeServing reports whether the outage is only a failing ping or port check, whose target may be all that has failed.
-export const mayBeServing = ({ master, master_ready: isReady, checks = [], outage }) =>
-	isReady &&
-	checks.some(
-		({ name, kind, unit }) => ["ping", "port"].includes(kind) && !unit && outage === `${master}: check ${name} fails`,
-	);
+export const mayBeServing = ({ master, master_ready: isReady, outage_cause: cause }) =>
+	isReady && cause?.kind === "ping" && cause.node === master;
 
 export const outageText = (status) =>
 	format(

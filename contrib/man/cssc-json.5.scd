@@ -24,7 +24,8 @@ problem for each text in _attention_.
 ## cssc status
 
 _services_, _checks_, _faults_ and _recovery_ describe this node, _cluster\_services_ and _cluster\_checks_ the
-whole cluster. _master\_ready_ is false while _outage_ is set. The _state_ of a node that is not _alive_ is the last
+whole cluster. _master\_ready_ is false while _outage_ is set. The _kind_ of _outage\_cause_ is failure, stopped, check, ping or
+doubt, for a check without a verdict. The _state_ of a node that is not _alive_ is the last
 known one. Of two nodes, the one with the lower _handicap_ would serve better. The _failure_ of a failing check is busy, command,
 answer or backend, and missing if its unit is silent.
 
@@ -227,6 +228,10 @@ services[].optional                            boolean, optional
 services[].kept_stopped                        boolean, optional
 client_probes[]                                object, optional, like checks[]
 outage                                         string, optional
+outage_cause                                   object, optional
+outage_cause.kind                              string
+outage_cause.node                              string
+outage_cause.name                              string, optional
 recovery[]                                     object, optional
 recovery[].action                              string
 recovery[].unit                                string, optional

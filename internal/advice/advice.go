@@ -35,3 +35,10 @@ func Failover(off string, acceptsLoss bool) string {
 
 	return fmt.Sprintf(failoverBoth, off)
 }
+
+// Fact returns a message without its advice. Gossip and errors carry both as one text, in which a semicolon ends the fact.
+func Fact(message string) string {
+	fact, _, _ := strings.Cut(message, "; ")
+
+	return fact
+}

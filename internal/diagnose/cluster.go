@@ -3,7 +3,6 @@ package diagnose
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -82,17 +81,6 @@ func unlockCommand(status *levels.Status) string {
 	default:
 		return fmt.Sprintf(advice.Unlock, locked[0])
 	}
-}
-
-// whyText returns the reason for the missing master without the words "no master".
-func whyText(status *levels.Status) string {
-	for _, front := range []string{"no master: ", "no master; ", "no master yet"} {
-		if rest, found := strings.CutPrefix(status.Why, front); found {
-			return rest
-		}
-	}
-
-	return status.Why
 }
 
 // quorumProblems describes a missing quorum. namesVoters means that it names the missing voters.

@@ -13,7 +13,7 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 	for want, change := range map[string]func(*levels.Status){
 		"no master: the services of the master role cannot start; details: cssc explain": func(s *levels.Status) { s.Master, s.Headless = "", true },
 		"no master (run: cssc failover --fenced n1): the services of the master role cannot start; details: cssc explain": func(s *levels.Status) {
-			s.Master, s.State, s.Why = "", levels.StateJoining, "no master: run: cssc failover --fenced n1"
+			s.Master, s.State, s.Why = "", levels.StateJoining, "run: cssc failover --fenced n1"
 		},
 		"the master n1 is held: db failed: no disk; details: cssc explain n1": func(s *levels.Status) {
 			s.MasterReady, s.Nodes[0].Problem = false, levels.NewProblem(levels.ProblemHeld, "held: db failed: no disk")
@@ -23,15 +23,16 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 		},
 		"the service is down: n2: check web is not passing (status 502); details: cssc explain": func(s *levels.Status) {
 			s.Checks = []levels.CheckView{{Name: "disk", State: levels.CheckPassing, Output: "ok"}, {Name: "web", State: levels.CheckUnknown, Output: "status 502"}}
-			s.Master, s.Outage = "n2", "n2: "+s.Impairment()
+			s.Master = "n2"
+			impairMaster(s)
 		},
 		"clients may not reach the service: n1: check gw fails; details: cssc explain": func(s *levels.Status) {
 			s.Checks = []levels.CheckView{{Name: "gw", Kind: "ping", State: levels.CheckFailing}}
-			s.Outage = "n1: " + s.Impairment()
+			impairMaster(s)
 		},
 		"the service is down: n1: check web fails; details: cssc explain": func(s *levels.Status) {
 			s.Checks = []levels.CheckView{{Name: "gw", Kind: "ping", State: levels.CheckFailing}, {Name: "web", State: levels.CheckFailing}}
-			s.Outage = "n1: " + s.Impairment()
+			impairMaster(s)
 		},
 	} {
 		status := healthy()
@@ -75,6 +76,31 @@ func TestWipedNodeLeavesTheAdviceToAMajorityThatHasTheState(t *testing.T) {
 		status.Nodes[2].State = third
 		if got, _ := quorumProblems(status); len(got) != 1 || !strings.HasSuffix(got[0].Text, want) {
 			t.Errorf("beside a node that is %v: got %+v, want %q", third, got, want)
+		}
+	}
+}
+
+// impairMaster gives the master the outage that the checks of the status show.
+func impairMaster(s *levels.Status) {
+	s.OutageCause = s.OwnOutage()
+	s.Outage, s.OutageCause.Node = string(s.Master)+": "+s.OutageCause.Text, s.Master
+}
+
+func TestOutageOfAnEarlierReleaseGetsItsCause(t *testing.T) {
+	t.Parallel()
+	status := &levels.Status{View: levels.View{Checks: []levels.CheckView{{Name: "gw", Kind: "ping"}, {Name: "web", Kind: "http"}}}}
+	for _, want := range []levels.Outage{
+		{},
+		{Kind: levels.OutageStopped, Node: "n1", Name: "a.service", Text: "n1: a.service was stopped, but not by the agent"},
+		{Kind: levels.OutageFailure, Node: "n1", Name: "a.service", Text: "n1: a.service failed after its start: check web fails"},
+		{Kind: levels.OutageFailure, Node: "n1", Name: "db", Text: "n1: component db reported a failure: no disk"},
+		{Kind: levels.OutageFailure, Text: "n2 waits for the stop of the services on n1; only if it is off: cssc failover --fenced n1"},
+		{Kind: levels.OutageCheck, Node: "n1", Name: "web", Text: "n1: check web fails"},
+		{Kind: levels.OutagePing, Node: "n1", Name: "gw", Text: "n1: check gw fails"},
+		{Kind: levels.OutageDoubt, Node: "n1", Name: "web", Text: "n1: check web has no verdict"},
+	} {
+		if got := CompleteOutage(status, levels.Outage{Text: want.Text}); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 }

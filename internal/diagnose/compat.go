@@ -2,12 +2,15 @@ package diagnose
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Complete adds the kinds and the diagnosis to the status of version 0.1 or 0.2. It leaves any other status unchanged.
+// Complete adds what the status of an earlier release lacks: the cause of its outage, and before version 0.3 the kinds and the diagnosis.
 func Complete(status *levels.Status) {
+	status.OutageCause.Text = status.Outage
+	status.OutageCause = CompleteOutage(status, status.OutageCause)
 	if status.Diagnosis != nil {
 		return
 	}
@@ -21,6 +24,34 @@ func Complete(status *levels.Status) {
 		}
 	}
 	status.Diagnosis = Attention(status)
+}
+
+// CompleteOutage takes the cause from the text of an outage that version 0.3 or 0.4 has reported. It leaves any other outage unchanged.
+func CompleteOutage(status *levels.Status, outage levels.Outage) levels.Outage {
+	if outage.Kind != "" || outage.Text == "" {
+		return outage
+	}
+	outage.Kind = levels.OutageFailure
+	node, cause, hasNode := strings.Cut(outage.Text, ": ")
+	if !hasNode || strings.Contains(node, " ") {
+		return outage
+	}
+	name, state, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(cause, "check "), "component "), " ")
+	isPing := func(check levels.CheckView) bool {
+		return check.Name == name && check.Kind == "ping" && check.Unit == ""
+	}
+	switch outage.Node, outage.Name = levels.NodeID(node), name; {
+	case strings.HasPrefix(state, "was stopped, but not by the agent"):
+		outage.Kind = levels.OutageStopped
+	case state == "has no verdict":
+		outage.Kind = levels.OutageDoubt
+	case state == "fails" && slices.ContainsFunc(status.Checks, isPing):
+		outage.Kind = levels.OutagePing
+	case state == "fails":
+		outage.Kind = levels.OutageCheck
+	}
+
+	return outage
 }
 
 // PassesLenientCheck is IsHealthy without the conditions added since version 0.2. Checks and listed services did not exist before,
@@ -38,4 +69,15 @@ func PassesLenientCheck(status *levels.Status) bool {
 	counts := func(problem levels.Problem) bool { return failsCheck(problem) && !slices.Contains(added, problem.Kind) }
 
 	return !slices.ContainsFunc(status.Nodes, hasNewFault) && !slices.ContainsFunc(Attention(status), counts)
+}
+
+// whyText returns Status.Why without the words "no master", with which it begins up to version 0.4.
+func whyText(status *levels.Status) string {
+	for _, front := range []string{"no master: ", "no master; ", "no master yet"} {
+		if rest, found := strings.CutPrefix(status.Why, front); found {
+			return rest
+		}
+	}
+
+	return status.Why
 }

@@ -53,9 +53,10 @@ func OutageText(status *levels.Status) string {
 
 // checkOutput returns the answer to the check that causes the outage. Only the master has it, and the master sends the alert.
 func checkOutput(status *levels.Status) string {
+	cause := status.OutageCause
+	isOfCheck := cause.Kind == levels.OutageCheck || cause.Kind == levels.OutagePing || cause.Kind == levels.OutageDoubt
 	for _, check := range status.Checks {
-		alone := levels.View{Checks: []levels.CheckView{check}}
-		if check.Output != "" && status.Outage == string(status.Node)+": "+alone.Impairment() {
+		if check.Output != "" && isOfCheck && cause.Node == status.Node && cause.Name == check.Name {
 			return " (" + check.Output + ")"
 		}
 	}
@@ -121,16 +122,10 @@ func startAdvice(status *levels.Status, unit, pronoun string) string {
 	return "; start " + pronoun + " again with: "
 }
 
-// stoppedByHand follows the name of a unit in levels.View.Impairment.
-const stoppedByHand = " was stopped, but not by the agent"
-
-// outageFix returns the command that ends an outage from which no recovery follows, and its description. The other nodes get only the
-// text of the outage.
+// outageFix returns the command that ends an outage from which no recovery follows, and its description.
 func outageFix(status *levels.Status) (command, step string) {
-	unit, isOfMaster := strings.CutPrefix(status.Outage, string(status.Master)+": ")
-	unit, _, isStopped := strings.Cut(unit, stoppedByHand)
-	switch command = serviceunit.StartCommand(unit); {
-	case !isOfMaster || !isStopped:
+	switch command = serviceunit.StartCommand(status.OutageCause.Name); {
+	case status.OutageCause.Kind != levels.OutageStopped || status.OutageCause.Node != status.Master:
 		return "", ""
 	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command

@@ -6,15 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// fact cuts the advice from the text of a problem. It is out of date when the log is read.
-func fact(text string) string {
-	text, _, _ = strings.Cut(strings.TrimPrefix(text, "no master: "), "; ")
-
-	return text
-}
 
 // OfAction returns the entry for an action of the levels on a node, without its time. Most actions have none.
 func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, exists bool) {
@@ -32,7 +26,7 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 		entry = OfOperation(node, a.Operation, a.Operation.By)
 	case levels.ReportOperationFinished:
 		if a.Operation.Result != levels.ResultDone {
-			entry.Kind, entry.Text = levels.LogOperation, operationText(node, a.Operation)+" has failed: "+fact(a.Operation.Error)
+			entry.Kind, entry.Text = levels.LogOperation, operationText(node, a.Operation)+" has failed: "+advice.Fact(a.Operation.Error)
 		}
 	}
 
@@ -89,11 +83,10 @@ func OfConfiguration(generation uint64, by, reason string, changes []string) lev
 		subjects = append(subjects, fmt.Sprintf("%d more", more))
 	}
 	text := fmt.Sprintf("configuration %d", generation)
-	isEdit := slices.ContainsFunc([]string{"service ", "address ", "node "}, func(verb string) bool { return strings.HasPrefix(reason, verb) })
 	if reason != "" {
 		text += ": " + reason
 	}
-	if len(subjects) > 0 && !isEdit { // the default reason of an edit is its command
+	if len(subjects) > 0 {
 		text += " (" + strings.Join(subjects, ", ") + ")"
 	}
 

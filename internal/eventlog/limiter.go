@@ -1,8 +1,8 @@
 package eventlog
 
 import (
+	"cmp"
 	"maps"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -24,7 +24,7 @@ type Limiter struct {
 type subject struct {
 	kind levels.LogKind
 	node levels.NodeID
-	unit string
+	name string
 }
 
 type count struct {
@@ -43,7 +43,7 @@ func (l *Limiter) Admit(now levels.Instant, entry *levels.LogEntry) bool {
 	if entry.By != "" || entry.Kind == levels.LogConfiguration {
 		return true
 	}
-	entries := l.count(now, subjectOf(entry))
+	entries := l.count(now, subject{entry.Kind, cmp.Or(entry.Node, entry.Outage.Node), cmp.Or(entry.Unit, entry.Outage.Name)})
 	switch {
 	case entry.Kind == levels.LogServing && l.awaitsEnd:
 		l.awaitsEnd = false
@@ -73,17 +73,4 @@ func (l *Limiter) count(now levels.Instant, about subject) int {
 	l.counts[about] = c
 
 	return c.entries
-}
-
-// subjectOf takes the subject of an outage from its text, because the other nodes get nothing else from the master:
-// "outage: NODE: UNIT ...", "outage: NODE: check NAME ..." or "outage: NODE: component NAME ...".
-func subjectOf(entry *levels.LogEntry) subject {
-	about := subject{entry.Kind, entry.Node, entry.Unit}
-	if words := strings.Fields(entry.Text); entry.Kind == levels.LogOutage && len(words) > 3 {
-		if about.unit = words[1] + words[2]; words[2] == "check" || words[2] == "component" {
-			about.unit += " " + words[3]
-		}
-	}
-
-	return about
 }

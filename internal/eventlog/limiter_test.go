@@ -44,19 +44,19 @@ func TestRepeatsHideNothingElse(t *testing.T) {
 
 func TestOutagesHaveTheirOwnBudgetsAndEnds(t *testing.T) {
 	t.Parallel()
-	for repeated, next := range map[string]string{"db.service is not active": "web.service was stopped", "check db fails": "check web fails"} {
+	for repeated, next := range map[levels.Outage]levels.Outage{{Node: "n1", Name: "db"}: {Node: "n1", Name: "web"}, {Node: "n2", Name: "db"}: {Node: "n1", Name: "db"}} {
 		var l Limiter
-		record := func(text string) (hasStart, hasEnd bool) {
-			return l.Admit(instant(0), &levels.LogEntry{Kind: levels.LogOutage, Text: "outage: n1: " + text}),
+		record := func(outage levels.Outage) (hasStart, hasEnd bool) {
+			return l.Admit(instant(0), &levels.LogEntry{Kind: levels.LogOutage, Outage: outage}),
 				l.Admit(instant(0), &levels.LogEntry{Kind: levels.LogServing, Node: "n1"})
 		}
 		for i := range 30 {
 			if hasStart, hasEnd := record(repeated); hasStart != (i < 20) || hasEnd != hasStart {
-				t.Errorf("%s, time %d: start %v, end %v", repeated, i+1, hasStart, hasEnd)
+				t.Errorf("%v, time %d: start %v, end %v", repeated, i+1, hasStart, hasEnd)
 			}
 		}
 		if hasStart, hasEnd := record(next); !hasStart || !hasEnd {
-			t.Errorf("%s: start %v, end %v", next, hasStart, hasEnd)
+			t.Errorf("%v: start %v, end %v", next, hasStart, hasEnd)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -181,7 +182,7 @@ func (o *Observer) followProblems() {
 		}
 		o.problems = append(o.problems, problem)
 		if !slices.ContainsFunc(before, func(old levels.Problem) bool { return old.Kind == problem.Kind && old.Unit == problem.Unit }) {
-			text := string(status.Node) + ": " + fact(problem.Text)
+			text := string(status.Node) + ": " + advice.Fact(problem.Text)
 			o.add(levels.LogEntry{Kind: levels.LogFailure, Node: status.Node, Unit: problem.Unit, Text: text})
 		}
 	}
@@ -190,7 +191,7 @@ func (o *Observer) followProblems() {
 // followEnd notes when the services have stopped working, and why.
 func (o *Observer) followEnd() {
 	status := o.seen.Status
-	isInDoubt := isDoubt(status.Outage) || status.MayBeServing() // that neither begins nor ends an outage
+	isInDoubt := status.OutageCause.Kind == levels.OutageDoubt || status.MayBeServing() // that neither begins nor ends an outage
 	if o.isServing && (!status.IsServing() && !isInDoubt || !status.MasterReady || status.Term != o.servedTerm) {
 		o.isServing, o.downSince, o.wasCutOff = false, o.seen.Now, false
 	}
@@ -198,21 +199,11 @@ func (o *Observer) followEnd() {
 	if isAlive, isKnown := o.alive[o.servedBy]; o.downSince != 0 && isKnown && (!isAlive || isReplaced) {
 		o.downSince = min(o.downSince, o.lastHeard(o.servedBy))
 	}
-	if outage := fact(status.Outage); outage != o.outage && outage != "" && status.Master != "" && !isInDoubt {
-		o.add(levels.LogEntry{Kind: levels.LogOutage, Text: "outage: " + outage})
+	if outage := advice.Fact(status.Outage); outage != o.outage && outage != "" && status.Master != "" && !isInDoubt {
+		o.add(levels.LogEntry{Kind: levels.LogOutage, Text: "outage: " + outage, Outage: status.OutageCause})
 		o.awaitsEnd = true
 	}
-	o.outage = fact(status.Outage)
-}
-
-// isDoubt reports whether an outage is only a check without a verdict. The other nodes get nothing but its text, so it is compared
-// with the one that the levels give for such a check, and with the one of version 0.4.
-func isDoubt(outage string) bool {
-	const name = "\x00"
-	sample := levels.View{Checks: []levels.CheckView{{Name: name, State: levels.CheckUnknown, Output: name}}}
-	before, after, _ := strings.Cut(sample.Impairment(), name)
-
-	return strings.Contains(outage, before) && (strings.HasSuffix(outage, after) || isEarlierDoubt(outage))
+	o.outage = advice.Fact(status.Outage)
 }
 
 // since returns when the services were last known to work, or zero if another master may have served unseen.
@@ -239,7 +230,7 @@ func (o *Observer) followCause() {
 		if node := &status.Nodes[i]; node.Node == o.master {
 			o.faults = cmp.Or(levels.DescribeFaults(node.Faults), o.faults)
 			if node.TroubleKind == levels.ProblemCannotVote {
-				o.faults = cmp.Or(o.faults, fact(node.Trouble))
+				o.faults = cmp.Or(o.faults, advice.Fact(node.Trouble))
 			}
 		}
 	}
@@ -307,7 +298,7 @@ func (o *Observer) followNoMaster() {
 	}
 	entry := levels.LogEntry{Time: o.calendar(o.noMasterAt.Add(-noMasterDelay)), Kind: levels.LogNoMaster, Node: status.Node}
 	if entry.Text = string(status.Node) + " knows no master"; status.Why != "" {
-		entry.Text += ": " + fact(status.Why)
+		entry.Text += ": " + advice.Fact(status.Why)
 	}
 	o.add(entry)
 	o.noMasterAt, o.lacksMaster, o.wasCutOff = 0, true, true

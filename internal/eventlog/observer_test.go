@@ -32,7 +32,9 @@ func master(node levels.NodeID, term levels.Term) change {
 	return func(o *Observation) { o.Status.Master, o.Status.Term, o.Status.MasterReady = node, term, false }
 }
 
-func serves(o *Observation)    { o.Status.MasterReady, o.Status.Outage = true, "" }
+func serves(o *Observation) {
+	o.Status.MasterReady, o.Status.Outage, o.Status.OutageCause = true, "", levels.Outage{}
+}
 func unplanned(o *Observation) { o.IsUnplanned = true }
 
 func noMaster(why string) change {
@@ -53,8 +55,16 @@ func left(node levels.NodeID) change {
 	return peer(levels.NodeView{Node: node, Problem: levels.Problem{Kind: levels.ProblemNodeLeft}})
 }
 
-func alive(node levels.NodeID) change   { return peer(levels.NodeView{Node: node, Alive: true}) }
-func outage(text string) change         { return func(o *Observation) { o.Status.Outage = text } }
+func alive(node levels.NodeID) change { return peer(levels.NodeView{Node: node, Alive: true}) }
+
+func outage(text string) change {
+	return func(o *Observation) { o.Status.Outage, o.Status.OutageCause = text, levels.Outage{} }
+}
+
+func doubt(o *Observation) {
+	o.Status.Outage, o.Status.OutageCause.Kind = "n2: check web is not passing", levels.OutageDoubt
+}
+
 func state(now levels.NodeState) change { return func(o *Observation) { o.Status.State = now } }
 
 func check(now levels.CheckState) change {
@@ -152,7 +162,7 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 		},
 		"an old message does not date a loss": {[]steps{at(50, silent("n3", 10))}, []string{"50s [node-lost] n3 is down or unreachable"}},
 		"this node is cut off": {
-			[]steps{at(10, noMaster("no master: no majority; start a node")), at(15), at(30), at(40, master("n3", 5), serves)},
+			[]steps{at(10, noMaster("no majority; start a node")), at(15), at(30), at(40, master("n3", 5), serves)},
 			[]string{"10s [no-master] n2 knows no master: no majority", "40s [node-back] n2 follows the master n3"},
 		},
 		"a long time without a master": {
@@ -168,11 +178,7 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 			[]string{"10s [outage] outage: n1: check web fails", "14s [serving] n1 serves"},
 		},
 		"a new check is not passing": {
-			[]steps{at(1, master("n2", 2), serves), at(10, outage("n2: check web is not passing")), at(11, serves)},
-			[]string{"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s"},
-		},
-		"the same in the words of version 0.4": {
-			[]steps{at(1, master("n2", 2), serves), at(10, outage("n2: check web has no verdict")), at(11, serves)},
+			[]steps{at(1, master("n2", 2), serves), at(10, doubt), at(11, serves)},
 			[]string{"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s"},
 		},
 		"an operator stops the failed service": {

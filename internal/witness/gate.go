@@ -33,7 +33,7 @@ type Gate struct {
 
 // Outgoing returns the frame for a message, without what tells of the services and the configuration.
 func (g *Gate) Outgoing(m election.Message) Frame {
-	m.Summary, m.Hash, m.Progress, m.MasterChanges = "", "", election.Progress{}, nil
+	m.Summary, m.SummaryCause, m.Hash, m.Progress, m.MasterChanges = "", "", "", election.Progress{}, nil
 	m.Readiness = election.Readiness{Qualified: m.Readiness.Qualified}
 	proofs := Proofs{Number: g.Keys.prove(numberClaim(&m)), Stamp: g.Keys.prove(stampClaim(m.Cluster, m.Stamp))}
 	if len(m.Votes) > 0 {

@@ -82,7 +82,7 @@ func TestGateDropsWhatAVoterDoesNotNeed(t *testing.T) {
 	if got, isAdmitted := g.Incoming(&frame, stateWith(1)); !isAdmitted || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %t\nwant %+v", got, isAdmitted, want)
 	}
-	if sent := g.Outgoing(election.Message{Summary: "db.service has failed", Hash: "own"}).Message; sent.Summary+sent.Hash != "" {
+	if sent := g.Outgoing(election.Message{Summary: "db.service has failed", SummaryCause: "db", Hash: "own"}).Message; sent.Summary+sent.SummaryCause+sent.Hash != "" {
 		t.Errorf("the witness gets %+v", sent)
 	}
 }

@@ -84,7 +84,7 @@ type Message struct {
 	From, To NodeID
 	// Wire is the version of the message format. A reply has that of its request. Version 1 omits Voter,
 	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving, MayLeave, Features, Stamp,
-	// Committed, Caretaker, PauseLeft, MasterIsOff, Resignation, Summary, and all of Readiness but Qualified and Up.
+	// Committed, Caretaker, PauseLeft, MasterIsOff, Resignation, Summary, SummaryCause, and all of Readiness but Qualified and Up.
 	Wire uint8
 	// Voter, Cluster and Record describe the sender.
 	Voter   VoterID
@@ -161,6 +161,8 @@ type Message struct {
 	// Summary, in a renewal, is what the master knows of its services and of the nodes. It serves only the status: the owner
 	// sets and reads it, the machine does neither. A message that would be too long for a datagram is sent without it.
 	Summary string
+	// SummaryCause continues Summary, whose form has no room for more. It is left out first.
+	SummaryCause string
 	// MasterChanges, in a renewal, are the ages of the unplanned changes of master, the newest first.
 	MasterChanges []time.Duration
 }

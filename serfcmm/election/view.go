@@ -204,38 +204,38 @@ func (m *Machine) why() (Cause, string) {
 	case m.knowsMaster():
 		return CauseNone, ""
 	case m.rejecter() != "" && m.state.ReplacedBy == "":
-		return CauseNoMaster, "no master: " + m.rejectionText()
+		return CauseNoMaster, m.rejectionText()
 	case m.isPausedAgainst(m.me()):
-		return CauseNoMaster, "no master: " + m.pauseText()
+		return CauseNoMaster, m.pauseText()
 	case m.isPresent(m.state.ReplacedBy): // a statement here would make a second master
-		return CauseNoMaster, "no master: " + m.replacedText()
+		return CauseNoMaster, m.replacedText()
 	case m.state.ReplacedBy != "":
-		return CauseNoMaster, "no master: " + m.replacedText() + m.wayOutText()
+		return CauseNoMaster, m.replacedText() + m.wayOutText()
 	case m.isAttempting() && !m.powerOff.attempt.OnlyIfOff:
-		return CauseNoMaster, "no master: " + m.takeoverText() + m.wayOutText()
+		return CauseNoMaster, m.takeoverText() + m.wayOutText()
 	case m.isLastMasterStopping():
-		return CauseNoMaster, "no master: " + m.stoppingText() + advice.StatusThere
+		return CauseNoMaster, m.stoppingText() + advice.StatusThere
 	case !m.quorate():
 		return CauseNoQuorum, "no majority of voters can be reached: " + m.missingVotesText() + m.wayOutText()
 	case !m.isElectorate(m.canVote) && m.hasOtherVoters() && m.self().Eligible:
-		return CauseNoMaster, "no master: " + m.missingVotesText() + m.wayOutText()
+		return CauseNoMaster, m.missingVotesText() + m.wayOutText()
 	case m.inquiryEnd() != 0 && m.hasOtherVoters():
-		return CauseNoMaster, "no master: " + m.inquiryText()
+		return CauseNoMaster, m.inquiryText()
 	case m.longPromiseText() != "":
-		return CauseNoMaster, "no master: " + m.longPromiseText()
+		return CauseNoMaster, m.longPromiseText()
 	case m.candidacyObstacle() != "":
 		cause := CauseNoMaster
 		if m.self().Eligible && !m.readiness.Qualified {
 			cause = CauseUnqualified
 		}
 
-		return cause, "no master; this node is no candidate: " + m.candidacyObstacle()
+		return cause, "this node is no candidate: " + m.candidacyObstacle()
 	case m.inquiryEnd() != 0:
-		return CauseNoMaster, "no master: " + m.inquiryText()
+		return CauseNoMaster, m.inquiryText()
 	case m.noMasterReason != "":
-		return CauseNoMaster, "no master: " + m.noMasterReason
+		return CauseNoMaster, m.noMasterReason
 	default:
-		return CauseNoMaster, "no master yet"
+		return CauseNoMaster, "no node has been elected yet"
 	}
 }
 

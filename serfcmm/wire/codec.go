@@ -85,7 +85,8 @@ func Append(dst []byte, envelope *Envelope) ([]byte, error) {
 	if m.Wire >= election.Wire2 {
 		dst = appendFields(dst, m)
 		size := len(appendLaterFields(dst, m)) - begin
-		dst = appendLaterFields(appendSummary(dst, m.Summary, MaxSize-size), m)
+		dst = appendLaterFields(appendSummary(dst, tagSummary, m.Summary, MaxSize-size), m)
+		dst = appendSummary(dst, tagCause, m.SummaryCause, MaxSize-(len(dst)-begin))
 	}
 
 	return dst, nil

@@ -38,8 +38,9 @@ const (
 	tagResigns   = 22 // a number from 1 to 255, as varint
 	tagBackoff   = 23 // empty
 	tagStale     = 24 // empty
+	tagCause     = 25 // bytes
 
-	newestTag = tagStale
+	newestTag = tagCause
 	voteSize  = 9
 )
 
@@ -76,14 +77,14 @@ func appendFields(dst []byte, m *election.Message) []byte {
 	return appendNumberField(appendRegisterFields(dst, m), tagFaults, uint64(m.Readiness.Faults))
 }
 
-// appendSummary appends the summary if it fits into room bytes.
-func appendSummary(dst []byte, summary string, room int) []byte {
+// appendSummary appends a part of the summary if it fits into room bytes.
+func appendSummary(dst []byte, tag byte, summary string, room int) []byte {
 	const head = 3 // the tag and the length
 	if summary == "" || head+len(summary) > room {
 		return dst
 	}
 
-	return append(binary.AppendUvarint(append(dst, tagSummary), uint64(len(summary))), summary...)
+	return append(binary.AppendUvarint(append(dst, tag), uint64(len(summary))), summary...)
 }
 
 // appendLaterFields appends the fields that follow the summary.
@@ -233,6 +234,8 @@ func readLaterField(r *reader, tag byte, m *election.Message) {
 		m.Readiness.InBackoff = true
 	case tagStale:
 		m.Readiness.IsStale = true
+	case tagCause:
+		m.SummaryCause = r.bytes(uint64(len(r.rest)))
 	}
 }
 

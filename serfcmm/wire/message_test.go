@@ -29,7 +29,8 @@ func full() Envelope {
 			Votes: []election.VoteShare{{ID: 0x11, Votes: 2}, {ID: 0x33, Votes: 1}}, Leaving: true, MayLeave: true,
 			Received: 300, HasViceLease: true, ViceBound: 10 * time.Second, Echo: 7,
 			Features: 1, Stamp: election.Stamp{Term: 7, Serial: 300, Digest: 0x44}, Committed: true, Caretaker: true, Summary: "\x01text",
-			PauseLeft: time.Hour, MasterIsOff: true, Window: time.Minute, Extends: 299, Right: election.RightHeld,
+			SummaryCause: "check n1 web",
+			PauseLeft:    time.Hour, MasterIsOff: true, Window: time.Minute, Extends: 299, Right: election.RightHeld,
 			Resignation: election.ResignsStuck,
 		},
 	}
@@ -42,7 +43,7 @@ func release1(envelope Envelope) Envelope {
 	m.Received, m.HasViceLease, m.ViceBound, m.Echo, m.Summary = 0, false, 0, 0, ""
 	m.Features, m.Stamp, m.Committed, m.Caretaker, m.Readiness.Faults = 0, election.Stamp{}, false, false, 0
 	m.PauseLeft, m.MasterIsOff, m.Window, m.Extends, m.Right = 0, false, 0, 0, 0
-	m.Resignation, m.Readiness.InBackoff, m.Readiness.IsStale = 0, false, false
+	m.Resignation, m.Readiness.InBackoff, m.Readiness.IsStale, m.SummaryCause = 0, false, false, ""
 
 	return envelope
 }
@@ -221,9 +222,9 @@ func TestLargestMessageFits(t *testing.T) {
 	for range election.MaxChanges {
 		m.MasterChanges = append(m.MasterChanges, election.Endless)
 	}
-	m.Summary = strings.Repeat("s", 300) // which is left out
+	m.Summary, m.SummaryCause = strings.Repeat("s", 300), strings.Repeat("c", 300) // which are left out
 	datagram := encode(t, envelope)
-	m.Summary = ""
+	m.Summary, m.SummaryCause = "", ""
 	if len(datagram) > MaxSize {
 		t.Errorf("the largest message has %d bytes, want at most %d", len(datagram), MaxSize)
 	}

@@ -59,5 +59,5 @@ type Report struct {
 	// Found has the standing problems. What a feature adds to it lasts for this status only.
 	Found *problems.Registry
 	// Wait says why this node is elected and starts nothing, and WaitElsewhere says so to the other nodes. Both replace the outage.
-	Wait, WaitElsewhere string
+	Wait, WaitElsewhere levels.Outage
 }

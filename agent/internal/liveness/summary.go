@@ -2,9 +2,12 @@ package liveness
 
 import (
 	"encoding/binary"
+	"fmt"
 	"hash/fnv"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -14,6 +17,8 @@ import (
 //	byte 1   number of entries
 //	         5 bytes for each entry: the digest of a node's name, and its Verdict
 //	         the rest is the outage of the master's services, as text
+//
+// Since version 0.5, a field of its own has the kind, the node and the name of that outage, separated by spaces.
 const (
 	// flagComplete means that each node without an entry is Up.
 	flagComplete = 1
@@ -28,7 +33,7 @@ const (
 type summary struct {
 	isComplete bool
 	entries    []entry
-	outage     string
+	outage     levels.Outage
 }
 
 type entry struct {
@@ -70,7 +75,7 @@ func (s *summary) verdict(node election.NodeID) Verdict {
 	return Unknown
 }
 
-func (s *summary) encode() string {
+func (s *summary) encode() (text, cause string) {
 	data := []byte{0, byte(len(s.entries))}
 	if s.isComplete {
 		data[0] = flagComplete
@@ -78,12 +83,15 @@ func (s *summary) encode() string {
 	for _, entry := range s.entries {
 		data = append(binary.BigEndian.AppendUint32(data, entry.digest), byte(entry.verdict))
 	}
+	if s.outage.Kind != "" {
+		cause = fmt.Sprintf("%s %s %s", s.outage.Kind, s.outage.Node, s.outage.Name)
+	}
 
-	return string(data) + plaintext.Shorten(s.outage, maxOutage, "...")
+	return string(data) + plaintext.Shorten(s.outage.Text, maxOutage, "..."), cause
 }
 
 // decodeSummary returns false for a malformed summary, and for the empty one of an earlier release.
-func decodeSummary(data string) (summary, bool) {
+func decodeSummary(data, cause string) (summary, bool) {
 	if len(data) < headSize || len(data) < headSize+entrySize*int(data[1]) {
 		return summary{}, false
 	}
@@ -95,7 +103,10 @@ func decodeSummary(data string) (summary, bool) {
 		}
 		s.entries, rest = append(s.entries, entry{binary.BigEndian.Uint32([]byte(rest[:entrySize-1])), verdict}), rest[entrySize:]
 	}
-	s.outage = plaintext.Line(rest[:min(len(rest), maxOutage)])
+	s.outage.Text = plaintext.Line(rest[:min(len(rest), maxOutage)])
+	if parts := strings.SplitN(plaintext.Line(cause), " ", 3); len(parts) == 3 && rest != "" {
+		s.outage.Kind, s.outage.Node, s.outage.Name = levels.OutageKind(parts[0]), levels.NodeID(parts[1]), parts[2]
+	}
 
 	return s, true
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -36,10 +37,10 @@ const (
 type Tracker struct {
 	peers map[election.NodeID]*peer
 	// outage is that of this node's services, which its renewals report.
-	outage string
+	outage levels.Outage
 	// sent is the summary for the renewals of sentRound.
-	sent      string
-	sentRound election.Round
+	sent, sentCause string
+	sentRound       election.Round
 	// received is the summary of the newest renewal, which master has sent with serial. hasSummary is false if it had none.
 	received   summary
 	hasSummary bool
@@ -118,13 +119,13 @@ func (t *Tracker) MastersVerdict(now election.Instant, c *config.Config, master,
 	return t.received.verdict(node)
 }
 
-// SetOutage sets why the services of this node cannot be used, or "".
-func (t *Tracker) SetOutage(text string) { t.outage = text }
+// SetOutage sets why the services of this node cannot be used.
+func (t *Tracker) SetOutage(outage levels.Outage) { t.outage = outage }
 
 // Outage returns why the services of another node, the master, cannot be used. isKnown is false if it has not said.
-func (t *Tracker) Outage(master election.NodeID) (text string, isKnown bool) {
+func (t *Tracker) Outage(master election.NodeID) (outage levels.Outage, isKnown bool) {
 	if t.master != master || !t.hasSummary {
-		return "", false
+		return levels.Outage{}, false
 	}
 
 	return t.received.outage, true
@@ -139,7 +140,7 @@ func (t *Tracker) NoteSent(now election.Instant, c *config.Config, message *elec
 			hasChanged = t.summarize(now, c)
 			t.sentRound = message.Round
 		}
-		message.Summary = t.sent
+		message.Summary, message.SummaryCause = t.sent, t.sentCause
 	case election.KindProbe:
 		if p := t.peer(message.To); p.isSilent(now, c, minProbes) && p.isAsked(now, c) {
 			hasChanged = p.judge(now, c, Silent)
@@ -177,7 +178,7 @@ func (t *Tracker) summarize(now election.Instant, c *config.Config) (hasChanged 
 			next.add(election.NodeID(node.Name), p.current(now, c))
 		}
 	}
-	t.sent = next.encode()
+	t.sent, t.sentCause = next.encode()
 
 	return hasChanged
 }
@@ -198,7 +199,7 @@ func (t *Tracker) NoteReceived(now election.Instant, c *config.Config, message *
 	before, hadSummary := t.received.outage, t.hasSummary && t.master == master
 	witness, previous := election.NodeID(c.Witness.Name), t.received
 	t.master, t.serial = master, message.Serial
-	t.received, t.hasSummary = decodeSummary(message.Summary)
+	t.received, t.hasSummary = decodeSummary(message.Summary, message.SummaryCause)
 	t.received.isComplete = t.received.isComplete && message.Hash == c.Hash // else the master may not know a node
 	hasChanged = hasChanged || witness != "" && t.received.verdict(witness) != previous.verdict(witness)
 

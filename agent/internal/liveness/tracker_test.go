@@ -147,11 +147,15 @@ func TestIncompleteSummarySaysNothingOfOtherNodes(t *testing.T) {
 func TestOutageIsThatOfTheNewestRenewal(t *testing.T) {
 	n := newNetwork(2)
 	late := n.renew(1, interval)
-	n.trackers["n1"].SetOutage("\x1b[2J" + strings.Repeat("ä", maxOutage))
+	n.trackers["n1"].SetOutage(levels.Outage{Kind: levels.OutageStopped, Node: "n3", Name: "a b", Text: "\x1b[2J" + strings.Repeat("ä", maxOutage)})
 	n.renew(1, interval)
 	follower := n.trackers["n2"]
 	follower.NoteReceived(n.now, n.configs["n2"], &late, "n1")
-	if text, known := follower.Outage("n1"); !known || !strings.HasPrefix(text, " [2Jää") || len(text) > maxOutage || !utf8.ValidString(text) {
+	outage, known := follower.Outage("n1")
+	if outage.Kind != levels.OutageStopped || outage.Node != "n3" || outage.Name != "a b" {
+		t.Errorf("the cause is %+v", outage)
+	}
+	if text := outage.Text; !known || !strings.HasPrefix(text, " [2Jää") || len(text) > maxOutage || !utf8.ValidString(text) {
 		t.Errorf("Outage = %q, %v; want a short text without control characters", text, known)
 	}
 	if _, known := follower.Outage("n3"); known {
@@ -166,13 +170,13 @@ func TestOutageIsThatOfTheNewestRenewal(t *testing.T) {
 
 func TestAnySummaryDecodesToValidValues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s, _ := decodeSummary(string(rapid.SliceOf(rapid.Byte()).Draw(t, "summary")))
+		s, _ := decodeSummary(string(rapid.SliceOf(rapid.Byte()).Draw(t, "summary")), rapid.String().Draw(t, "cause"))
 		for _, entry := range s.entries {
 			if entry.verdict > Up {
 				t.Errorf("verdict %d", entry.verdict)
 			}
 		}
-		if !utf8.ValidString(s.outage) {
+		if !utf8.ValidString(s.outage.Text + s.outage.Name) {
 			t.Errorf("outage %q", s.outage)
 		}
 	})

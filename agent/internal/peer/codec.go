@@ -137,3 +137,12 @@ func IsAnswer(err error) bool {
 func IsUnknownRequest(err error) bool {
 	return slices.ContainsFunc(levels.ObstaclesOf(err), func(p levels.Problem) bool { return p.Kind == levels.ProblemUnknownRequest })
 }
+
+// Reason returns the text of an error, without the name of the node if that has sent it.
+func Reason(err error) string {
+	if answer, isAnswer := errors.AsType[*nodeError](err); isAnswer {
+		return answer.text
+	}
+
+	return err.Error()
+}

@@ -92,7 +92,7 @@ func (r *Role) Reason() levels.Problem {
 // ExplainDelay says why there is no master if this node is elected, and has not started the role. The election then has no reason.
 func (r *Role) ExplainDelay(status *levels.Status) {
 	if status.Master == "" && status.Why == "" && r.IsElected() {
-		status.Why = "no master: this node is elected, and " + cmp.Or(r.holds().StartDelay(), "is about to start the role")
+		status.Why = "this node is elected, and " + cmp.Or(r.holds().StartDelay(), "is about to start the role")
 		status.WhyKind = levels.ProblemNoMaster
 	}
 }
@@ -249,6 +249,6 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 	if backoff.Failures != 1 {
 		times = fmt.Sprintf("%d times in a row", backoff.Failures)
 	}
-	cause := clusterview.ShortReason(backoff.Reason)
+	cause := clusterview.BriefReason(backoff.Reason, backoff.Step)
 	found.Put("promote", problems.Of(advice.PromoteFailed, backoff.Role, times, cause, r.backoffText(backoff)))
 }

@@ -202,9 +202,9 @@ func (r *Roster) notify(hasChanged bool) bool {
 }
 
 // ReportedOutage returns why the services of another node, the master, cannot be used. isKnown is false if it has not said.
-func (r *Roster) ReportedOutage(master levels.NodeID) (text string, isKnown bool) {
+func (r *Roster) ReportedOutage(master levels.NodeID) (outage levels.Outage, isKnown bool) {
 	return r.tracker.Outage(election.NodeID(master))
 }
 
 // ReportOutage sets what the renewals of this node say about its services.
-func (r *Roster) ReportOutage(text string) { r.tracker.SetOutage(text) }
+func (r *Roster) ReportOutage(outage levels.Outage) { r.tracker.SetOutage(outage) }

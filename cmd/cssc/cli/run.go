@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -84,9 +83,6 @@ func (a *App) Finish(ctx context.Context, err error) int {
 	}
 	code, hints := Classify(err)
 	text := err.Error()
-	if errors.Is(err, dbusapi.ErrNoAgent) && !strings.Contains(text, dbusapi.ErrNoAgent.Error()) {
-		text = dbusapi.ErrNoAgent.Error() // the error of the bus has no useful details
-	}
 	if errors.Is(err, dbusapi.ErrNoAgent) && IsStandaloneBoot(names.RunDir) {
 		text += ": " + diagnose.StandaloneBoot
 		hints = []string{"to rejoin the cluster: reboot, or: systemctl start cssc-agent"}

@@ -31,8 +31,8 @@ func TestOperationSaysWhatItWaitsFor(t *testing.T) {
 			}}
 		}, false, "shut level 3 on n1: db.service"},
 		{
-			func(s *levels.Status) { s.State, s.Master, s.Why = levels.StateJoining, "", "no master: n2 is silent" }, false,
-			"the election: no master: n2 is silent",
+			func(s *levels.Status) { s.State, s.Master, s.Why = levels.StateJoining, "", "n2 is silent" }, false,
+			"the election: n2 is silent",
 		},
 		{func(*levels.Status) {}, true, ""},
 	} {

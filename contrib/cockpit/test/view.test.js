@@ -118,7 +118,7 @@ test("the master is not ready during an outage, and a node that was never seen h
 	Object.assign(status.nodes[1], { alive: false, state: "down", heard: 1, problem: { kind: "node-silent" } });
 	Object.assign(status.nodes[2], { alive: false, state: "down", problem: { kind: "node-unseen" } });
 	assert.deepEqual(headline(status)[0], { text: "master n1 not serving", tone: "bad" });
-	const unanswered = cluster({ outage: "n1: check gateway fails", checks: [{ name: "gateway", kind: "ping" }] });
+	const unanswered = cluster({ outage: "n1: check gateway fails", outage_cause: { kind: "ping", node: "n1" } });
 	assert.deepEqual(headline(unanswered)[0], { text: "master n1 may be unreachable", tone: "warn" });
 	assert.deepEqual(
 		nodeRows(status).map((row) => row.state.text),

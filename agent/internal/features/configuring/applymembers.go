@@ -2,6 +2,7 @@ package configuring
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -91,13 +92,17 @@ func (r *applyRun) checkMembers(ctx context.Context) error {
 		}
 	}
 
-	return firstOf(joinEqual(refusals))
+	return firstOf(r.joinEqual(refusals))
 }
 
 // joinEqual returns the errors, with one for all nodes that give the same reason.
-func joinEqual(refusals []peer.Result[checkResponse]) (errs []error) {
-	reasonOf := func(r peer.Result[checkResponse]) string {
-		return strings.TrimPrefix(r.Err.Error(), string(r.Node)+": ")
+func (r *applyRun) joinEqual(refusals []peer.Result[checkResponse]) (errs []error) {
+	reasonOf := func(refusal peer.Result[checkResponse]) string {
+		if refusal.Node == r.Self() { // judgeMember has added the name
+			return errors.Unwrap(refusal.Err).Error()
+		}
+
+		return peer.Reason(refusal.Err)
 	}
 	for len(refusals) > 0 {
 		first, others := refusals[0], []levels.NodeID(nil)

@@ -48,9 +48,6 @@ func (f *Feature) resourceWarnings(ctx context.Context, next *config.Config, fil
 	validate := func(node levels.NodeID) []string { return f.validateOn(ctx, node, file) }
 	for i, warnings := range tasks.MapParallel(eligible, peer.MaxConcurrentCalls, validate) {
 		for _, text := range warnings {
-			if len(next.Fences) > 0 && strings.HasPrefix(text, notValidatedPrefix) {
-				text = "fence devices and " + text
-			}
 			nodesOf[text] = append(nodesOf[text], eligible[i])
 		}
 	}
@@ -79,10 +76,8 @@ func (f *Feature) validateOn(ctx context.Context, node levels.NodeID, file []byt
 	}
 }
 
-const notValidatedPrefix = "resources not validated: "
-
 func notValidated(why string) string {
-	return notValidatedPrefix + why + advice.VerifyAfterApply
+	return "resources and fence devices not validated: " + why + advice.VerifyAfterApply
 }
 
 // handleValidate checks the resources of a file on this node.

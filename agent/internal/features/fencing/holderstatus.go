@@ -157,11 +157,11 @@ func (p *holderPart) describe(report *host.Report) {
 	if p.complete(report.Status); !p.isHeldTooLong() {
 		return
 	}
-	report.Wait = string(p.situation.Self.Node) + " " + p.peerProblem().Text
+	report.Wait = levels.Outage{Kind: levels.OutageFailure, Node: report.Node, Text: string(report.Node) + " " + p.peerProblem().Text}
 	report.WaitElsewhere = report.Wait
 	if silent := p.silentWaits(p.plan.Waits); len(silent) > 0 { // this node has the command in its problem
 		condition, command := p.statement(silent)
-		report.WaitElsewhere += "; " + condition + ": " + command
+		report.WaitElsewhere.Text += "; " + condition + ": " + command
 	}
 }
 

@@ -130,7 +130,7 @@ func (f *feature) runTest() {
 		result := probe(ctx)
 		var known, next agreed.Probe
 		err := f.Tasks.Do(ctx, func() {
-			if outage, _ := f.Roster.ReportedOutage(f.View.Master); outage != "" && result.User == "" { // it may lack the address
+			if outage, _ := f.Roster.ReportedOutage(f.View.Master); outage.Text != "" && result.User == "" { // it may lack the address
 				f.testAt = f.Clock().Add(vacancy.RetryInterval)
 			} else if f.healthyTerm() == term {
 				var delay time.Duration

@@ -63,11 +63,11 @@ func confirmOperation(ctx context.Context, a *cli.App, yes bool, wanted dbusapi.
 // lockPlan says the plan of a lock without its sequences and levels.
 func lockPlan(plan []string) (brief []string) {
 	for _, step := range plan {
-		switch {
-		case strings.HasPrefix(step, " "): // the levels of a sequence are indented
-		case strings.HasPrefix(step, levels.Demote.String()):
+		switch sequence, _, _ := strings.Cut(step, " "); sequence { // the line of a sequence begins with its name
+		case "": // its levels are indented
+		case levels.Demote.String():
 			brief = append(brief, "stop the services of its role")
-		case strings.HasPrefix(step, levels.Disqualify.String()):
+		case levels.Disqualify.String():
 			brief = append(brief, "take no role until cssc unlock")
 		default:
 			brief = append(brief, step)

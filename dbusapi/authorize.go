@@ -20,7 +20,7 @@ func (p *preparedCall) grant() grant {
 	return grant{p.details["component"], p.details["sequence"], p.details["operation"]}
 }
 
-// admit runs a call if permissions allows it, or asks polkit first.
+// admit runs a call if its permission allows it, or asks polkit first.
 func (s *session) admit(ctx context.Context, p *callerQueue, c *call, prepared *preparedCall) {
 	isAllowed, err := s.isAllowedAtOnce(ctx, p, prepared)
 	if err == nil && !isAllowed {

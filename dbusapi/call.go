@@ -111,6 +111,7 @@ type preparedCall struct {
 type method struct {
 	iface, name string
 	in, out     string
+	permission  permission
 	prepare     preparer
 }
 

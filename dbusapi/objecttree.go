@@ -14,15 +14,14 @@ import (
 // objectTree holds all methods and finds the objects. It never changes after its creation. Objects
 // that come and go are looked up in the snapshot.
 type objectTree struct {
-	server      *Server
-	methods     map[string]*method
-	permissions map[string]permission
+	server  *Server
+	methods map[string]*method
 	// texts are the interface descriptions for Introspect.
 	texts map[string]string
 }
 
 func newObjectTree(server *Server, manager []method) (*objectTree, error) {
-	s := &objectTree{server: server, methods: map[string]*method{}, permissions: permissions(), texts: map[string]string{}}
+	s := &objectTree{server: server, methods: map[string]*method{}, texts: map[string]string{}}
 	for _, name := range []string{ManagerInterface, NodeInterface, OperationInterface, RegistrationInterface} {
 		text, err := interfaceText(name)
 		if err != nil {
@@ -59,7 +58,7 @@ func (o *objectTree) prepare(c *call) (preparedCall, error) {
 	}
 
 	prepared, err := m.prepare(c)
-	prepared.permission = o.permissions[m.iface+"."+m.name]
+	prepared.permission = m.permission
 
 	return prepared, err
 }
@@ -135,13 +134,15 @@ func nextStep(container, path string) string {
 
 // standardMethods returns the methods that every object has.
 func (o *objectTree) standardMethods() []method {
+	read := permission{audience: everyUser}
+
 	return []method{
-		{peerInterface, "Ping", "", "", func(*call) (preparedCall, error) { return immediateCall(nil), nil }},
-		{peerInterface, "GetMachineId", "", "s", prepareMachineID},
-		{introspectInterface, "Introspect", "", "s", o.prepareIntrospect},
-		{propertiesInterface, "Get", "ss", "v", o.prepareGet},
-		{propertiesInterface, "GetAll", "s", "a{sv}", o.prepareGetAll},
-		{propertiesInterface, "Set", "ssv", "", o.prepareSet},
+		{peerInterface, "Ping", "", "", read, func(*call) (preparedCall, error) { return immediateCall(nil), nil }},
+		{peerInterface, "GetMachineId", "", "s", read, prepareMachineID},
+		{introspectInterface, "Introspect", "", "s", read, o.prepareIntrospect},
+		{propertiesInterface, "Get", "ss", "v", read, o.prepareGet},
+		{propertiesInterface, "GetAll", "s", "a{sv}", read, o.prepareGetAll},
+		{propertiesInterface, "Set", "ssv", "", read, o.prepareSet}, // it always fails
 	}
 }
 

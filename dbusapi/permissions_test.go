@@ -117,11 +117,8 @@ func reading() map[string][]any {
 	}
 }
 
-func TestEveryMethodHasAPermissionAndASampleCall(t *testing.T) {
+func TestEveryMethodHasASampleCall(t *testing.T) {
 	served := New(Options{Backend: busport.Backend(newFakeAgent())}).objects.methods
-	if got, want := keys(permissions()), keys(served); got != want {
-		t.Errorf("permissions lists\n%s\nwant\n%s", got, want)
-	}
 	samples := reading()
 	policy, err := os.ReadFile("../contrib/dist/polkit-1/actions/org.cssc.agent1.policy")
 	if err != nil {
@@ -176,7 +173,7 @@ func TestOrdinaryUserCanOnlyRead(t *testing.T) {
 func TestMethodWithoutPermissionIsDeniedToRoot(t *testing.T) {
 	bus := startBus(t, privatebus.Open)
 	server := bus.serve(t, newFakeAgent())
-	delete(server.objects.permissions, ManagerInterface+".History")
+	server.objects.methods[ManagerInterface+".History"].permission = permission{}
 	_, name, text := ask(t, bus.Connect(t), RootPath, ManagerInterface+".History", uint32(0), uint64(0))
 	if name != standardErrors+"AccessDenied" {
 		t.Errorf("got %q: %s", name, text)

@@ -1,7 +1,6 @@
 package dbusapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,14 +77,7 @@ func (s *session) authorize(ctx context.Context, p *callerQueue, c *call, prepar
 	callCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	s.cancelOnDisconnect(callCtx, p, cancel)
-	err := s.authority.allowed(callCtx, authorizationRequest{
-		name:        p.name,
-		action:      cmp.Or(prepared.action, prepared.details["operation"]),
-		details:     prepared.details,
-		interactive: c.interactive(),
-		id:          fmt.Sprintf("cssc%s-%d", p.name, c.serial),
-	})
-	switch {
+	switch err := s.askPolkit(callCtx, c, prepared); {
 	case err == nil && prepared.isSlow:
 		return &job{call: c, granted: prepared, speed: slowOfRoot}
 	case err == nil:

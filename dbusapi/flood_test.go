@@ -387,7 +387,7 @@ func TestDescriptorsDoNotLeak(t *testing.T) {
 	before := count()
 	current := server.session.Load()
 	for range 1000 {
-		if _, _, err := current.authority.credentials(testContext(t), conn.Names()[0]); err != nil {
+		if _, _, err := current.credentials(testContext(t), conn.Names()[0]); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,6 +1,7 @@
 package dbusapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,31 +54,10 @@ const maxUnitTries = 3
 // privileged reports whether a user needs no authorization: root and the user of the agent.
 func privileged(uid uint32) bool { return uid == 0 || int(uid) == os.Geteuid() }
 
-// authority identifies callers and authorizes their requests. Tests replace it.
-type authority interface {
-	// credentials returns the user and process that opened the connection.
-	credentials(ctx context.Context, name string) (uid, pid uint32, err error)
-	// unit returns the systemd unit of a process, or "" if it has none.
-	unit(ctx context.Context, pid uint32) (string, error)
-	// allowed asks polkit. It returns an error unless polkit allows the request.
-	allowed(ctx context.Context, request authorizationRequest) error
-}
-
-// authorizationRequest is a request to polkit.
-type authorizationRequest struct {
-	name        string
-	action      string
-	details     map[string]string
-	interactive bool
-	id          string
-}
-
-// busAuthority asks the bus, systemd and polkit over the connection of the server.
-type busAuthority struct{ conn *dbus.Conn }
-
-// credentials avoids GetConnectionCredentials, whose reply may carry a descriptor of the process.
-func (a *busAuthority) credentials(ctx context.Context, name string) (uid, pid uint32, err error) {
-	bus := a.conn.BusObject()
+// credentials returns the user and process that opened a connection. It avoids GetConnectionCredentials, whose reply may carry a
+// descriptor of the process.
+func (s *session) credentials(ctx context.Context, name string) (uid, pid uint32, err error) {
+	bus := s.conn.BusObject()
 	user := bus.GoWithContext(ctx, driverName+".GetConnectionUnixUser", 0, nil, name)
 	process := bus.GoWithContext(ctx, driverName+".GetConnectionUnixProcessID", 0, nil, name)
 	if err = (<-user.Done).Store(&uid); err != nil {
@@ -91,13 +71,14 @@ func (a *busAuthority) credentials(ctx context.Context, name string) (uid, pid u
 	return uid, pid, err
 }
 
-func (a *busAuthority) unit(ctx context.Context, pid uint32) (string, error) {
+// unitOf returns the systemd unit of a process, or "" if it has none.
+func (s *session) unitOf(ctx context.Context, pid uint32) (string, error) {
 	if pid == 0 {
 		return "", nil
 	}
 	var object dbus.ObjectPath
 	// Without FlagNoAutoStart, a bus that has just restarted keeps the request until systemd is back.
-	call := a.conn.Object(systemdName, systemdPath).CallWithContext(ctx, systemdManager+".GetUnitByPID", 0, pid)
+	call := s.conn.Object(systemdName, systemdPath).CallWithContext(ctx, systemdManager+".GetUnitByPID", 0, pid)
 	if err := call.Store(&object); err != nil {
 		if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == noUnitForPID {
 			return "", nil
@@ -113,10 +94,12 @@ func (a *busAuthority) unit(ctx context.Context, pid uint32) (string, error) {
 	return unit, nil
 }
 
-func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest) error {
+// askPolkit returns an error unless polkit allows the call.
+func (s *session) askPolkit(ctx context.Context, c *call, prepared *preparedCall) error {
+	action, id := cmp.Or(prepared.action, prepared.details["operation"]), fmt.Sprintf("cssc%s-%d", c.sender, c.serial)
 	var flags uint32
 	timeout := lookupTimeout
-	if request.interactive {
+	if c.interactive() {
 		flags, timeout = polkitInteraction, interactionTimeout
 	}
 	callCtx, cancel := context.WithTimeout(ctx, timeout)
@@ -124,32 +107,32 @@ func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest
 	subject := struct {
 		Kind    string
 		Details map[string]dbus.Variant
-	}{"system-bus-name", map[string]dbus.Variant{"name": dbus.MakeVariant(request.name)}}
-	object := a.conn.Object(polkitName, polkitPath)
+	}{"system-bus-name", map[string]dbus.Variant{"name": dbus.MakeVariant(c.sender)}}
+	object := s.conn.Object(polkitName, polkitPath)
 	var reply struct {
 		Authorized bool
 		Challenge  bool
 		Details    map[string]string
 	}
 	err := object.CallWithContext(callCtx, polkitInterface+".CheckAuthorization", 0,
-		subject, names.ActionPrefix+request.action, request.details, flags, request.id).Store(&reply)
+		subject, names.ActionPrefix+action, prepared.details, flags, id).Store(&reply)
 	switch {
 	case err != nil && callCtx.Err() != nil:
 		// This closes the password dialog.
-		object.Go(polkitInterface+".CancelCheckAuthorization", dbus.FlagNoReplyExpected, nil, request.id)
+		object.Go(polkitInterface+".CancelCheckAuthorization", dbus.FlagNoReplyExpected, nil, id)
 
-		return fmt.Errorf("%s: %w: %w: it did not answer in time", request.action, ErrAccessDenied, errNoPolkit)
+		return fmt.Errorf("%s: %w: %w: it did not answer in time", action, ErrAccessDenied, errNoPolkit)
 	case err != nil:
 		//nolint:errorlint // the caller must not match the cause
-		return fmt.Errorf("%s: %w: %w (%v), so only root is authorized", request.action, ErrAccessDenied, errNoPolkit, err)
+		return fmt.Errorf("%s: %w: %w (%v), so only root is authorized", action, ErrAccessDenied, errNoPolkit, err)
 	case reply.Authorized:
 		return nil
-	case reply.Challenge && !request.interactive:
-		return fmt.Errorf("%s: %w: allow interaction and try again", request.action, ErrInteractionNeeded)
-	case request.details["component"] != "":
+	case reply.Challenge && !c.interactive():
+		return fmt.Errorf("%s: %w: allow interaction and try again", action, ErrInteractionNeeded)
+	case prepared.details["component"] != "":
 		return fmt.Errorf("%s: %w by polkit action %s%s for the component %s",
-			request.action, ErrAccessDenied, names.ActionPrefix, request.action, request.details["component"])
+			action, ErrAccessDenied, names.ActionPrefix, action, prepared.details["component"])
 	default:
-		return fmt.Errorf("%s: %w by polkit action %s%s", request.action, ErrAccessDenied, names.ActionPrefix, request.action)
+		return fmt.Errorf("%s: %w by polkit action %s%s", action, ErrAccessDenied, names.ActionPrefix, action)
 	}
 }

@@ -21,7 +21,6 @@ type session struct {
 	conn      *dbus.Conn
 	callQueue *callQueue
 	sendQueue *sendQueue
-	authority authority
 	cancel    context.CancelFunc
 	group     sync.WaitGroup
 }
@@ -38,7 +37,6 @@ func newSession(ctx context.Context, server *Server) (*session, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNoBus, err)
 	}
 	s.conn = conn
-	s.authority = &busAuthority{conn: conn}
 	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	s.cancel = cancel
 	s.group.Go(func() { s.sendQueue.run(runCtx, transport, server.log) })
@@ -205,7 +203,7 @@ func (s *session) prepareAndRun(ctx context.Context, p *callerQueue, c *call) {
 
 // execute runs an authorized call and sends the reply.
 func (s *session) execute(ctx context.Context, p *callerQueue, c *call, prepared *preparedCall) {
-	runCtx, cancel := context.WithTimeout(withCaller(ctx, s, p), methodTimeout(c.member))
+	runCtx, cancel := context.WithTimeout(context.WithValue(ctx, callerKey{}, caller{s, p}), methodTimeout(c.member))
 	defer cancel()
 	s.noteAllowed(runCtx, p, c, prepared)
 	if prepared.isSlow && c.wantsReply() { // a client that gives up on a lost node must not hold up the next slow call
@@ -248,7 +246,7 @@ func (s *session) identify(ctx context.Context, p *callerQueue) error {
 	}
 	callCtx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	uid, pid, err := s.authority.credentials(callCtx, p.name)
+	uid, pid, err := s.credentials(callCtx, p.name)
 	if err != nil {
 		return fmt.Errorf("%w: %v", errUnidentified, err) //nolint:errorlint // the caller must not match the cause
 	}
@@ -257,7 +255,7 @@ func (s *session) identify(ctx context.Context, p *callerQueue) error {
 	return nil
 }
 
-// caller identifies the client of the running call. Methods of the backend find it in the context.
+// caller identifies the client of the running call. execute puts it into the context.
 type caller struct {
 	session *session
 	queue   *callerQueue
@@ -265,30 +263,18 @@ type caller struct {
 
 type callerKey struct{}
 
-func withCaller(ctx context.Context, s *session, p *callerQueue) context.Context {
-	return context.WithValue(ctx, callerKey{}, caller{session: s, queue: p})
-}
-
 // callerIdentity returns the identity of the connection whose call runs.
 func callerIdentity(ctx context.Context) *identity {
-	if current, found := ctx.Value(callerKey{}).(caller); found {
-		return &current.queue.identity
-	}
-
-	return &identity{}
+	return &ctx.Value(callerKey{}).(caller).queue.identity
 }
 
 // callerUnit returns the systemd unit of the caller, or "" if it is unknown.
 func callerUnit(ctx context.Context) string {
-	current, found := ctx.Value(callerKey{}).(caller)
-	if !found {
-		return ""
-	}
-	id := &current.queue.identity
+	id := callerIdentity(ctx)
 	if id.unitTries > 0 {
 		callCtx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		unit, err := current.session.authority.unit(callCtx, id.pid)
+		unit, err := ctx.Value(callerKey{}).(caller).session.unitOf(callCtx, id.pid)
 		id.unit, id.unitTries = unit, id.unitTries-1
 		if err == nil {
 			id.unitTries = 0
@@ -299,11 +285,4 @@ func callerUnit(ctx context.Context) string {
 }
 
 // callerText describes the caller for status and journal.
-func callerText(ctx context.Context) string {
-	current, found := ctx.Value(callerKey{}).(caller)
-	if !found {
-		return "unknown"
-	}
-
-	return fmt.Sprintf("uid %d", current.queue.identity.uid)
-}
+func callerText(ctx context.Context) string { return fmt.Sprintf("uid %d", callerIdentity(ctx).uid) }

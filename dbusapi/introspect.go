@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io/fs"
+	"regexp"
 	"strings"
 
 	"github.com/cssc-ha/cssc/contrib/dist/dbus-1/interfaces"
@@ -32,48 +33,38 @@ const standardXML = ` <interface name="org.freedesktop.DBus.Peer">
  </interface>
 `
 
-// interfaceText returns the interface element of an installed file without its comments.
-func interfaceText(name string) (string, error) {
+// interfaceElement is the content of an installed file.
+type interfaceElement struct {
+	Content string `xml:",innerxml"`
+	Signals []struct {
+		Name string `xml:"name,attr"`
+		Args []struct {
+			Name string `xml:"name,attr"`
+		} `xml:"arg"`
+	} `xml:"signal"`
+}
+
+func readInterface(name string) (interfaceElement, error) {
+	var file struct {
+		Interface interfaceElement `xml:"interface"`
+	}
 	data, err := fs.ReadFile(interfaces.Files(), name+".xml")
+	if err == nil {
+		err = xml.Unmarshal(data, &file)
+	}
 	if err != nil {
-		return "", fmt.Errorf("introspection of %s: %w", name, err)
-	}
-	var out strings.Builder
-	encoder := xml.NewEncoder(&out)
-	encoder.Indent(" ", " ")
-	decoder := xml.NewDecoder(strings.NewReader(string(data)))
-	depth := 0
-	for {
-		token, tokenErr := decoder.Token()
-		if tokenErr != nil {
-			break
-		}
-		inside := depth > 1
-		switch element := token.(type) {
-		case xml.StartElement:
-			depth++
-			inside = depth > 1
-		case xml.EndElement:
-			depth--
-		case xml.CharData:
-			if strings.TrimSpace(string(element)) == "" {
-				continue
-			}
-		case xml.Comment, xml.Directive, xml.ProcInst:
-			continue
-		}
-		if !inside {
-			continue
-		}
-		if err = encoder.EncodeToken(token); err != nil {
-			return "", fmt.Errorf("introspection of %s: %w", name, err)
-		}
-	}
-	if err = encoder.Close(); err != nil {
-		return "", fmt.Errorf("introspection of %s: %w", name, err)
+		return interfaceElement{}, fmt.Errorf("description of %s: %w", name, err)
 	}
 
-	return out.String() + "\n", nil
+	return file.Interface, nil
+}
+
+// interfaceText returns the interface element of an installed file without its comments.
+func interfaceText(name string) (string, error) {
+	described, err := readInterface(name)
+	content := regexp.MustCompile(`(?s)\s*<!--.*?-->`).ReplaceAllString(described.Content, "")
+
+	return ` <interface name="` + name + `">` + content + "</interface>\n", err
 }
 
 // nodeText returns the reply to Introspect for an object with the given interface and children.
@@ -90,27 +81,13 @@ func nodeText(own string, children []string) string {
 
 // signalArguments returns the argument names of each signal of an interface.
 func signalArguments(name string) (map[string][]string, error) {
-	var file struct {
-		Signals []struct {
-			Name string `xml:"name,attr"`
-			Args []struct {
-				Name string `xml:"name,attr"`
-			} `xml:"arg"`
-		} `xml:"interface>signal"`
-	}
-	data, err := fs.ReadFile(interfaces.Files(), name+".xml")
-	if err == nil {
-		err = xml.Unmarshal(data, &file)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("description of %s: %w", name, err)
-	}
-	names := make(map[string][]string, len(file.Signals))
-	for _, signal := range file.Signals {
+	described, err := readInterface(name)
+	names := map[string][]string{}
+	for _, signal := range described.Signals {
 		for _, argument := range signal.Args {
 			names[signal.Name] = append(names[signal.Name], argument.Name)
 		}
 	}
 
-	return names, nil
+	return names, err
 }

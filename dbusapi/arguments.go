@@ -152,23 +152,6 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	return registration, nil
 }
 
-// parseDone reads the arguments of Done. method.check has checked their types.
-func parseDone(body []any) (levels.CallbackDone, error) {
-	tag, status, message := body[0].(uint64), body[1].(int32), body[2].(string)
-	done := levels.CallbackDone{Tag: levels.Tag(tag), OK: status == StatusDone, Message: failureText(message)}
-	if status != StatusDone && status != StatusError {
-		return done, fmt.Errorf("%w: status %d, want %d (done) or %d (error)", levels.ErrInvalid, status, StatusDone, StatusError)
-	}
-
-	return done, nil
-}
-
-func parseHealth(body []any) (levels.ComponentHealth, error) {
-	health := levels.ComponentHealth{Component: body[0].(string), OK: body[1].(bool), Reason: failureText(body[2].(string))}
-
-	return health, checkComponent(health.Component)
-}
-
 // parseOperation reads the arguments of RequestOperation and PlanOperation, except the node.
 // method.check has checked their types.
 func parseOperation(body []any) (levels.OperationRequested, error) {

@@ -353,43 +353,23 @@ func (l *clientLink) manager(ctx context.Context, method string, arguments []any
 	}
 }
 
-// retry repeats an attempt until it succeeds, fails permanently, or ctx ends.
+// retry repeats an attempt until it succeeds, fails permanently, or ctx ends. A change of link or owner ends the delay.
 func (c *Client) retry(ctx context.Context, attempt func() error) error {
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		changed := c.changeSignal()
+		c.mu.Lock()
+		changed := c.changed
+		c.mu.Unlock()
 		err := attempt()
 		if !isTransient(err) {
 			return err
 		}
-		if wait := c.waitChange(ctx, changed, delay); wait != nil {
-			return fmt.Errorf("%w (%w)", err, wait)
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%w (%w)", err, context.Cause(ctx))
+		case <-changed:
+		case <-time.After(delay):
 		}
 	}
-}
-
-// waitChange waits until link or owner changes, at most for the delay.
-func (c *Client) waitChange(ctx context.Context, changed <-chan struct{}, delay time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-changed:
-	case <-time.After(delay):
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return ErrClosed
-	}
-
-	return nil
-}
-
-// changeSignal returns the channel that is closed at the next change.
-func (c *Client) changeSignal() <-chan struct{} {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	return c.changed
 }
 
 // isTransient reports whether repeating the call may succeed later.

@@ -81,13 +81,16 @@ func errorNames() []errorName {
 	}
 }
 
-// callError is an error with a given D-Bus name.
+// callError is an error reply: one that the server sends under a given D-Bus name, or one that the client has received.
 type callError struct {
-	name string
-	text string
+	name, text string
+	sentinel   error
 }
 
 func (e *callError) Error() string { return e.text }
+
+// Unwrap returns the sentinel error for the name of a received error, or nil if the name is unknown.
+func (e *callError) Unwrap() error { return e.sentinel }
 
 // standardError returns an error of the org.freedesktop.DBus.Error namespace.
 func standardError(name, format string, arguments ...any) error {
@@ -108,19 +111,6 @@ func encodeError(err error) (name, text string) {
 	return standardErrors + "Failed", err.Error()
 }
 
-// remoteError is an error reply of the agent.
-type remoteError struct {
-	name     string
-	text     string
-	sentinel error
-}
-
-// Error returns the text of the agent.
-func (e *remoteError) Error() string { return e.text }
-
-// Unwrap returns the sentinel error for the D-Bus name, or nil if the name is unknown.
-func (e *remoteError) Unwrap() error { return e.sentinel }
-
 // decodeError is the inverse of encodeError, for the error of a call.
 func decodeError(err error) error {
 	remote, ok := errors.AsType[dbus.Error](err)
@@ -134,7 +124,7 @@ func decodeError(err error) error {
 	}
 	text := remote.Error()
 	if remote.Name == standardErrors+"AccessDenied" && strings.HasPrefix(text, unidentifiedMarker) {
-		return &remoteError{name: remote.Name, text: text, sentinel: errUnidentified}
+		return &callError{name: remote.Name, text: text, sentinel: errUnidentified}
 	}
 	for _, row := range errorNames() {
 		if row.name != remote.Name {
@@ -145,11 +135,11 @@ func decodeError(err error) error {
 			text = row.sentinel.Error()
 		}
 
-		return &remoteError{name: remote.Name, text: text, sentinel: row.sentinel}
+		return &callError{name: remote.Name, text: text, sentinel: row.sentinel}
 	}
 	if remote.Name == standardErrors+"Disconnected" {
 		return fmt.Errorf("%w: %s", ErrNoBus, text)
 	}
 
-	return &remoteError{name: remote.Name, text: text}
+	return &callError{name: remote.Name, text: text}
 }

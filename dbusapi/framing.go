@@ -318,12 +318,11 @@ func refusedCall(header []byte, order binary.ByteOrder) []byte {
 	if len(texts[dbus.FieldMember]) == 0 || len(texts[dbus.FieldSender]) == 0 {
 		return nil
 	}
-	message := &dbus.Message{Type: dbus.TypeMethodCall, Flags: dbus.Flags(header[2]), Headers: map[dbus.HeaderField]dbus.Variant{
-		dbus.FieldPath:        dbus.MakeVariant(dbus.ObjectPath(oversizePath)),
-		dbus.FieldMember:      dbus.MakeVariant(string(texts[dbus.FieldMember])),
-		dbus.FieldSender:      dbus.MakeVariant(string(texts[dbus.FieldSender])),
-		dbus.FieldDestination: dbus.MakeVariant(string(texts[dbus.FieldDestination])),
-	}}
+	message := busMessage(dbus.TypeMethodCall, headerValues{
+		dbus.FieldPath: dbus.ObjectPath(oversizePath), dbus.FieldMember: string(texts[dbus.FieldMember]),
+		dbus.FieldSender: string(texts[dbus.FieldSender]), dbus.FieldDestination: string(texts[dbus.FieldDestination]),
+	})
+	message.Flags = dbus.Flags(header[2])
 	var out bytes.Buffer
 	if err := message.EncodeTo(&out, binary.LittleEndian); err != nil {
 		return nil

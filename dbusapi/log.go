@@ -6,7 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// prepareRecords returns the preparation of NodeLog or FenceHistory.
+// prepareRecords returns the preparation of NodeHistory, NodeLog or FenceHistory.
 func prepareRecords(read func(ctx context.Context, node levels.NodeID, limit int) ([]string, error)) preparer {
 	return ofNode(func(node levels.NodeID, c *call) (preparedCall, error) {
 		limit := int(min(c.body[1].(uint32), maxHistoryLimit))

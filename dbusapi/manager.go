@@ -34,8 +34,8 @@ func (s *Server) managerMethods() []method {
 		{m, "SetCheckpoint", "stayt", "t", service, ofComponent(s.prepareSetCheckpoint)},
 		{m, "GetPendingCallbacks", "", "a(tsosita{sv})", read, s.reading(pendingRows)},
 		{m, "SubscribeCancellation", "t", "", own, s.prepareSubscribe},
-		{m, "RequestOperation", "ssta{sv}", "o", operation, s.prepareRequest},
-		{m, "PlanOperation", "ssta{sv}", "as", operation, s.preparePlan},
+		{m, "RequestOperation", "ssta{sv}", "o", operation, s.prepareOperation("request", false)},
+		{m, "PlanOperation", "ssta{sv}", "as", operation, s.prepareOperation("plan", true)},
 		{m, "ListObstacles", "ssta{sv}", problemsSignature, operation, s.prepareObstacles},
 		{m, "Shutdown", "s", "o", operation, s.prepareShorthand(shutdownRequest)},
 		{m, "Switchover", "s", "o", operation, s.prepareShorthand(switchoverRequest)},
@@ -49,8 +49,8 @@ func (s *Server) managerMethods() []method {
 		{m, "ListOperations", "t", "a(tsssssto)", read, s.reading(operationRows)},
 		{m, "ListMembers", "t", "a(ssss)", read, s.reading(memberRows)},
 		{m, "History", "ut", "as", read, s.prepareHistory},
-		{m, "NodeStatus", "st", "s", read, s.prepareNodeStatus},
-		{m, "NodeHistory", "sut", "as", read, s.prepareNodeHistory},
+		{m, "NodeStatus", "st", "s", read, ofNode(s.prepareNodeStatus)},
+		{m, "NodeHistory", "sut", "as", read, prepareRecords(s.backend.NodeHistory)},
 		{m, "NodeLog", "sut", "as", read, prepareRecords(s.backend.NodeLog)},
 		{m, "StartService", "ssta{sv}", "", needs(actionApply), s.prepareStartService}, // an apply can stop and start a service too
 		{m, "Migrate", "sayt", "s", needs(actionApply), ofNode(s.prepareMigrate)},
@@ -136,11 +136,11 @@ func (s *Server) prepareUnregister(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareDone(c *call) (preparedCall, error) {
-	done, err := parseDone(c.body)
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("done: %w", err)
+	tag, status, message := c.body[0].(uint64), c.body[1].(int32), c.body[2].(string)
+	if status != StatusDone && status != StatusError {
+		return preparedCall{}, fmt.Errorf("done: %w: status %d, want %d (done) or %d (error)", levels.ErrInvalid, status, StatusDone, StatusError)
 	}
-	done.Client = c.client()
+	done := levels.CallbackDone{Client: c.client(), Tag: levels.Tag(tag), OK: status == StatusDone, Message: failureText(message)}
 
 	return preparedCall{run: func(ctx context.Context) ([]any, error) {
 		return nil, s.backend.Done(ctx, done)
@@ -148,11 +148,12 @@ func (s *Server) prepareDone(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareHealth(c *call) (preparedCall, error) {
-	health, err := parseHealth(c.body)
-	if err != nil {
+	health := levels.ComponentHealth{
+		Client: c.client(), Component: c.body[0].(string), OK: c.body[1].(bool), Reason: failureText(c.body[2].(string)),
+	}
+	if err := checkComponent(health.Component); err != nil {
 		return preparedCall{}, fmt.Errorf("report health: %w", err)
 	}
-	health.Client = c.client()
 
 	return componentCall(health.Component, func(ctx context.Context) ([]any, error) { return nil, s.backend.ReportHealth(ctx, health) }), nil
 }
@@ -170,23 +171,25 @@ func (s *Server) prepareSubscribe(c *call) (preparedCall, error) {
 	}, nil
 }
 
-// prepareOperation reads the arguments of an operation. Its result is the path of the operation, or the steps of a dry run.
-func (s *Server) prepareOperation(c *call, verb string, dryRun bool) (preparedCall, error) {
-	now, err := s.status()
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
-	}
-	request, err := parseOperation(c.body)
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
-	}
-	node, err := parseNode(c.body[1].(string))
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("%s operation %s: %w", verb, request.Kind, err)
-	}
-	request.DryRun = dryRun
+// prepareOperation returns the preparation of an operation. Its result is the path of the operation, or the steps of a dry run.
+func (s *Server) prepareOperation(verb string, dryRun bool) preparer {
+	return func(c *call) (preparedCall, error) {
+		now, err := s.status()
+		if err != nil {
+			return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
+		}
+		request, err := parseOperation(c.body)
+		if err != nil {
+			return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
+		}
+		node, err := parseNode(c.body[1].(string))
+		if err != nil {
+			return preparedCall{}, fmt.Errorf("%s operation %s: %w", verb, request.Kind, err)
+		}
+		request.DryRun = dryRun
 
-	return s.operationCall(request, node, now.Node), nil
+		return s.operationCall(request, node, now.Node), nil
+	}
 }
 
 // operationCall returns the call that starts or plans an operation. self is the name of this node.
@@ -205,14 +208,6 @@ func (s *Server) operationCall(request levels.OperationRequested, node, self lev
 			return result(OperationPath(id), err)
 		},
 	}
-}
-
-func (s *Server) prepareRequest(c *call) (preparedCall, error) {
-	return s.prepareOperation(c, "request", false)
-}
-
-func (s *Server) preparePlan(c *call) (preparedCall, error) {
-	return s.prepareOperation(c, "plan", true)
 }
 
 func (s *Server) prepareMasterReady(*call) (preparedCall, error) {
@@ -237,15 +232,14 @@ func (s *Server) prepareConfig(c *call) (preparedCall, error) {
 	if err := checkText("key", key, MaxConfigKey); err != nil {
 		return preparedCall{}, fmt.Errorf("get config: %w", err)
 	}
-	switch key {
-	case "channel":
-		return immediateCall([]any{dbus.MakeVariant(BusName)}), nil
-	case "event.master-ready":
-		return immediateCall([]any{dbus.MakeVariant(eventMatch("MasterReady"))}), nil
-	case "event.disqualified":
-		return immediateCall([]any{dbus.MakeVariant(eventMatch("NodeDisqualified"))}), nil
-	case "event.qualified":
-		return immediateCall([]any{dbus.MakeVariant(eventMatch("NodeQualified"))}), nil
+	ofBus := map[string]string{
+		"channel":            BusName,
+		"event.master-ready": eventMatch("MasterReady"),
+		"event.disqualified": eventMatch("NodeDisqualified"),
+		"event.qualified":    eventMatch("NodeQualified"),
+	}
+	if text, exists := ofBus[key]; exists {
+		return immediateCall([]any{dbus.MakeVariant(text)}), nil
 	}
 	found, err := s.backend.ConfigValue(key)
 	if err != nil {
@@ -283,23 +277,8 @@ func (s *Server) prepareHistory(c *call) (preparedCall, error) {
 	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.History(ctx, limit) }), nil
 }
 
-func (s *Server) prepareNodeStatus(c *call) (preparedCall, error) {
-	node, err := parseNode(c.body[0].(string))
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("status of a node: %w", err)
-	}
-
+func (s *Server) prepareNodeStatus(node levels.NodeID, _ *call) (preparedCall, error) {
 	return slowCall(func(ctx context.Context) (string, error) { return s.backend.NodeStatus(ctx, node) }), nil
-}
-
-func (s *Server) prepareNodeHistory(c *call) (preparedCall, error) {
-	node, err := parseNode(c.body[0].(string))
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("history of a node: %w", err)
-	}
-	limit := int(min(c.body[1].(uint32), maxHistoryLimit))
-
-	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.NodeHistory(ctx, node, limit) }), nil
 }
 
 // prepareHeld returns the preparation of Retry, Skip or Abort.

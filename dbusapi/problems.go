@@ -30,7 +30,7 @@ func problemRows(problems []levels.Problem) []problemRow {
 // prepareObstacles plans an operation and returns a refusal as data. The error reply of PlanOperation cannot carry it, because
 // GDBus and dbus-python lose the text of an error that has a second argument.
 func (s *Server) prepareObstacles(c *call) (preparedCall, error) {
-	prepared, err := s.preparePlan(c)
+	prepared, err := s.prepareOperation("plan", true)(c)
 	if err != nil {
 		return preparedCall{}, err
 	}

@@ -13,12 +13,7 @@ import (
 // for each object, then the notices in order. It never blocks. Signals are lost if the bus does not
 // accept them, but the properties stay correct. Only the agent's event loop calls it.
 func (s *Server) Publish(status *Status, notices []levels.Action) {
-	next := newSnapshot(status)
-	s.snapshot.Store(next)
-	s.mu.Lock()
-	before := s.lastPublished
-	s.lastPublished = next
-	s.mu.Unlock()
+	before := s.snapshot.Swap(newSnapshot(status))
 	if before == nil {
 		before = newSnapshot(&Status{})
 	}

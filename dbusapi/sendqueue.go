@@ -11,23 +11,17 @@ import (
 // sendQueue holds the messages for the bus in order. Any goroutine may add messages; one sends
 // them. If the bus does not read, the queue is full and put returns false at once.
 type sendQueue struct {
-	// messages has room for maxOutgoing and is never closed. Each is a *dbus.Message or an encodedMessage. A nil ends run,
-	// which then closes flushed.
+	// messages has room for maxOutgoing and is never closed. Each is a *dbus.Message or an encodedMessage. A nil ends run.
 	messages chan any
 	// replies holds a token for each reply in messages. Its capacity is maxReplies, and it is never
 	// closed.
 	replies chan struct{}
-	// flushed is closed when all messages before the nil were sent.
-	flushed chan struct{}
 	// ended is closed when run has returned.
 	ended chan struct{}
 }
 
 func newSendQueue() *sendQueue {
-	return &sendQueue{
-		messages: make(chan any, maxOutgoing), replies: make(chan struct{}, maxReplies), flushed: make(chan struct{}),
-		ended: make(chan struct{}),
-	}
+	return &sendQueue{messages: make(chan any, maxOutgoing), replies: make(chan struct{}, maxReplies), ended: make(chan struct{})}
 }
 
 // put queues a message. It returns false if there is no room.
@@ -70,8 +64,6 @@ func (s *sendQueue) run(ctx context.Context, to *framedConn, log *slog.Logger) {
 				return
 			}
 			if last {
-				close(s.flushed)
-
 				return
 			}
 		}
@@ -114,7 +106,7 @@ func (s *sendQueue) flush() {
 		return
 	}
 	select {
-	case <-s.flushed:
+	case <-s.ended:
 	case <-time.After(flushTimeout):
 	}
 }

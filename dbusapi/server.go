@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -47,9 +48,6 @@ type Server struct {
 
 	// mu guards the fields below.
 	mu sync.Mutex
-	// lastPublished is the status for which signals were last sent. The next signals report the
-	// difference to it.
-	lastPublished *snapshot
 	// connected is closed when a connection begins to serve, and replaced when it ends.
 	connected chan struct{}
 	// watchedClients are the connections whose end is reported to the backend.
@@ -155,7 +153,6 @@ func (s *Server) open(ctx context.Context) (*session, error) {
 func (s *Server) activate(current *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lastPublished = s.snapshot.Load()
 	s.session.Store(current)
 	close(s.connected)
 }
@@ -192,7 +189,7 @@ func (s *Server) Alive(ctx context.Context, clients []levels.ClientID) (map[leve
 		}
 		alive := make(map[levels.ClientID]bool, len(clients))
 		for _, client := range clients {
-			alive[client] = names[string(client)]
+			alive[client] = slices.Contains(names, string(client))
 			if !alive[client] {
 				s.unwatchClient(client)
 			}

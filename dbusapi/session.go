@@ -79,17 +79,10 @@ func (s *session) requestName(ctx context.Context) error {
 }
 
 // names returns all names on the bus.
-func (s *session) names(ctx context.Context) (map[string]bool, error) {
-	var list []string
-	if err := s.conn.BusObject().CallWithContext(ctx, driverName+".ListNames", 0).Store(&list); err != nil {
-		return nil, err
-	}
-	names := make(map[string]bool, len(list))
-	for _, name := range list {
-		names[name] = true
-	}
+func (s *session) names(ctx context.Context) (list []string, err error) {
+	err = s.conn.BusObject().CallWithContext(ctx, driverName+".ListNames", 0).Store(&list)
 
-	return names, nil
+	return list, err
 }
 
 // intercept takes the calls from godbus, which would run each in its own goroutine and lose their

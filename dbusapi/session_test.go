@@ -114,7 +114,7 @@ func TestAliveWatchesConnectedClients(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !all[string(listed[1])] {
+		if !slices.Contains(all, string(listed[1])) {
 			break
 		}
 	}

@@ -132,20 +132,11 @@ func (s *session) typeProperties(ctx context.Context, name string, ofService ...
 	if !ok {
 		return nil
 	}
-	names := []string{"Result"}
+	names := []string{iface + ".Result"}
 	if iface == "Service" {
-		names = append(names, ofService...)
+		names = append(names, lists.Map(ofService, func(name string) string { return "Service." + name })...)
 	}
-	requests := lists.Map(names, func(property string) request {
-		return request{unitObject(name), propertiesGet, []any{systemdName + "." + iface, property}}
-	})
-	properties := map[string]dbus.Variant{}
-	for i, call := range s.callAll(ctx, requests) {
-		var v dbus.Variant
-		if call.Store(&v) == nil {
-			properties[names[i]] = v
-		}
-	}
+	properties, _ := s.unitProperties(ctx, name, names...)
 
 	return properties
 }

@@ -90,15 +90,11 @@ func (f Foreign) RepeatHooks(ctx context.Context) error {
 
 // SetEnabled enables or disables a unit so that a power cut does not undo it.
 func (f Foreign) SetEnabled(ctx context.Context, unit string, isEnabled bool) error {
-	s, err := f.System.link.session(ctx)
-	if err != nil {
-		return err
-	}
 	verb, method, args := "disable", ".DisableUnitFiles", []any{[]string{unit}, false}
 	if isEnabled {
 		verb, method, args = "enable", ".EnableUnitFiles", append(args, false)
 	}
-	if err := s.call(ctx, managerObject(), systemdManager+method, args...).Err; err != nil {
+	if err := f.System.link.call(ctx, managerObject(), systemdManager+method, args...).Err; err != nil {
 		return fmt.Errorf("%s %s: %w", verb, unit, err)
 	}
 	wants, _ := filepath.Glob(systemFolder + "/*.wants") // the only error is a malformed pattern

@@ -132,12 +132,7 @@ func (s *System) Jobs(ctx context.Context) ([]string, error) {
 
 // ClockSynchronized reports whether the system clock is synchronized, as systemd-timedated sees it.
 func (s *System) ClockSynchronized(ctx context.Context) (bool, error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return false, fmt.Errorf("read the clock state from systemd-timedated: %w", err)
-	}
-
-	return property[bool](ctx, session, object{timedateName, timedatePath}, timedateName, "NTPSynchronized")
+	return property[bool](ctx, s.link, object{timedateName, timedatePath}, timedateName, "NTPSynchronized")
 }
 
 // Activatable reports whether a bus name has an owner or can be activated.

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -74,23 +72,18 @@ func hasOwnProcess(unit string) bool {
 
 // awaitHolder reports whether the holder runs. If it ran at the last reading, it gets holderTimeout for a restart.
 func (d *Driver) awaitHolder(ctx context.Context, s *session) (bool, error) {
-	holder := unitObject(addressunit.Holder)
-	var firstPing any
+	var firstPing monotonic
 	for waited := time.Duration(0); ; waited += holderPollInterval {
-		var active, freezer, ping dbus.Variant
-		calls := s.callAll(ctx, []request{
-			{holder, propertiesGet, []any{unitInterface, "ActiveState"}},
-			{holder, propertiesGet, []any{unitInterface, "FreezerState"}},
-			{holder, propertiesGet, []any{serviceInterface, "WatchdogTimestampMonotonic"}},
-		})
-		if err := errors.Join(calls[0].Store(&active), calls[1].Store(&freezer), calls[2].Store(&ping)); err != nil {
+		holder, err := s.unitProperties(ctx, addressunit.Holder, "Unit.ActiveState", "Unit.FreezerState", "Service.WatchdogTimestampMonotonic")
+		if err != nil {
 			return false, fmt.Errorf("read unit %s: %w", addressunit.Holder, err)
 		}
+		ping := stamp(holder, "WatchdogTimestampMonotonic")
 		if waited == 0 {
-			firstPing = ping.Value()
+			firstPing = ping
 		}
 		// systemd 252 still shows a unit as frozen after its watchdog has replaced the process.
-		runs := active.Value() == "active" && (freezer.Value() == "running" || ping.Value() != firstPing)
+		runs := value[string](holder, "ActiveState") == "active" && (value[string](holder, "FreezerState") == "running" || ping != firstPing)
 		if runs || waited >= holderTimeout || d.isHolderOverdue.Load() {
 			d.isHolderOverdue.Store(!runs)
 

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/async"
 )
 
@@ -83,16 +81,12 @@ func (d *Driver) ReloadUnit(ctx context.Context, service string) (failure string
 	if st, err := d.awaitNoJob(ctx, s, service); err != nil || !st.active() {
 		return "", err
 	}
-	var result, text dbus.Variant
-	calls := s.callAll(ctx, []request{
-		{unitObject(service), propertiesGet, []any{serviceInterface, "ReloadResult"}},
-		{unitObject(service), propertiesGet, []any{serviceInterface, "StatusText"}},
-	})
-	if err := errors.Join(calls[0].Store(&result), calls[1].Store(&text)); err != nil || result.Value() == "success" {
-		return "", err
+	properties, err := s.unitProperties(ctx, service, "Service.ReloadResult", "Service.StatusText")
+	if result := value[string](properties, "ReloadResult"); err == nil && result != "success" {
+		return cmp.Or(value[string](properties, "StatusText"), result), nil
 	}
 
-	return cmp.Or(fmt.Sprint(text.Value()), fmt.Sprint(result.Value())), nil
+	return "", err
 }
 
 func (d *Driver) awaitNoJob(ctx context.Context, s *session, unit string) (*state, error) {

@@ -24,13 +24,10 @@ func cleanRunTime(s *state, properties map[string]dbus.Variant) time.Duration {
 
 // hasDefaultType reports whether no file of a service states Type=. On the bus, systemd shows the default like a stated type.
 func (s *session) hasDefaultType(ctx context.Context, name string) bool {
-	calls := s.callAll(ctx, []request{
-		{unitObject(name), propertiesGet, []any{unitInterface, "FragmentPath"}},
-		{unitObject(name), propertiesGet, []any{unitInterface, "DropInPaths"}},
-	})
-	paths := append(callValue[[]string](calls[1]), callValue[string](calls[0]))
+	files, err := s.unitProperties(ctx, name, "Unit.FragmentPath", "Unit.DropInPaths")
+	paths := append(value[[]string](files, "DropInPaths"), value[string](files, "FragmentPath"))
 
-	return calls[0].Err == nil && calls[1].Err == nil && !slices.ContainsFunc(paths, statesType)
+	return err == nil && !slices.ContainsFunc(paths, statesType)
 }
 
 // statesType reports whether a unit file states Type=. A file that the agent's sandbox hides, such as one in /home, states nothing.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-
-	"github.com/godbus/dbus/v5"
 )
 
 // systemd refuses to start a socket whose service runs, because that service would not get the new descriptors. So the service is
@@ -16,9 +14,8 @@ func (s *session) runningService(ctx context.Context, socket *state) *state {
 	if unitType(socket.id) != "socket" || len(socket.triggers) != 1 {
 		return nil
 	}
-	var accepts dbus.Variant // then the service is that of one connection
-	err := s.call(ctx, unitObject(socket.id), propertiesGet, systemdName+".Socket", "Accept").Store(&accepts)
-	if err != nil || accepts.Value() == true {
+	accepts, err := property[bool](ctx, s, unitObject(socket.id), systemdName+".Socket", "Accept")
+	if err != nil || accepts { // then the service is that of one connection
 		return nil
 	}
 	service, err := s.read(ctx, socket.triggers[0])

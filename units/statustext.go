@@ -1,7 +1,6 @@
 package units
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -67,21 +66,16 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 		services = append(slices.DeleteFunc(services, isHeld), addressunit.Holder)
 	}
 	for _, service := range services {
-		path := dbus.ObjectPath(busPath(service))
 		if err := d.statuses.subscribe(ctx, s, service); err != nil {
 			return nil, err
 		}
-		var activeState, text dbus.Variant
-		calls := s.callAll(ctx, []request{
-			{unitObject(service), propertiesGet, []any{unitInterface, "ActiveState"}},
-			{unitObject(service), propertiesGet, []any{serviceInterface, "StatusText"}},
-		})
-		if err := cmp.Or(calls[0].Store(&activeState), calls[1].Store(&text)); err != nil {
+		properties, err := s.unitProperties(ctx, service, "Unit.ActiveState", "Service.StatusText")
+		if err != nil {
 			return nil, fmt.Errorf("read the status of %s: %w", service, err)
 		}
-		reported, _ := text.Value().(string)
-		d.statuses.set(path, reported, true)
-		if activeState.Value() == "active" && reported != "" {
+		reported := value[string](properties, "StatusText")
+		d.statuses.set(unitObject(service).path, reported, true)
+		if value[string](properties, "ActiveState") == "active" && reported != "" {
 			texts[service] = reported
 		}
 	}

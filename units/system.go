@@ -112,7 +112,7 @@ func (s *System) announce() {
 	kind := s.kind
 	s.mu.Unlock()
 	if kind != "" {
-		s.announceMode(modeOf(kind))
+		async.Offer(s.announced, modeOf(kind))
 
 		return
 	}
@@ -120,20 +120,16 @@ func (s *System) announce() {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), scheduledTimeout)
 		defer cancel()
-		s.announceMode(modeOf(s.scheduled(ctx)))
+		async.Offer(s.announced, modeOf(s.scheduled(ctx)))
 	}()
 }
 
 // scheduledTimeout bounds the call that delays an announcement without a mode.
 const scheduledTimeout = time.Second
 
-func (s *System) announceMode(mode levels.Mode) {
-	async.Offer(s.announced, mode)
-}
-
 // scheduled returns the type of the scheduled shutdown, or "".
 func (s *System) scheduled(ctx context.Context) string {
-	value, err := loginProperty[[]any](ctx, s, "read the scheduled shutdown", "ScheduledShutdown")
+	value, err := property[[]any](ctx, s.link, loginObject(), loginManager, "ScheduledShutdown")
 	if err != nil || len(value) == 0 {
 		return ""
 	}
@@ -157,24 +153,14 @@ func modeOf(kind string) levels.Mode {
 
 // PreparingForShutdown reports whether a shutdown is in progress.
 func (s *System) PreparingForShutdown(ctx context.Context) (bool, error) {
-	return loginProperty[bool](ctx, s, "ask logind whether a shutdown is in progress", "PreparingForShutdown")
+	return property[bool](ctx, s.link, loginObject(), loginManager, "PreparingForShutdown")
 }
 
 // InhibitDelay returns the InhibitDelayMaxSec= that logind has loaded.
 func (s *System) InhibitDelay(ctx context.Context) (time.Duration, error) {
-	usec, err := loginProperty[uint64](ctx, s, "read InhibitDelayMaxSec= from logind", "InhibitDelayMaxUSec")
+	usec, err := property[uint64](ctx, s.link, loginObject(), loginManager, "InhibitDelayMaxUSec")
 
 	return time.Duration(min(usec, uint64(math.MaxInt64/time.Microsecond))) * time.Microsecond, err
-}
-
-// loginProperty reads a property of logind. purpose begins the error about a missing connection.
-func loginProperty[T any](ctx context.Context, s *System, purpose, name string) (found T, _ error) {
-	session, err := s.link.session(ctx)
-	if err != nil {
-		return found, fmt.Errorf("%s: %w", purpose, err)
-	}
-
-	return property[T](ctx, session, loginObject(), loginManager, name)
 }
 
 // Inhibit takes the delay inhibitor and holds it until Release, even after a restart of logind or
@@ -327,7 +313,7 @@ const (
 // End returns nil when one step was accepted. It passes each attempted step to report, with its
 // error or nil. It returns levels.ErrInvalid for a mode that does not end the system.
 func (s *System) End(ctx context.Context, mode levels.Mode, report func(step string, err error)) error {
-	calls, ok := endingOf(mode)
+	calls, ok := endings()[mode]
 	if !ok {
 		return fmt.Errorf("%w: end the system by %s, want reboot, poweroff, halt, standalone or soft-reboot", levels.ErrInvalid, mode)
 	}
@@ -378,19 +364,15 @@ type endingCalls struct {
 // softRebootFlag makes logind's RebootWithFlags a soft reboot.
 const softRebootFlag = 4
 
-func endingOf(mode levels.Mode) (endingCalls, bool) {
-	switch mode {
-	case levels.ModeReboot, levels.ModeStandalone:
-		return endingCalls{login: "RebootWithFlags", target: "reboot.target", force: "Reboot"}, true
-	case levels.ModeSoftReboot: // the argument is a new root, or "" for the same
-		return endingCalls{"RebootWithFlags", softRebootUnit, "SoftReboot", softRebootFlag, []any{""}}, true
-	case levels.ModePoweroff:
-		return endingCalls{login: "PowerOffWithFlags", target: "poweroff.target", force: "PowerOff"}, true
-	case levels.ModeHalt:
-		return endingCalls{login: "HaltWithFlags", target: "halt.target", force: "Halt"}, true
-	case levels.ModeNone, levels.ModeNoboot:
-		return endingCalls{}, false
-	default:
-		return endingCalls{}, false
+// endings has the modes that end the system.
+func endings() map[levels.Mode]endingCalls {
+	reboot := endingCalls{login: "RebootWithFlags", target: "reboot.target", force: "Reboot"}
+
+	return map[levels.Mode]endingCalls{
+		levels.ModeReboot:     reboot,
+		levels.ModeStandalone: reboot,
+		levels.ModeSoftReboot: {"RebootWithFlags", softRebootUnit, "SoftReboot", softRebootFlag, []any{""}}, // a new root, or "" for the same
+		levels.ModePoweroff:   {login: "PowerOffWithFlags", target: "poweroff.target", force: "PowerOff"},
+		levels.ModeHalt:       {login: "HaltWithFlags", target: "halt.target", force: "Halt"},
 	}
 }

@@ -356,13 +356,12 @@ func FuzzUnitFile(f *testing.F) {
 	f.Add("[Unit]\nBefore=%i a.service cssc-init-2.target \\\n ; x\n d.service\nDefaultDependencies=NO\n[")
 	f.Add("\xff\x00[Unit]=\n\n\\")
 	f.Fuzz(func(t *testing.T, text string) {
-		var file unitFile
-		file.add(parseUnitFile(strings.NewReader(text)))
+		options := parseUnitFile(strings.NewReader(text))
 		installed := &Installed{
 			Wanted: map[string][]string{"cssc-init-1.target": {"a.service"}, "cssc-init-2.target": {"b.service"}},
-			Before: map[string][]string{"a.service": file.before},
+			Before: map[string][]string{"a.service": namesIn(options, "Before")},
 		}
-		for _, earlier := range file.after {
+		for _, earlier := range namesIn(options, "After") {
 			installed.order(earlier, "a.service")
 		}
 		w := newOrderBuilder(LevelRanges{}, installed)

@@ -48,27 +48,13 @@ func (t *tree) mountsFor(value, base string) []string {
 	return mounts
 }
 
-// udevWants returns the units that udev starts when a device appears. A rules file takes precedence over those of the
-// same name in later directories.
-func (t *tree) udevWants() []startedUnit {
-	var out []startedUnit
-	known := map[string]bool{}
-	for _, dir := range []string{
-		"/etc/udev/rules.d", "/run/udev/rules.d", "/usr/local/lib/udev/rules.d", "/usr/lib/udev/rules.d", "/lib/udev/rules.d",
-	} {
-		files, _ := filepath.Glob(filepath.Join(t.root, dir, "*.rules")) // the only error is a malformed pattern
-		for _, file := range files {
-			if known[filepath.Base(file)] {
-				continue
-			}
-			known[filepath.Base(file)] = true
-			text, err := os.ReadFile(file)
-			if err != nil {
-				continue
-			}
-			for _, name := range wantedByRules(string(text)) {
-				out = append(out, startedUnit{starter{kind: startedByRule, by: filepath.Base(file), path: file}, t.canonical(name)})
-			}
+// udevWants returns the units that udev starts when a device appears.
+func (t *tree) udevWants() (out []startedUnit) {
+	dirs := []string{"/etc/udev/rules.d", "/run/udev/rules.d", "/usr/local/lib/udev/rules.d", "/usr/lib/udev/rules.d", "/lib/udev/rules.d"}
+	for _, file := range t.overlay("*.rules", dirs...) {
+		text, _ := os.ReadFile(file) // an unreadable one starts nothing
+		for _, name := range wantedByRules(string(text)) {
+			out = append(out, startedUnit{starter{kind: startedByRule, by: filepath.Base(file), path: file}, t.canonical(name)})
 		}
 	}
 

@@ -42,10 +42,8 @@ func (l Listed) open(root string, path []string) *tree {
 func activeListed(root string) (l Listed) {
 	paths, _ := filepath.Glob(filepath.Join(root, normalOutput, "*.d", serviceDropIn)) // the only error is a malformed pattern
 	for _, path := range paths {
-		var file unitFile
-		file.add((&tree{root: root}).read(path))
 		target, _ := ParseTargetUnit(strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d"))
-		for _, unit := range file.wants {
+		for _, unit := range namesIn((&tree{root: root}).read(path), wantKinds()...) {
 			l.Entries = append(l.Entries, serviceunit.Entry{Unit: unit, Target: target})
 		}
 	}

@@ -28,19 +28,9 @@ func (l Listed) RoleMounts(root string) []RoleMount {
 	}
 	var mounts []RoleMount
 	for _, name := range sortedUnits(names) {
-		mounts = append(mounts, installed.tree.roleMount(name))
+		settings := settingsIn(installed.tree.options(name), "Mount")
+		mounts = append(mounts, RoleMount{Unit: name, What: settings["What"], Type: settings["Type"], Options: settings["Options"]})
 	}
 
 	return mounts
-}
-
-func (t *tree) roleMount(name string) RoleMount {
-	settings := map[string]string{}
-	for _, option := range t.options(name) {
-		if option.Section == "Mount" {
-			settings[option.Name] = option.Value
-		}
-	}
-
-	return RoleMount{Unit: name, What: settings["What"], Type: settings["Type"], Options: settings["Options"]}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -131,12 +132,13 @@ func (i *Installed) order(earlier, later string) {
 
 // read stores the order of one unit and returns the units that it names.
 func (i *Installed) read(name string) []string {
-	file := i.tree.unit(name)
-	if !file.exists {
+	if !i.tree.has(name) {
 		return nil
 	}
-	after := file.after
-	if !file.noDefaults {
+	options := i.tree.options(name)
+	after := namesIn(options, "After")
+	defaults := strings.ToLower(settingsIn(options, "Unit")["DefaultDependencies"])
+	if !slices.Contains([]string{"no", "false", "0", "off", "n", "f"}, defaults) {
 		switch unitType(name) {
 		case "service":
 			after = append(after, "sysinit.target", "basic.target")
@@ -146,7 +148,7 @@ func (i *Installed) read(name string) []string {
 			after = append(after, i.tree.wanted(name)...)
 		}
 	}
-	earlier, later := lists.Map(after, i.tree.canonical), lists.Map(file.before, i.tree.canonical)
+	earlier, later := lists.Map(after, i.tree.canonical), lists.Map(namesIn(options, "Before"), i.tree.canonical)
 	for _, other := range earlier {
 		i.order(other, name)
 	}
@@ -229,19 +231,31 @@ func (t *tree) wanted(target string) []string {
 
 // wantedByFiles returns the units that a target wants or requires by links or by drop-ins.
 func (t *tree) wantedByFiles(target string) []string {
-	found := map[string]struct{}{}
+	found := namesIn(t.options(target), wantKinds()...)
 	for _, kind := range []string{".wants", ".requires", ".upholds"} {
 		for name, path := range t.listing(target + kind) {
 			if strings.Contains(name, ".") && !t.masks(path) {
-				found[t.canonical(name)] = struct{}{}
+				found = append(found, name)
 			}
 		}
 	}
-	for _, name := range t.unit(target).wants {
-		found[t.canonical(name)] = struct{}{}
+
+	return sortedSet(lists.Map(found, t.canonical))
+}
+
+// overlay returns the matching files of the directories. One takes precedence over those of the same name in later directories.
+func (t *tree) overlay(pattern string, dirs ...string) (paths []string) {
+	known := map[string]bool{}
+	for _, dir := range dirs {
+		files, _ := filepath.Glob(filepath.Join(t.root, dir, pattern)) // the only error is a malformed pattern
+		for _, file := range files {
+			if name := filepath.Base(file); !known[name] {
+				known[name], paths = true, append(paths, file)
+			}
+		}
 	}
 
-	return sortedUnits(found)
+	return paths
 }
 
 // listing lists a directory over the whole search path. It maps each name to the path that takes
@@ -314,23 +328,6 @@ func (t *tree) canonical(name string) string {
 	return name
 }
 
-// unitFile holds the dependencies and the order that a unit's files define.
-type unitFile struct {
-	exists     bool
-	noDefaults bool
-	after      []string
-	before     []string
-	wants      []string
-}
-
-// unit reads a unit's file and its drop-ins.
-func (t *tree) unit(name string) unitFile {
-	file := unitFile{exists: t.has(name)}
-	file.add(t.options(name))
-
-	return file
-}
-
 // options returns the options of a unit's file and of its drop-ins, in the order in which systemd reads them.
 func (t *tree) options(name string) []*unit.UnitOption {
 	return slices.Concat(lists.Map(t.unitPaths(name), t.read)...)
@@ -343,14 +340,11 @@ func (t *tree) unitPaths(name string) []string {
 	if path, ok := t.path(name); ok {
 		paths = append(paths, path)
 	}
-	dropIns := t.listing(name + ".d")
+	dropIns := map[string]string{}
 	if parent := template(name); parent != "" {
-		for base, path := range t.listing(parent + ".d") {
-			if _, own := dropIns[base]; !own {
-				dropIns[base] = path
-			}
-		}
+		dropIns = t.listing(parent + ".d")
 	}
+	maps.Copy(dropIns, t.listing(name+".d"))
 	for _, base := range sortedUnits(dropIns) {
 		if strings.HasSuffix(base, ".conf") {
 			paths = append(paths, dropIns[base])
@@ -399,22 +393,27 @@ func parseUnitFile(text io.Reader) []*unit.UnitOption {
 	return options
 }
 
-func (f *unitFile) add(options []*unit.UnitOption) {
+// namesIn returns the units that these keys of the section [Unit] name.
+func namesIn(options []*unit.UnitOption, keys ...string) (found []string) {
 	for _, option := range options {
-		if option.Section != "Unit" {
-			continue
-		}
-		switch option.Name {
-		case "After":
-			f.after = appendNames(f.after, option.Value)
-		case "Before":
-			f.before = appendNames(f.before, option.Value)
-		case "Wants", "Requires", "BindsTo", "Upholds":
-			f.wants = appendNames(f.wants, option.Value)
-		case "DefaultDependencies":
-			f.noDefaults = slices.Contains([]string{"no", "false", "0", "off", "n", "f"}, strings.ToLower(option.Value))
+		if option.Section == "Unit" && slices.Contains(keys, option.Name) {
+			found = appendNames(found, option.Value)
 		}
 	}
+
+	return found
+}
+
+// settingsIn returns the last value of each key of a section.
+func settingsIn(options []*unit.UnitOption, section string) map[string]string {
+	settings := map[string]string{}
+	for _, option := range options {
+		if option.Section == section {
+			settings[option.Name] = option.Value
+		}
+	}
+
+	return settings
 }
 
 // appendNames adds the names of one line. An empty line does not reset dependencies. Names with

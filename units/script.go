@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/unit"
 	"github.com/godbus/dbus/v5"
 )
 
@@ -33,8 +32,7 @@ func (s *session) hasDefaultType(ctx context.Context, name string) bool {
 // statesType reports whether a unit file states Type=. A file that the agent's sandbox hides, such as one in /home, states nothing.
 func statesType(path string) bool {
 	text, _ := os.ReadFile(path)
+	_, isStated := settingsIn(parseUnitFile(bytes.NewReader(text)), "Service")["Type"]
 
-	return slices.ContainsFunc(parseUnitFile(bytes.NewReader(text)), func(option *unit.UnitOption) bool {
-		return option.Section == "Service" && option.Name == "Type"
-	})
+	return isStated
 }

@@ -76,21 +76,12 @@ func (t *tree) findStarters() *startSearch {
 			atBoot = append(atBoot, name)
 		}
 	}
-	for bus, activated := range t.busActivated() {
-		if s.targets[activated.service] == nil {
-			atBoot = append(atBoot, activated.service)
-
-			continue
+	for _, started := range append(t.busActivated(), t.udevWants()...) {
+		if s.targets[started.unit] == nil {
+			atBoot = append(atBoot, started.unit)
+		} else {
+			s.add(started.unit, started.starter)
 		}
-		s.add(activated.service, starter{kind: startedByBus, by: bus, path: activated.path})
-	}
-	for _, rule := range t.udevWants() {
-		if s.targets[rule.unit] == nil {
-			atBoot = append(atBoot, rule.unit)
-
-			continue
-		}
-		s.add(rule.unit, rule.starter)
 	}
 	s.follow(atBoot, nil)
 	for target, names := range members {
@@ -195,14 +186,7 @@ func (t *tree) starts(name string) []startedUnit {
 
 // partOf returns the units with which a unit stops.
 func (t *tree) partOf(name string) []string {
-	var names []string
-	for _, option := range t.options(name) {
-		if option.Name == "PartOf" || option.Name == "BindsTo" || option.Name == "Requires" {
-			names = appendNames(names, option.Value)
-		}
-	}
-
-	return names
+	return namesIn(t.options(name), "PartOf", "BindsTo", "Requires")
 }
 
 // activates returns the unit that a socket, timer, path or automount unit starts.
@@ -228,31 +212,12 @@ func (t *tree) activates(name string) (service string, ok bool) {
 	return t.canonical(service), true
 }
 
-// busService is the unit that the system bus starts for a bus name.
-type busService struct{ service, path string }
-
-func busDirs() []string {
-	return []string{busOverrides, "/usr/share/dbus-1/system-services", "/lib/dbus-1/system-services"}
-}
-
-// busActivated returns the services that the system bus starts, by bus name. The first directory
-// takes precedence, as in dbus-daemon(1).
-func (t *tree) busActivated() map[string]busService {
-	out := map[string]busService{}
-	known := map[string]bool{}
-	for _, dir := range busDirs() {
-		files, _ := filepath.Glob(filepath.Join(t.root, dir, "*.service")) // the only error is a malformed pattern
-		for _, file := range files {
-			name := strings.TrimSuffix(filepath.Base(file), ".service")
-			if known[name] {
-				continue
-			}
-			known[name] = true
-			for _, option := range t.read(file) {
-				if option.Name == "SystemdService" {
-					out[name] = busService{t.canonical(option.Value), file}
-				}
-			}
+// busActivated returns the services that the system bus starts. The first directory takes precedence, as in dbus-daemon(1).
+func (t *tree) busActivated() (out []startedUnit) {
+	for _, file := range t.overlay("*.service", busOverrides, "/usr/share/dbus-1/system-services", "/lib/dbus-1/system-services") {
+		if service, exists := settingsIn(t.read(file), "D-BUS Service")["SystemdService"]; exists {
+			bus := strings.TrimSuffix(filepath.Base(file), ".service")
+			out = append(out, startedUnit{starter{kind: startedByBus, by: bus, path: file}, t.canonical(service)})
 		}
 	}
 

@@ -177,10 +177,6 @@ func (a Attacher) enable(name string, targets []string) error {
 	return nil
 }
 
-func (a Attacher) linked(name, target string) bool {
-	return exists(filepath.Join(a.Root, systemFolder, target+".wants", name))
-}
-
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 

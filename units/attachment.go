@@ -178,7 +178,7 @@ func (a Attacher) disabled() []Finding {
 	var out []Finding
 	for _, name := range a.withDropIn() {
 		for _, text := range a.attachment(name).targets {
-			if target, own := ParseTargetUnit(text); own && !a.linked(name, text) {
+			if target, own := ParseTargetUnit(text); own && !exists(filepath.Join(a.Root, systemFolder, text+".wants", name)) {
 				out = append(out, Finding{
 					Kind: FindingDisabled, Unit: name,
 					Text: fmt.Sprintf(advice.UnitDisabled, text, attachCommand(name, []levels.Target{target}), shell.Quote(name)),

@@ -139,15 +139,10 @@ func (w *unitWatch) suspend() {
 func (w *unitWatch) isSuspended() bool {
 	w.ruleMu.Lock()
 	defer w.ruleMu.Unlock()
-
-	return w.ruleConn == nil && w.wasRead()
-}
-
-func (w *unitWatch) wasRead() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	return w.conn != nil
+	return w.ruleConn == nil && w.conn != nil
 }
 
 // Ended returns those of the units that are not active and that systemd will not start again. The

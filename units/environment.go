@@ -36,16 +36,10 @@ func (r RoleFiles) SetEnvironment(environment []string) error {
 // environmentText formats variables for EnvironmentFile=. A shell can read the text too, and expands nothing in it.
 func environmentText(environment []string) string {
 	var text strings.Builder
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "`", "\\`", "$", `\$`).Replace
 	for _, variable := range environment {
 		name, value, _ := strings.Cut(variable, "=")
-		text.WriteString(name + `="`)
-		for _, char := range value {
-			if strings.ContainsRune("\\\"`$", char) {
-				text.WriteByte('\\')
-			}
-			text.WriteRune(char)
-		}
-		text.WriteString("\"\n")
+		text.WriteString(name + `="` + escape(strings.ToValidUTF8(value, "\uFFFD")) + "\"\n")
 	}
 
 	return text.String()

@@ -41,7 +41,7 @@ type targetSpec struct {
 // targetSpecs returns the description of every target.
 func (l LevelRanges) targetSpecs() []targetSpec {
 	nodeStates := []string{"ready", "spare", "offline"}
-	initTargets, targetsByRole := sequenceTargets(l[levels.Init], levels.Init), roleTargets(l.role())
+	initTargets := sequenceTargets(l[levels.Init], levels.Init)
 	var out []targetSpec
 	for _, sequence := range levels.Sequences() {
 		targets := sequenceTargets(l[sequence], sequence)
@@ -49,14 +49,13 @@ func (l LevelRanges) targetSpecs() []targetSpec {
 			r := targetSpec{target: target, after: targets[max(0, i-1):i], description: fmt.Sprintf("CSSC %s level %s", sequence, target.Level)}
 			if sequence == levels.Init {
 				r.later = slices.Concat(targets[i+1:], lists.Map(nodeStates, levels.PlainTarget),
-					roleFrom(targetsByRole, levels.RoleMaster, l[levels.Init], target.Level),
-					roleFrom(targetsByRole, levels.RoleVice, l[levels.Init], target.Level))
+					l.roleFrom(levels.RoleMaster, target.Level), l.roleFrom(levels.RoleVice, target.Level))
 			}
 			out = append(out, r)
 		}
 	}
 	for _, role := range []levels.Role{levels.RoleMaster, levels.RoleVice} {
-		targets := targetsByRole[role]
+		targets := l.roleTargets(role)
 		for i, target := range targets {
 			r := targetSpec{target: target, after: targets[max(0, i-1):i], description: fmt.Sprintf("CSSC %s role level %s", role, target.Level)}
 			if _, ok := l[levels.Init].Index(target.Level); ok {
@@ -82,35 +81,23 @@ func (l LevelRanges) targetSpecs() []targetSpec {
 }
 
 func sequenceTargets(levelRange levels.LevelRange, sequence levels.Sequence) []levels.Target {
-	var out []levels.Target
-	for level := range levelRange.All() {
-		out = append(out, levels.SequenceTarget(levels.Position{Sequence: sequence, Level: level}))
-	}
-
-	return out
+	return lists.Map(slices.Collect(levelRange.All()), func(level levels.Level) levels.Target {
+		return levels.SequenceTarget(levels.Position{Sequence: sequence, Level: level})
+	})
 }
 
-func roleTargets(levelRange levels.LevelRange) map[levels.Role][]levels.Target {
-	out := map[levels.Role][]levels.Target{}
-	for _, role := range []levels.Role{levels.RoleMaster, levels.RoleVice} {
-		for level := range levelRange.All() {
-			out[role] = append(out[role], levels.RoleTarget(role, level))
-		}
-	}
-
-	return out
+func (l LevelRanges) roleTargets(role levels.Role) []levels.Target {
+	return lists.Map(slices.Collect(l.role().All()), func(level levels.Level) levels.Target { return levels.RoleTarget(role, level) })
 }
 
 // roleFrom returns the targets of a role from the given init level upwards. Their members stop
 // before those of the init level.
-func roleFrom(
-	targetsByRole map[levels.Role][]levels.Target, role levels.Role, initRange levels.LevelRange, level levels.Level,
-) []levels.Target {
-	targets := targetsByRole[role]
+func (l LevelRanges) roleFrom(role levels.Role, level levels.Level) []levels.Target {
+	targets := l.roleTargets(role)
 	from := len(targets) - 1
-	if index, ok := initRange.Index(level); ok && level != levels.Last {
+	if index, ok := l[levels.Init].Index(level); ok && level != levels.Last {
 		from = index
 	}
 
-	return append(slices.Clip(targets[from:]), levels.PlainTarget(role.String()))
+	return append(targets[from:], levels.PlainTarget(role.String()))
 }

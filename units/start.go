@@ -350,25 +350,13 @@ func (w *starting) activateTarget(ctx context.Context, s *session) error {
 	if !w.lasting || !allStarted || targetStarted {
 		return nil
 	}
-	target := s.readSummary(ctx, []string{w.target})[w.target]
-	if target == nil { // a full read distinguishes a lost bus from an unknown unit
-		var err error
-		if target, err = s.read(ctx, w.target); err != nil {
-			return err
-		}
-	}
-	if !target.down() || target.loadState != "loaded" {
-		return nil
+	states, err := s.readSummaries(ctx, []string{w.target})
+	if err != nil || !states[w.target].down() || states[w.target].loadState != "loaded" {
+		return err
 	}
 	if stopping, err := s.shuttingDown(ctx); err != nil || stopping {
 		return err
 	}
-	jobs, err := s.enqueue(ctx, w.target, "start", "ignore-dependencies")
-	if err != nil {
-		return err
-	}
-	w.dropTarget()
-	w.addTarget(jobs[0].id)
 
-	return w.wait(ctx, s, func(p *part, _ *state, _ string) { p.finished = true })
+	return w.runTargetJob(ctx, s, "ignore-dependencies")
 }

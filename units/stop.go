@@ -71,16 +71,7 @@ func (d *Driver) stopTarget(ctx context.Context, target string) {
 		defer cancel()
 		defer end()
 		defer d.jobs.close(w)
-		_, err := d.runAttempts(ctx, w, func(ctx context.Context, s *session) error {
-			w.dropTarget()
-			jobs, err := s.enqueue(ctx, target, "stop", "replace")
-			if err != nil {
-				return err
-			}
-			w.addTarget(jobs[0].id)
-
-			return w.wait(ctx, s, func(p *part, _ *state, _ string) { p.finished = true })
-		})
+		_, err := d.runAttempts(ctx, w, func(ctx context.Context, s *session) error { return w.runTargetJob(ctx, s, "replace") })
 		if err != nil {
 			d.link.options.logger().WarnContext(ctx, "a target without members is still active", slog.Any("error", err))
 		}

@@ -152,6 +152,18 @@ func (t *task) finishPart(p *part, outcome levels.Outcome, reason string) {
 	}
 }
 
+// runTargetJob requests a job for the level target itself, and waits for its end.
+func (t *task) runTargetJob(ctx context.Context, s *session, mode string) error {
+	t.dropTarget()
+	jobs, err := s.enqueue(ctx, t.target, t.verb, mode)
+	if err != nil {
+		return err
+	}
+	t.addTarget(jobs[0].id)
+
+	return t.wait(ctx, s, func(p *part, _ *state, _ string) { p.finished = true })
+}
+
 // assign stores the jobs in the parts of their units.
 func (t *task) assign(jobs []jobRef) {
 	for _, job := range jobs {

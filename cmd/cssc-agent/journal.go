@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"runtime"
 	"sync/atomic"
@@ -20,37 +19,14 @@ const (
 	flushTimeout = time.Second
 )
 
-// logOutput writes log messages to the journal under systemd, and as text otherwise.
-type logOutput struct {
-	handler slog.Handler
-	// flush waits until all written messages are sent.
-	flush func()
-	// journal means that messages go to the journal, which also receives standard error.
-	journal bool
+// isJournal reports whether the journal receives standard error, as under systemd.
+func isJournal() bool {
+	isStream, err := journal.StderrIsJournalStream()
+
+	return err == nil && isStream && journal.Enabled()
 }
 
-func openLog(ctx context.Context, level slog.Leveler, text io.Writer) logOutput {
-	if stream, err := journal.StderrIsJournalStream(); err != nil || !stream || !journal.Enabled() {
-		return logOutput{slog.NewTextHandler(text, &slog.HandlerOptions{Level: level}), func() {}, false}
-	}
-	queue := newJournalQueue()
-	go queue.run(ctx)
-
-	return logOutput{agent.NewJournalHandler(level, queue.put), queue.flush, true}
-}
-
-// ended logs the error that ends the process. It replaces the error, so that main does not print it
-// again.
-func (l logOutput) ended(ctx context.Context, err error) error {
-	if err == nil || !l.journal {
-		return err
-	}
-	agent.LogEnded(ctx, l.handler, err)
-
-	return errLogged
-}
-
-// errLogged replaces an error that is already in the journal.
+// errLogged replaces an error that is already in the journal, so that main does not print it again.
 var errLogged = errors.New("see the journal")
 
 // entry is one journal message. If done is set, the entry marks the end of a flush instead.
@@ -66,10 +42,6 @@ type journalQueue struct {
 	// entries is never closed. Its capacity limits the memory that a blocked journal costs.
 	entries chan entry
 	dropped atomic.Int64
-}
-
-func newJournalQueue() *journalQueue {
-	return &journalQueue{entries: make(chan entry, queueSize)}
 }
 
 // put never blocks. If the queue is full, it drops the message and counts it.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/dbusapi"
@@ -63,14 +64,11 @@ func leave(ctx context.Context, s settings, out io.Writer) error {
 func isSystemStopping(ctx context.Context, s settings) bool {
 	system := units.NewSystem(units.Options{Address: s.bus})
 	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = system.Run(ctx)
-	}()
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	running.Go(func() { _ = system.Run(ctx) })
 	stopping, err := system.Stopping(ctx)
-	cancel()
-	<-done
 
 	return err == nil && stopping
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
@@ -132,43 +131,29 @@ func (p peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView,
 	return keyViews(report), nil
 }
 
-// keyViews converts the keys of each node to the nodes of each key.
+// keyViews converts the keys of each node to the nodes of each key. Those that a node has as its primary key come first.
 func keyViews(report serfcmm.KeyReport) []levels.KeyView {
-	byKey := map[string]*levels.KeyView{}
+	var keys, primaries []string
 	for _, holder := range report.Nodes {
-		for i, key := range holder.Keys {
-			view := byKey[key]
-			if view == nil {
-				view = &levels.KeyView{Key: key}
-				byKey[key] = view
-			}
-			view.Nodes = append(view.Nodes, holder.Node)
-			view.Primary = view.Primary || i == 0
-		}
+		keys, primaries = append(keys, holder.Keys...), append(primaries, holder.Keys[:min(len(holder.Keys), 1)]...)
 	}
-	var views []levels.KeyView
-	for _, view := range byKey {
+	slices.Sort(keys)
+	slices.Sort(primaries)
+
+	return lists.Map(lists.AppendNew(slices.Compact(primaries), keys...), func(key string) levels.KeyView {
+		view := levels.KeyView{Key: key}
 		for _, holder := range report.Nodes {
-			if !slices.Contains(view.Nodes, holder.Node) {
+			if at := slices.Index(holder.Keys, key); at < 0 {
 				view.Missing = append(view.Missing, holder.Node)
+			} else {
+				view.Nodes, view.Primary = append(view.Nodes, holder.Node), view.Primary || at == 0
 			}
 		}
 		slices.Sort(view.Nodes)
 		slices.Sort(view.Missing)
-		views = append(views, *view)
-	}
-	slices.SortFunc(views, func(a, b levels.KeyView) int {
-		switch {
-		case a.Primary == b.Primary:
-			return strings.Compare(a.Key, b.Key)
-		case a.Primary:
-			return -1
-		default:
-			return 1
-		}
-	})
 
-	return views
+		return view
+	})
 }
 
 // openLease opens one of the lease records, which other programs read. With an error it returns nil.

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -50,13 +51,23 @@ const (
 func serve(ctx context.Context, s settings, complaints io.Writer) error {
 	debug.SetGCPercent(gcPercent)
 	lease.LockProgram()
+	level := new(slog.LevelVar)
+	if !isJournal() {
+		return serveNode(ctx, s, slog.NewTextHandler(complaints, &slog.HandlerOptions{Level: level}), level)
+	}
 	background, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopBackground()
-	level := new(slog.LevelVar)
-	to := openLog(background, level, complaints)
-	defer to.flush()
+	queue := &journalQueue{entries: make(chan entry, queueSize)}
+	go queue.run(background)
+	defer queue.flush()
+	handler := agent.NewJournalHandler(level, queue.put)
+	if err := serveNode(ctx, s, handler, level); err != nil {
+		agent.LogEnded(background, handler, err)
 
-	return to.ended(background, serveNode(ctx, s, to.handler, level))
+		return errLogged
+	}
+
+	return nil
 }
 
 // serveNode runs the agent and the components around it.
@@ -116,7 +127,7 @@ func newNode(ctx context.Context, s settings, log *slog.Logger) *node {
 func (n *node) start(what string, run func(context.Context) error) {
 	n.active.Go(func() {
 		if err := run(n.componentContext); err != nil {
-			n.fail(&partError{part: what, cause: err})
+			n.fail(partError{fmt.Errorf("%s: %w", what, err)})
 		}
 	})
 }
@@ -195,24 +206,15 @@ func (n *node) run() error {
 	n.start("talk to the witness", n.witness.Run)
 	n.start("serve the HTTP endpoints", n.endpointServer.Run)
 	err := n.agent.Run(n.ctx)
-	if failed, ok := errors.AsType[*partError](context.Cause(n.ctx)); ok && err == nil {
-		err = failed
+	if failed, ok := errors.AsType[partError](context.Cause(n.ctx)); ok && err == nil {
+		err = failed.error
 	}
 
 	return err
 }
 
-// partError names the component whose failure ended the process.
-type partError struct {
-	part  string
-	cause error
-}
-
-// Error returns the component and the cause.
-func (e *partError) Error() string { return e.part + ": " + e.cause.Error() }
-
-// Unwrap returns the cause.
-func (e *partError) Unwrap() error { return e.cause }
+// partError marks the failure of a component among the causes that end the process.
+type partError struct{ error }
 
 func dialChecker(ctx context.Context) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "unix", checkwire.Socket)

@@ -238,8 +238,8 @@ func (s *session) resolve(ctx context.Context, l *link, e *ends, peer levels.Nod
 		return errors.New("give both --address and --peer-address, or neither")
 	}
 	var localErr, remoteErr error
-	l.Local, localErr = resolve(cmp.Or(e.address, hosts[string(s.status.Node)]))
-	l.Remote, remoteErr = resolve(cmp.Or(e.peerAddress, hosts[string(peer)]))
+	l.Local, localErr = resolve(cmp.Or(e.address, hosts[string(s.status.Node)].Name))
+	l.Remote, remoteErr = resolve(cmp.Or(e.peerAddress, hosts[string(peer)].Name))
 
 	return cmp.Or(localErr, remoteErr)
 }

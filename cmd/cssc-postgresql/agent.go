@@ -51,17 +51,13 @@ func viewOf(status *levels.Status) replica.View {
 		}
 	}
 	if set := status.ReplicationOf(component); set != nil {
-		view.Members, view.Overrides = convert[string](set.Members()), set.AcceptedLosses
+		view.Members, view.Overrides = lists.Convert[string](set.Members()), set.AcceptedLosses
 	}
 	if i := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }); i >= 0 {
 		view.Successor = string(cmp.Or(status.Operations[i].To, status.Vice))
 	}
 
 	return view
-}
-
-func convert[To, From ~string](names []From) []To {
-	return lists.Map(names, func(name From) To { return To(name) })
 }
 
 // report is what the agent shows of this node.

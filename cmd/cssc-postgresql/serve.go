@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
@@ -321,9 +322,9 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.FreeLog:
 		err = s.freeLog(bounded)
 	case replica.Add:
-		err = s.agent.AddInSync(ctx, levels.Term(task.Term), convert[levels.NodeID](task.Nodes)...)
+		err = s.agent.AddInSync(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
 	case replica.Remove:
-		err = s.agent.RemoveInSync(ctx, levels.Term(task.Term), convert[levels.NodeID](task.Nodes)...)
+		err = s.agent.RemoveInSync(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
 	case replica.Maintain:
 		err = s.maintain(bounded, task.Nodes)
 	case replica.Probe:

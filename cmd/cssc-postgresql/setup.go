@@ -238,7 +238,7 @@ func (s *setup) keepOptions(options standbyOptions) standbyOptions {
 // reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
 func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	const admissionTimeout, invalidPassword = 15 * time.Second, "28P01"
-	master, host := s.status.Master, replicated.HostIn(s.status, s.status.Master)
+	master, host := s.status.Master, replicated.HostsOf(s.status)[string(s.status.Master)]
 	if host.Name == "" {
 		return errors.New("the cluster has no master; see: cssc status")
 	}

@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"maps"
+	"net/netip"
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -37,7 +38,7 @@ func TestHostsOmitPortsAndWitnesses(t *testing.T) {
 	got := HostsOf(&levels.Status{Nodes: []levels.NodeView{
 		{Node: "n1", Eligible: true, Address: "[2001:db8::1]:7946"}, {Node: "n2", Eligible: true, Address: "n2.example"}, {Node: "w", Address: "w:7946"},
 	}})
-	if want := map[string]string{"n1": "2001:db8::1", "n2": "n2.example"}; !maps.Equal(got, want) {
+	if want := map[string]Host{"n1": {"2001:db8::1", netip.MustParseAddr("2001:db8::1")}, "n2": {Name: "n2.example"}}; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -17,17 +17,6 @@ type Host struct {
 	IP netip.Addr
 }
 
-// HostIn returns the host of an eligible node, or the zero value.
-func HostIn(status *levels.Status, name levels.NodeID) Host {
-	for i := range status.Nodes {
-		if node := &status.Nodes[i]; node.Node == name && node.Eligible {
-			return hostOf(node)
-		}
-	}
-
-	return Host{}
-}
-
 func hostOf(node *levels.NodeView) Host {
 	host := Host{Name: node.Address}
 	if name, _, err := net.SplitHostPort(node.Address); err == nil {
@@ -40,12 +29,12 @@ func hostOf(node *levels.NodeView) Host {
 	return host
 }
 
-// HostsOf returns Host.Name of each eligible node, by the node's name.
-func HostsOf(status *levels.Status) map[string]string {
-	hosts := map[string]string{}
+// HostsOf returns the host of each eligible node, by the node's name.
+func HostsOf(status *levels.Status) map[string]Host {
+	hosts := map[string]Host{}
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Eligible {
-			hosts[string(node.Node)] = hostOf(node).Name
+			hosts[string(node.Node)] = hostOf(node)
 		}
 	}
 
@@ -55,19 +44,15 @@ func HostsOf(status *levels.Status) map[string]string {
 // Hosts returns the name of this node and the hosts of the eligible ones. It must not be called before the first status.
 // A name keeps its address when a restarted agent cannot resolve it.
 func (a *Agent) Hosts() (self string, hosts map[string]Host) {
-	status, hosts := a.status.Load(), map[string]Host{}
-	for i := range status.Nodes {
-		node := &status.Nodes[i]
-		if !node.Eligible {
-			continue
-		}
-		host := hostOf(node)
+	status := a.status.Load()
+	hosts = HostsOf(status)
+	for node, host := range hosts {
 		if host.IP.IsValid() {
 			a.addresses.Store(host.Name, host.IP)
 		} else if last, isKnown := a.addresses.Load(host.Name); isKnown {
 			host.IP, _ = last.(netip.Addr)
+			hosts[node] = host
 		}
-		hosts[string(node.Node)] = host
 	}
 
 	return string(status.Node), hosts
@@ -87,8 +72,8 @@ func (a *Agent) resolve(ctx context.Context) {
 		if status == nil {
 			continue
 		}
-		for node := range HostsOf(status) {
-			if host := HostIn(status, levels.NodeID(node)); !host.IP.IsValid() {
+		for _, host := range HostsOf(status) {
+			if !host.IP.IsValid() {
 				if found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host.Name); len(found) > 0 { // else the last one stays
 					a.addresses.Store(host.Name, found[0].Unmap())
 				}

@@ -175,3 +175,5 @@ func options(pairs ...any) map[string]dbus.Variant {
 }
 
 func keys[V any](of map[string]V) string { return strings.Join(slices.Sorted(maps.Keys(of)), " ") }
+
+const driverPath = "/org/freedesktop/DBus"

@@ -3,116 +3,56 @@ package dbusapi
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/busconn"
 )
 
-// systemBusAddress is used if DBUS_SYSTEM_BUS_ADDRESS is not set.
-const systemBusAddress = "unix:path=/run/dbus/system_bus_socket"
-
-// connectBus opens a private connection and authenticates. It does not negotiate file descriptors.
-// So the bus passes none on, and no peer can fill the descriptor table.
-// maxReply bounds the replies and signals that it reads, in bytes.
-// take may be nil, see framedConn.
-//
-// dbus-broker closes such a connection if a reply or a matching broadcast has a descriptor. So call no method
-// that may return one, and name a sender in every match rule.
+// connectBus opens a private connection and authenticates. An empty address means the system bus. For maxReply and take, see framedConn.
 func connectBus(
 	ctx context.Context, address string, maxReply uint64, take func([]byte) bool, options ...dbus.ConnOption,
 ) (*dbus.Conn, *framedConn, error) {
-	stream, err := dialBus(ctx, address)
+	socket, err := busconn.Dial(ctx, busconn.Address(address))
 	if err != nil {
 		return nil, nil, err
 	}
-	transport := &framedConn{conn: stream, in: bufio.NewReaderSize(stream, 64<<10), maxReply: maxReply, take: take}
-	conn, err := dbus.NewConn(transport, options...)
-	if err != nil {
-		return nil, nil, errors.Join(err, stream.Close())
-	}
-	// Auth and Hello take no context; closing the stream ends them.
-	stop := context.AfterFunc(ctx, func() { _ = stream.Close() })
-	defer stop()
-	if err = conn.Auth(nil); err == nil {
-		err = conn.Hello()
-	}
-	if err == nil && !stop() {
+	transport := &framedConn{conn: socket, maxReply: maxReply, take: take}
+	transport.Stream = busconn.Stream{WriteCloser: socket, In: bufio.NewReaderSize(socket, 64<<10), Next: transport.next}
+	// The authentication takes no context; closing the socket ends it.
+	stop := context.AfterFunc(ctx, func() { _ = socket.Close() })
+	conn, err := busconn.Open(transport, options...)
+	if !stop() && err == nil {
+		_ = conn.Close()
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		_ = conn.Close()
-
 		return nil, nil, fmt.Errorf("authenticate with bus %s: %w", address, err)
 	}
 
 	return conn, transport, nil
 }
 
-// dialBus connects to the first address in the list that answers. An empty address means the system
-// bus.
-func dialBus(ctx context.Context, address string) (net.Conn, error) {
-	address = cmp.Or(address, os.Getenv("DBUS_SYSTEM_BUS_ADDRESS"), systemBusAddress)
-	var dialer net.Dialer
-	err := fmt.Errorf("bus address %q: want unix:path=… or unix:abstract=…", address)
-	for part := range strings.SplitSeq(address, ";") {
-		path, found := socketPath(part)
-		if !found {
-			continue
-		}
-		var conn net.Conn
-		if conn, err = dialer.DialContext(ctx, "unix", path); err == nil {
-			return conn, nil
-		}
-	}
-
-	return nil, err
-}
-
-// socketPath converts one D-Bus address to the notation of package net.
-func socketPath(part string) (string, bool) {
-	keys, found := strings.CutPrefix(part, "unix:")
-	if !found {
-		return "", false
-	}
-	for pair := range strings.SplitSeq(keys, ",") {
-		key, escaped, _ := strings.Cut(pair, "=")
-		value, err := dbus.UnescapeBusAddressValue(escaped)
-		switch {
-		case err != nil || value == "":
-		case key == "path":
-			return value, true
-		case key == "abstract":
-			return "@" + value, true
-		}
-	}
-
-	return "", false
-}
-
 // framedConn is the stream below a connection. It reads whole messages, so that oversized ones are
 // never stored. It closes the connection if the bus accepts no data for writeTimeout. One goroutine
 // may read; any may write.
 type framedConn struct {
+	busconn.Stream
 	conn net.Conn
-	in   *bufio.Reader
 	// maxReply bounds the replies and signals that are read, in bytes.
 	maxReply uint64
 	// take returns true for a message that godbus must not receive. It may be nil, and must not keep the message.
 	take func(message []byte) bool
 
-	framed bool
-	frame  []byte // the unread rest of the current message
 	buffer []byte
 
 	// writing is held during one Write, so that messages do not interleave.
@@ -128,14 +68,14 @@ type framedConn struct {
 // Sending by godbus would encode each message twice.
 func (f *framedConn) encode(message any) error {
 	start := f.out.Len()
-	if message, ok := message.(*dbus.Message); ok {
+	switch message := message.(type) {
+	case *dbus.Message:
 		if err := message.EncodeTo(&f.out, binary.LittleEndian); err != nil {
 			f.out.Truncate(start)
 
 			return err
 		}
-	}
-	if message, ok := message.(encodedMessage); ok {
+	case encodedMessage:
 		f.out.Write(message)
 	}
 	f.serial = max(firstSerial, f.serial+1)
@@ -159,14 +99,10 @@ func (f *framedConn) flush() error {
 func (f *framedConn) Write(data []byte) (int, error) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	if bytes.Equal(data, []byte("BEGIN\r\n")) {
-		// The authentication ends here; godbus starts its reader after this write.
-		f.framed = true
-	}
 	if err := f.conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return 0, err
 	}
-	count, err := f.conn.Write(data)
+	count, err := f.Stream.Write(data)
 	if err != nil {
 		// A partial message cannot be continued. The reader then ends the connection.
 		_ = f.conn.Close()
@@ -175,86 +111,53 @@ func (f *framedConn) Write(data []byte) (int, error) {
 	return count, err
 }
 
-// Close ends the connection.
-func (f *framedConn) Close() error { return f.conn.Close() }
-
-// Read returns the stream without oversized messages. An oversized call is replaced by one that
-// gets an error reply.
-func (f *framedConn) Read(into []byte) (int, error) {
-	if !f.framed {
-		return f.in.Read(into)
-	}
-	for len(f.frame) == 0 {
-		if err := f.next(); err != nil {
-			return 0, err
-		}
-	}
-	count := copy(into, f.frame)
-	f.frame = f.frame[count:]
-
-	return count, nil
-}
-
-const fixedHeader = 16
-
 // shortBody is the part of an oversized body that is read. It has room for a component and the reason of a failure.
 const shortBody = 8 << 10
 
 // firstSerial is the lowest serial number of messages that godbus does not number.
 const firstSerial = 1 << 31
 
-// next reads one message into frame. For a dropped message, frame stays empty.
-func (f *framedConn) next() error {
-	head, err := f.in.Peek(fixedHeader)
+// next reads one message, and returns nil if it is dropped. An oversized call is replaced by one that gets an error reply.
+func (f *framedConn) next(in *bufio.Reader) (frame []byte, _ error) {
+	head, err := in.Peek(busconn.FixedHeader)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	order := byteOrder(head[0])
 	if order == nil {
-		return fmt.Errorf("bus sent byte order %#x", head[0])
+		return nil, fmt.Errorf("bus sent byte order %#x", head[0])
 	}
 	isCall := dbus.Type(head[1]) == dbus.TypeMethodCall
 	fields := (uint64(order.Uint32(head[12:])) + 7) &^ 7
 	body := uint64(order.Uint32(head[4:]))
-	size := fixedHeader + fields + body
+	size := busconn.FixedHeader + fields + body
 	switch {
 	case size > maxBusMessage:
-		return errors.New("bus sent a message larger than 128 MiB")
+		return nil, errors.New("bus sent a message larger than 128 MiB")
 	case isCall && size <= MaxCall, !isCall && size <= f.maxReply:
-		f.frame, err = f.read(int(size))
-		if err == nil && (f.take != nil && f.take(f.frame) || isUndecodable(f.frame)) {
-			f.frame = nil
+		frame, err = f.read(int(size))
+		if err == nil && (f.take != nil && f.take(frame) || busconn.IsUndecodable(frame)) {
+			frame = nil
 		}
 	case isCall && fields <= maxHeader:
 		var header []byte
-		if header, err = f.read(fixedHeader + int(fields)); err != nil {
-			return err
+		if header, err = f.read(busconn.FixedHeader + int(fields)); err != nil {
+			return nil, err
 		}
 		header = slices.Clone(header) // f.read uses its memory again
 		var start []byte
 		if start, err = f.read(shortBody); err != nil {
-			return err
+			return nil, err
 		}
-		if f.frame = shortenedCall(header, start, int(body), order); f.frame == nil || isUndecodable(f.frame) {
-			f.frame = refusedCall(header, order)
+		if frame = shortenedCall(header, start, int(body), order); frame == nil || busconn.IsUndecodable(frame) {
+			frame = refusedCall(header, order)
 		}
-		_, err = f.in.Discard(int(body) - shortBody)
+		_, err = in.Discard(int(body) - shortBody)
 	default:
-		_, err = f.in.Discard(int(size))
+		_, err = in.Discard(int(size))
 	}
 
-	return err
-}
-
-// isUndecodable reports whether godbus would close the connection over a call or a signal, which every local user may send.
-// The buses accept more than godbus does, for example deeper nesting.
-func isUndecodable(message []byte) bool {
-	if kind := dbus.Type(message[1]); kind == dbus.TypeMethodReply || kind == dbus.TypeError {
-		return false
-	}
-	_, err := dbus.DecodeMessage(bytes.NewReader(message))
-
-	return err != nil
+	return frame, err
 }
 
 func (f *framedConn) read(size int) ([]byte, error) {
@@ -262,7 +165,7 @@ func (f *framedConn) read(size int) ([]byte, error) {
 		f.buffer = make([]byte, max(size, 4<<10))
 	}
 	data := f.buffer[:size]
-	_, err := io.ReadFull(f.in, data)
+	_, err := io.ReadFull(f.In, data)
 	if cap(f.buffer) > 64<<10 {
 		f.buffer = nil
 	}
@@ -344,8 +247,8 @@ func (h *headerFields) are(iface, member string) bool {
 // headerTexts returns the text fields of a message header, an a(yv) whose variants are of type s, o,
 // g or u. It stops at the first unknown type. The texts are parts of header.
 func headerTexts(header []byte, order binary.ByteOrder) (texts headerFields) {
-	header = header[:min(len(header), fixedHeader+int(order.Uint32(header[12:])))]
-	position := fixedHeader
+	header = header[:min(len(header), busconn.FixedHeader+int(order.Uint32(header[12:])))]
+	position := busconn.FixedHeader
 	for {
 		position = (position + 7) &^ 7
 		// Field code, then the signature: its length 1, the type, NUL.

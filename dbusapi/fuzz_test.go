@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -39,7 +40,10 @@ func reader(data []byte) *framedConn {
 	client, server := net.Pipe()
 	_ = server.Close()
 
-	return &framedConn{conn: client, in: bufio.NewReader(bytes.NewReader(data)), framed: true, maxReply: maxServerReply}
+	f := &framedConn{conn: client, maxReply: maxServerReply}
+	f.Stream = busconn.Stream{WriteCloser: client, In: bufio.NewReader(bytes.NewReader(data)), Next: f.next, IsFramed: true}
+
+	return f
 }
 
 // FuzzArguments passes messages through framing, decoding, routing and argument checks. Nothing may

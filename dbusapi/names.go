@@ -1,12 +1,12 @@
 package dbusapi
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -46,7 +46,6 @@ const (
 	oversizePath = RootPath + "/oversize"
 
 	driverName          = "org.freedesktop.DBus"
-	driverPath          = "/org/freedesktop/DBus"
 	peerInterface       = "org.freedesktop.DBus.Peer"
 	introspectInterface = "org.freedesktop.DBus.Introspectable"
 	propertiesInterface = "org.freedesktop.DBus.Properties"
@@ -56,7 +55,7 @@ const (
 // NodePath returns the object path of a node. Bytes that a path must not contain are escaped as
 // _xx, also a leading digit, as in sd-bus.
 func NodePath(node levels.NodeID) dbus.ObjectPath {
-	return dbus.ObjectPath(nodePrefix + escape(string(node)))
+	return dbus.ObjectPath(nodePrefix + busconn.Escape(string(node)))
 }
 
 // OperationPath returns the object path of an operation.
@@ -80,24 +79,7 @@ func parseNumberedPath(path dbus.ObjectPath, prefix string) (uint64, bool) {
 	return number, err == nil && strconv.FormatUint(number, 10) == digits
 }
 
-func escape(text string) string {
-	if text == "" {
-		return "_"
-	}
-	var escaped strings.Builder
-	for index := range len(text) {
-		switch b := text[index]; {
-		case b >= 'a' && b <= 'z', b >= 'A' && b <= 'Z', index > 0 && b >= '0' && b <= '9':
-			escaped.WriteByte(b)
-		default:
-			fmt.Fprintf(&escaped, "_%02x", b)
-		}
-	}
-
-	return escaped.String()
-}
-
-// unescape is the inverse of escape. ok is false for a text that escape cannot return.
+// unescape is the inverse of busconn.Escape. ok is false for a text that this cannot return.
 func unescape(text string) (plain string, ok bool) {
 	if text == "_" {
 		return "", true
@@ -120,5 +102,5 @@ func unescape(text string) (plain string, ok bool) {
 		index += 2
 	}
 
-	return out.String(), escape(out.String()) == text
+	return out.String(), busconn.Escape(out.String()) == text
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5/introspect"
 
 	"github.com/cssc-ha/cssc/contrib/dist/dbus-1/interfaces"
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -265,12 +266,12 @@ func TestPropertiesInterface(t *testing.T) {
 
 func TestPathsAreEscapedAndRead(t *testing.T) {
 	for _, name := range []string{"", "n1", "1n", "a-b", "a_b", "ü.x", "_", "_5f", "A Z"} {
-		escaped := escape(name)
+		escaped := busconn.Escape(name)
 		if !dbus.ObjectPath("/" + escaped).IsValid() {
 			t.Errorf("escape(%q) = %q is no path", name, escaped)
 		}
 		if plain, ok := unescape(escaped); !ok || plain != name {
-			t.Errorf("unescape(escape(%q)) = %q, %v", name, plain, ok)
+			t.Errorf("unescape(busconn.Escape(%q)) = %q, %v", name, plain, ok)
 		}
 	}
 	for _, text := range []string{"_zz", "_5", "a-b", "1", "_61"} {

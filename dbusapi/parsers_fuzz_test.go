@@ -12,6 +12,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -20,7 +21,7 @@ const fuzzedMaxReply = 2 * MaxCall
 
 // declaredSize returns the size that the fixed header of a message declares.
 func declaredSize(message []byte, order binary.ByteOrder) uint64 {
-	return fixedHeader + (uint64(order.Uint32(message[12:]))+7)/8*8 + uint64(order.Uint32(message[4:]))
+	return busconn.FixedHeader + (uint64(order.Uint32(message[12:]))+7)/8*8 + uint64(order.Uint32(message[4:]))
 }
 
 // readFramed returns all that a framedConn passes on of a stream, and the error that ends it, if any.
@@ -52,7 +53,7 @@ func FuzzFraming(f *testing.F) {
 	}
 	filler := []byte(strings.Repeat("ü", fuzzedMaxReply))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if len(data) < fixedHeader || byteOrder(data[0]) == nil || declaredSize(data, byteOrder(data[0])) > uint64(len(filler)) {
+		if len(data) < busconn.FixedHeader || byteOrder(data[0]) == nil || declaredSize(data, byteOrder(data[0])) > uint64(len(filler)) {
 			_, _ = readFramed(data) // it must not panic
 
 			return
@@ -84,7 +85,7 @@ func checkFramed(t *testing.T, message, passed []byte) {
 		if got, want := replacement.Serial(), byteOrder(message[0]).Uint32(message[8:]); got != want {
 			t.Fatalf("serial number of the replacement: got %d, want %d", got, want)
 		}
-	case len(message) > fuzzedMaxReply || isUndecodable(message):
+	case len(message) > fuzzedMaxReply || busconn.IsUndecodable(message):
 		if len(passed) > 0 {
 			t.Fatalf("%d bytes of an oversized or undecodable message are passed on", len(passed))
 		}
@@ -103,7 +104,7 @@ func FuzzDecoders(f *testing.F) {
 	f.Add([]byte(callback))
 	f.Add(encoded(f, RootPath, ManagerInterface, "Done", uint64(1), StatusError, "no disk"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if len(data) < fixedHeader {
+		if len(data) < busconn.FixedHeader {
 			return // framedConn has read at least this much
 		}
 		message := slices.Clip(bytes.Clone(data)) // reading beyond the end panics

@@ -254,22 +254,7 @@ func TestStopSendsQueuedMessages(t *testing.T) {
 	}
 }
 
-func TestBusAddresses(t *testing.T) {
-	for address, want := range map[string]string{
-		"unix:path=/run/x":                "/run/x",
-		"unix:guid=1,path=/run/a%20b":     "/run/a b",
-		"unix:abstract=/tmp/y,guid=2":     "@/tmp/y",
-		"tcp:host=localhost":              "",
-		"unix:path=":                      "",
-		"unix:path=%zz":                   "",
-		"":                                "",
-		"unix:dir=/tmp":                   "",
-		"unix:tmpdir=/tmp,path=/run/last": "/run/last",
-	} {
-		if got, found := socketPath(address); got != want || found != (want != "") {
-			t.Errorf("%q is %q, %v, want %q", address, got, found, want)
-		}
-	}
+func TestConnectWithoutABus(t *testing.T) {
 	if _, err := Connect(testContext(t), ClientOptions{Address: "unix:path=/nonexistent/bus"}); !errors.Is(err, ErrNoBus) {
 		t.Errorf("a missing bus gave %v", err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -31,7 +32,7 @@ func newSnapshot(status *Status) *snapshot {
 }
 
 func (s *snapshot) nodeNames() []string {
-	return lists.Map(s.Nodes, func(n levels.NodeView) string { return escape(string(n.Node)) })
+	return lists.Map(s.Nodes, func(n levels.NodeView) string { return busconn.Escape(string(n.Node)) })
 }
 
 func (s *snapshot) operationNames() []string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -25,7 +26,7 @@ type messageWriter struct {
 
 // newMessage begins a message without a body.
 func newMessage(kind dbus.Type, size int) *messageWriter {
-	w := &messageWriter{data: make([]byte, fixedHeader, size)}
+	w := &messageWriter{data: make([]byte, busconn.FixedHeader, size)}
 	w.data[0], w.data[1], w.data[3] = 'l', byte(kind), 1
 
 	return w
@@ -71,7 +72,7 @@ func (w *messageWriter) field(code dbus.HeaderField, letter, value string) {
 
 // endHeader completes the header and returns where the body begins.
 func (w *messageWriter) endHeader() int {
-	binary.LittleEndian.PutUint32(w.data[12:], uint32(len(w.data)-fixedHeader))
+	binary.LittleEndian.PutUint32(w.data[12:], uint32(len(w.data)-busconn.FixedHeader))
 	w.align(8)
 
 	return len(w.data)
@@ -163,7 +164,7 @@ type messageReader struct {
 
 // bodyOf returns a reader of the body, or false if it has other types or the message another byte order.
 func bodyOf(message []byte, texts *headerFields, signature string) (messageReader, bool) {
-	r := messageReader{data: message, at: fixedHeader + (int(binary.LittleEndian.Uint32(message[12:]))+7)&^7}
+	r := messageReader{data: message, at: busconn.FixedHeader + (int(binary.LittleEndian.Uint32(message[12:]))+7)&^7}
 
 	return r, string(texts[dbus.FieldSignature]) == signature && r.at <= len(message)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -92,7 +93,7 @@ func TestMessagesOfCallbacksAreThoseOfGodbus(t *testing.T) {
 func TestOtherCallsAreLeftToGodbus(t *testing.T) {
 	t.Parallel()
 	done := encoded(t, RootPath, ManagerInterface, "Done", uint64(1), StatusDone, "text")
-	for end := fixedHeader; end < len(done); end++ {
+	for end := busconn.FixedHeader; end < len(done); end++ {
 		if c := decodeDone(done[:end]); c != nil {
 			t.Errorf("the first %d bytes gave %+v", end, c)
 		}
@@ -100,7 +101,7 @@ func TestOtherCallsAreLeftToGodbus(t *testing.T) {
 	info := infoOf(levels.Info{Node: "n1"}, 1, true)
 	arguments := []any{uint64(1), RegistrationPath(1), "a", "init", int32(1), uint64(0), info}
 	callback := fromAgent(t, signalMessage(":1.7", RootPath, ManagerInterface, "Callback", arguments...))
-	for end := fixedHeader; end < len(callback); end++ {
+	for end := busconn.FixedHeader; end < len(callback); end++ {
 		if c, _, valid := decodeCallback(callback[:end]); valid {
 			t.Errorf("the first %d bytes gave %+v", end, c)
 		}

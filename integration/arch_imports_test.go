@@ -72,9 +72,9 @@ func rules() map[string]rule {
 
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
-		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/migration", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/busconn", "internal/migration", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
-		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/port/busport", "godbus"}},
+		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/busconn", "internal/port/busport", "godbus"}},
 
 		"agent":              {imports: ofAgent},
 		"agent/internal/...": {imports: ofAgent},
@@ -126,6 +126,7 @@ func rules() map[string]rule {
 		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode", "net/url"})},
 		"internal/atomicfile": {imports: []string{}},
+		"internal/busconn":    {imports: []string{"godbus"}},
 		"internal/release":    {imports: []string{}},
 		"internal/lists":      {std: pure},
 		"internal/async":      {std: []string{"context", "time"}},

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/busconn"
 )
 
 // TestBusStreamDropsBadSignals checks that undecodable and oversized signals vanish between other messages, in both byte orders.
@@ -32,7 +34,7 @@ func TestBusStreamDropsBadSignals(t *testing.T) {
 		long := strings.Repeat("x", maxSignal)
 		signal, reply := encode(dbus.TypeSignal, "text"), encode(dbus.TypeMethodReply, long)
 		all := slices.Concat(encode(dbus.TypeSignal), signal, encode(dbus.TypeSignal, long), reply)
-		got, err := io.ReadAll(&busStream{in: bufio.NewReader(bytes.NewReader(all)), isFramed: true})
+		got, err := io.ReadAll(&busconn.Stream{In: bufio.NewReader(bytes.NewReader(all)), Next: nextMessage, IsFramed: true})
 		if want := slices.Concat(signal, reply); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%v: got %d bytes and %v, want %d bytes", order, len(got), err, len(want))
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -15,13 +14,13 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
-	busName       = "org.freedesktop.DBus"
-	busObject     = "/org/freedesktop/DBus"
-	defaultSocket = "unix:path=/run/dbus/system_bus_socket"
+	busName   = "org.freedesktop.DBus"
+	busObject = "/org/freedesktop/DBus"
 
 	callTimeout    = 10 * time.Second
 	dialTimeout    = 10 * time.Second
@@ -44,9 +43,7 @@ type Options struct {
 	AddressSocket string
 }
 
-func (o Options) address() string {
-	return cmp.Or(o.Address, os.Getenv("DBUS_SYSTEM_BUS_ADDRESS"), defaultSocket)
-}
+func (o Options) address() string { return busconn.Address(o.Address) }
 
 func (o Options) logger() *slog.Logger { return cmp.Or(o.Logger, slog.New(slog.DiscardHandler)) }
 

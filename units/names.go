@@ -6,6 +6,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -107,23 +108,5 @@ func hasUnitType(name string) bool {
 	return ok && strings.Contains(name, ".")
 }
 
-// busPath returns the object path of a unit. Every byte except letters and digits is written as
-// _xx, also a leading digit.
-func busPath(name string) string {
-	var out strings.Builder
-	out.WriteString("/org/freedesktop/systemd1/unit/")
-	if name == "" {
-		out.WriteByte('_')
-	}
-	for i := range len(name) {
-		c := name[i]
-		digit := c >= '0' && c <= '9'
-		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || digit && i > 0 {
-			out.WriteByte(c)
-		} else {
-			fmt.Fprintf(&out, "_%02x", c)
-		}
-	}
-
-	return out.String()
-}
+// busPath returns the object path of a unit.
+func busPath(name string) string { return systemdObject + "/unit/" + busconn.Escape(name) }

@@ -14,6 +14,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/lists"
 )
 
@@ -121,11 +122,11 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 
 // dial connects to a peer that is no bus, so it sends no Hello.
 func (p *PrivateConn) dial(ctx context.Context, address string) (*dbus.Conn, error) {
-	socket, err := dialBus(ctx, address)
+	socket, err := busconn.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	stream := &privateStream{busStream{WriteCloser: socket, in: bufio.NewReader(socket)}}
+	stream := &busconn.Stream{WriteCloser: socket, In: bufio.NewReader(socket), Next: nextUsedMessage}
 	conn, err := dbus.NewConn(stream, dbus.WithSignalHandler(p), p.countReceived())
 	if err != nil {
 		return nil, errors.Join(err, socket.Close())

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/busconn"
 )
 
 func TestPrivateStreamDropsUnusedSignals(t *testing.T) {
@@ -26,7 +28,7 @@ func TestPrivateStreamDropsUnusedSignals(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, err := io.ReadAll(&privateStream{busStream{in: bufio.NewReader(&sent), isFramed: true}})
+	got, err := io.ReadAll(&busconn.Stream{In: bufio.NewReader(&sent), Next: nextUsedMessage, IsFramed: true})
 	if err != nil || !bytes.Equal(got, want.Bytes()) {
 		t.Errorf("read %q, %v; want %q", got, err, want.Bytes())
 	}

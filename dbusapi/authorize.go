@@ -76,7 +76,7 @@ func (s *session) isAllowedAtOnce(ctx context.Context, p *callerQueue, prepared 
 func (s *session) authorize(ctx context.Context, p *callerQueue, c *call, prepared *preparedCall) *job {
 	callCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s.cancelOnDisconnect(callCtx, p, cancel)
+	defer context.AfterFunc(p.connection, cancel)()
 	switch err := s.askPolkit(callCtx, c, prepared); {
 	case err == nil && prepared.isSlow:
 		return &job{call: c, granted: prepared, speed: slowOfRoot}

@@ -1,6 +1,7 @@
 package dbusapi
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -35,9 +36,8 @@ type callerQueue struct {
 	isReady     bool
 	isSuspended bool
 	authorizing int
-	// disconnected is closed when the connection has ended.
-	disconnected   chan struct{}
-	isDisconnected bool
+	connection  context.Context //nolint:containedctx // ends with the connection
+	disconnect  context.CancelFunc
 
 	identity identity
 }
@@ -91,11 +91,10 @@ func (q *callQueue) queueDisconnect(name string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	p := q.callerFor(name)
-	if p.isDisconnected || q.closed {
+	if p.connection.Err() != nil || q.closed {
 		return
 	}
-	p.isDisconnected = true
-	close(p.disconnected)
+	p.disconnect()
 	if len(p.jobs) > 0 && p.jobs[0].speed != quick { // the caller of the slow call is gone
 		p.jobs = p.jobs[1:]
 		q.queued--
@@ -141,7 +140,7 @@ func (q *callQueue) endAuthorizing(p *callerQueue, granted *job, keepsOrder bool
 	if keepsOrder {
 		p.isSuspended, at = false, 0
 	}
-	if granted != nil && !p.isDisconnected {
+	if granted != nil && p.connection.Err() == nil {
 		q.queued++
 		p.jobs = slices.Insert(p.jobs, at, *granted)
 	}
@@ -203,15 +202,9 @@ func (q *callQueue) done(p *callerQueue, last job) {
 func (q *callQueue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.closed {
-		return
-	}
 	q.closed = true
 	for _, p := range q.callers {
-		if !p.isDisconnected {
-			p.isDisconnected = true
-			close(p.disconnected)
-		}
+		p.disconnect()
 	}
 	q.jobsReady.Broadcast()
 }
@@ -219,7 +212,8 @@ func (q *callQueue) close() {
 func (q *callQueue) callerFor(name string) *callerQueue {
 	p, known := q.callers[name]
 	if !known {
-		p = &callerQueue{name: name, disconnected: make(chan struct{})}
+		p = &callerQueue{name: name}
+		p.connection, p.disconnect = context.WithCancel(context.Background())
 		q.callers[name] = p
 	}
 

@@ -200,21 +200,10 @@ func (s *session) execute(ctx context.Context, p *callerQueue, c *call, prepared
 	defer cancel()
 	s.noteAllowed(runCtx, p, c, prepared)
 	if prepared.isSlow && c.wantsReply() { // a client that gives up on a lost node must not hold up the next slow call
-		s.cancelOnDisconnect(runCtx, p, cancel)
+		defer context.AfterFunc(p.connection, cancel)()
 	}
 	values, err := prepared.run(runCtx)
 	s.answer(c, values, err)
-}
-
-// cancelOnDisconnect calls cancel if the connection ends before ctx does.
-func (s *session) cancelOnDisconnect(ctx context.Context, p *callerQueue, cancel context.CancelFunc) {
-	s.group.Go(func() {
-		select {
-		case <-p.disconnected:
-			cancel()
-		case <-ctx.Done():
-		}
-	})
 }
 
 // answer sends the reply to a call if the caller expects one.

@@ -217,7 +217,9 @@ func (c *Client) reconnect(ctx context.Context, lost *clientLink) *clientLink {
 	if c.link == lost {
 		c.link = nil
 	}
-	c.endSubscriptions()
+	for s := range c.subscriptions {
+		c.endSubscription(s)
+	}
 	c.notifyChanged()
 	c.mu.Unlock()
 	c.log.DebugContext(ctx, "message bus lost, reconnecting")

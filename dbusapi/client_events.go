@@ -84,13 +84,6 @@ func (c *Client) endSubscription(s *subscription) {
 	}
 }
 
-// endSubscriptions ends all subscriptions. The caller must hold the lock.
-func (c *Client) endSubscriptions() {
-	for s := range c.subscriptions {
-		c.endSubscription(s)
-	}
-}
-
 // publishEvent sends an event to every subscription. The caller must hold the lock.
 func (c *Client) publishEvent(event Event) {
 	for s := range c.subscriptions {
@@ -109,11 +102,7 @@ func (s *subscription) put(event Event) {
 		s.missed = false
 		s.events <- Event{Name: EventMissed}
 	}
-	select {
-	case s.events <- event:
-	default:
-		s.missed = true
-	}
+	s.events <- event
 }
 
 // publishSignal converts a broadcast signal to an event. The caller must hold the lock.

@@ -159,12 +159,9 @@ func (c *Client) MasterReady(ctx context.Context) (levels.NodeID, levels.Term, e
 
 // Config returns one configuration value, or levels.ErrInvalid for an unknown key.
 func (c *Client) Config(ctx context.Context, key string) (any, error) {
-	var value dbus.Variant
-	if err := c.manager(ctx, "GetConfig", []any{key}, &value); err != nil {
-		return nil, err
-	}
+	value, err := fetch[dbus.Variant](ctx, c, "GetConfig", key)
 
-	return plainValue(value), nil
+	return plainValue(value), err
 }
 
 // Retry invokes the failed participants of a held run again.

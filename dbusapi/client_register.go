@@ -362,8 +362,6 @@ func (c *Client) registerMissing(ctx context.Context, link *clientLink, wanted [
 		if _, found := registered[r.key()]; !found && r.link == link {
 			r.link = nil
 		}
-	}
-	for _, r := range wanted {
 		if err = c.ensureRegistered(ctx, link, r); err != nil {
 			return err
 		}

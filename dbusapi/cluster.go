@@ -64,12 +64,21 @@ func prepareVoter(operation string, do func(ctx context.Context, by string) erro
 	return prepareSimple(operation, func(ctx context.Context) error { return do(ctx, callerText(ctx)) })
 }
 
+// Options of Failover.
+const (
+	optionAcceptLoss = "accept-data-loss"
+	optionForce      = "force"
+)
+
 func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 	fenced := c.body[0].(string)
-	request, err := parseFailover(c.body)
+	values, reason, err := decodeRequest(c.body[2], []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}})
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("failover: %w", err)
 	}
+	request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason}
+	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
+	request.Force, _ = values[optionForce].(bool)
 	now, err := s.status()
 	if err != nil {
 		return preparedCall{}, err

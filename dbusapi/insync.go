@@ -11,12 +11,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Options of Failover.
-const (
-	optionAcceptLoss = "accept-data-loss"
-	optionForce      = "force"
-)
-
 // replicaRow is a levels.ReplicaReport on the bus.
 type replicaRow struct {
 	Node            string
@@ -119,15 +113,6 @@ func parseReplicas(argument any) ([]levels.ReplicaReport, error) {
 }
 
 func replicaText(given string) string { return shorten(failureText(given), levels.MaxReplicaText) }
-
-// parseFailover reads the arguments of Failover. method.check has checked their types.
-func parseFailover(body []any) (levels.FailoverRequest, error) {
-	values, reason, err := decodeRequest(body[2], []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}})
-	request := levels.FailoverRequest{Fenced: levels.NodeID(body[0].(string)), Reason: reason}
-	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
-	request.Force, _ = values[optionForce].(bool)
-	return request, err
-}
 
 // InSync returns the nodes that have every acknowledged write of a component, or none if it has no set. The master confirms the
 // answer, so the call fails without one. Status.Replication has this node's copy.

@@ -1,6 +1,7 @@
 package dbusapi
 
 import (
+	"net/url"
 	"strconv"
 	"strings"
 
@@ -81,26 +82,7 @@ func parseNumberedPath(path dbus.ObjectPath, prefix string) (uint64, bool) {
 
 // unescape is the inverse of busconn.Escape. ok is false for a text that this cannot return.
 func unescape(text string) (plain string, ok bool) {
-	if text == "_" {
-		return "", true
-	}
-	var out strings.Builder
-	for index := 0; index < len(text); index++ {
-		if text[index] != '_' {
-			out.WriteByte(text[index])
+	plain, _ = url.PathUnescape(strings.ReplaceAll(text, "_", "%")) // after an error it is "", which is "_"
 
-			continue
-		}
-		if index+2 >= len(text) {
-			return "", false
-		}
-		value, err := strconv.ParseUint(text[index+1:index+3], 16, 8)
-		if err != nil {
-			return "", false
-		}
-		out.WriteByte(byte(value))
-		index += 2
-	}
-
-	return out.String(), busconn.Escape(out.String()) == text
+	return plain, busconn.Escape(plain) == text
 }

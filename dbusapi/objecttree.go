@@ -8,6 +8,8 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -65,15 +67,8 @@ func (o *objectTree) prepare(c *call) (preparedCall, error) {
 
 // lookup finds a method. A call without an interface gets the first one with that name.
 func (o *objectTree) lookup(found object, c *call) *method {
-	if c.iface != "" {
-		if !found.has(c.iface) {
-			return nil
-		}
-
-		return o.methods[c.iface+"."+c.member]
-	}
 	for _, iface := range append([]string{found.iface}, standardInterfaces()...) {
-		if m := o.methods[iface+"."+c.member]; m != nil {
+		if m := o.methods[iface+"."+c.member]; m != nil && (c.iface == "" || c.iface == iface) {
 			return m
 		}
 	}
@@ -114,19 +109,24 @@ func (o *objectTree) object(path dbus.ObjectPath) (object, bool) {
 	case now == nil:
 		return object{}, false
 	case text+"/" == nodePrefix:
-		return object{children: now.nodeNames}, true
+		return container(now.Nodes, func(n levels.NodeView) string { return busconn.Escape(string(n.Node)) }), true
 	case text+"/" == operationPrefix:
-		return object{children: now.operationNames}, true
+		return container(now.Operations, func(o levels.OperationView) string { return fmt.Sprint(o.ID) }), true
 	case text+"/" == registrationPrefix:
-		return object{children: now.registrationNames}, true
+		return container(now.Registrations, func(r levels.Registration) string { return fmt.Sprint(r.ID) }), true
 	default:
 		return now.dynamicObject(path)
 	}
 }
 
-// nextStep returns the child of container that leads to path.
-func nextStep(container, path string) string {
-	rest := strings.TrimPrefix(strings.TrimPrefix(path, strings.TrimSuffix(container, "/")), "/")
+// container returns an object that has a child for each element.
+func container[T any](elements []T, name func(T) string) object {
+	return object{children: func() []string { return lists.Map(elements, name) }}
+}
+
+// nextStep returns the child of parent that leads to path.
+func nextStep(parent, path string) string {
+	rest := strings.TrimPrefix(strings.TrimPrefix(path, strings.TrimSuffix(parent, "/")), "/")
 	step, _, _ := strings.Cut(rest, "/")
 
 	return step

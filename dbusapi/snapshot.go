@@ -8,7 +8,6 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -29,18 +28,6 @@ func newSnapshot(status *Status) *snapshot {
 
 		return string(data), nil
 	})}
-}
-
-func (s *snapshot) nodeNames() []string {
-	return lists.Map(s.Nodes, func(n levels.NodeView) string { return busconn.Escape(string(n.Node)) })
-}
-
-func (s *snapshot) operationNames() []string {
-	return lists.Map(s.Operations, func(o levels.OperationView) string { return fmt.Sprint(o.ID) })
-}
-
-func (s *snapshot) registrationNames() []string {
-	return lists.Map(s.Registrations, func(r levels.Registration) string { return fmt.Sprint(r.ID) })
 }
 
 // dynamicObject returns the object of a node, an operation or a registration.

@@ -62,12 +62,13 @@ func (w *messageWriter) signature(value string) {
 	w.data = append(append(w.data, value...), 0)
 }
 
-// field writes a field of the header whose type is s or o.
-func (w *messageWriter) field(code dbus.HeaderField, letter, value string) {
+// field begins a field of the header. Its value must follow.
+func (w *messageWriter) field(code dbus.HeaderField, letter string) *messageWriter {
 	w.align(8)
 	w.data = append(w.data, byte(code))
 	w.signature(letter)
-	w.text(value)
+
+	return w
 }
 
 // endHeader completes the header and returns where the body begins.
@@ -78,33 +79,24 @@ func (w *messageWriter) endHeader() int {
 	return len(w.data)
 }
 
-// textEntry and numberEntry write an entry of an a{sv}.
-func (w *messageWriter) textEntry(key, value string) {
+// entry begins an entry of an a{sv}. Its value must follow.
+func (w *messageWriter) entry(key, letter string) *messageWriter {
 	w.align(8)
 	w.text(key)
-	w.signature("s")
-	w.text(value)
-}
+	w.signature(letter)
 
-func (w *messageWriter) numberEntry(key string, value uint64) {
-	w.align(8)
-	w.text(key)
-	w.signature("t")
-	w.uint64(value)
+	return w
 }
 
 // encodeCallback returns the signal Callback. org.cssc.Agent1(5) describes its arguments.
 func encodeCallback(invoke *levels.Invoke) (encodedMessage, error) {
 	r, info := &invoke.Registration, &invoke.Info
 	w := newMessage(dbus.TypeSignal, 640)
-	w.field(dbus.FieldPath, "o", RootPath)
-	w.field(dbus.FieldInterface, "s", ManagerInterface)
-	w.field(dbus.FieldMember, "s", "Callback")
-	w.field(dbus.FieldDestination, "s", string(r.Client))
-	w.align(8)
-	w.data = append(w.data, byte(dbus.FieldSignature))
-	w.signature("g")
-	w.signature(callbackSignature)
+	w.field(dbus.FieldPath, "o").text(RootPath)
+	w.field(dbus.FieldInterface, "s").text(ManagerInterface)
+	w.field(dbus.FieldMember, "s").text("Callback")
+	w.field(dbus.FieldDestination, "s").text(string(r.Client))
+	w.field(dbus.FieldSignature, "g").signature(callbackSignature)
 	body := w.endHeader()
 	w.uint64(uint64(invoke.Tag))
 	w.text(string(RegistrationPath(r.ID)))
@@ -116,24 +108,21 @@ func encodeCallback(invoke *levels.Invoke) (encodedMessage, error) {
 	size := len(w.data)
 	w.align(8) // the padding before the first entry does not count
 	entries := len(w.data)
-	w.numberEntry("cookie", r.Cookie)
-	w.textEntry("node", string(info.Node))
-	w.textEntry("cluster", info.Cluster)
-	w.textEntry("state", info.State.String())
-	w.textEntry("role", info.Role.String())
-	w.numberEntry("term", uint64(info.Term))
-	w.textEntry("master", string(info.Master))
-	w.textEntry("vice", string(info.Vice))
+	w.entry("cookie", "t").uint64(r.Cookie)
+	w.entry("node", "s").text(string(info.Node))
+	w.entry("cluster", "s").text(info.Cluster)
+	w.entry("state", "s").text(info.State.String())
+	w.entry("role", "s").text(info.Role.String())
+	w.entry("term", "t").uint64(uint64(info.Term))
+	w.entry("master", "s").text(string(info.Master))
+	w.entry("vice", "s").text(string(info.Vice))
 	if peer := &invoke.Peer; peer.Node != "" {
-		w.textEntry("peer", string(peer.Node))
-		w.textEntry("peer-address", peer.Address)
-		w.textEntry("peer-event", string(peer.Event))
+		w.entry("peer", "s").text(string(peer.Node))
+		w.entry("peer-address", "s").text(peer.Address)
+		w.entry("peer-event", "s").text(string(peer.Event))
 	}
 	if invoke.Resume {
-		w.align(8)
-		w.text("resume")
-		w.signature("b")
-		w.uint32(1)
+		w.entry("resume", "b").uint32(1)
 	}
 	binary.LittleEndian.PutUint32(w.data[size-4:], uint32(len(w.data)-entries))
 	binary.LittleEndian.PutUint32(w.data[4:], uint32(len(w.data)-body))
@@ -144,11 +133,8 @@ func encodeCallback(invoke *levels.Invoke) (encodedMessage, error) {
 // encodeEmptyReply returns the reply to a call without results.
 func encodeEmptyReply(c *call) encodedMessage {
 	w := newMessage(dbus.TypeMethodReply, 64)
-	w.field(dbus.FieldDestination, "s", c.sender)
-	w.align(8)
-	w.data = append(w.data, byte(dbus.FieldReplySerial))
-	w.signature("u")
-	w.uint32(c.serial)
+	w.field(dbus.FieldDestination, "s").text(c.sender)
+	w.field(dbus.FieldReplySerial, "u").uint32(c.serial)
 	w.endHeader()
 
 	return w.data

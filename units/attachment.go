@@ -120,13 +120,9 @@ func (a Attacher) takeOver(name string, content attachment) error {
 
 // overrideBus writes a service file without SystemdService=, which dbus-daemon prefers.
 func (a Attacher) overrideBus(path, name, bus string) error {
-	path = filepath.Join(a.Root, path)
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("end the D-Bus activation: %w", err)
-	}
 	text := "# Made by cssc attach: a call of this name does not start " + name + ". cssc detach removes this file.\n" +
 		"[D-BUS Service]\nName=" + bus + "\nExec=/bin/false\nUser=root\n"
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+	if err := atomicfile.Write(filepath.Join(a.Root, path), []byte(text), atomicfile.Options{Mode: 0o644, DirectoryMode: 0o755}); err != nil {
 		return fmt.Errorf("end the D-Bus activation: %w", err)
 	}
 

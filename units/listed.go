@@ -112,23 +112,18 @@ func (t *tree) isGenerated(unit string) bool {
 
 // listedAt returns the targets at which a unit is listed.
 func (t *tree) listedAt(unit string) []levels.Target {
-	var targets []levels.Target
-	for _, name := range sortedUnits(t.listed) {
-		if target, _ := ParseTargetUnit(name); slices.Contains(t.listed[name], unit) {
-			targets = append(targets, target)
-		}
-	}
-
-	return targets
+	return targetsWhere(sortedUnits(t.listed), func(target string) bool { return slices.Contains(t.listed[target], unit) })
 }
 
 // attachedAt returns the level targets that want a unit without being told so by the list.
 func (t *tree) attachedAt(unit string) []levels.Target {
-	var targets []levels.Target
-	for _, name := range t.levelTargets() {
-		if target, _ := ParseTargetUnit(name); slices.Contains(t.wantedByFiles(name), unit) {
-			targets = append(targets, target)
-		}
+	return targetsWhere(t.levelTargets(), func(target string) bool { return slices.Contains(t.wantedByFiles(target), unit) })
+}
+
+func targetsWhere(units []string, matches func(string) bool) (targets []levels.Target) {
+	for _, name := range lists.Filter(units, matches) {
+		target, _ := ParseTargetUnit(name)
+		targets = append(targets, target)
 	}
 
 	return targets

@@ -84,31 +84,21 @@ func (m *memberCache) lookup() (map[levels.Target][]string, cacheVersion) {
 	return maps.Clone(m.members), m.version
 }
 
-// contains reports whether the unit is a stored member.
-func (m *memberCache) contains(unit string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, members := range m.members {
-		if slices.Contains(members, unit) {
-			return true
-		}
-	}
-
-	return false
-}
-
-// isOfMaster reports whether the unit is a stored member of a target of the master.
-func (m *memberCache) isOfMaster(unit string) bool {
+// groupsOf returns the groups, such as "master", of the targets of which the unit is a stored member.
+func (m *memberCache) groupsOf(unit string) (groups []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for target, members := range m.members {
-		if target.Group == levels.RoleMaster.String() && slices.Contains(members, unit) {
-			return true
+		if slices.Contains(members, unit) {
+			groups = append(groups, target.Group)
 		}
 	}
 
-	return false
+	return groups
 }
+
+// contains reports whether the unit is a stored member.
+func (m *memberCache) contains(unit string) bool { return len(m.groupsOf(unit)) > 0 }
 
 func (m *memberCache) store(v cacheVersion, members map[levels.Target][]string) {
 	m.mu.Lock()

@@ -186,7 +186,8 @@ func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *
 // countsProcesses reports whether a unit that is no longer active has stopped only when its control group is empty.
 // KillMode= and SendSIGKILL= can leave processes there. Those of other levels, such as the sessions of sshd, may run on every node.
 func (w *stopping) countsProcesses(unit string, st *state) bool {
-	isOfMaster := isMasterTarget(w.target) || w.target == "" && w.driver.memberCache.isOfMaster(unit)
+	isOfMaster := isMasterTarget(w.target) ||
+		w.target == "" && slices.Contains(w.driver.memberCache.groupsOf(unit), levels.RoleMaster.String())
 	if w.driver.keeps(levels.CompatLeaveProcesses) && !slices.Contains(w.notKept, unit) { // restart_on_demote promises an empty control group
 		isOfMaster = false
 	}

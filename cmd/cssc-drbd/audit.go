@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -34,7 +35,7 @@ func (s *supervisor) prepare(ctx context.Context) (err error) {
 	if s.config, err = loadConfig(s.name.String()); err != nil {
 		return err
 	}
-	if err = errors.Join(removeFile(s.name.permitPath()), os.MkdirAll(names.DRBDStateDir, directoryMode)); err != nil {
+	if err = errors.Join(atomicfile.Remove(s.name.permitPath()), os.MkdirAll(names.DRBDStateDir, directoryMode)); err != nil {
 		return err
 	}
 	if err = protect(s.config.Mount, true); err != nil && s.failure == "" {

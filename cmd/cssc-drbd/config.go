@@ -56,7 +56,7 @@ func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.
 func (n diskName) unflushedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unflushed" }
 
 func (n diskName) removeMarks() error {
-	return errors.Join(removeFile(n.markPath()), removeFile(n.oldMarkPath()), removeFile(n.unflushedPath()))
+	return errors.Join(atomicfile.Remove(n.markPath()), atomicfile.Remove(n.oldMarkPath()), atomicfile.Remove(n.unflushedPath()))
 }
 
 // permitPath exists while DRBD may take the peer as fenced.
@@ -151,17 +151,6 @@ func writeFile(path, text string, mode fs.FileMode) error {
 	options := atomicfile.Options{Mode: mode, DirectoryMode: directoryMode, IgnoreUmask: true, Durability: atomicfile.Durable}
 
 	return atomicfile.Write(path, []byte(text), options)
-}
-
-// removeFile is durable, and accepts a missing file.
-func removeFile(path string) error {
-	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-
-	return atomicfile.Sync(filepath.Dir(path))
 }
 
 // mayExist is true also if the file cannot be examined.

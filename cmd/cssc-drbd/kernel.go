@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -125,7 +126,7 @@ func (r *resource) perform(ctx context.Context, action mirror.Action) error {
 	case mirror.Unmark:
 		return r.unmark()
 	case mirror.MarkFlushed:
-		return removeFile(r.name.unflushedPath())
+		return atomicfile.Remove(r.name.unflushedPath())
 	case mirror.Attach:
 		return r.attach(ctx)
 	case mirror.Connect:
@@ -156,7 +157,7 @@ func (r *resource) unmark() error {
 		return err
 	}
 
-	return removeFile(r.name.oldMarkPath())
+	return atomicfile.Remove(r.name.oldMarkPath())
 }
 
 // attach starts over, because a device that has lost its disk remembers which data it has exposed, and may refuse the disk.
@@ -202,5 +203,5 @@ func (r *resource) withPermit(ctx context.Context, command []string) error {
 		return err
 	}
 
-	return errors.Join(execute(ctx, command), removeFile(r.name.permitPath()))
+	return errors.Join(execute(ctx, command), atomicfile.Remove(r.name.permitPath()))
 }

@@ -14,6 +14,7 @@ import (
 	agentconfig "github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
@@ -136,7 +137,7 @@ func removeCommand() *cobra.Command {
 				return err
 			}
 			_ = protect(c.Mount, false) // it fails where the flag could not be set
-			err = errors.Join(removeFile(c.mountUnitPath()), removeFile(c.Name.dropInPath()), removeFile(c.Name.configPath()),
+			err = errors.Join(atomicfile.Remove(c.mountUnitPath()), atomicfile.Remove(c.Name.dropInPath()), atomicfile.Remove(c.Name.configPath()),
 				s.client.Reload(ctx))
 			if err == nil && s.isMaster() {
 				err = s.client.DeleteInSync(ctx, c.Name.component(), s.status.Term)

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -239,7 +240,7 @@ func (s *supervisor) perform(
 
 		return setOf(members, s.status.Load().Node, s.config.Peer), err
 	case mirror.Add:
-		if err = removeFile(s.config.Name.permitPath()); err != nil {
+		if err = atomicfile.Remove(s.config.Name.permitPath()); err != nil {
 			return set, err
 		}
 

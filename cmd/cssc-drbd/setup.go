@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
@@ -144,7 +145,7 @@ func (s *session) create(ctx context.Context, d *newDisk) error {
 		ctx = context.WithoutCancel(ctx)
 
 		return errors.Join(err, execute(ctx, drbdsetup("down", d.Name.String()), drbdadm("wipe-md", "--force", d.Name.String())),
-			removeFile(d.Name.resourcePath()))
+			atomicfile.Remove(d.Name.resourcePath()))
 	}
 
 	return nil
@@ -264,7 +265,7 @@ func define(ctx context.Context, name diskName, l *link, s *storage) (*resource,
 	}
 	r, err := loadResource(ctx, name)
 	if err != nil {
-		return nil, errors.Join(err, removeFile(name.resourcePath()))
+		return nil, errors.Join(err, atomicfile.Remove(name.resourcePath()))
 	}
 
 	return r, nil

@@ -3,6 +3,7 @@ package atomicfile
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -84,6 +85,17 @@ func (o Options) fill(file *os.File, content []byte) error {
 	}
 
 	return err
+}
+
+// Remove removes a file so that a power cut does not bring it back. A missing file is no error.
+func Remove(path string) error {
+	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+
+	return Sync(filepath.Dir(path))
 }
 
 // Sync writes a file, or the entries of a directory, to the disk.

@@ -2,9 +2,7 @@ package watchdog
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -62,7 +60,7 @@ func (n Node) Mark(isArmed bool) error {
 	case isArmed:
 		return replace(path, []byte(n.Boot))
 	default:
-		return remove(path)
+		return atomicfile.Remove(path)
 	}
 }
 
@@ -84,14 +82,14 @@ func (n Node) CountBoot(now levels.Instant) (budget Budget, isNew bool, err erro
 		}
 	}
 	if err == nil && armedIn != "" && armedIn != n.Boot {
-		err = remove(filepath.Join(n.StateDir, markFile))
+		err = atomicfile.Remove(filepath.Join(n.StateDir, markFile))
 	}
 
 	return budget, isNew, err
 }
 
 // ClearBudget forgets the resets.
-func (n Node) ClearBudget() error { return remove(filepath.Join(n.StateDir, budgetFile)) }
+func (n Node) ClearBudget() error { return atomicfile.Remove(filepath.Join(n.StateDir, budgetFile)) }
 
 // load returns zero for a file that is missing or damaged.
 func load[T any](path string) T {
@@ -105,14 +103,4 @@ func load[T any](path string) T {
 
 func replace(path string, line []byte) error {
 	return atomicfile.Write(path, append(line, '\n'), atomicfile.Options{Mode: 0o600, Durability: atomicfile.Durable})
-}
-
-func remove(path string) error {
-	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-
-	return atomicfile.Sync(filepath.Dir(path))
 }

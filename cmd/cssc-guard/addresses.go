@@ -11,26 +11,17 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 )
 
-// addressRemover removes addresses on its own goroutine, because another program may hold the kernel's lock of the network.
-type addressRemover struct {
-	requests chan []string // never closed; capacity 1, because the guard repeats its requests
-}
-
-func newAddressRemover() *addressRemover {
-	return &addressRemover{requests: make(chan []string, 1)}
-}
-
-// request removes the addresses that the units have added. It returns at once.
-func (a *addressRemover) request(names []string) {
+// removeAddresses passes the work to runRemovals, because another program may hold the kernel's lock of the network.
+func (w *systemHost) removeAddresses(names []string) {
 	if all := lists.Filter(names, addressunit.Is); len(all) > 0 {
-		async.Offer(a.requests, all)
+		async.Offer(w.removals, all)
 	}
 }
 
-func (a *addressRemover) run(ctx context.Context) {
+func (w *systemHost) runRemovals(ctx context.Context) {
 	for {
 		select {
-		case all := <-a.requests:
+		case all := <-w.removals:
 			begin := time.Now()
 			var ips []netip.Addr
 			for _, unit := range all {

@@ -21,10 +21,6 @@ const (
 // descriptorStore keeps the watchdog open in systemd while the guard restarts. One goroutine must own it.
 type descriptorStore struct{ notify *sdnotify.Notifier }
 
-func newDescriptorStore() descriptorStore {
-	return descriptorStore{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))}
-}
-
 // storedDevice is a device whose descriptor systemd has too.
 type storedDevice struct {
 	watchdog.Driver

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/agent/sdnotify"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -53,7 +54,8 @@ type feeder struct {
 func startFeeder(w *systemHost, quietAt *atomic.Int64, restart func()) {
 	f := &feeder{
 		system: w, node: watchdog.Node{RunDir: w.runDir, StateDir: stateDir, Boot: watchdog.BootID()}, quietAt: quietAt, restart: restart,
-		calls: make(chan func()), record: lease.NewFollower(w.recordPath), store: newDescriptorStore(), fedAt: w.now(),
+		calls: make(chan func()), record: lease.NewFollower(w.recordPath), fedAt: w.now(),
+		store: descriptorStore{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
 	}
 	f.mark = &armedMark{node: f.node}
 	f.keeper = watchdog.NewKeeper(f, f.node.LoadState(), f.store.inherited())

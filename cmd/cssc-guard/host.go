@@ -29,8 +29,8 @@ type systemHost struct {
 	systemd    *systemdClient
 	notify     *sdnotify.Notifier
 	journal    *journal
-	// addresses removes addresses.
-	addresses *addressRemover
+	// removals has the units whose addresses must go. It is never closed, and has capacity 1, because the guard repeats its requests.
+	removals chan []string
 	// disconnected reports whether the connections to PID 1 are closed or about to be.
 	disconnected bool
 	// interval is that of systemd's watchdog, or 0 if there is none.
@@ -50,7 +50,7 @@ func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
 	w := &systemHost{
 		record: lease.NewFollower(s.record), runDir: filepath.Dir(s.record), timer: timer, groups: findGroups(s.groups),
 		notify: sdnotify.New(os.Getenv("NOTIFY_SOCKET")), journal: newJournal(), interval: interval,
-		addresses: newAddressRemover(), recordPath: s.record,
+		removals: make(chan []string, 1), recordPath: s.record,
 	}
 	w.systemd = newSystemdClient(filepath.Join(w.runDir, "guard-members"), w.now)
 	w.reboots = rebootStore{stateDir: stateDir, runDir: w.runDir}
@@ -65,7 +65,7 @@ func (w *systemHost) start() {
 	w.active.Go(func() { w.systemd.run(w.ctx, w.systemd.listQueue) })
 	w.active.Go(func() { w.systemd.run(w.ctx, w.systemd.commandQueue) })
 	w.active.Go(func() { w.journal.run(w.ctx) })
-	w.active.Go(func() { w.addresses.run(w.ctx) })
+	w.active.Go(func() { w.runRemovals(w.ctx) })
 	w.active.Go(func() {
 		if err := lease.Watch(w.ctx, w.recordPath, w.timer.Wake); err != nil {
 			w.log(msgLeaseUnwatched, field{"error", err.Error()})
@@ -138,8 +138,6 @@ func (w *systemHost) stop(names []string) {
 func (w *systemHost) kill(names []string) {
 	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.kill = lists.AppendNew(p.kill, names...) })
 }
-
-func (w *systemHost) removeAddresses(names []string) { w.addresses.request(names) }
 
 func (w *systemHost) killGroup(group string) error { return w.killMember(group) }
 func (w *systemHost) lastError() string            { return w.systemd.lastError() }

@@ -138,7 +138,7 @@ func isDefect(state string) bool {
 }
 
 func (i *installation) askDatabase(ctx context.Context, name, statement string) ([][]string, error) {
-	connection, err := i.connectDatabase(ctx, name, false)
+	connection, err := i.connectLocal(ctx, name, false)
 	if err != nil {
 		return nil, err
 	}

@@ -92,12 +92,8 @@ func closeConnection(connection *pgconn.PgConn) {
 	_ = connection.Close(ctx) // the server ends the session in any case
 }
 
-// connectLocal connects as the superuser. Its commits wait for no standby, and no timeout of the user's applies.
-func (i *installation) connectLocal(ctx context.Context, isReplication bool) (*pgconn.PgConn, error) {
-	return i.connectDatabase(ctx, adminDatabase, isReplication)
-}
-
-func (i *installation) connectDatabase(ctx context.Context, name string, isReplication bool) (*pgconn.PgConn, error) {
+// connectLocal connects to a database as the superuser. Its commits wait for no standby, and no timeout of the user's applies.
+func (i *installation) connectLocal(ctx context.Context, name string, isReplication bool) (*pgconn.PgConn, error) {
 	directory := i.lockFileLine(socketLine)
 	if directory == "" {
 		return nil, errors.New("the server has no Unix socket")
@@ -133,7 +129,7 @@ func (s *server) connect(ctx context.Context) error {
 	if s.connection != nil && time.Since(s.pingedAt) < pingInterval {
 		return nil
 	}
-	connection, err := s.connectLocal(ctx, false)
+	connection, err := s.connectLocal(ctx, adminDatabase, false)
 	switch {
 	case s.connection == nil:
 		s.connection = connection
@@ -283,7 +279,7 @@ func (s *server) needsHigherLimits(ctx context.Context) bool {
 // settings proves that the postmaster has signaled all processes. Backends begin to wait only when the checkpointer has
 // reloaded, which it does between two checkpoints at the latest.
 func (i *installation) barrier(ctx context.Context, settings replica.Settings) (replica.LSN, error) {
-	connection, err := i.connectLocal(ctx, false)
+	connection, err := i.connectLocal(ctx, adminDatabase, false)
 	if err != nil {
 		return 0, err
 	}

@@ -127,7 +127,7 @@ func (s *server) localPosition(ctx context.Context) (replayed replica.Position, 
 	if err != nil {
 		return replayed, 0
 	}
-	connection, err := s.connectLocal(ctx, true)
+	connection, err := s.connectLocal(ctx, adminDatabase, true)
 	if err != nil {
 		return replayed, 0
 	}

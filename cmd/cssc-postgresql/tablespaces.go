@@ -51,16 +51,11 @@ func tablespaceLinks(dataDirectory string) []string {
 func (s *server) missingTablespace(ctx context.Context, node string) string {
 	rows, _ := s.askRemote(ctx, node, tablespacesQuery) // a copy asks again
 	for _, row := range rows {
-		if isAbsent(row[0]) && !strings.HasPrefix(row[0], s.DataDirectory+"/") { // it may be a mount point, so this creates none
+		_, err := os.Stat(row[0])
+		if os.IsNotExist(err) && !strings.HasPrefix(row[0], s.DataDirectory+"/") { // it may be a mount point, so this creates none
 			return "the directory " + row[0] + " of a tablespace is missing; create it for the user " + ownerName
 		}
 	}
 
 	return ""
-}
-
-func isAbsent(path string) bool {
-	_, err := os.Stat(path)
-
-	return os.IsNotExist(err)
 }

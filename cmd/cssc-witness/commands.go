@@ -67,11 +67,7 @@ func withAdvice(err error, dir string) error {
 
 // list shows what is on the disk, so it needs no running witness.
 func list(s settings, out io.Writer) error {
-	dir, err := openDir(s.dir, false)
-	if err != nil {
-		return withAdvice(err, s.dir)
-	}
-	tokens, err := dir.tokens()
+	dir, tokens, err := readDir(s.dir)
 	if err != nil {
 		return withAdvice(err, s.dir)
 	}
@@ -93,11 +89,7 @@ func list(s settings, out io.Writer) error {
 
 // remove deletes the token and the vote of a cluster.
 func remove(s settings, out io.Writer) error {
-	dir, err := openDir(s.dir, false)
-	if err != nil {
-		return withAdvice(err, s.dir)
-	}
-	tokens, err := dir.tokens()
+	dir, tokens, err := readDir(s.dir)
 	if err != nil {
 		return withAdvice(err, s.dir)
 	}

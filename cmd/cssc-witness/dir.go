@@ -119,8 +119,11 @@ func (d stateDir) ids() (ids []string, _ error) {
 	return ids, err
 }
 
-// tokens returns the clusters, sorted by their names. One whose token cannot be read has only its ID.
-func (d stateDir) tokens() (tokens []witness.Token, _ error) {
+// readDir opens the directory and returns its clusters, sorted by their names. One whose token cannot be read has only its ID.
+func readDir(path string) (d stateDir, tokens []witness.Token, err error) {
+	if d, err = openDir(path, false); err != nil {
+		return "", nil, err
+	}
 	ids, err := d.ids()
 	for _, id := range ids {
 		token, err := d.loadToken(id)
@@ -131,7 +134,7 @@ func (d stateDir) tokens() (tokens []witness.Token, _ error) {
 	}
 	slices.SortStableFunc(tokens, func(a, b witness.Token) int { return cmp.Compare(a.Cluster, b.Cluster) })
 
-	return tokens, err
+	return d, tokens, err
 }
 
 func (d stateDir) remove(id string) error {

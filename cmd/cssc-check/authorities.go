@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
@@ -73,12 +74,8 @@ func systemAuthorityFiles() (paths []string) {
 	if path := os.Getenv("SSL_CERT_FILE"); path != "" {
 		bundles = []string{path}
 	}
-	for _, path := range bundles {
-		if _, err := os.Stat(path); err == nil {
-			paths = append(paths, path)
-
-			break
-		}
+	if bundle, exists := lists.Find(bundles, func(path string) bool { _, err := os.Stat(path); return err == nil }); exists {
+		paths = append(paths, bundle)
 	}
 	dirs := filepath.SplitList(os.Getenv("SSL_CERT_DIR"))
 	if len(dirs) == 0 {

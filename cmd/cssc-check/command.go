@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -161,11 +162,7 @@ func credentialOf(account *user.User) *syscall.Credential {
 
 		return uint32(id)
 	}
-	credential := &syscall.Credential{Uid: number(account.Uid), Gid: number(account.Gid)}
 	groups, _ := account.GroupIds() // without them the command has fewer rights
-	for _, group := range groups {
-		credential.Groups = append(credential.Groups, number(group))
-	}
 
-	return credential
+	return &syscall.Credential{Uid: number(account.Uid), Gid: number(account.Gid), Groups: lists.Map(groups, number)}
 }

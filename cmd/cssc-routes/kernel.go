@@ -38,9 +38,7 @@ func entriesOf(table config.Routing) (entries []*entry, err error) {
 	}
 	for i, text := range table.Rules {
 		rule, ruleErr := routing.ParseRule(text)
-		if rule.Priority == 0 {
-			rule.Priority = firstPriority + uint32(i)
-		}
+		rule.Priority = cmp.Or(rule.Priority, firstPriority+uint32(i))
 		entries, err = append(entries, &entry{name: fmt.Sprintf("rule %q", text), value: rule}), errors.Join(err, ruleErr)
 	}
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/release"
@@ -72,10 +73,8 @@ func serve(ctx context.Context) {
 				_, _ = fmt.Fprintln(os.Stderr, problem)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !async.Sleep(ctx, delay) {
 			return
-		case <-time.After(delay):
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -38,15 +39,7 @@ func (s InSyncSet) Has(node levels.NodeID, identityOf IdentityFunc) bool {
 
 // Lacking returns the components whose set lacks the node, sorted.
 func (s InSyncSets) Lacking(node levels.NodeID, identityOf IdentityFunc) []string {
-	var components []string
-	for component, set := range s {
-		if !set.Has(node, identityOf) {
-			components = append(components, component)
-		}
-	}
-	slices.Sort(components)
-
-	return components
+	return lists.Filter(slices.Sorted(maps.Keys(s)), func(component string) bool { return !s[component].Has(node, identityOf) })
 }
 
 // HasMember reports whether a member of any set matches.

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -77,13 +78,7 @@ type Action struct {
 }
 
 // Service returns the unit that runs the action.
-func (a Action) Service() string {
-	if a.Unit != "" {
-		return a.Unit
-	}
-
-	return names.AlertPrefix + a.Name + ".service"
-}
+func (a Action) Service() string { return cmp.Or(a.Unit, names.AlertPrefix+a.Name+".service") }
 
 // Environment returns the variables for an alert as NAME=VALUE. The status is the one at the start of the alert.
 func (n Notice) Environment(alert string, status *levels.Status) []string {

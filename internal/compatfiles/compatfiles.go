@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -34,14 +35,8 @@ type Texts = map[string]string
 func Names() []string { return []string{names.CompatName, names.Compat04Name} }
 
 // Differing returns the names of the files whose texts differ.
-func Differing(a, b Texts) (differing []string) {
-	for _, name := range Names() {
-		if a[name] != b[name] {
-			differing = append(differing, name)
-		}
-	}
-
-	return differing
+func Differing(a, b Texts) []string {
+	return lists.Filter(Names(), func(name string) bool { return a[name] != b[name] })
 }
 
 // Complete returns the texts with an entry for each file, so that Write removes the missing ones.

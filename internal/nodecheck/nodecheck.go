@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -76,16 +77,12 @@ func checkAddresses(c config.Config, handedOver []netip.Addr) error {
 
 // bindWarnings names the services of this node that cannot bind an address.
 func bindWarnings(c config.Config) []config.Problem {
-	var addresses []units.Address
-	for _, a := range c.Addresses {
-		addresses = append(addresses, units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !c.AllowsNonlocalBind()})
-	}
-	var warnings []config.Problem
-	for _, finding := range units.Listed(activeconfig.Services(&c)).CheckBinds("/", addresses) {
-		warnings = append(warnings, config.Problem{Key: "address", Text: finding})
-	}
+	addresses := lists.Map(c.Addresses, func(a config.Address) units.Address {
+		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !c.AllowsNonlocalBind()}
+	})
+	findings := units.Listed(activeconfig.Services(&c)).CheckBinds("/", addresses)
 
-	return warnings
+	return lists.Map(findings, func(text string) config.Problem { return config.Problem{Key: "address", Text: text} })
 }
 
 // fenceShare divides the time of a caller with a deadline, to give that for the metadata of fence agents. A node of version 0.3

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -38,11 +40,9 @@ type table struct {
 }
 
 func (t *table) first(matches func(*neighbor) bool) *neighbor {
-	if i := slices.IndexFunc(t.known, matches); i >= 0 {
-		return t.known[i]
-	}
+	found, _ := lists.Find(t.known, matches)
 
-	return nil
+	return found
 }
 
 func (t *table) find(ip netip.Addr) *neighbor {
@@ -148,14 +148,8 @@ func (t *table) isSilenceTelling() bool {
 }
 
 // Watched returns the machines that are expected to answer.
-func (t *table) Watched() (ips []netip.Addr) {
-	for _, n := range t.known {
-		if n.isWatched {
-			ips = append(ips, n.ip)
-		}
-	}
-
-	return ips
+func (t *table) Watched() []netip.Addr {
+	return lists.Map(lists.Filter(t.known, isWatched), func(n *neighbor) netip.Addr { return n.ip })
 }
 
 // NeedsMore reports whether it is worth while to learn of further machines.

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // itemEnd matches what belongs to an item after its value.
@@ -33,18 +35,10 @@ func (d *Document) withItems(path string, old, next []any) string {
 
 func (d *Document) withMoreItems(last Span, more []any) string {
 	indent, end := d.text[lineStart(d.text, last.Start):last.Start], itemEnd.FindString(d.text[last.End:])
-	var lines []string
 	if strings.TrimSpace(indent) != "" || strings.HasPrefix(d.text[last.End+len(end):], "]") {
-		for _, item := range more {
-			lines = append(lines, ", "+literal(item))
-		}
-
-		return d.text[:last.End] + strings.Join(lines, "") + d.text[last.End:]
+		return d.text[:last.End] + ", " + strings.Join(lists.Map(more, literal), ", ") + d.text[last.End:]
 	}
-	for _, item := range more {
-		lines = append(lines, indent+literal(item)+",")
-	}
-	text := d.withLines(d.lineEnd(last.End), lines...)
+	text := d.withLines(d.lineEnd(last.End), lists.Map(more, func(item any) string { return indent + literal(item) + "," })...)
 	if strings.Contains(end, ",") {
 		return text
 	}

@@ -1,6 +1,7 @@
 package watchdog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -125,10 +126,7 @@ func modernName(path string) string {
 // CheckSystemd returns an error if systemd would feed the device. settings are those that make it use its own device, which is
 // its WatchdogDevice= or "".
 func CheckSystemd(path, own string, settings []string) error {
-	if own == "" {
-		own = firstDevice
-	}
-	if len(settings) == 0 || modernName(own) != modernName(path) {
+	if len(settings) == 0 || modernName(cmp.Or(own, firstDevice)) != modernName(path) {
 		return nil
 	}
 

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -36,9 +38,7 @@ func (n Node) Ask(ctx context.Context, request Request) (State, error) {
 		} else if err == nil {
 			return report.State, nil
 		}
-		select {
-		case <-time.After(retryDelay):
-		case <-ctx.Done():
+		if !async.Sleep(ctx, retryDelay) {
 			return State{}, fmt.Errorf("the guard does not answer: %w; run: systemctl restart cssc-guard", err)
 		}
 	}

@@ -157,12 +157,7 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 // addTriggered adds the running units that the parts have started. It reports whether there are new
 // ones.
 func (w *stopping) addTriggered(ctx context.Context, s *session) (isNew bool, err error) {
-	var stopped []string
-	for _, p := range w.parts {
-		if p.member.Outcome != levels.OutcomeSkipped {
-			stopped = append(stopped, p.unit)
-		}
-	}
+	stopped := lists.FilterMap(w.parts, func(p *part) (string, bool) { return p.unit, p.member.Outcome != levels.OutcomeSkipped })
 	triggered, err := s.triggeredUnits(ctx, stopped, w.driver.memberCache.contains)
 	if err != nil {
 		return false, err

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -133,14 +134,7 @@ func (t *task) dropTarget() {
 }
 
 func (t *task) openUnits() []string {
-	var names []string
-	for _, p := range t.parts {
-		if !p.finished {
-			names = append(names, p.unit)
-		}
-	}
-
-	return names
+	return lists.FilterMap(t.parts, func(p *part) (string, bool) { return p.unit, !p.finished })
 }
 
 // finishPart sets the outcome of a part and reports it.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
@@ -108,15 +109,10 @@ func (d stateDir) loadToken(id string) (token witness.Token, _ error) {
 	return token, err
 }
 
-func (d stateDir) ids() (ids []string, _ error) {
+func (d stateDir) ids() ([]string, error) {
 	entries, err := os.ReadDir(string(d))
-	for _, entry := range entries {
-		if witness.IsID(entry.Name()) {
-			ids = append(ids, entry.Name())
-		}
-	}
 
-	return ids, err
+	return lists.Filter(lists.Map(entries, fs.DirEntry.Name), witness.IsID), err
 }
 
 // readDir opens the directory and returns its clusters, sorted by their names. One whose token cannot be read has only its ID.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -127,14 +128,7 @@ func (s *State) Configurations() []Configuration {
 
 // DigestsAfter returns the digests of the configurations that are newer than a generation.
 func (s *State) DigestsAfter(generation uint64) []string {
-	var digests []string
-	for _, c := range s.Configurations() {
-		if c.Generation > generation {
-			digests = append(digests, c.Digest)
-		}
-	}
-
-	return digests
+	return lists.FilterMap(s.Configurations(), func(c Configuration) (string, bool) { return c.Digest, c.Generation > generation })
 }
 
 // HasLost reports whether the cluster went on without a configuration that was once committed, as after "cssc failover --fenced".

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -186,14 +186,7 @@ func allKeys(rings []Keyring) []string {
 }
 
 func nodesWhere(rings []Keyring, applies func(ring []string) bool) string {
-	var nodes []string
-	for _, ring := range rings {
-		if applies(ring.Keys) {
-			nodes = append(nodes, string(ring.Node))
-		}
-	}
-
-	return strings.Join(nodes, ", ")
+	return lists.Join(lists.FilterMap(rings, func(ring Keyring) (levels.NodeID, bool) { return ring.Node, applies(ring.Keys) }), ", ")
 }
 
 func sortedSet(keys []string) []string {

@@ -149,7 +149,7 @@ func (t *table) isSilenceTelling() bool {
 
 // Watched returns the machines that are expected to answer.
 func (t *table) Watched() []netip.Addr {
-	return lists.Map(lists.Filter(t.known, isWatched), func(n *neighbor) netip.Addr { return n.ip })
+	return lists.FilterMap(t.known, func(n *neighbor) (netip.Addr, bool) { return n.ip, n.isWatched })
 }
 
 // NeedsMore reports whether it is worth while to learn of further machines.

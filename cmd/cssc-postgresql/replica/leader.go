@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -98,14 +100,7 @@ func (l *leader) forgetDoubts() {
 }
 
 func (l *leader) names(matches func(*peer) bool) []string {
-	var names []string
-	for _, p := range l.peers {
-		if matches(p) {
-			names = append(names, p.name)
-		}
-	}
-
-	return names
+	return lists.FilterMap(l.peers, func(p *peer) (string, bool) { return p.name, matches(p) })
 }
 
 func (l *leader) peer(name string) *peer {

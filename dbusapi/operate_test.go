@@ -201,7 +201,7 @@ func TestUnitIsKnownSoonAfterRestartOfTheBus(t *testing.T) {
 	}
 	answers := make(chan result, 1)
 	go func() {
-		unit, err := (&busAuthority{conn}).unit(testContext(t), 77)
+		unit, err := (&session{conn: conn}).unitOf(testContext(t), 77)
 		answers <- result{unit, err}
 	}()
 	receive(t, "the request", sent)

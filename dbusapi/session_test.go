@@ -222,15 +222,16 @@ func TestCancellationIsSubscribedAgain(t *testing.T) {
 func waitRegistered(tb testing.TB, client *Client, component string) {
 	tb.Helper()
 	ctx := testContext(tb)
-	for {
-		changed := client.changeSignal()
+	err := client.retry(ctx, func() error {
 		status, err := client.Status(ctx)
 		if err == nil && slices.ContainsFunc(status.Registrations, func(r levels.Registration) bool { return r.Component == component }) {
-			return
+			return nil
 		}
-		if wait := client.waitChange(ctx, changed, minRetryDelay); wait != nil {
-			tb.Fatalf("%s is not registered again: %v (%v)", component, wait, err)
-		}
+
+		return errors.Join(levels.ErrTryAgain, err)
+	})
+	if err != nil {
+		tb.Fatalf("%s is not registered again: %v", component, err)
 	}
 }
 

@@ -359,9 +359,9 @@ func FuzzUnitFile(f *testing.F) {
 		options := parseUnitFile(strings.NewReader(text))
 		installed := &Installed{
 			Wanted: map[string][]string{"cssc-init-1.target": {"a.service"}, "cssc-init-2.target": {"b.service"}},
-			Before: map[string][]string{"a.service": namesIn(options, "Before")},
+			Before: map[string][]string{"a.service": unitsIn(options, "Before")},
 		}
-		for _, earlier := range namesIn(options, "After") {
+		for _, earlier := range unitsIn(options, "After") {
 			installed.order(earlier, "a.service")
 		}
 		w := newOrderBuilder(LevelRanges{}, installed)

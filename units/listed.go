@@ -43,7 +43,7 @@ func activeListed(root string) (l Listed) {
 	paths, _ := filepath.Glob(filepath.Join(root, normalOutput, "*.d", serviceDropIn)) // the only error is a malformed pattern
 	for _, path := range paths {
 		target, _ := ParseTargetUnit(strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d"))
-		for _, unit := range namesIn((&tree{root: root}).read(path), wantKinds()...) {
+		for _, unit := range unitsIn((&tree{root: root}).read(path), wantKinds()...) {
 			l.Entries = append(l.Entries, serviceunit.Entry{Unit: unit, Target: target})
 		}
 	}

@@ -136,7 +136,7 @@ func (i *Installed) read(name string) []string {
 		return nil
 	}
 	options := i.tree.options(name)
-	after := namesIn(options, "After")
+	after := unitsIn(options, "After")
 	defaults := strings.ToLower(settingsIn(options, "Unit")["DefaultDependencies"])
 	if !slices.Contains([]string{"no", "false", "0", "off", "n", "f"}, defaults) {
 		switch unitType(name) {
@@ -148,7 +148,7 @@ func (i *Installed) read(name string) []string {
 			after = append(after, i.tree.wanted(name)...)
 		}
 	}
-	earlier, later := lists.Map(after, i.tree.canonical), lists.Map(namesIn(options, "Before"), i.tree.canonical)
+	earlier, later := lists.Map(after, i.tree.canonical), lists.Map(unitsIn(options, "Before"), i.tree.canonical)
 	for _, other := range earlier {
 		i.order(other, name)
 	}
@@ -231,7 +231,7 @@ func (t *tree) wanted(target string) []string {
 
 // wantedByFiles returns the units that a target wants or requires by links or by drop-ins.
 func (t *tree) wantedByFiles(target string) []string {
-	found := namesIn(t.options(target), wantKinds()...)
+	found := unitsIn(t.options(target), wantKinds()...)
 	for _, kind := range []string{".wants", ".requires", ".upholds"} {
 		for name, path := range t.listing(target + kind) {
 			if strings.Contains(name, ".") && !t.masks(path) {
@@ -393,8 +393,8 @@ func parseUnitFile(text io.Reader) []*unit.UnitOption {
 	return options
 }
 
-// namesIn returns the units that these keys of the section [Unit] name.
-func namesIn(options []*unit.UnitOption, keys ...string) (found []string) {
+// unitsIn returns the units that these keys of the section [Unit] name.
+func unitsIn(options []*unit.UnitOption, keys ...string) (found []string) {
 	for _, option := range options {
 		if option.Section == "Unit" && slices.Contains(keys, option.Name) {
 			found = appendNames(found, option.Value)

@@ -186,7 +186,7 @@ func (t *tree) starts(name string) []startedUnit {
 
 // partOf returns the units with which a unit stops.
 func (t *tree) partOf(name string) []string {
-	return namesIn(t.options(name), "PartOf", "BindsTo", "Requires")
+	return unitsIn(t.options(name), "PartOf", "BindsTo", "Requires")
 }
 
 // activates returns the unit that a socket, timer, path or automount unit starts.

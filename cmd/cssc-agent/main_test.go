@@ -189,7 +189,7 @@ func TestLeaveIsHarmless(t *testing.T) {
 
 // TestStalledJournalDoesNotBlock checks that the agent drops messages if the journal accepts none.
 func TestStalledJournalDoesNotBlock(t *testing.T) {
-	queue := newJournalQueue()
+	queue := &journalQueue{entries: make(chan entry, queueSize)}
 	var failed error
 	for i := range queueSize + 5 {
 		if err := queue.put(6, fmt.Sprint(i), nil); err != nil {

@@ -16,8 +16,7 @@ func GroupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 		Short: short,
 		Args:  subcommands,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return Fail(Usage, fmt.Errorf("%s: a subcommand is missing", cmd.CommandPath()),
-				"one of: "+strings.Join(lists.Map(commands, (*cobra.Command).Name), ", "))
+			return Misuse(cmd, "a subcommand is missing", "one of: "+strings.Join(lists.Map(commands, (*cobra.Command).Name), ", "))
 		},
 	}
 	group.AddCommand(commands...)
@@ -30,11 +29,9 @@ func Arguments(least int, names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
-			return Fail(Usage, fmt.Errorf("%s: %s is missing", cmd.CommandPath(), names[len(args)]),
-				"usage: "+cmd.UseLine())
+			return Misuse(cmd, names[len(args)]+" is missing", "usage: "+cmd.UseLine())
 		case len(args) > len(names):
-			return Fail(Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[len(names)]),
-				"usage: "+cmd.UseLine())
+			return Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[len(names)]), "usage: "+cmd.UseLine())
 		default:
 			return nil
 		}

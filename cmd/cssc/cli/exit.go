@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -37,6 +39,15 @@ func (f *failure) Unwrap() error { return f.cause }
 // Usagef returns an error for a wrong command line.
 func Usagef(format string, args ...any) error {
 	return &failure{code: Usage, cause: fmt.Errorf(format, args...)}
+}
+
+// Misuse returns an error for a wrong command line that begins with the name of the command, such as "fence test".
+func Misuse(cmd *cobra.Command, text string, hints ...string) error {
+	if _, name, isNamed := strings.Cut(cmd.CommandPath(), " "); isNamed {
+		text = name + ": " + text
+	}
+
+	return Fail(Usage, errors.New(text), hints...)
 }
 
 // HasStatus reports whether Fail or Usagef has made the error, or one that it wraps.

@@ -27,7 +27,7 @@ func AddLimitFlag(cmd *cobra.Command, limit *int, byDefault int, usage string) {
 	NoCompletion(cmd, "limit")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if *limit < 0 {
-			return Usagef("%s: --limit %d: must not be negative", cmd.CommandPath(), *limit)
+			return Misuse(cmd, fmt.Sprintf("--limit %d: must not be negative", *limit))
 		}
 
 		return nil
@@ -62,8 +62,7 @@ func AddTermFlag(a *App, cmd *cobra.Command) func() (levels.Term, error) {
 		}
 		term, err := strconv.ParseUint(a.Getenv("CSSC_TERM"), 10, 64)
 		if err != nil {
-			return 0, Fail(Usage, fmt.Errorf("%s: the term is missing", cmd.CommandPath()),
-				"pass the term in which the service was promoted: --term TERM, or $CSSC_TERM")
+			return 0, Misuse(cmd, "the term is missing", "pass the term in which the service was promoted: --term TERM, or $CSSC_TERM")
 		}
 
 		return levels.Term(term), nil

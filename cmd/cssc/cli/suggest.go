@@ -119,7 +119,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		}
 	}
 
-	return Fail(Usage, fmt.Errorf("%s: %w", cmd.CommandPath(), err), hints...)
+	return Misuse(cmd, err.Error(), hints...)
 }
 
 func nearestFlag(cmd *cobra.Command, name string) string {

@@ -28,7 +28,7 @@ type NewCluster struct {
 // ParseNewCluster reads the arguments of cssc init. The check of the resulting file finds the remaining mistakes.
 func ParseNewCluster(args, votingOnly []string, port uint16) (NewCluster, error) {
 	wrong := func(format string, values ...any) (NewCluster, error) {
-		return NewCluster{}, cli.Fail(cli.Usage, fmt.Errorf("cssc init: "+format, values...),
+		return NewCluster{}, cli.Fail(cli.Usage, fmt.Errorf("init: "+format, values...),
 			"example: cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3")
 	}
 	switch {
@@ -71,7 +71,7 @@ func ParseNewCluster(args, votingOnly []string, port uint16) (NewCluster, error)
 // WithTwoNode returns the cluster with the value of --two-node.
 func (c NewCluster) WithTwoNode(value string) (NewCluster, error) {
 	wrong := func(cause string, hints ...string) (NewCluster, error) {
-		return c, cli.Fail(cli.Usage, fmt.Errorf("cssc init: --two-node %.40q: %s", value, cause), hints...)
+		return c, cli.Fail(cli.Usage, fmt.Errorf("init: --two-node %.40q: %s", value, cause), hints...)
 	}
 	switch {
 	case value != config.TwoNodeHold && value != config.TwoNodeAvailable && value != config.TwoNodeFence:

@@ -2,7 +2,6 @@ package failover
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -35,7 +34,7 @@ func failoverCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if fenced == "" && !acceptsLoss {
-				return cli.Fail(cli.Usage, errors.New("cssc failover: --fenced NODE is missing"),
+				return cli.Misuse(cmd, "--fenced NODE is missing",
 					"to move the master role while the master runs: cssc switchover",
 					"only for a node that is off and stays off: "+cmd.UseLine())
 			}

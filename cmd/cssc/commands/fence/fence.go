@@ -77,7 +77,7 @@ func fenceTestCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, hasFenceDevice)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if request.Node = levels.NodeID(args[0]); cmd.Flags().Changed("method") && request.Method < 1 {
-				return cli.Usagef("cssc fence test: --method %d: must be at least 1", request.Method)
+				return cli.Usagef("fence test: --method %d: must be at least 1", request.Method)
 			}
 
 			return switchNode(cmd.Context(), a, request, yes)

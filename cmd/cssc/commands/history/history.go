@@ -36,7 +36,7 @@ func historyCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if all && len(args) > 0 {
-				return cli.Usagef("cssc history --all: takes neither NODE nor RUN")
+				return cli.Usagef("history --all: takes neither NODE nor RUN")
 			}
 			switch {
 			case all:
@@ -198,7 +198,7 @@ func parseRun(cmd *cobra.Command, node string, args []string) (runChoice, error)
 	}
 	run, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil {
-		return runChoice{}, cli.Usagef("%s: run %q: must be a number from the first column of cssc history", cmd.CommandPath(), args[0])
+		return runChoice{}, cli.Misuse(cmd, fmt.Sprintf("run %q: must be a number from the first column of cssc history", args[0]))
 	}
 
 	return runChoice{node: node, run: run, given: true}, nil

@@ -77,7 +77,7 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 		}
 	}
 
-	return time.Time{}, cli.Usagef("cssc log: --since %.40q: want an age or a time, like 12h, 7d, yesterday or '2026-03-01 22:00'", text)
+	return time.Time{}, cli.Usagef("log: --since %.40q: want an age or a time, like 12h, 7d, yesterday or '2026-03-01 22:00'", text)
 }
 
 // parseAge reads a duration that may begin with days, like 1d12h.

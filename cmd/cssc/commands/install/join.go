@@ -39,7 +39,7 @@ func (a installer) joinCommand() *cobra.Command {
 		Example: "  cssc join 192.0.2.1 --token TOKEN\n  cssc join 192.0.2.1\n  ssh n1 cssc token | cssc join 192.0.2.1 --token -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if slices.ContainsFunc(append([]string{flags.tokenFile, flags.keyring}, args...), token.IsIn) {
-				return cli.Fail(cli.Usage, errors.New("cssc join: the token must follow --token"), "usage: cssc join ADDRESS --token TOKEN")
+				return cli.Misuse(cmd, "the token must follow --token", "usage: cssc join ADDRESS --token TOKEN")
 			}
 
 			return cli.Arguments(1, "ADDRESS")(cmd, args)
@@ -50,7 +50,7 @@ func (a installer) joinCommand() *cobra.Command {
 			set := cmd.Flags()
 			flags.hasKeyring, flags.hasToken = set.Changed("keyring"), set.Changed("token") || set.Changed("token-file")
 			if flags.hasKeyring && flags.hasToken || set.Changed("token") && set.Changed("token-file") {
-				return cli.Usagef("cssc join: give only one of --token, --token-file and --keyring")
+				return cli.Usagef("join: give only one of --token, --token-file and --keyring")
 			}
 
 			return a.runJoin(cmd.Context(), strings.TrimSpace(args[0]), flags)

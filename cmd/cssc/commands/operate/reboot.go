@@ -1,8 +1,6 @@
 package operate
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -26,7 +24,7 @@ func rebootCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.CompleteMissingFlag("rolling"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !rolling {
-				return cli.Fail(cli.Usage, errors.New("cssc reboot: --rolling is missing"), "to reboot one node: cssc shutdown NODE --reboot")
+				return cli.Misuse(cmd, "--rolling is missing", "to reboot one node: cssc shutdown NODE --reboot")
 			}
 
 			mode := levels.ModeNone

@@ -38,7 +38,7 @@ func shutdownCommand(a *cli.App) *cobra.Command {
 				kind = levels.OperationClusterShutdown
 			}
 			if all && len(args) > 0 {
-				return cli.Usagef("cssc shutdown: --all and NODE are mutually exclusive")
+				return cli.Usagef("shutdown: --all and NODE are mutually exclusive")
 			}
 
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: kind, Node: levels.NodeID(cli.FirstArgument(args)), Mode: mode})
@@ -66,7 +66,7 @@ func chosenMode(endings []bool) (levels.Mode, error) {
 			continue
 		}
 		if mode != levels.ModeNone {
-			return 0, cli.Usagef("cssc shutdown: --%s and --%s are mutually exclusive", mode, levels.Mode(candidate))
+			return 0, cli.Usagef("shutdown: --%s and --%s are mutually exclusive", mode, levels.Mode(candidate))
 		}
 		mode = levels.Mode(candidate)
 	}

@@ -18,7 +18,7 @@ func startCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc start",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return cli.Fail(cli.Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
+				return cli.Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[0]),
 					"start a service: cssc service start UNIT; bring this node back into the cluster: cssc start")
 			}
 

@@ -30,7 +30,7 @@ func switchoverCommand(a *cli.App) *cobra.Command {
 				return cli.Arguments(0)(cmd, args)
 			}
 
-			return cli.Fail(cli.Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
+			return cli.Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[0]),
 				"did you mean: cssc switchover --to "+shell.Quote(args[0]))
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -68,7 +68,7 @@ func (a reporter) reportCommand() *cobra.Command {
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFiles),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if options.since < 0 {
-				return cli.Usagef("cssc report: --since %s: must not be negative", options.since)
+				return cli.Usagef("report: --since %s: must not be negative", options.since)
 			}
 
 			return a.report(cmd.Context(), options, strings.Join(args, ""))

@@ -180,8 +180,12 @@ func (n *Node) sendKeyCommand(ctx context.Context, s *session, command keyComman
 	ctx, cancel := context.WithTimeoutCause(ctx, keyTimeout, ErrIncomplete)
 	defer cancel()
 	replies := map[levels.NodeID]keyReply{}
-	for range keyAttempts {
+	for attempt := range keyAttempts {
 		missing := n.unanswered(replies)
+		if attempt > 0 && command.Verb == KeysList { // a list is of use without the nodes that are down
+			down := n.missingNodes(s)
+			missing = slices.DeleteFunc(missing, func(name string) bool { return slices.Contains(down, levels.NodeID(name)) })
+		}
 		if len(missing) == 0 || ctx.Err() != nil {
 			break
 		}

@@ -70,6 +70,23 @@ func TestKeysRotate(t *testing.T) {
 	})
 }
 
+// Goal: the list of the keys does not wait out its limit for a node that gossip reports as down.
+// Method: a list while n3 is down.
+func TestKeysListAsksALostNodeOnce(t *testing.T) {
+	t.Parallel()
+	bubble(t, 3, func(t *testing.T, c *cluster) {
+		t.Helper()
+		c.startFormed()
+		c.members["n3"].stop()
+		time.Sleep(10 * time.Second)
+		began := time.Now()
+		list, err := c.members["n1"].Keys(t.Context(), serfcmm.KeysList, "")
+		if took := time.Since(began); took > 3*time.Second || !errors.Is(err, serfcmm.ErrIncomplete) || !list.Nodes[1].Answered || list.Nodes[2].Answered {
+			t.Errorf("list with n3 down = %+v, %v after %v; want the other nodes after one query", list, err, took)
+		}
+	})
+}
+
 // Goal: an incomplete rotation excludes no node. The old key stays in use, the missing nodes are named, and
 // the next rotation removes the remains.
 // Method: rotations while n3 is down and during a partition, then one with all nodes.

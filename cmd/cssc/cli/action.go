@@ -28,7 +28,6 @@ func ActionCommand(a *App, act Action) *cobra.Command {
 		Short:   act.Short,
 		Long:    act.Long,
 		Example: "  cssc " + act.Name,
-		Args:    Arguments(0),
 		RunE: a.OnAgent(act.Limit, func(ctx context.Context, agent *Agent, _ []string) error {
 			if err := a.ConfirmPlan(ctx, yes, act.Name, act.Plan); err != nil {
 				return err

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,17 +25,37 @@ func GroupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 	return group
 }
 
-// Arguments accepts least to len(names) arguments.
-func Arguments(least int, names ...string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		switch {
-		case len(args) < least:
-			return Misuse(cmd, names[len(args)]+" is missing", "usage: "+cmd.UseLine())
-		case len(args) > len(names):
-			return Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[len(names)]), "usage: "+cmd.UseLine())
-		default:
+// usageWord matches a word of a usage line, or a part in brackets.
+var usageWord = regexp.MustCompile(`\[[^]]*\]|\S+`)
+
+// Arguments checks the arguments against the usage line, up to its first flag: NAME is required, [NAME] is optional, and dots allow any
+// number. NewRoot gives it to each command that has no check of its own.
+func Arguments(cmd *cobra.Command, args []string) error {
+	most := 0
+	for i, word := range usageWord.FindAllString(cmd.Use, -1)[1:] {
+		if word[0] == '-' {
+			break
+		}
+		if name, _, _ := strings.Cut(word, "["); name != "" && i >= len(args) {
+			return Misuse(cmd, strings.TrimRight(name, ".")+" is missing", "usage: "+cmd.UseLine())
+		}
+		if most++; strings.ContainsAny(word, ".…") {
 			return nil
 		}
+	}
+	if len(args) > most {
+		return Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[most]), "usage: "+cmd.UseLine())
+	}
+
+	return nil
+}
+
+func checkArguments(commands []*cobra.Command) {
+	for _, cmd := range commands {
+		if cmd.Args == nil {
+			cmd.Args = Arguments
+		}
+		checkArguments(cmd.Commands())
 	}
 }
 

@@ -46,6 +46,7 @@ func NewRoot(a *App, commands ...*cobra.Command) *cobra.Command {
 		return nil
 	}
 	root.AddCommand(commands...)
+	checkArguments(commands)
 
 	return root
 }

@@ -14,7 +14,7 @@ import (
 // OverviewList returns a command "list" that prints a part of the overview.
 func OverviewList(a *cli.App, group, short string, show func(diagnose.Overview) error) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: short, Example: "  cssc " + group + " list", Args: cli.Arguments(0),
+		Use: "list", Short: short, Example: "  cssc " + group + " list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			overview, err := overview(cmd.Context(), a)
 			if err != nil {

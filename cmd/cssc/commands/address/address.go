@@ -24,10 +24,6 @@ func addressCommand(a *cli.App) *cobra.Command {
 		addressListCommand(a), addressAddCommand(a), addressRemoveCommand(a))
 }
 
-func addressArguments(cmd *cobra.Command, args []string) error {
-	return cli.Arguments(1, "IP")(cmd, args[:min(len(args), 1)])
-}
-
 func addressAddCommand(a *cli.App) *cobra.Command {
 	var (
 		role, link, level, label, mac string
@@ -42,7 +38,6 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 			"Several addresses form a list with one unit, and a new address joins a list that has its settings.",
 		Example: "  cssc address add 192.0.2.100/24\n  cssc address add 192.0.2.101/24 --role vice --fallback\n" +
 			"  cssc address add 192.0.2.102/24 192.0.2.103/24",
-		Args: addressArguments,
 
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -75,7 +70,6 @@ func addressRemoveCommand(a *cli.App) *cobra.Command {
 		Use:     "remove IP...",
 		Short:   "Remove an IP address from the cluster",
 		Example: "  cssc address remove 192.0.2.100",
-		Args:    addressArguments,
 
 		ValidArgsFunction: configure.CompleteNames(a, edit.AddressArray, edit.AddressesOf),
 	}

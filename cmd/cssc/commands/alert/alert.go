@@ -32,7 +32,6 @@ func alertCommand(a *cli.App) *cobra.Command {
 		Long: "Run an [[alert]] of the configuration files as the agent would, with CSSC_EVENT=test, and wait for " +
 			"its result. The files need not be applied yet. This requires root.",
 		Example:           "  cssc alert test mail",
-		Args:              cli.Arguments(1, "NAME"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(configuredAlerts)),
 		RunE:              func(cmd *cobra.Command, args []string) error { return testAlert(cmd.Context(), a, args[0]) },
 	})

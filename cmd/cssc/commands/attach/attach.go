@@ -29,7 +29,6 @@ func attachCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc attach postgresql.service --role master --level 3\n" +
 			"  cssc attach chrony.service --init 0\n" +
 			"  cssc attach backup.timer --ready",
-		Args:              cli.Arguments(1, "UNIT"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			positions, err := places.Positions()

@@ -13,7 +13,6 @@ func detachCommand(a *cli.App) *cobra.Command {
 		Use:     "detach UNIT",
 		Short:   "Undo cssc attach; a running unit keeps running",
 		Example: "  cssc detach chrony.service",
-		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attached)),
 		RunE: func(cmd *cobra.Command, args []string) error {

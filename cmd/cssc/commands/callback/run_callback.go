@@ -49,6 +49,7 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 			"CSSC_TERM and other variables describe the call, see cssc(1). cssc run-callback runs " +
 			"until it is terminated; run it as a service with Type=notify.",
 		Example: "  cssc run-callback --component naming --init 0 --shut last \\\n    -- /usr/lib/naming/switch",
+		Args:    cobra.ArbitraryArgs,
 
 		ValidArgsFunction: cli.CompleteFiles,
 		RunE: func(cmd *cobra.Command, args []string) error {

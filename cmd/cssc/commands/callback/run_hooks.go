@@ -29,7 +29,6 @@ func runHooksCommand(a *cli.App) *cobra.Command {
 		Use:     "run-hooks",
 		Short:   "Run the commands of the [[hook]] entries, for cssc-hooks.service",
 		Example: "  cssc run-hooks",
-		Args:    cli.Arguments(0),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runHooks(cmd.Context(), a) },
 	}
 }

@@ -49,7 +49,7 @@ func checkpointCommand(a *cli.App) *cobra.Command {
 	list.Example = "  cssc checkpoint list"
 	commands := []*cobra.Command{checkpointGetCommand(a), checkpointSetCommand(a), checkpointDeleteCommand(a)}
 	for _, cmd := range commands {
-		cmd.Args, cmd.ValidArgsFunction = cli.Arguments(1, "COMPONENT"), cli.CompleteFirst(cli.CompleteFromStatus(a, checkpointOffers))
+		cmd.ValidArgsFunction = cli.CompleteFirst(cli.CompleteFromStatus(a, checkpointOffers))
 	}
 
 	return cli.GroupCommand("checkpoint", "Save and read a little state of a service", append(commands, list)...)

@@ -23,7 +23,6 @@ func applyCommand(a *cli.App) *cobra.Command {
 			"/etc/cssc/conf.d. The plan warns of changes that stop a service or move a role.",
 		Example: "  cssc apply --dry-run cssc.toml\n" +
 			"  cssc apply cssc.toml --reason 'n4 is new'",
-		Args: cli.Arguments(1, "FILE"),
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) error {

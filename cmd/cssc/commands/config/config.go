@@ -36,7 +36,6 @@ func configShowCommand(a *cli.App) *cobra.Command {
 		Long: "Print the text that the cluster has agreed on, without the [local] table and the files in conf.d. " +
 			"The output is valid input for cssc apply.",
 		Example: "  cssc config show >cluster.toml\n  cssc config show 3 | diff - cluster.toml",
-		Args:    cli.Arguments(0, "GENERATION"),
 
 		ValidArgsFunction: cli.CompleteFirst(configure.CompleteGeneration(a)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,7 +49,6 @@ func configHistoryCommand(a *cli.App) *cobra.Command {
 		Use:     "history",
 		Short:   "List who has changed the configuration, when, why, and what changed",
 		Example: "  cssc config history",
-		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			history, err := configure.ConfigHistory(cmd.Context(), a)
 			if err != nil {
@@ -73,7 +71,6 @@ func configRollbackCommand(a *cli.App) *cobra.Command {
 		Long: "Apply the text of GENERATION as cssc apply does. It becomes a new generation, so a second " +
 			"rollback undoes the first.",
 		Example: "  cssc config rollback --dry-run\n  cssc config rollback 3 --reason 'the new lease is too short'",
-		Args:    cli.Arguments(0, "GENERATION"),
 
 		ValidArgsFunction: cli.CompleteFirst(configure.CompleteGeneration(a)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -20,7 +20,6 @@ func configEndCompatCommand(a *cli.App) *cobra.Command {
 		Long: "Remove compat.toml and compat-0.4.toml from /etc/cssc on every node, and reload. An absent node " +
 			"follows when it returns. cssc doctor lists the keys in force; those in cssc.toml stay.",
 		Example: "  cssc config end-compat --dry-run\n  cssc config end-compat",
-		Args:    cli.Arguments(0),
 		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
 			return endCompat(ctx, a, agent, flags)
 		}),

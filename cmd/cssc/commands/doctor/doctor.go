@@ -25,7 +25,6 @@ func doctorCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc doctor\n" +
 			"  cssc doctor --strict || echo 'check this node'\n" +
 			"  cssc doctor --json | jq '.results[] | select(.verdict == \"fail\")'",
-		Args: cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := a.Limited(cmd.Context(), doctorTimeout)
 			defer cancel()

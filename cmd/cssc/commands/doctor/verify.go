@@ -53,7 +53,6 @@ func (a verifier) verifyCommand() *cobra.Command {
 			"started and stopped in order. The default is " + names.ConfigDir + ". With a FILE, only that file and " +
 			"the agents of its resources and fence devices are checked.",
 		Example: "  cssc verify\n  cssc verify ./cssc.toml",
-		Args:    cli.Arguments(0, "FILE|DIR"),
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) error {

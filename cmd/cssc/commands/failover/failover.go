@@ -29,7 +29,6 @@ func failoverCommand(a *cli.App) *cobra.Command {
 			"A node that may lack acknowledged writes of a replicated service needs --accept-data-loss. " +
 			"With a majority, that flag needs no --fenced.",
 		Example: "  cssc failover --fenced n1 --reason 'power supply removed'\n  cssc failover --fenced n2,n3",
-		Args:    cli.Arguments(0),
 
 		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
 		RunE: func(cmd *cobra.Command, _ []string) error {

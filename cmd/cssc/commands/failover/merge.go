@@ -36,7 +36,6 @@ func mergeCommand(a *cli.App) *cobra.Command {
 			"own master. This command keeps the cluster of this node, whose services continue. Every other node stops " +
 			"its services, forgets its cluster, and joins this one. \"cssc status\" names the node on which to run it.",
 		Example: "  cssc merge --dry-run\n  cssc merge",
-		Args:    cli.Arguments(0),
 		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
 			return merge(ctx, a, agent, flags)
 		}),

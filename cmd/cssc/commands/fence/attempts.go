@@ -18,7 +18,6 @@ func fenceHistoryCommand(a *cli.App) *cobra.Command {
 		Use:     "history",
 		Short:   "Show the attempts of all nodes to switch a node, with each run of an agent",
 		Example: "  cssc fence history --limit 5",
-		Args:    cli.Arguments(0),
 		RunE: a.OnAgent(cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
 			status, err := agent.Status(ctx)
 			if err != nil {

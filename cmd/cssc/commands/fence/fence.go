@@ -36,7 +36,6 @@ func fenceCommand(a *cli.App) *cobra.Command {
 		Short:   "List the fence devices with their last known state",
 		Long:    "List each fence device once for every node that would use it, with the result of its last check or use.",
 		Example: "  cssc fence list",
-		Args:    cli.Arguments(0),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return listFenceDevices(cmd.Context(), a, false) },
 	}
 	check := &cobra.Command{
@@ -45,14 +44,12 @@ func fenceCommand(a *cli.App) *cobra.Command {
 		Long: "Make every node ask the fence devices of the others for their state, and list the results. No power " +
 			"is switched. The exit status is 1 unless all devices are usable.",
 		Example: "  cssc fence check",
-		Args:    cli.Arguments(0),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return listFenceDevices(cmd.Context(), a, true) },
 	}
 	on := &cobra.Command{
 		Use:               "on NODE",
 		Short:             "Switch a node on with its fence devices",
 		Example:           "  cssc fence on n1",
-		Args:              cli.Arguments(1, "NODE"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, hasFenceDevice)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return switchNode(cmd.Context(), a, levels.FenceRequest{Action: levels.FenceActionOn, Node: levels.NodeID(args[0])}, true)
@@ -73,7 +70,6 @@ func fenceTestCommand(a *cli.App) *cobra.Command {
 			"other. Run it on another eligible node. A device that is wired to another machine cuts the " +
 			"power of that one, so test before the cluster is in production.",
 		Example:           "  cssc lock n2 && cssc fence test n2 && cssc unlock n2",
-		Args:              cli.Arguments(1, "NODE"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, hasFenceDevice)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if request.Node = levels.NodeID(args[0]); cmd.Flags().Changed("method") && request.Method < 1 {

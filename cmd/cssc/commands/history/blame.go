@@ -23,7 +23,6 @@ func blameCommand(a *cli.App) *cobra.Command {
 			"With --all, list those of the whole transition on every node; without RUN, of the newest " +
 			"transition. Waits are not listed; see cssc plot.",
 		Example:           "  cssc blame\n  cssc blame 12 --all\n  cssc blame 8 --node n2",
-		Args:              cli.Arguments(0, "RUN"),
 		ValidArgsFunction: cli.CompleteFirst(completeRun(a)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := chosenTransition(a, cmd, node, args, all)

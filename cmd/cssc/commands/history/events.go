@@ -20,7 +20,6 @@ func eventsCommand(a *cli.App) *cobra.Command {
 		Long: "Print the events of this node from the history of runs, one per line. With --follow, " +
 			"keep printing new events as they happen.",
 		Example: "  cssc events\n  cssc events --follow --json",
-		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if follow {
 				return a.WithAgent(cmd.Context(), 0, func(ctx context.Context, agent *cli.Agent) error {

@@ -28,7 +28,6 @@ func historyCommand(a *cli.App) *cobra.Command {
 			"  cssc history 12\n" +
 			"  cssc history n2 8\n" +
 			"  cssc history --all",
-		Args:              cli.Arguments(0, "NODE", "RUN"),
 		ValidArgsFunction: completeNodeOrRun(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			choice, err := parseNodeAndRun(cmd, args)

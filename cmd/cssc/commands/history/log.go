@@ -26,7 +26,6 @@ func logCommand(a *cli.App) *cobra.Command {
 			"length, and the changes that operators have made, the oldest first. Each node records what it " +
 			"sees, and this command joins the logs of those that answer.",
 		Example: "  cssc log\n  cssc log --since 12h\n  cssc log --since '2026-03-01 22:00' --json",
-		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			from, err := parseSince(since, a.Now())
 			switch {

@@ -30,7 +30,6 @@ func plotCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc plot\n" +
 			"  cssc plot 12 > switchover.svg\n" +
 			"  cssc plot 8 --node n2 --transition=false --output promote.svg",
-		Args:              cli.Arguments(0, "RUN"),
 		ValidArgsFunction: cli.CompleteFirst(completeRun(a)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := chosenTransition(a, cmd, node, args, whole)

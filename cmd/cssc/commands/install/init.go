@@ -34,6 +34,7 @@ func (a installer) initCommand() *cobra.Command {
 			"  cssc init web n1=192.0.2.1 n2=192.0.2.2 --two-node available\n" +
 			"  cssc init db n1=192.0.2.1 n2=192.0.2.2   # and then: cssc witness add\n" +
 			"  cssc init db n1=192.0.2.1,198.51.100.1 n2=192.0.2.2,198.51.100.2",
+		Args:              cobra.ArbitraryArgs, // ParseNewCluster has better messages
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted, err := setup.ParseNewCluster(args, votingOnly, port)

@@ -42,7 +42,7 @@ func (a installer) joinCommand() *cobra.Command {
 				return cli.Misuse(cmd, "the token must follow --token", "usage: cssc join ADDRESS --token TOKEN")
 			}
 
-			return cli.Arguments(1, "ADDRESS")(cmd, args)
+			return cli.Arguments(cmd, args)
 		},
 
 		ValidArgsFunction: cobra.NoFileCompletions,

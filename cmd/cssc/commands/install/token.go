@@ -26,7 +26,6 @@ func (a installer) tokenCommand() *cobra.Command {
 		Long: "Print the command with which a listed machine joins this cluster. Its token contains the key of " +
 			"the cluster: keep it as secret as a root password. It is valid until cssc keys rotate.",
 		Example: "  cssc token\n  cssc token | ssh n2 cssc join 192.0.2.1 --token -",
-		Args:    cli.Arguments(0),
 		RunE: func(*cobra.Command, []string) error {
 			invited, err := a.machine.Invitation()
 			if err != nil {

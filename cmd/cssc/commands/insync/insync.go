@@ -74,7 +74,6 @@ func inSyncGetCommand(a *cli.App) *cobra.Command {
 		Long: "Print the nodes that have every acknowledged write of a service, or nothing if it has no set. " +
 			"Unlike \"cssc insync list\", this asks the master, so a service can rely on the answer.",
 		Example:           "  cssc insync get db",
-		Args:              cli.Arguments(1, "COMPONENT"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
 		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
 			members, err := agent.InSync(ctx, args[0])
@@ -90,9 +89,6 @@ func inSyncGetCommand(a *cli.App) *cobra.Command {
 // inSyncChangeCommand completes the command for add or remove.
 func inSyncChangeCommand(a *cli.App, verb levels.InSyncVerb, cmd *cobra.Command) *cobra.Command {
 	readTerm := cli.AddTermFlag(a, cmd)
-	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		return cli.Arguments(1, "COMPONENT")(cmd, args[:min(len(args), 1)])
-	}
 	cmd.ValidArgsFunction = completeReplica(a)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		term, err := readTerm()
@@ -126,7 +122,6 @@ func inSyncReportCommand(a *cli.App) *cobra.Command {
 		Long: "Report the lag and the state of this node's copy of a service's data, for status and metrics. " +
 			"The report replaces this node's last one, and expires after 30 seconds.",
 		Example:           "  cssc insync report db --lag 4096 --state streaming\n  cssc insync report db --obstacle 'replay is paused'",
-		Args:              cli.Arguments(1, "COMPONENT"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.WithAgent(cmd.Context(), cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) error {
@@ -165,7 +160,6 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 		Long: "Delete the in-sync set of a service that the cluster no longer runs. Run it on the master. " +
 			"Any node can then be promoted, whether or not it has the data of that service.",
 		Example:           "  cssc insync delete db",
-		Args:              cli.Arguments(1, "COMPONENT"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
 		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
 			return deleteInSync(ctx, a, agent, args[0], yes)

@@ -22,7 +22,6 @@ func keysCommand(a *cli.App) *cobra.Command {
 		Use:     "list",
 		Short:   "List the keys and the nodes that have them",
 		Example: "  cssc keys list",
-		Args:    cli.Arguments(0),
 		RunE:    runKeys(a, levels.KeysList),
 	}
 	rotate := &cobra.Command{
@@ -32,14 +31,12 @@ func keysCommand(a *cli.App) *cobra.Command {
 			"does not answer, the old key stays in use: start that node, or remove it from the " +
 			"configuration, and rotate again. Of several rotations at the same time, one succeeds.",
 		Example: "  cssc keys rotate",
-		Args:    cli.Arguments(0),
 		RunE:    runKeys(a, levels.KeysRotate),
 	}
 	remove := &cobra.Command{
 		Use:               "remove KEY",
 		Short:             "Remove a key that is not in use from every node",
 		Example:           "  cssc keys remove 3f9c0a77be12",
-		Args:              cli.Arguments(1, "KEY"),
 		ValidArgsFunction: cli.CompleteFirst(completeKey(a)),
 		RunE:              runKeys(a, levels.KeysRemove),
 	}
@@ -57,7 +54,6 @@ func keysGenerateCommand(a *cli.App) *cobra.Command {
 		Long: "Write a new random key to a file that only root can read. Copy the file to every node. " +
 			"To replace the key of a running cluster: cssc keys rotate",
 		Example: "  cssc keys generate\n  cssc keys generate --file ./keyring",
-		Args:    cli.Arguments(0),
 		RunE: func(*cobra.Command, []string) error {
 			if err := setup.WriteNewKey(file, force); err != nil {
 				return err

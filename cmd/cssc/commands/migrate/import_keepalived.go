@@ -16,6 +16,7 @@ func importKeepalivedCommand(a *cli.App) *cobra.Command {
 		Long: "Print a cssc.toml for the keepalived.conf of one or several nodes, and on standard error what " +
 			"is the same, what differs and what is lost. Nothing is changed. The default is " + keepalived.DefaultFile + ".",
 		Example: "  cssc import keepalived\n  cssc import keepalived n1=first.conf n2=second.conf",
+		Args:    cobra.ArbitraryArgs,
 
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {

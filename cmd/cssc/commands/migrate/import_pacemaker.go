@@ -35,7 +35,6 @@ func importPacemakerCommand(a *cli.App) *cobra.Command {
 		Long: "Print a cssc.toml for a CIB in XML, and on standard error what is the same, what differs and what is lost. " +
 			"The default is the CIB of the Pacemaker on this machine. The exit status is 6 if something is lost.",
 		Example: "  cssc import pacemaker >cluster.toml\n  cssc import pacemaker cib.xml --secrets " + pacemaker.SecretsDir + " >cluster.toml",
-		Args:    cli.Arguments(0, "FILE"),
 
 		ValidArgsFunction: cli.CompleteFirst(cobra.FixedCompletions([]string{"xml"}, cobra.ShellCompDirectiveFilterFileExt)),
 		RunE: func(cmd *cobra.Command, args []string) error {

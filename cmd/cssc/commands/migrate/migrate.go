@@ -78,7 +78,6 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 			"does not answer afterwards, " + tool.name + " returns. After an interruption, run the command again on " +
 			"any node: it finishes or undoes the move.",
 		Example: "  cssc migrate " + tool.name + " cluster.toml --dry-run\n  cssc migrate " + tool.name + " --back",
-		Args:    cli.Arguments(0, "FILE"),
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {

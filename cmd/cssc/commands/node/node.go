@@ -31,7 +31,6 @@ func nodeAddCommand(a *cli.App) *cobra.Command {
 			"address and --voting-only replace its settings. Addresses on further networks follow after commas. " +
 			"For a tiebreaker without the cluster's key, use cssc witness add.",
 		Example: "  cssc node add n4=192.0.2.4\n  cssc node add n4=192.0.2.4,198.51.100.4",
-		Args:    cli.Arguments(1, "NAME=ADDRESS"),
 
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -56,7 +55,6 @@ func nodeRemoveCommand(a *cli.App) *cobra.Command {
 			"stops its services in order; the machine stays up. Run the command on a node that stays. To " +
 			"remove the master, first run cssc switchover.",
 		Example: "  cssc node remove n4",
-		Args:    cli.Arguments(1, "NAME"),
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(status *levels.Status, node levels.NodeView) bool {
 			return !node.Self && node.Node != status.Master

@@ -27,7 +27,6 @@ func roleCommand(a *cli.App, name, short string, kind levels.OperationKind) (*co
 		Short:   short,
 		Long:    short + ". NODE defaults to this node.",
 		Example: "  cssc " + name + " n2\n  cssc " + name + " --dry-run",
-		Args:    cli.Arguments(0, "NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return operate(cmd.Context(), a, *flags, dbusapi.OperationRequest{Kind: kind, Node: levels.NodeID(cli.FirstArgument(args))})
 		},

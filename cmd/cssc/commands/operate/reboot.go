@@ -19,7 +19,6 @@ func rebootCommand(a *cli.App) *cobra.Command {
 			"The operation stops at the first node that does not return. To reboot one node: " +
 			"cssc shutdown NODE --reboot",
 		Example: "  cssc reboot --rolling --dry-run\n  cssc reboot --rolling --reason 'kernel update'",
-		Args:    cli.Arguments(0),
 
 		ValidArgsFunction: cli.CompleteMissingFlag("rolling"),
 		RunE: func(cmd *cobra.Command, _ []string) error {

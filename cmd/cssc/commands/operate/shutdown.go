@@ -25,7 +25,6 @@ func shutdownCommand(a *cli.App) *cobra.Command {
 			"  cssc shutdown --reboot --reason 'kernel update'\n" +
 			"  cssc shutdown --noboot && … && cssc start\n" +
 			"  cssc shutdown --all --poweroff",
-		Args:              cli.Arguments(0, "NODE"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, cli.AnyNode)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			mode, err := chosenMode(endings)

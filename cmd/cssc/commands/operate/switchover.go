@@ -27,7 +27,7 @@ func switchoverCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc switchover\n  cssc switchover --to n3 --reason 'new memory for n1'",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return cli.Arguments(0)(cmd, args)
+				return cli.Arguments(cmd, args)
 			}
 
 			return cli.Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[0]),

@@ -27,7 +27,6 @@ func pauseCommand(a *cli.App) *cobra.Command {
 			"the network and without the agents. No node takes over, and failed services are only reported. " +
 			"The pause ends with \"cssc resume\" or when its time has passed. Repeat the command to set a new end.",
 		Example: "  cssc pause --reason 'firmware of the switch'\n  cssc pause --for 4h",
-		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request.Length < levels.MinPause || request.Length > levels.MaxPause {
 				return cli.Usagef("--for %s: a pause lasts from 1s to 24h; repeat the command to extend it", request.Length)

@@ -28,7 +28,6 @@ func resumeCommand(a *cli.App) *cobra.Command {
 		Long: "End the pause. The cluster then acts on the faults that it has only reported, as on_member_failure says. " +
 			"If there are any, this command lists them and asks first.",
 		Example: "  cssc resume",
-		Args:    cli.Arguments(0),
 		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
 			return resume(ctx, a, agent, yes)
 		}),

@@ -64,7 +64,6 @@ func (a reporter) reportCommand() *cobra.Command {
 			"are removed. manifest.json lists what is missing. The default for FILE is " +
 			"cssc-report-NODE-TIME.tar.gz in the current directory. An existing file is never overwritten.",
 		Example:           "  cssc report\n  cssc report --all --since 2h\n  cssc report --unit postgresql.service /tmp/report.tar.gz",
-		Args:              cli.Arguments(0, "FILE"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFiles),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if options.since < 0 {

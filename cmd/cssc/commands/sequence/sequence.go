@@ -30,7 +30,6 @@ func sequenceShowCommand(a *cli.App) *cobra.Command {
 		Use:     "show",
 		Short:   "Show the run in progress with its participants",
 		Example: "  cssc sequence show",
-		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			status, err := a.Status(cmd.Context())
 			if err != nil {
@@ -62,7 +61,6 @@ func resolveCommand(
 			". The default is the held one.",
 		Example:           "  cssc sequence " + verb + " init",
 		ValidArgsFunction: cli.CompleteFirst(completeHeld(a)),
-		Args:              cli.Arguments(0, "SEQUENCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sequence, err := levels.ParseSequence(cli.FirstArgument(args))
 			if err != nil && len(args) > 0 {

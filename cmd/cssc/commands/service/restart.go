@@ -31,7 +31,6 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 			"they take turns, the master last, and the first failure ends the command. A unit that does " +
 			"not start again has failed like any other, so the master role may move at once.",
 		Example: "  cssc service restart nginx\n  cssc service restart haproxy --node n2",
-		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: completeServices(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -60,7 +59,6 @@ func serviceStopCommand(a *cli.App) *cobra.Command {
 			"The addresses and the other services stay. One that needs it will fail, which may move the " +
 			"master role, so stop that one first. This sets stopped = true in its [[service]].",
 		Example: "  cssc service stop nginx --reason 'new certificates'",
-		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: completeServices(a),
 	}
@@ -76,7 +74,6 @@ func serviceStartCommand(a *cli.App) *cobra.Command {
 		Use:     "start UNIT",
 		Short:   "Start a service that was stopped, by cssc or by systemctl, or that has failed",
 		Example: "  cssc service start nginx",
-		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: completeServices(a),
 		RunE: func(cmd *cobra.Command, args []string) error {

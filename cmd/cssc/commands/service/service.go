@@ -38,7 +38,6 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 			"waits until the unit runs and its checks pass.",
 		Example: "  cssc service add nginx --check http://localhost/\n" +
 			"  cssc service add postgresql@17-main --role master,vice --level 1 \\\n    --check tcp://localhost:5432",
-		Args: cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),
 	}
@@ -65,7 +64,6 @@ func serviceRemoveCommand(a *cli.App) *cobra.Command {
 		Use:     "remove UNIT",
 		Short:   "Remove a service and its checks from the cluster",
 		Example: "  cssc service remove nginx",
-		Args:    cli.Arguments(1, "UNIT"),
 
 		ValidArgsFunction: completeServices(a),
 	}

@@ -24,7 +24,6 @@ func explainCommand(a *cli.App) *cobra.Command {
 			"with suggested commands. NODE defaults to this node. For a UNIT of a level on this node, " +
 			"explain where it belongs, its last result, and what keeps it from starting.",
 		Example: "  cssc explain\n  cssc explain n3\n  cssc explain db.service",
-		Args:    cli.Arguments(0, "NODE"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, func(status *levels.Status) []cli.Completion {
 			return append(cli.NodeOffers(cli.AnyNode)(status), cli.MemberOffers(status)...)
 		})),

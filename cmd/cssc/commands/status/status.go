@@ -21,7 +21,6 @@ func statusCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc status\n" +
 			"  cssc status --check || echo 'the cluster needs attention'\n" +
 			"  cssc status --wait --timeout 5m",
-		Args:              cli.Arguments(0, "NODE"),
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, cli.AnyNode)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			read := a.Status

@@ -32,7 +32,6 @@ func watchCommand(a *cli.App) *cobra.Command {
 			"that no longer hold with \"gone\". It survives a restart of the agent, and runs until it is " +
 			"interrupted or --timeout expires.",
 		Example: "  cssc watch\n  cssc watch --json | jq .master",
-		Args:    cli.Arguments(0),
 		RunE: a.OnAgent(0, func(ctx context.Context, agent *cli.Agent, _ []string) error {
 			feed, stop := startOverviewFeed(ctx, a)
 			defer stop()

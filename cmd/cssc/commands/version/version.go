@@ -23,7 +23,6 @@ func versionCommand(a *cli.App) *cobra.Command {
 		Use:     "version",
 		Short:   "Print the version of cssc and of the agent",
 		Example: "  cssc version",
-		Args:    cli.Arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
 			defer cancel()

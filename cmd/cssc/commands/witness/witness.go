@@ -46,7 +46,6 @@ func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
 			"node has. ADDRESS is where cssc-witness listens, by default on port 7948. If the witness exists, the " +
 			"address replaces its own.",
 		Example: "  cssc witness add w=192.0.2.9\n  cssc witness add nas=nas.example.org:8000",
-		Args:    cli.Arguments(1, "NAME=ADDRESS"),
 
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -75,7 +74,6 @@ func witnessRemoveCommand(a *cli.App) *cobra.Command {
 		Short:   "Remove the witness and its vote",
 		Long:    "Remove the [[witness]] from the agreed cssc.toml, and apply it as cssc apply does. The witness need not answer.",
 		Example: "  cssc witness remove",
-		Args:    cli.Arguments(0, "NAME"),
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(_ *levels.Status, node levels.NodeView) bool { return node.Witness })),
 	}
@@ -92,7 +90,6 @@ func witnessTokenCommand(a *cli.App) *cobra.Command {
 		Long: "Print the command with which a new or reinstalled witness learns of this cluster. The token lets it " +
 			"vote, and nothing else. This needs root, and no agent.",
 		Example: "  cssc witness token",
-		Args:    cli.Arguments(0),
 
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(*cobra.Command, []string) error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,25 +17,28 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// TestEveryArgumentHasCompletion checks that each command with arguments and each flag with a value has a
-// completion function, which may return files or nothing.
+// TestEveryArgumentHasCompletion checks that each argument and each value of a flag has a completion function, unless it is listed here
+// as free text. For that the root offers nothing, and no files.
 func TestEveryArgumentHasCompletion(t *testing.T) {
 	t.Parallel()
+	freeArguments := []string{"cssc init", "cssc join", "cssc address add", "cssc node add", "cssc witness add", "cssc witness replace"}
+	freeValues := strings.Fields("bus check cookie current-for for grace label lag limit mac method obstacle port ready-fd reason since " +
+		"start-period state term timeout token voting-only")
 	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		_, arguments, _ := strings.Cut(cmd.Use, " ")
 		takes := strings.ContainsAny(arguments, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")
-		if takes && cmd.ValidArgsFunction == nil {
+		if takes && cmd.ValidArgsFunction == nil && !slices.Contains(freeArguments, cmd.CommandPath()) {
 			t.Errorf("%s takes %s and has no ValidArgsFunction", cmd.CommandPath(), arguments)
 		}
 		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
-			if flag.NoOptDefVal != "" || flag.Value.Type() == "bool" {
+			if flag.NoOptDefVal != "" || flag.Value.Type() == "bool" || slices.Contains(freeValues, flag.Name) {
 				return
 			}
 			_, known := cmd.GetFlagCompletionFunc(flag.Name)
 			_, file := flag.Annotations[cobra.BashCompFilenameExt]
 			_, directory := flag.Annotations[cobra.BashCompSubdirsInDir]
 			if !known && !file && !directory {
-				t.Errorf("%s --%s: say how its value is completed, with completes, freely or MarkFlagFilename", cmd.CommandPath(), flag.Name)
+				t.Errorf("%s --%s: say how its value is completed, with cli.SetCompletion or MarkFlagFilename", cmd.CommandPath(), flag.Name)
 			}
 		})
 	})

@@ -63,13 +63,6 @@ func CompleteFirst(complete cobra.CompletionFunc) cobra.CompletionFunc {
 	}
 }
 
-// NoCompletion offers nothing for the values of these flags.
-func NoCompletion(cmd *cobra.Command, flags ...string) {
-	for _, flag := range flags {
-		SetCompletion(cmd, flag, cobra.NoFileCompletions)
-	}
-}
-
 // CompleteFiles leaves the completion to the shell, which offers files.
 func CompleteFiles(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return nil, cobra.ShellCompDirectiveDefault

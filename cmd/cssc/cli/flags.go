@@ -24,7 +24,6 @@ func AddDryRunFlag(cmd *cobra.Command, isDryRun *bool) {
 // AddLimitFlag adds --limit, and refuses a negative one.
 func AddLimitFlag(cmd *cobra.Command, limit *int, byDefault int, usage string) {
 	cmd.Flags().IntVarP(limit, "limit", "n", byDefault, usage)
-	NoCompletion(cmd, "limit")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if *limit < 0 {
 			return Misuse(cmd, fmt.Sprintf("--limit %d: must not be negative", *limit))
@@ -37,7 +36,6 @@ func AddLimitFlag(cmd *cobra.Command, limit *int, byDefault int, usage string) {
 // AddReasonFlag adds --reason.
 func AddReasonFlag(cmd *cobra.Command, reason *string) {
 	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the log")
-	NoCompletion(cmd, "reason")
 }
 
 // AcceptWitnessFlag makes --witness, the released name of --voting-only, a spelling of that flag which the help does not show.
@@ -54,7 +52,6 @@ func AcceptWitnessFlag(cmd *cobra.Command) {
 // AddTermFlag adds --term, and returns the function that reads it.
 func AddTermFlag(a *App, cmd *cobra.Command) func() (levels.Term, error) {
 	given := cmd.Flags().Uint64("term", 0, "the `TERM` in which the service was promoted (default $CSSC_TERM)")
-	NoCompletion(cmd, "term")
 
 	return func() (levels.Term, error) {
 		if cmd.Flags().Changed("term") {

@@ -35,7 +35,6 @@ func NewRoot(a *App, commands ...*cobra.Command) *cobra.Command {
 	root.PersistentFlags().StringVar(&a.Address, "bus", "", "connect to this D-Bus `ADDRESS` instead of the system bus")
 	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", 0, "give up after this time, such as 90s or 10m")
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
-	NoCompletion(root, "bus", "timeout")
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		cmd.SetContext(a.withNotices(cmd))

@@ -38,8 +38,6 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 			"Several addresses form a list with one unit, and a new address joins a list that has its settings.",
 		Example: "  cssc address add 192.0.2.100/24\n  cssc address add 192.0.2.101/24 --role vice --fallback\n" +
 			"  cssc address add 192.0.2.102/24 192.0.2.103/24",
-
-		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.Flags().StringVar(&role, "role", "", "the `ROLE` that has the address: master or vice (default master)")
 	cmd.Flags().StringVar(&link, "interface", "", "the `NAME` of the interface on every node (default: the one with its network)")
@@ -47,8 +45,6 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&fallback, "fallback", false, "give the address of the vice to the master while there is no vice")
 	cmd.Flags().StringVar(&label, "label", "", "the `LABEL` of an IPv4 address, like eth0:web")
 	cmd.Flags().StringVar(&mac, "mac", "", "a virtual `MAC` that moves with the address, like 00:00:5e:00:01:33")
-	cli.SetCompletion(cmd, "label", cobra.NoFileCompletions)
-	cli.SetCompletion(cmd, "mac", cobra.NoFileCompletions)
 	cli.SetCompletion(cmd, "role", cli.CompleteFixed(levels.RoleMaster.String(), levels.RoleVice.String()))
 	cli.SetCompletion(cmd, "level", cli.CompleteLevel(a, levels.Init, levels.Promote))
 	cli.SetCompletion(cmd, "interface", cli.CompleteListed(func() []string {

@@ -83,7 +83,6 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 	cli.SetCompletion(cmd, "reconnect", cli.CompleteLevel(a, levels.Init, levels.Promote))
 	cli.SetCompletion(cmd, "component", completeComponent(a))
 	cli.SetCompletion(cmd, "on-failure", cli.CompleteFixed("hold", "abort", "continue", "fence", "retry"))
-	cli.NoCompletion(cmd, "cookie", "limit", "grace", "ready-fd")
 
 	return cmd
 }

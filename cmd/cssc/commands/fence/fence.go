@@ -80,7 +80,6 @@ func fenceTestCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVar(&request.Method, "method", 0, "test only the method with this `NUMBER`")
-	cli.NoCompletion(cmd, "method")
 	cli.AddYesFlag(cmd, &yes)
 
 	return cmd

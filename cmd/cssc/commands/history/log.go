@@ -47,7 +47,6 @@ func logCommand(a *cli.App) *cobra.Command {
 	}
 	cli.AddLimitFlag(cmd, &limit, 40, "show the newest `COUNT` entries; 0 = all")
 	cmd.Flags().StringVar(&since, "since", "", "show all entries since this `TIME`, such as 12h, 7d, yesterday or '2026-03-01 22:00'")
-	cli.NoCompletion(cmd, "since")
 
 	return cmd
 }

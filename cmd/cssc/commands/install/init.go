@@ -34,8 +34,7 @@ func (a installer) initCommand() *cobra.Command {
 			"  cssc init web n1=192.0.2.1 n2=192.0.2.2 --two-node available\n" +
 			"  cssc init db n1=192.0.2.1 n2=192.0.2.2   # and then: cssc witness add\n" +
 			"  cssc init db n1=192.0.2.1,198.51.100.1 n2=192.0.2.2,198.51.100.2",
-		Args:              cobra.ArbitraryArgs, // ParseNewCluster has better messages
-		ValidArgsFunction: cobra.NoFileCompletions,
+		Args: cobra.ArbitraryArgs, // ParseNewCluster has better messages
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted, err := setup.ParseNewCluster(args, votingOnly, port)
 			if err == nil && cmd.Flags().Changed("two-node") {
@@ -59,7 +58,6 @@ func (a installer) initCommand() *cobra.Command {
 	cli.AcceptWitnessFlag(cmd)
 	cmd.Flags().Uint16Var(&port, "port", config.DefaultPort, "the `PORT` for cluster traffic, TCP and UDP")
 	cmd.Flags().StringVar(&twoNode, "two-node", "", "`MODE` of two nodes: hold (default), or available to fail over without data")
-	cli.NoCompletion(cmd, "voting-only", "port")
 	modes := []string{config.TwoNodeAvailable, config.TwoNodeHold}
 	cli.SetCompletion(cmd, "two-node", cobra.FixedCompletions(modes, cobra.ShellCompDirectiveNoFileComp))
 

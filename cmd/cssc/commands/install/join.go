@@ -44,8 +44,6 @@ func (a installer) joinCommand() *cobra.Command {
 
 			return cli.Arguments(cmd, args)
 		},
-
-		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			set := cmd.Flags()
 			flags.hasKeyring, flags.hasToken = set.Changed("keyring"), set.Changed("token") || set.Changed("token-file")
@@ -64,7 +62,6 @@ func (a installer) joinCommand() *cobra.Command {
 	set.StringVar(&flags.tokenFile, "token-file", "", "read the token from this `FILE`")
 	set.StringVar(&flags.keyring, "keyring", dbusapi.DefaultKeyring,
 		"the `FILE` with the cluster's keys; empty for a cluster without encryption")
-	cli.NoCompletion(cmd, "token")
 	cli.SetCompletion(cmd, "token-file", cli.CompleteFiles)
 	cli.SetCompletion(cmd, "keyring", cli.CompleteFiles)
 

@@ -147,7 +147,6 @@ func inSyncReportCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&report.Obstacle, "obstacle", "", "refuse a switchover to this node with this `TEXT`")
 	cmd.Flags().DurationVar(&standby.CurrentFor, "current-for", 0, "the copy may serve readers for this `TIME`, at most 30s")
 	cmd.Flags().BoolVar(&standby.IsExcluded, "excluded", false, "the copy is never to join the set")
-	cli.NoCompletion(cmd, "lag", "state", "obstacle", "current-for")
 
 	return cmd
 }

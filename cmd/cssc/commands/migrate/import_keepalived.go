@@ -18,7 +18,7 @@ func importKeepalivedCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc import keepalived\n  cssc import keepalived n1=first.conf n2=second.conf",
 		Args:    cobra.ArbitraryArgs,
 
-		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
+		ValidArgsFunction: cli.CompleteFiles,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			result, err := translate(cmd.Context(), a, func(base importer.Base) (importer.Result, error) {
 				return keepalived.Translate(base, lists.Map(args, keepalived.ParseSource)...)

@@ -97,7 +97,6 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 	cmd.Flags().BoolVar(&flags.acceptsLosses, "accept-losses", false, "proceed even if a part of the old configuration is lost")
 	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if a check fails, an address is in use, or --back is refused")
 	cli.AddDryRunFlag(cmd, &flags.isDryRun)
-	cli.NoCompletion(cmd, "check")
 	cli.AddReasonFlag(cmd, &flags.reason)
 	cli.AddYesFlag(cmd, &flags.yes)
 

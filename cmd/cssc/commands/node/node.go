@@ -31,8 +31,6 @@ func nodeAddCommand(a *cli.App) *cobra.Command {
 			"address and --voting-only replace its settings. Addresses on further networks follow after commas. " +
 			"For a tiebreaker without the cluster's key, use cssc witness add.",
 		Example: "  cssc node add n4=192.0.2.4\n  cssc node add n4=192.0.2.4,198.51.100.4",
-
-		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.Flags().BoolVar(&isVotingOnly, "voting-only", false, "let the node vote, but never take a role")
 	cli.AcceptWitnessFlag(cmd)

@@ -39,7 +39,6 @@ func pauseCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.Flags().DurationVar(&request.Length, "for", time.Hour, "end the pause after this `TIME`, such as 30m or 4h; at most 24h")
 	cmd.Flags().StringVar(&request.Reason, "reason", "", "show these `WORDS` as the reason in the status and the journal")
-	cli.NoCompletion(cmd, "for", "reason")
 
 	return cmd
 }

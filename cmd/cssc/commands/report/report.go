@@ -76,7 +76,6 @@ func (a reporter) reportCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&options.all, "all", false, "also collect status, explanation and history of the other nodes")
 	cmd.Flags().DurationVar(&options.since, "since", 24*time.Hour, "collect the journal of the last `TIME`; 0 collects all of it")
 	cmd.Flags().StringSliceVar(&options.units, "unit", nil, "also collect the journal of this `UNIT`; can be repeated")
-	cli.NoCompletion(cmd, "since")
 	cli.SetCompletion(cmd, "unit", cli.CompleteListed(a.Units.Attachable))
 
 	return cmd

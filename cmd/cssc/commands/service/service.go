@@ -48,8 +48,6 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start (default 10s)")
 	cli.SetCompletion(cmd, "role", cli.CompleteFixed(config.ServiceRoles()...))
 	cli.SetCompletion(cmd, "level", cli.CompleteLevel(a, levels.Init, levels.Promote))
-	cli.NoCompletion(cmd, "check")
-	cli.NoCompletion(cmd, "start-period")
 
 	return configure.EditCommand(a, "the check fails, or ", cmd, func(args []string) (edit.Edit, error) {
 		wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}

@@ -46,8 +46,6 @@ func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
 			"node has. ADDRESS is where cssc-witness listens, by default on port 7948. If the witness exists, the " +
 			"address replaces its own.",
 		Example: "  cssc witness add w=192.0.2.9\n  cssc witness add nas=nas.example.org:8000",
-
-		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	if replaces {
 		cmd.Use, cmd.Short = "replace NAME=ADDRESS", "Use another witness, or give the same one a new key"
@@ -90,8 +88,6 @@ func witnessTokenCommand(a *cli.App) *cobra.Command {
 		Long: "Print the command with which a new or reinstalled witness learns of this cluster. The token lets it " +
 			"vote, and nothing else. This needs root, and no agent.",
 		Example: "  cssc witness token",
-
-		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(*cobra.Command, []string) error {
 			invited, err := inviteWitness("", "")
 			if err != nil {

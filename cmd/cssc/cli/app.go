@@ -110,6 +110,28 @@ func (a *App) OnAgent(limit time.Duration, work func(ctx context.Context, agent 
 	}
 }
 
+// WithStatus is WithAgent for work that begins with the status of this node.
+func (a *App) WithStatus(ctx context.Context, limit time.Duration, work func(context.Context, *Agent, *levels.Status) error) error {
+	return a.WithAgent(ctx, limit, func(ctx context.Context, agent *Agent) error {
+		status, err := agent.Status(ctx)
+		if err != nil {
+			return err
+		}
+
+		return work(ctx, agent, status)
+	})
+}
+
+// OnStatus is OnAgent for WithStatus.
+func (a *App) OnStatus(limit time.Duration, work func(ctx context.Context, agent *Agent, status *levels.Status, args []string) error,
+) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		return a.WithStatus(cmd.Context(), limit, func(ctx context.Context, agent *Agent, status *levels.Status) error {
+			return work(ctx, agent, status, args)
+		})
+	}
+}
+
 // Ask is WithAgent for work that returns a value.
 func Ask[T any](ctx context.Context, a *App, limit time.Duration, work func(context.Context, *Agent) (T, error)) (T, error) {
 	var result T

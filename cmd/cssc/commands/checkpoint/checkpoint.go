@@ -118,12 +118,8 @@ func checkpointDeleteCommand(a *cli.App) *cobra.Command {
 		Short:   "Delete the checkpoint of a service",
 		Long:    "Delete the checkpoint of a service. Run it on the master.",
 		Example: "  cssc checkpoint delete scheduler",
-		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
-			status, err := agent.Status(ctx)
-			if err == nil {
-				_, err = agent.SetCheckpoint(ctx, args[0], status.Term, nil)
-			}
-			if err != nil {
+		RunE: a.OnStatus(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, args []string) error {
+			if _, err := agent.SetCheckpoint(ctx, args[0], status.Term, nil); err != nil {
 				return err
 			}
 

@@ -37,15 +37,9 @@ func failoverCommand(a *cli.App) *cobra.Command {
 					"to move the master role while the master runs: cssc switchover",
 					"only for a node that is off and stays off: "+cmd.UseLine())
 			}
+			request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss, Force: force}
 
-			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss, Force: force}
-
-				status, err := agent.Status(ctx)
-				if err != nil {
-					return err
-				}
-
+			return a.WithStatus(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
 				return statement{a, agent, status, request, yes}.failover(ctx)
 			})
 		},

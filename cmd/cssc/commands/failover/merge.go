@@ -36,8 +36,8 @@ func mergeCommand(a *cli.App) *cobra.Command {
 			"own master. This command keeps the cluster of this node, whose services continue. Every other node stops " +
 			"its services, forgets its cluster, and joins this one. \"cssc status\" names the node on which to run it.",
 		Example: "  cssc merge --dry-run\n  cssc merge",
-		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
-			return merge(ctx, a, agent, flags)
+		RunE: a.OnStatus(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, _ []string) error {
+			return merge(ctx, a, agent, status, flags)
 		}),
 	}
 	cli.AddDryRunFlag(cmd, &flags.DryRun)
@@ -47,11 +47,7 @@ func mergeCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func merge(ctx context.Context, a *cli.App, agent *cli.Agent, flags cli.OperationFlags) error {
-	status, err := agent.Status(ctx)
-	if err != nil {
-		return err
-	}
+func merge(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, flags cli.OperationFlags) error {
 	document, err := planMerge(status, flags.Force)
 	if err != nil {
 		return err

@@ -18,11 +18,7 @@ func fenceHistoryCommand(a *cli.App) *cobra.Command {
 		Use:     "history",
 		Short:   "Show the attempts of all nodes to switch a node, with each run of an agent",
 		Example: "  cssc fence history --limit 5",
-		RunE: a.OnAgent(cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
-			status, err := agent.Status(ctx)
-			if err != nil {
-				return err
-			}
+		RunE: a.OnStatus(cli.HistoryTimeout, func(ctx context.Context, _ *cli.Agent, status *levels.Status, _ []string) error {
 			attempts, missing := render.ReadFenceAttempts(ctx, a, status, limit)
 			if err := ctx.Err(); err != nil {
 				return err

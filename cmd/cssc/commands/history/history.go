@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 func historyCommand(a *cli.App) *cobra.Command {
@@ -34,10 +35,9 @@ func historyCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if all && len(args) > 0 {
-				return cli.Usagef("history --all: takes neither NODE nor RUN")
-			}
 			switch {
+			case all && len(args) > 0:
+				return cli.Usagef("history --all: takes neither NODE nor RUN")
 			case all:
 				return listAll(cmd.Context(), a, limit)
 			case choice.given:
@@ -69,11 +69,7 @@ func listHistory(ctx context.Context, a *cli.App, node string, limit int) error 
 }
 
 func listAll(ctx context.Context, a *cli.App, limit int) error {
-	return a.WithAgent(ctx, cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent) error {
-		status, err := agent.Status(ctx)
-		if err != nil {
-			return err
-		}
+	return a.WithStatus(ctx, cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
 		found := readHistories(ctx, a, status, limit)
 		attempts, silent := render.ReadFenceAttempts(ctx, a, status, limit)
 		if err := ctx.Err(); err != nil {

@@ -81,11 +81,8 @@ func (a installer) runJoin(ctx context.Context, address string, flags joinFlags)
 		return a.enroll(ctx, address, flags)
 	}
 	hasAgent := false
-	err := a.WithAgent(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-		status, err := agent.Status(ctx)
-		if hasAgent = err == nil; !hasAgent {
-			return err
-		}
+	err := a.WithStatus(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
+		hasAgent = true
 
 		return a.join(ctx, agent, status, levels.JoinRequest{Address: address, Keyring: flags.keyring}, flags.OperationFlags)
 	})

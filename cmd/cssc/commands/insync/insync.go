@@ -95,7 +95,7 @@ func inSyncChangeCommand(a *cli.App, verb levels.InSyncVerb, cmd *cobra.Command)
 		if err != nil {
 			return err
 		}
-		nodes := lists.Map(args[1:], func(name string) levels.NodeID { return levels.NodeID(name) })
+		nodes := lists.Convert[levels.NodeID](args[1:])
 		members, err := cli.Ask(cmd.Context(), a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) ([]levels.NodeID, error) {
 			if verb == levels.InSyncAdd {
 				return agent.AddInSync(ctx, args[0], term, nodes...)
@@ -124,13 +124,9 @@ func inSyncReportCommand(a *cli.App) *cobra.Command {
 		Example:           "  cssc insync report db --lag 4096 --state streaming\n  cssc insync report db --obstacle 'replay is paused'",
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.WithAgent(cmd.Context(), cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) error {
-				status, err := agent.Status(ctx)
-				if err != nil {
-					return err
-				}
+			return a.WithStatus(cmd.Context(), cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
 				report.Node = status.Node
-				err = agent.ReportReplicas(ctx, args[0], report)
+				err := agent.ReportReplicas(ctx, args[0], report)
 				if err == nil && (cmd.Flags().Changed("current-for") || standby.IsExcluded) {
 					err = agent.ReportStandby(ctx, args[0], standby)
 				}
@@ -160,8 +156,8 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 			"Any node can then be promoted, whether or not it has the data of that service.",
 		Example:           "  cssc insync delete db",
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
-		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
-			return deleteInSync(ctx, a, agent, args[0], yes)
+		RunE: a.OnStatus(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, args []string) error {
+			return deleteInSync(ctx, a, agent, status, args[0], yes)
 		}),
 	}
 	cli.AddYesFlag(cmd, &yes)
@@ -169,11 +165,7 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func deleteInSync(ctx context.Context, a *cli.App, agent *cli.Agent, component string, yes bool) error {
-	status, err := agent.Status(ctx)
-	if err != nil {
-		return err
-	}
+func deleteInSync(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, component string, yes bool) error {
 	if status.Master != status.Node {
 		return cli.Fail(cli.Refused, errors.New("delete the in-sync set: this node is not the master"), "to find the master: cssc status")
 	}
@@ -182,10 +174,10 @@ func deleteInSync(ctx context.Context, a *cli.App, agent *cli.Agent, component s
 			"stop the service on all nodes; its last report expires after 30 s: cssc insync list")
 	}
 	plan := []string{"any node can be promoted, even if it lacks the data of " + component, "if the service still runs, stop it first"}
-	if err = a.ConfirmPlan(ctx, yes, "delete the in-sync set of "+component, plan); err != nil {
+	if err := a.ConfirmPlan(ctx, yes, "delete the in-sync set of "+component, plan); err != nil {
 		return err
 	}
-	if err = agent.DeleteInSync(ctx, component, status.Term); err != nil {
+	if err := agent.DeleteInSync(ctx, component, status.Term); err != nil {
 		return err
 	}
 

@@ -28,8 +28,8 @@ func resumeCommand(a *cli.App) *cobra.Command {
 		Long: "End the pause. The cluster then acts on the faults that it has only reported, as on_member_failure says. " +
 			"If there are any, this command lists them and asks first.",
 		Example: "  cssc resume",
-		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
-			return resume(ctx, a, agent, yes)
+		RunE: a.OnStatus(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, _ []string) error {
+			return resume(ctx, a, agent, status, yes)
 		}),
 	}
 	cli.AddYesFlag(cmd, &yes)
@@ -37,12 +37,8 @@ func resumeCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func resume(ctx context.Context, a *cli.App, agent *cli.Agent, yes bool) error {
-	status, err := agent.Status(ctx)
-	if err != nil {
-		return err
-	}
-	document := ResumeDocument{Action: "resume", Warnings: []string{}}
+func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, yes bool) (err error) {
+	document := ResumeDocument{Action: "resume"}
 	if status.Pause != nil {
 		document.Warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, a, status)), status.Compat)
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -72,18 +71,13 @@ type OperationFlags struct {
 	Reason                     string
 }
 
-// Add defines the flags. A dangerous operation also gets --yes and --force.
-func (o *OperationFlags) Add(cmd *cobra.Command, dangerous bool) {
-	flags := cmd.Flags()
+// Add defines the flags. forced continues "proceed even if"; an operation without it asks nothing, and has neither --force nor --yes.
+func (o *OperationFlags) Add(cmd *cobra.Command, forced string) {
 	AddDryRunFlag(cmd, &o.DryRun)
-	flags.BoolVar(&o.NoWait, "no-wait", false, "do not wait for the operation to finish")
+	cmd.Flags().BoolVar(&o.NoWait, "no-wait", false, "do not wait for the operation to finish")
 	AddReasonFlag(cmd, &o.Reason)
-	if dangerous {
+	if o.Yes = forced == ""; !o.Yes {
 		AddYesFlag(cmd, &o.Yes)
-		help := "proceed even if no other node can take over"
-		if strings.Contains(cmd.Use, "--all") {
-			help += ";\nwith --all, skip nodes that fail"
-		}
-		flags.BoolVar(&o.Force, "force", false, help)
+		cmd.Flags().BoolVar(&o.Force, "force", false, "proceed even if "+forced)
 	}
 }

@@ -64,12 +64,6 @@ func AddBaseFlag(a *cli.App, cmd *cobra.Command, base **uint64) {
 	}
 }
 
-// AddForceCheckFlag adds --force for a whole text.
-func AddForceCheckFlag(cmd *cobra.Command, force *bool) {
-	cmd.Flags().BoolVar(force, "force", false,
-		"proceed even if a new or changed check fails, a new address is in use, or a removal leaves the master without a successor")
-}
-
 // ReadFile reads a file, or standard input for "-".
 func ReadFile(in io.Reader, path string) ([]byte, error) {
 	if path != "-" {

@@ -29,10 +29,8 @@ type EditFlags struct {
 
 // AddEditFlags adds the flags. forced begins the list of what --force overrides.
 func AddEditFlags(a *cli.App, cmd *cobra.Command, flags *EditFlags, forced string) {
-	flags.Add(cmd, false)
+	flags.Add(cmd, forced+"a node's cssc.toml was edited by hand")
 	AddBaseFlag(a, cmd, &flags.base)
-	cli.AddYesFlag(cmd, &flags.Yes)
-	cmd.Flags().BoolVar(&flags.Force, "force", false, "proceed even if "+forced+"a node's cssc.toml was edited by hand")
 }
 
 // EditCommand completes a command that only makes an edit of its arguments. forced is as for AddEditFlags.

@@ -9,6 +9,9 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 )
 
+// forcedChecks is what --force overrides for a whole text.
+const forcedChecks = "a new or changed check fails, a new address is in use, or a removal leaves the master without a successor"
+
 func applyCommand(a *cli.App) *cobra.Command {
 	var (
 		flags cli.OperationFlags
@@ -39,9 +42,7 @@ func applyCommand(a *cli.App) *cobra.Command {
 			})
 		},
 	}
-	flags.Add(cmd, false)
-	cli.AddYesFlag(cmd, &flags.Yes)
-	configure.AddForceCheckFlag(cmd, &flags.Force)
+	flags.Add(cmd, forcedChecks)
 	configure.AddBaseFlag(a, cmd, &base)
 
 	return cmd

@@ -84,9 +84,7 @@ func configRollbackCommand(a *cli.App) *cobra.Command {
 				})
 		},
 	}
-	flags.Add(cmd, false)
-	cli.AddYesFlag(cmd, &flags.Yes)
-	configure.AddForceCheckFlag(cmd, &flags.Force)
+	flags.Add(cmd, forcedChecks)
 
 	return cmd
 }

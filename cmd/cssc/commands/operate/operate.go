@@ -10,6 +10,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// noSuccessor is what --force overrides.
+const noSuccessor = "no other node can take over"
+
 // operate requests an operation and tracks it. On a terminal it first shows the plan and asks for
 // confirmation.
 func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted dbusapi.OperationRequest) error {

@@ -34,11 +34,9 @@ func rebootCommand(a *cli.App) *cobra.Command {
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationRollingReboot, Mode: mode})
 		},
 	}
-	flags.Add(cmd, false)
+	flags.Add(cmd, "no other node can run the master's services")
 	cmd.Flags().BoolVar(&rolling, "rolling", false, "reboot every node, one at a time")
 	cmd.Flags().BoolVar(&soft, "soft-reboot", false, "restart userspace without rebooting the kernel; needs systemd 254 on every node")
-	cli.AddYesFlag(cmd, &flags.Yes)
-	cmd.Flags().BoolVar(&flags.Force, "force", false, "proceed even if no other node can run the master's services")
 
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func startCommand(a *cli.App) *cobra.Command {
-	flags := cli.OperationFlags{Yes: true}
+	var flags cli.OperationFlags
 	cmd := &cobra.Command{
 		Use:     "start",
 		Short:   "Bring this node back into the cluster after cssc shutdown --noboot",
@@ -28,7 +28,7 @@ func startCommand(a *cli.App) *cobra.Command {
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationStart})
 		},
 	}
-	flags.Add(cmd, false)
+	flags.Add(cmd, "")
 
 	return cmd
 }

@@ -9,12 +9,10 @@ import (
 )
 
 func unlockCommand(a *cli.App) *cobra.Command {
-	cmd, flags := roleCommand(a, "unlock", "Allow a node to hold a role again", levels.OperationQualify)
+	cmd := roleCommand(a, "unlock", "Allow a node to hold a role again", levels.OperationQualify, "")
 	cmd.ValidArgsFunction = cli.CompleteFirst(cli.CompleteNodes(a, func(_ *levels.Status, node levels.NodeView) bool {
 		return node.Eligible && !node.Qualified || diagnose.InBackoff(node) // an unlock also ends the back-off after a failed promote
 	}))
-	flags.Yes = true
-	flags.Add(cmd, false)
 
 	return cmd
 }

@@ -30,6 +30,13 @@ func (a *App) labeled(label, text string) string {
 // Printf writes to standard output. The caller must make the arguments printable.
 func (a *App) Printf(format string, args ...any) { _, _ = fmt.Fprintf(a.Out, format, args...) }
 
+// Say prints a line about the progress of a command. With --json it prints nothing.
+func (a *App) Say(format string, args ...any) {
+	if !a.AsJSON {
+		a.Printf("%s\n", Printable(fmt.Sprintf(format, args...)))
+	}
+}
+
 // PrintErrorf writes to standard error.
 func (a *App) PrintErrorf(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format, args...) }
 

@@ -65,13 +65,8 @@ type InitResult struct {
 }
 
 // Init founds the cluster, or completes an earlier attempt.
-func (su *Setup) Init(ctx context.Context, wanted NewCluster, dryRun bool) (InitResult, error) {
-	result, err := su.found(ctx, wanted, dryRun)
-
-	return result, interruptible(ctx, "init", err)
-}
-
-func (su *Setup) found(ctx context.Context, wanted NewCluster, dryRun bool) (InitResult, error) {
+func (su *Setup) Init(ctx context.Context, wanted NewCluster, dryRun bool) (_ InitResult, err error) {
+	defer func() { err = interruptible(ctx, "init", err) }()
 	before, unlock, err := su.inspectMachine(ctx, "init")
 	if err != nil {
 		return InitResult{}, err

@@ -48,8 +48,6 @@ type JoinDocument struct {
 // JoinOptions say how a machine joins.
 type JoinOptions struct {
 	DryRun, Yes, Force bool
-	// AsksFirst means that the operator can confirm a plan, and wants to.
-	AsksFirst bool
 	// Keyring is the file with the keys, or empty for a cluster without encryption. It is not used with HasToken.
 	Keyring string
 	// HasToken means that the keys come from ReadToken. With MayAskForToken they do if the keyring is missing or wrong.
@@ -122,10 +120,10 @@ func (e *enrollment) run(ctx context.Context, address string) (document JoinDocu
 	}
 	document.Generation = status.Generation
 	if text := e.roleServices(); text != "" {
-		e.Operator.Tell(text)
+		e.App.Say("%s", text)
 	}
 	for _, missing := range nodecheck.MissingAddresses(ctx, e.config) {
-		e.Operator.Warn(fmt.Sprintf("this machine does not have its address %s, so it is not on that network; details: cssc doctor", missing))
+		e.App.PrintWarning(fmt.Sprintf("this machine does not have its address %s, so it is not on that network; details: cssc doctor", missing))
 	}
 
 	return document, nil
@@ -295,8 +293,8 @@ func (e *enrollment) confirm(ctx context.Context, address string, plan []string)
 	switch {
 	case stopped == "" && !e.leavesCluster():
 		return nil
-	case e.flags.AsksFirst:
-		return e.Operator.Confirm(ctx, "join "+address, plan)
+	case e.App.AsksFirst(e.flags.Yes):
+		return e.App.ConfirmPlan(ctx, false, "join "+address, plan)
 	case e.flags.Yes || e.flags.Force:
 		return nil
 	default:

@@ -69,7 +69,7 @@ func (e *enrollment) changeCluster(ctx context.Context) error {
 func (e *enrollment) stopAgent(ctx context.Context) error {
 	if e.mustShutDown() {
 		if stopped := e.stoppedServices(); stopped != "" {
-			e.Operator.Tell("stopping " + stopped)
+			e.App.Say("stopping %s", stopped)
 		}
 		status, err := e.startAgent(ctx, units.AgentServiceState{IsEnabled: true, IsActive: e.before.service.IsActive})
 		if err == nil && status.State != levels.StateDown {

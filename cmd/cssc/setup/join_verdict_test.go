@@ -15,7 +15,6 @@ import (
 // joiningNode is an agent with a fixed status, and records what the operator is told.
 type joiningNode struct {
 	Agent
-	Operator
 
 	status levels.Status
 	told   []string
@@ -47,7 +46,7 @@ func TestJoinEndsWithItsVerdict(t *testing.T) {
 			}}
 			c.change(&node.status)
 			begin, code, hints := time.Now(), cli.OK, []string(nil)
-			_, err := (&Setup{Agent: node, Operator: node}).AwaitVerdict(cli.WithNotices(t.Context(), node.tell))
+			_, err := (&Setup{Agent: node}).AwaitVerdict(cli.WithNotices(t.Context(), node.tell))
 			if err != nil {
 				code, hints = cli.Classify(err)
 			}

@@ -28,11 +28,7 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-const (
-	agentJournalHint = "details: journalctl -b -u cssc-agent"
-	enableStep       = "enable cssc-agent.service"
-	startStep        = "start cssc-agent.service"
-)
+const agentJournalHint = "details: journalctl -b -u cssc-agent"
 
 // AgentService is the unit of the agent, see [units.AgentService].
 type AgentService interface {
@@ -248,10 +244,10 @@ func (su *Setup) stopService(ctx context.Context) error {
 // serviceSteps describes what startAgent does.
 func serviceSteps(state units.AgentServiceState) (steps []string) {
 	if !state.IsEnabled {
-		steps = append(steps, enableStep)
+		steps = append(steps, "enable cssc-agent.service")
 	}
 	if !state.IsActive {
-		steps = append(steps, startStep)
+		steps = append(steps, "start cssc-agent.service")
 	}
 
 	return steps

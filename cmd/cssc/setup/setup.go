@@ -1,5 +1,5 @@
 // Package setup founds a cluster on this machine or joins one, for cssc init, join and token. It works before an agent runs: it
-// writes the key, the configuration and the vote, and starts the agent. The command supplies the bus and the terminal.
+// writes the key, the configuration and the vote, and starts the agent. The command supplies the bus.
 package setup
 
 import (
@@ -27,20 +27,11 @@ type Agent interface {
 	Shutdown(ctx context.Context, reason string, force bool) error
 }
 
-// Operator is the person who runs the command.
-type Operator interface {
-	// Tell and Warn show one line.
-	Tell(text string)
-	Warn(text string)
-	// Confirm returns an error unless the operator accepts the plan.
-	Confirm(ctx context.Context, what string, plan []string) error
-}
-
 // Setup performs cssc init and cssc join.
 type Setup struct {
-	Machine  Machine
-	Agent    Agent
-	Operator Operator
+	App     *cli.App
+	Machine Machine
+	Agent   Agent
 }
 
 // interruptible replaces the error of a command that a signal has ended. No agent continues its work.

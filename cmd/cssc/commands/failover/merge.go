@@ -116,7 +116,7 @@ func planMerge(status *levels.Status, isForced bool) (MergeDocument, error) {
 // checkMerge waits for a master, and checks that every node would move.
 func checkMerge(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, nodes []levels.NodeID) error {
 	if status.Master == "" && diagnose.FindNode(status.Nodes, status.Node).Eligible {
-		(&cli.Progress{App: a}).PrintLines("waiting for a master of this cluster")
+		a.Say("waiting for a master of this cluster")
 		waiting, cancel := context.WithTimeout(ctx, mergeTimeout)
 		defer cancel()
 		hasMaster := func(latest *levels.Status) bool { return latest.Master != "" }

@@ -97,7 +97,7 @@ func (a installer) enroll(ctx context.Context, address string, flags joinFlags) 
 	ctx, cancel := a.Limited(ctx, cli.OperationTimeout)
 	defer cancel()
 	document, err := a.newSetup().Join(ctx, address, setup.JoinOptions{
-		DryRun: flags.DryRun, Yes: flags.Yes, Force: flags.Force, AsksFirst: a.AsksFirst(flags.Yes),
+		DryRun: flags.DryRun, Yes: flags.Yes, Force: flags.Force,
 		Keyring: flags.keyring, HasToken: flags.hasToken, MayAskForToken: a.mayAskForToken(flags),
 		ReadToken: func(ctx context.Context) (token.Token, error) { return a.readToken(ctx, flags) },
 	})

@@ -78,17 +78,10 @@ func (m *move) noteFailure(step migration.Step, err error) {
 		m.stuck = err
 	case m.command.IsBack && !wasBack:
 		m.failure = cli.Fail(cli.Failed, err)
-		m.say("the move has failed; returning to %s", m.Tool)
+		m.Say("the move has failed; returning to %s", m.Tool)
 	default:
 		m.stuck = err
 		m.PrintWarning(err.Error())
-	}
-}
-
-// say prints a line of progress.
-func (m *move) say(format string, args ...any) {
-	if !m.AsJSON {
-		m.Printf("%s\n", cli.Printable(fmt.Sprintf(format, args...)))
 	}
 }
 
@@ -104,11 +97,11 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 	case migration.Drain:
 		err = m.drain(ctx)
 	case migration.Release:
-		m.say("letting %s stop its resources on %s", m.Tool, step.Node)
+		m.Say("letting %s stop its resources on %s", m.Tool, step.Node)
 		err = m.request(ctx, step.Node, step.Action)
 	case migration.Apply:
 		if err = checkKept(m.command.Plan, m.before, m.Reports, m.command.Plan.Nodes...); err == nil {
-			m.say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
+			m.Say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
 			err = m.applyText(ctx, m.text, &m.agreed.Generation)
 		}
 	case migration.Verify:
@@ -118,7 +111,7 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 	case migration.Revert:
 		err = m.revert(ctx)
 	case migration.Retire:
-		m.say("stopping %s on %s", m.Tool, step.Node)
+		m.Say("stopping %s on %s", m.Tool, step.Node)
 		err = m.request(ctx, step.Node, step.Action)
 	default:
 		err = m.request(ctx, step.Node, step.Action)
@@ -185,7 +178,7 @@ func (m *move) switchToHolder(ctx context.Context) {
 	if m.Cluster.Master == holder {
 		return
 	}
-	m.say("making %s the master", holder)
+	m.Say("making %s the master", holder)
 	if err := m.WithAgent(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
 		return follow.Step(ctx, m.Silent(), agent, dbusapi.OperationRequest{Kind: levels.OperationSwitchover, To: holder, Reason: m.reason()})
 	}); err != nil {

@@ -107,11 +107,6 @@ func YesNo(value bool) string {
 	return "no"
 }
 
-// Pad fills a text without colors up to width columns.
-func Pad(words string, width int) string {
-	return words + strings.Repeat(" ", max(0, width-len([]rune(words))))
-}
-
 // Quoted formats a value of a plain line: "-" if it is empty, in quotation marks if it is not a
 // single word.
 func Quoted(value string) string {

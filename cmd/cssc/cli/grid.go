@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
@@ -17,6 +18,13 @@ type Grid struct {
 
 // Add appends a row.
 func (g *Grid) Add(cells ...string) { g.Rows = append(g.Rows, cells) }
+
+// Drop removes a column.
+func (g *Grid) Drop(header string) {
+	at := slices.Index(g.Header, header)
+	without := func(row []string) []string { return slices.Delete(row, at, at+1) }
+	g.Header, g.Rows = without(g.Header), lists.Map(g.Rows, without)
+}
 
 // PrintList writes the document with --json, and otherwise the table: aligned on a terminal, and elsewhere
 // with tabs between the cells and "-" for an empty one.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -50,12 +51,7 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 // named returns the named entries, or all if there are no names. For an unknown name, the error lists the available ones.
 func (l Listing[T]) named(status *levels.Status, names []string) ([]T, error) {
 	entries := l.Entries(status)
-	var known []string
-	for _, entry := range entries {
-		if name := l.NameOf(entry); !slices.Contains(known, name) {
-			known = append(known, name)
-		}
-	}
+	known := lists.AppendNew(nil, lists.Map(entries, l.NameOf)...)
 	for _, name := range names {
 		switch err := fmt.Errorf("%s %q: not found", l.Noun, name); {
 		case !slices.Contains(known, name) && l.Hint != nil && l.Hint(status, name) != "":

@@ -237,12 +237,7 @@ func (r rollout) awaited() string {
 
 // summary returns the line of progress, which scripts may read.
 func (r rollout) summary() string {
-	var voters []levels.NodeID
-	for _, node := range r.status.Nodes {
-		if node.Vote && !node.Unlisted {
-			voters = append(voters, node.Node)
-		}
-	}
+	voters := diagnose.NodeNames(r.status.Nodes, func(node levels.NodeView) bool { return node.Vote && !node.Unlisted })
 
 	return fmt.Sprintf("configuration %d: active on %s%s; voters: %s", r.generation, cli.OrDash(cli.JoinNodes(r.in(levels.RolloutActive))),
 		cli.Optional("; pending on ", cli.JoinNodes(r.in(levels.RolloutPending))), cli.OrDash(cli.JoinNodes(voters)))

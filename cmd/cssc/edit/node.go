@@ -180,12 +180,7 @@ func RemoveNode(name levels.NodeID) Edit {
 		if witness, _ := WitnessOf(text); witness == name {
 			return cli.Fail(cli.Refused, errors.New("it is the witness, and no node"), "run: cssc witness remove")
 		}
-		var devices []int
-		for i, entry := range text.Entries("fence") {
-			if entry["node"] == string(name) {
-				devices = append(devices, i)
-			}
-		}
+		devices := findEntries(text, "fence", func(entry tomltext.Entry) bool { return entry["node"] == string(name) })
 
 		return cmp.Or(removeEntries(text, nodeArray, found), removeEntries(text, "fence", devices))
 	}

@@ -151,9 +151,7 @@ func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
 			return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %.20s: no such role", role),
 				"the roles are: "+strings.Join(config.ServiceRoles(), ", "))
 		}
-		if !slices.Contains(o.roles, role) {
-			o.roles = append(o.roles, role)
-		}
+		o.roles = lists.AppendNew(o.roles, role)
 	}
 	if len(o.roles) > 1 && slices.Contains(o.roles, config.RoleAll) {
 		return nil, cli.Usagef("--role %s: all includes the other roles", strings.Join(o.roles, ","))

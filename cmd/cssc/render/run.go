@@ -47,12 +47,7 @@ func OutcomeCell(a *cli.App, outcome levels.Outcome) string {
 func AwaitedByNode(status *levels.Status) string {
 	switch {
 	case status.Run != nil:
-		var running []levels.Participant
-		for _, participant := range status.Run.Participants {
-			if participant.Outcome == levels.OutcomeRunning {
-				running = append(running, participant)
-			}
-		}
+		running := lists.Filter(status.Run.Participants, func(p levels.Participant) bool { return p.Outcome == levels.OutcomeRunning })
 
 		return LevelText(status.Run) + " on " + string(status.Node) + cli.Optional(": ", ParticipantNames(running))
 	case status.State == levels.StateJoining && status.Master == "":
@@ -123,10 +118,9 @@ func LevelText(run *levels.RunView) string {
 func ParticipantLine(a *cli.App, participant levels.Participant) string {
 	p := a.Paint()
 	about := participantAbout(a, participant)
-	name := cli.Printable(participant.Name)
 
-	return strings.TrimRight(fmt.Sprintf("%s %s %s  %s",
-		OutcomeMark(p, participant.Outcome), cli.Pad(name, 24), p.Dim(cli.Pad(participant.Kind.String(), 8)), about), " ")
+	return strings.TrimRight(fmt.Sprintf("%s %-24s %s  %s",
+		OutcomeMark(p, participant.Outcome), cli.Printable(participant.Name), p.Dim(fmt.Sprintf("%-8s", participant.Kind)), about), " ")
 }
 
 func participantAbout(a *cli.App, participant levels.Participant) string {

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -98,10 +100,7 @@ func (m *model) upper() []string {
 // table formats the header and count rows, beginning with row first. The column widths depend on all rows, so that
 // scrolling does not change them.
 func (m *model) table(first, count int) []string {
-	cells := [][]string{nil}
-	for _, name := range m.current.Header {
-		cells[0] = append(cells[0], m.dim(name))
-	}
+	cells := [][]string{lists.Map(m.current.Header, m.dim)}
 	for _, row := range m.current.Rows {
 		cells = append(cells, row.Cells)
 	}

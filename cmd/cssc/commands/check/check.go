@@ -18,12 +18,12 @@ func checkCommand(a *cli.App) *cobra.Command {
 	list := render.OverviewList(a, "check", "List the checks, and their result on each node", func(overview diagnose.Overview) error {
 		g := &cli.Grid{Header: []string{"CHECK", "STATE", "NODE", "KIND", "TARGET", "OUTPUT"}}
 		for _, c := range overview.Checks {
-			g.Add(cli.Printable(c.Name), render.HealthCell(a, string(c.State)), cli.Printable(string(c.Node)), cli.Printable(c.Kind),
+			g.Add(cli.Printable(c.Name), render.HealthText(a.Paint(), c.State), cli.Printable(string(c.Node)), cli.Printable(c.Kind),
 				cli.Printable(c.Target),
 				cli.Printable(c.Output))
 		}
 
-		return a.PrintList(append([]diagnose.NodeCheck{}, overview.Checks...), g, "no checks; add one with: cssc service add UNIT --check URL")
+		return a.PrintList(overview.Checks, g, "no checks; add one with: cssc service add UNIT --check URL")
 	})
 
 	return cli.GroupCommand("check", "List the checks of the services and nodes", list)

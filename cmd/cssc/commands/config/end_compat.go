@@ -7,7 +7,6 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
-	"github.com/cssc-ha/cssc/levels"
 )
 
 const endCompatAction = "config end-compat"
@@ -35,8 +34,7 @@ func endCompat(ctx context.Context, a *cli.App, agent *cli.Agent, flags cli.Oper
 	if err != nil {
 		return cli.Prefixed(endCompatAction, err)
 	}
-	document := configure.Document{Action: endCompatAction, Plan: append([]string{}, plan...), Changed: len(plan) > 0}
-	document.Nodes = []levels.NodeRollout{}
+	document := configure.Document{Action: endCompatAction, Plan: plan, Changed: len(plan) > 0}
 	switch {
 	case !document.Changed:
 		return a.PrintResult(document, "nothing to change: no node has a compat file\n")

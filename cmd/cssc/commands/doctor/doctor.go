@@ -73,7 +73,7 @@ func showDiagnosis(a *cli.App, results []checks.Result, all bool) error {
 		if r.Verdict == checks.Pass && !all && !r.IsNote {
 			continue
 		}
-		a.Printf("%s", render.FindingText(p, verdictText(p, r.Verdict)+" "+p.Dim(cli.Pad(r.Check, 15)), r.Text, r.Do, a.Width()))
+		a.Printf("%s", render.FindingText(p, verdictText(p, r.Verdict)+" "+p.Dim(fmt.Sprintf("%-15s", r.Check)), r.Text, r.Do, a.Width()))
 	}
 	if all || document.Passed < len(results) || slices.ContainsFunc(results, func(r checks.Result) bool { return r.IsNote }) {
 		a.Printf("\n")

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
@@ -53,7 +54,8 @@ func facts(ctx context.Context, a *cli.App) checks.Facts {
 		facts.DryRunDenied = checks.FactOf(checkOperations(ctx, a))
 	}
 	members := facts.Agent.Value.Members
-	host, limits := readHost(ctx, members, ownAddress(facts.Config.Value))
+	self, _ := setup.OwnEntry(&facts.Config.Value) // a cluster of one has none
+	host, limits := readHost(ctx, members, self.Address)
 	if facts.Host = host; facts.Members.Why == "" {
 		facts.Members, facts.MembersUnread = limits, max(0, len(members)-cli.MaxMembers)
 	}
@@ -243,14 +245,3 @@ func compareClocks(one, two reading) checks.Fact[checks.Clock] {
 // midpoint returns the middle between request and response, the best estimate for the time of the
 // reading.
 func (r reading) midpoint() int64 { return r.sent + int64(r.took())/2 }
-
-// ownAddress returns the address of this node in the node table; empty in a cluster of one.
-func ownAddress(c config.Config) string {
-	for _, node := range c.Nodes {
-		if node.Name == c.Local.Node {
-			return node.Address
-		}
-	}
-
-	return ""
-}

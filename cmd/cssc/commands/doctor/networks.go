@@ -3,12 +3,10 @@ package doctor
 import (
 	"net"
 	"net/netip"
-	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
-	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // linkFacts describes the interfaces of a node with several networks. It omits a first address that is a host name.
@@ -36,15 +34,12 @@ func linkFacts(c *config.Config) ([]checks.Link, error) {
 func findLink(interfaces []net.Interface, ip netip.Addr) checks.Link {
 	for _, card := range interfaces {
 		addresses, _ := card.Addrs() // an interface without readable addresses is skipped
-		prefixes := lists.Map(addresses, func(address net.Addr) netip.Prefix {
-			prefix, _ := netip.ParsePrefix(address.String())
-
-			return prefix
-		})
-		if at := slices.IndexFunc(prefixes, func(p netip.Prefix) bool { return p.Addr() == ip }); at >= 0 {
-			return checks.Link{
-				Interface: card.Name, Subnet: prefixes[at].Masked().String(), MTU: card.MTU,
-				IsUp: card.Flags&net.FlagUp != 0, HasCarrier: card.Flags&net.FlagRunning != 0,
+		for _, address := range addresses {
+			if prefix, _ := netip.ParsePrefix(address.String()); prefix.Addr() == ip {
+				return checks.Link{
+					Interface: card.Name, Subnet: prefix.Masked().String(), MTU: card.MTU,
+					IsUp: card.Flags&net.FlagUp != 0, HasCarrier: card.Flags&net.FlagRunning != 0,
+				}
 			}
 		}
 	}

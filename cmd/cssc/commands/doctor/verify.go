@@ -106,16 +106,13 @@ func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding,
 	}
 	findings = append(findings, problemFindings("error", "time limits",
 		config.Verify(loaded, limits.window, limits.stopTimeout))...)
-	findings = append(findings, resourceFindings(ctx, loaded, own)...)
-	findings = append(findings, fenceFindings(ctx, loaded, own)...)
+	findings = slices.Concat(findings, resourceFindings(ctx, loaded, own), agentFindings(fence.Verify(ctx, loaded, own)))
 	if os.Geteuid() != 0 && slices.ContainsFunc(loaded.Resources, func(r config.Resource) bool { return r.SecretsFile != "" }) {
 		findings = append(findings, notChecked("configuration", "secrets files that only root may read: run as root"))
 	}
 	if own {
-		findings = append(findings, addressFindings(loaded)...)
-		findings = append(findings, healthCheckFindings(loaded)...)
-		findings = append(findings, keyringFindings(loaded.Security.Keyring)...)
-		findings = append(findings, a.graph(units.LevelRangesOf(loaded.Levels))...)
+		findings = slices.Concat(findings, addressFindings(loaded), healthCheckFindings(loaded), keyringFindings(loaded.Security.Keyring),
+			a.graph(units.LevelRangesOf(loaded.Levels)))
 	}
 
 	return findings, loaded.Files, nil
@@ -170,15 +167,12 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 	if own && !loaded.ClusterOfOne() {
 		mounts = lists.Map(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
 	}
-	warnings = append(warnings, resource.SharedDisks(ctx, loaded, mounts)...)
 
-	return append(problemFindings("error", "configuration", problems), problemFindings("warning", "configuration", warnings)...)
+	return agentFindings(problems, append(warnings, resource.SharedDisks(ctx, loaded, mounts)...))
 }
 
-// fenceFindings compares the [[fence]] entries with the metadata of their agents.
-func fenceFindings(ctx context.Context, loaded config.Config, own bool) []finding {
-	problems, warnings := fence.Verify(ctx, loaded, own)
-
+// agentFindings converts the result of a comparison with the metadata of resource or fence agents.
+func agentFindings(problems, warnings []config.Problem) []finding {
 	return append(problemFindings("error", "configuration", problems), problemFindings("warning", "configuration", warnings)...)
 }
 
@@ -261,12 +255,7 @@ func loadFile(ctx context.Context, path string) (config.Config, error) {
 }
 
 func showFindings(a *cli.App, findings []finding, files []string) error {
-	broken := 0
-	for _, found := range findings {
-		if found.Severity == "error" {
-			broken++
-		}
-	}
+	broken := len(lists.Filter(findings, func(found finding) bool { return found.Severity == "error" }))
 	if a.AsJSON {
 		document := VerifyDocument{OK: broken == 0, Files: files, Findings: findings}
 		if err := a.PrintJSON(document); err != nil {

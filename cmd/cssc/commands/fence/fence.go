@@ -132,7 +132,7 @@ func readFenceDevices(ctx context.Context, a *cli.App, agent *cli.Agent) (device
 	if err != nil {
 		return nil, nil, err
 	}
-	eligible := slices.DeleteFunc(slices.Clone(own.Nodes), func(node levels.NodeView) bool { return !node.Eligible })
+	eligible := lists.Filter(own.Nodes, func(node levels.NodeView) bool { return node.Eligible })
 	answers, missing := cli.Collect(ctx, a, eligible, cli.StatusOfNode)
 	for _, one := range answers {
 		for _, device := range one.Value.FenceDevices {
@@ -164,8 +164,7 @@ func printFenceDevices(a *cli.App, devices []DeviceDocument) error {
 			cli.ClockText(d.CheckedAt), cli.Printable(d.Error))
 	}
 	if a.TerminalOut {
-		withoutError := func(row []string) []string { return row[:len(row)-1] }
-		g.Header, g.Rows = withoutError(g.Header), lists.Map(g.Rows, withoutError)
+		g.Drop("ERROR")
 	}
 	err := a.PrintList(devices, g, "no fence devices; see [[fence]] in cssc.toml(5)")
 	if a.TerminalOut && !a.AsJSON && len(details) > 0 {

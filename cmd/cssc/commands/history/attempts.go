@@ -26,7 +26,7 @@ func addAttempts(a *cli.App, g *cli.Grid, records []cli.Record, attempts []level
 			at = len(records)
 		}
 		records = records[:at] // later attempts come before this one
-		g.Rows = slices.Insert(g.Rows, at, cells[len(cells)-len(g.Header):])
+		g.Rows = slices.Insert(g.Rows, at, cells)
 	}
 	if limit > 0 {
 		g.Rows = g.Rows[:min(len(g.Rows), limit)]

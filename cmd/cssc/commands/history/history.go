@@ -63,8 +63,10 @@ func listHistory(ctx context.Context, a *cli.App, node string, limit int) error 
 		if err != nil {
 			a.PrintWarning("not shown: " + err.Error())
 		}
+		g := addAttempts(a, historyGrid(a, records), records, attempts, limit)
+		g.Drop("NODE")
 
-		return a.PrintList(records, addAttempts(a, historyGrid(a, records, false), records, attempts, limit), "no runs yet")
+		return a.PrintList(records, g, "no runs yet")
 	})
 }
 
@@ -78,7 +80,7 @@ func listAll(ctx context.Context, a *cli.App, limit int) error {
 		found.newestFirst(limit)
 		a.WarnMissing(append(found.missing, slices.DeleteFunc(silent, found.isMissing)...))
 
-		return a.PrintList(found.records, addAttempts(a, historyGrid(a, found.records, true), found.records, attempts, limit),
+		return a.PrintList(found.records, addAttempts(a, historyGrid(a, found.records), found.records, attempts, limit),
 			"no runs yet on any node")
 	})
 }
@@ -87,25 +89,15 @@ func (n *nodeHistories) isMissing(node cli.MissingNode) bool {
 	return slices.ContainsFunc(n.missing, func(other cli.MissingNode) bool { return other.Node == node.Node })
 }
 
-func historyGrid(a *cli.App, records []cli.Record, several bool) *cli.Grid {
-	g := &cli.Grid{Header: []string{"RUN", "SEQUENCE", "OUTCOME", "TERM", "STARTED", "TOOK", "CAUSE", "REASON"}}
-	if several {
-		g.Header = append([]string{"NODE"}, g.Header...)
-	}
+func historyGrid(a *cli.App, records []cli.Record) *cli.Grid {
+	g := &cli.Grid{Header: []string{"NODE", "RUN", "SEQUENCE", "OUTCOME", "TERM", "STARTED", "TOOK", "CAUSE", "REASON"}}
 	for _, r := range records {
 		outcome := r.Outcome
 		if a.TerminalOut {
 			outcome = render.RunMark(a.Paint(), r.Outcome) + " " + cli.Printable(r.Outcome)
 		}
-		cells := []string{
-			cli.Decimal(r.Run), r.Sequence.String(), outcome,
-			cli.Decimal(r.Term), cli.ClockText(r.StartedAt), cli.DurationText(r.Ended.Sub(r.Started)),
-			cli.Printable(r.Cause), cli.Printable(r.Reason),
-		}
-		if several {
-			cells = append([]string{cli.Printable(string(r.Node))}, cells...)
-		}
-		g.Add(cells...)
+		g.Add(cli.Printable(string(r.Node)), cli.Decimal(r.Run), r.Sequence.String(), outcome, cli.Decimal(r.Term),
+			cli.ClockText(r.StartedAt), cli.DurationText(r.Ended.Sub(r.Started)), cli.Printable(r.Cause), cli.Printable(r.Reason))
 	}
 
 	return g

@@ -2,8 +2,6 @@
 package keys
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -94,7 +92,7 @@ func runKeys(a *cli.App, verb levels.KeyVerb) func(*cobra.Command, []string) err
 // completeKey offers the removable keys: those that do not encrypt.
 func completeKey(a *cli.App) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		keys := cli.AskBriefly(cmd.Context(), func(ctx context.Context) ([]levels.KeyView, error) { return a.ListKeys(ctx) })
+		keys := cli.AskBriefly(cmd.Context(), a.ListKeys)
 		var list []cli.Completion
 		for _, key := range keys {
 			if !key.Primary {

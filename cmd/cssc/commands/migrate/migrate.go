@@ -108,7 +108,7 @@ func (m *move) name() string { return "migrate " + m.Tool }
 func (m *move) run(ctx context.Context) error {
 	plan, err := m.prepare(ctx)
 	if err != nil {
-		return configure.BeforeChange(m.prefixed(err))
+		return configure.BeforeChange(cli.Prefixed(m.name(), err))
 	}
 	document := Document{Tool: m.Tool, Plan: plan, Result: "planned"}
 	switch {
@@ -126,13 +126,6 @@ func (m *move) run(ctx context.Context) error {
 	}
 
 	return m.carryOut(ctx, document)
-}
-
-// prefixed names the command in an error, and keeps its exit status and hints.
-func (m *move) prefixed(err error) error {
-	code, hints := cli.Classify(err)
-
-	return cli.Fail(code, cli.Prefixed(m.name(), err), hints...)
 }
 
 // prepare sets the command and returns its plan, which is empty if nothing is left to do. It changes nothing.

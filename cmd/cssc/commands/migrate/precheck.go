@@ -27,14 +27,8 @@ type facts struct {
 }
 
 // listedNodes returns the nodes that have an agent.
-func listedNodes(status *levels.Status) (nodes []levels.NodeID) {
-	for _, node := range status.Nodes {
-		if !node.Witness && !node.Unlisted {
-			nodes = append(nodes, node.Node)
-		}
-	}
-
-	return nodes
+func listedNodes(status *levels.Status) []levels.NodeID {
+	return diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool { return !node.Witness && !node.Unlisted })
 }
 
 // nodeNames returns the sorted names in the node table of a configuration.
@@ -54,9 +48,7 @@ func newPlan(f *facts) (*migration.Plan, error) {
 			migration.Address{IP: address.IP, Interface: address.Interface, OfVice: address.Target.Group == levels.RoleVice.String()})
 	}
 	for _, service := range f.Next.Services {
-		if !slices.Contains(plan.Services, service.Unit) {
-			plan.Services = append(plan.Services, service.Unit)
-		}
+		plan.Services = lists.AppendNew(plan.Services, service.Unit)
 	}
 	if err := f.checkFile(plan); err != nil {
 		return nil, err

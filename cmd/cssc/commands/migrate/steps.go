@@ -318,14 +318,15 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 	}
 	switch {
 	case problem != nil && document.Result == "undone":
-		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: journalctl -u "+shell.Quote(m.Tool),
-			"to let cssc serve again, disable and stop "+m.Tool+" on all nodes, and run: cssc config rollback"))
+		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), errors.Join(m.failure, problem)), "details: journalctl -u "+shell.Quote(m.Tool),
+			"to let cssc serve again, disable and stop "+m.Tool+" on all nodes, and run: cssc config rollback")
 	case problem != nil:
-		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: cssc status", "when all nodes answer, run: "+again))
+		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), errors.Join(m.failure, problem)), "details: cssc status",
+			"when all nodes answer, run: "+again)
 	case m.failure != nil:
 		code, _ := cli.Classify(m.failure)
 
-		return m.prefixed(cli.Fail(code, fmt.Errorf("the move was undone: %w", m.failure), "to try again: cssc "+m.name()))
+		return cli.Fail(code, fmt.Errorf("%s: the move was undone: %w", m.name(), m.failure), "to try again: cssc "+m.name())
 	default:
 		return nil
 	}

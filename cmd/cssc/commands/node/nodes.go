@@ -1,8 +1,6 @@
 package node
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -65,10 +63,8 @@ func narrowNodeTable(a *cli.App, status *levels.Status, nodes []levels.NodeView)
 
 // moveVersions replaces the column VERSION by a line for each version below the table.
 func moveVersions(a *cli.App, g *cli.Grid, nodes []levels.NodeView) {
-	at := slices.Index(g.Header, "VERSION")
-	g.Header = slices.Delete(g.Header, at, at+1)
-	for i, node := range nodes {
-		g.Rows[i] = slices.Delete(g.Rows[i], at, at+1)
+	g.Drop("VERSION")
+	for _, node := range nodes {
 		names := diagnose.NodeNames(nodes, func(other levels.NodeView) bool { return other.Version == node.Version })
 		if node.Version != "" && names[0] == node.Node {
 			g.Notes = append(g.Notes, cli.Wrapped(cli.Printable("version "+node.Version+": "+diagnose.JoinNodes(names, ", ")), 2, a.Width()))

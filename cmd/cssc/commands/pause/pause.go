@@ -55,6 +55,6 @@ func pause(ctx context.Context, a *cli.App, agent *cli.Agent, request levels.Pau
 	}
 	until := paused.Until.In(a.Now().Location())
 
-	return a.PrintResult(Document{Action: "pause", Until: until, Missed: append([]levels.NodeID{}, paused.Missed...)},
+	return a.PrintResult(Document{Action: "pause", Until: until, Missed: paused.Missed},
 		"%sthe cluster is paused until %s; to end it earlier: cssc resume\n", warning, until.Format(time.DateTime))
 }

@@ -32,7 +32,7 @@ const maxStateFiles = 64
 // file.
 func secretKeys() [][]byte {
 	var keys [][]byte
-	for _, path := range []string{keyringPath(), filepath.Join(names.ConfigDir, "keyring")} {
+	for _, path := range []string{configuredFiles().Security.Keyring, names.Keyring} {
 		text, err := readRegular(path)
 		if err != nil {
 			continue

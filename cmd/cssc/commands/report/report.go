@@ -17,9 +17,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -156,12 +156,7 @@ func showReport(a *cli.App, path string, parts []bundle.Entry) error {
 	if a.AsJSON {
 		return a.PrintJSON(document)
 	}
-	missing := 0
-	for _, part := range parts {
-		if part.Error != "" {
-			missing++
-		}
-	}
+	missing := len(lists.Filter(parts, func(part bundle.Entry) bool { return part.Error != "" }))
 	p := a.Paint()
 	a.Printf("%s has %d parts, %d kB", cli.Printable(path), len(parts), (info.Size()+1023)/1024)
 	if missing > 0 {
@@ -255,18 +250,10 @@ func (a reporter) commandPart(name string, args ...string) bundle.Part {
 
 // reportUnits returns cssc's own units and the members, each once.
 func reportUnits(status *levels.Status) []string {
-	var members []string
-	for _, member := range cmp.Or(status, &levels.Status{}).Members {
-		if len(members) < cli.MaxMembers && !slices.Contains(members, member.Unit) {
-			members = append(members, member.Unit)
-		}
-	}
+	members := lists.AppendNew(nil, lists.Map(cmp.Or(status, &levels.Status{}).Members, func(m levels.MemberView) string { return m.Unit })...)
+	own := []string{names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit}
 
-	return append(ownUnits(), members...)
-}
-
-func ownUnits() []string {
-	return []string{names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit}
+	return append(own, members[:min(len(members), cli.MaxMembers)]...)
 }
 
 // configParts lists the configuration files that the agent reads.
@@ -278,16 +265,6 @@ func configParts() []bundle.Part {
 	}
 
 	return parts
-}
-
-// keyringPath returns the path of the keyring, or the default path if the configuration is invalid.
-func keyringPath() string {
-	loaded, err := config.Load(names.ConfigDir)
-	if err != nil || loaded.Security.Keyring == "" {
-		return filepath.Join(names.ConfigDir, "keyring")
-	}
-
-	return loaded.Security.Keyring
 }
 
 // Document describes the bundle of cssc report.

@@ -154,7 +154,7 @@ func reasonScreen(a *cli.App, reasons []diagnose.Reason, width int) string {
 		if r.Bad {
 			mark = p.Bad("✗")
 		}
-		screen.WriteString(render.FindingText(p, mark+" "+p.Dim(cli.Pad(r.About, 14)), r.Text, r.Do, width))
+		screen.WriteString(render.FindingText(p, mark+" "+p.Dim(fmt.Sprintf("%-14s", r.About)), r.Text, r.Do, width))
 	}
 
 	return screen.String()

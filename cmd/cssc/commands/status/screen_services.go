@@ -82,7 +82,7 @@ func overviewTable(a *cli.App, rows []overviewRow, name, about string) string {
 		if text := []rune(row.about); len(text) > maxAbout {
 			row.about = string(text[:maxAbout-1]) + "…"
 		}
-		g.Add("  "+cli.Printable(row.name), render.HealthText(p, cli.Printable(row.state)), cli.Printable(strings.Join(row.nodes, ", ")),
+		g.Add("  "+cli.Printable(row.name), render.HealthText(p, row.state), cli.Printable(strings.Join(row.nodes, ", ")),
 			cli.Printable(row.about), cli.Printable(row.why))
 	}
 

@@ -58,10 +58,7 @@ func driftEffect(a Agent, node levels.NodeView) string {
 func configDrift(f Facts) []Result {
 	a := f.Agent.Value
 	equal, agreed := configGroups(f)
-	var results []Result
-	for _, problem := range diagnose.Uninstalled(&a.Status) {
-		results = append(results, fail(problem.Text, "details: "+problem.Commands[0]))
-	}
+	results := lists.Map(diagnose.Uninstalled(&a.Status), func(p levels.Problem) Result { return fail(p.Text, "details: "+p.Commands[0]) })
 	if len(results) > 0 { // the advice below would not help
 		return results
 	}
@@ -134,10 +131,8 @@ func voters(f Facts) []Result {
 	if c.ClusterOfOne() {
 		return []Result{pass("a cluster of one needs no majority")}
 	}
-	for _, problem := range c.Warnings {
-		if problem.Key == votersKey {
-			return []Result{warn(problem.Text, "details: cssc-safety(7), cssc.toml(5)")}
-		}
+	if problem, ok := lists.Find(c.Warnings, func(p config.Problem) bool { return p.Key == votersKey }); ok {
+		return []Result{warn(problem.Text, "details: cssc-safety(7), cssc.toml(5)")}
 	}
 	count := len(lists.Filter(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote }))
 	eligible := len(lists.Filter(c.Nodes, func(node config.Node) bool { return node.Eligible }))

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // Secrets finds the secrets that must not get into a bundle.
@@ -82,12 +84,7 @@ func (s Secrets) With(replacer *strings.Replacer) Secrets {
 
 // decimalForm formats the bytes as a list of decimal numbers.
 func decimalForm(key []byte, between string) string {
-	words := make([]string, len(key))
-	for i, b := range key {
-		words[i] = strconv.Itoa(int(b))
-	}
-
-	return strings.Join(words, between)
+	return strings.Join(lists.Map(key, func(b byte) string { return strconv.Itoa(int(b)) }), between)
 }
 
 // Redact replaces all known secrets and returns their number. JSON stays valid. In other text, it joins

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -227,14 +228,7 @@ func (e *expander) loop(at importer.Place, text string, depth int) error {
 	return nil
 }
 
-func commaList(text string) []string {
-	items := strings.Split(text, ",")
-	for i := range items {
-		items[i] = strings.TrimSpace(items[i])
-	}
-
-	return items
-}
+func commaList(text string) []string { return lists.Map(strings.Split(text, ","), strings.TrimSpace) }
 
 // listRows returns the names of the variables, and then their values for each round.
 func listRows(arguments string) (rows [][]string) {

@@ -62,9 +62,9 @@ func (t *translation) assignRoles() {
 		isApart := avoids(group, master) || slices.ContainsFunc(group, func(p *primitive) bool { return p.followsReplica })
 		switch {
 		case len(nodes) == 0 && len(t.nodes) > 0:
-			t.omitAll(importer.Lost, group, "its locations allow no cluster node; run it by a systemd unit on its machine")
+			t.omitAll(group, "its locations allow no cluster node; run it by a systemd unit on its machine")
 		case slices.ContainsFunc(masterNodes, func(node string) bool { return !slices.Contains(nodes, node) }), isApart && avoids(group, vice):
-			t.omitAll(importer.Lost, group, "it needs other nodes than the master and the vice; give it a cssc cluster of its own")
+			t.omitAll(group, "it needs other nodes than the master and the vice; give it a cssc cluster of its own")
 		case isApart:
 			vice = append(vice, group...)
 			t.notef(importer.Differs, group[0].element, "%.80s runs on the vice, with all that is colocated; while the network is cut, two "+
@@ -107,9 +107,9 @@ func avoids(group, others []*primitive) bool {
 	})
 }
 
-func (t *translation) omitAll(kind importer.Kind, group []*primitive, reason string) {
+func (t *translation) omitAll(group []*primitive, reason string) {
 	for _, p := range group {
-		t.omitf(kind, p, "%s", reason)
+		t.omitf(importer.Lost, p, "%s", reason)
 	}
 }
 
@@ -178,7 +178,7 @@ func (t *translation) startOrder() []*primitive {
 			return !slices.ContainsFunc(p.after, func(first *primitive) bool { return !isPlaced[first] })
 		})
 		if i < 0 {
-			t.omitAll(importer.Lost, pending, "it waits for a loop of order constraints; remove one of them")
+			t.omitAll(pending, "it waits for a loop of order constraints; remove one of them")
 
 			break
 		}

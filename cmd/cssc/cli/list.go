@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,18 +34,14 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 		Long:              fmt.Sprintf("%s. With %s, list only the named ones.", l.Short, strings.ToUpper(l.Noun)),
 		Example:           "  cssc " + l.Name + "\n  cssc " + l.Name + " --json",
 		ValidArgsFunction: CompleteFromStatus(a, l.Completions),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			status, err := a.Status(cmd.Context())
-			if err != nil {
-				return err
-			}
+		RunE: a.OnStatus(CallTimeout, func(_ context.Context, _ *Agent, status *levels.Status, args []string) error {
 			entries, err := l.named(status, args)
 			if err != nil {
 				return err
 			}
 
 			return a.PrintList(entries, l.Table(status, entries), l.Empty)
-		},
+		}),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -42,6 +43,11 @@ func putEntry(text *tomltext.Document, array string, found []int, fields ...toml
 	}
 
 	return nil
+}
+
+// putAll sets a field of each of the found entries.
+func putAll(text *tomltext.Document, array string, found []int, field tomltext.Field) error {
+	return cmp.Or(lists.Map(found, func(index int) error { return text.Set(array, index, field) })...)
 }
 
 func setting(key string, value any) tomltext.Field { return tomltext.Field{Key: key, Value: value} }

@@ -68,13 +68,8 @@ func StopService(name string, stops bool) (Edit, error) {
 				"if the unit is only attached to a level, add it first, with its --role and --level: cssc service add "+shell.Quote(e.Subject),
 				"list the services: cssc service list")
 		}
-		for i := range found {
-			if err := putEntry(text, ServiceArray, found[i:], unlessEmpty("stopped", stops)); err != nil {
-				return err
-			}
-		}
 
-		return nil
+		return putAll(text, ServiceArray, found, unlessEmpty("stopped", stops))
 	}
 	e.outcome = func([]tomltext.Entry) string {
 		if stops {
@@ -285,13 +280,8 @@ func (o *serviceOptions) putStartPeriod(text *tomltext.Document) error {
 	if len(found) == 0 && o.startPeriod.Value != nil {
 		return cli.Fail(cli.Usage, errors.New("--start-period: the unit has no check"), "add one with --check URL")
 	}
-	for i := range found {
-		if err := putEntry(text, checkArray, found[i:], *o.startPeriod); err != nil {
-			return err
-		}
-	}
 
-	return nil
+	return putAll(text, checkArray, found, *o.startPeriod)
 }
 
 // NewlyChecked returns the units whose checks are new or changed in the second text. The agent reports a text that is not valid.

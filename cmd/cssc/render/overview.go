@@ -1,6 +1,8 @@
 package render
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -13,14 +15,9 @@ import (
 func OverviewList(a *cli.App, group, short string, show func(diagnose.Overview) error) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: short, Example: "  cssc " + group + " list",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			status, err := a.Status(cmd.Context())
-			if err != nil {
-				return err
-			}
-
-			return show(diagnose.NewOverview(status, cli.AskNodes(cmd.Context(), a, status)))
-		},
+		RunE: a.OnStatus(cli.CallTimeout, func(ctx context.Context, _ *cli.Agent, status *levels.Status, _ []string) error {
+			return show(diagnose.NewOverview(status, cli.AskNodes(ctx, a, status)))
+		}),
 	}
 }
 

@@ -132,8 +132,10 @@ func (e *enrollment) run(ctx context.Context, address string) (document JoinDocu
 // prepare fetches and checks all that the join needs, and changes nothing.
 func (e *enrollment) prepare(ctx context.Context, address string) error {
 	answer, err := e.findKeys(ctx, address)
-	if err != nil {
-		return e.noteMembership(err)
+	if errors.Is(err, errWrongKey) && e.before.isMember() { // as after a rotation
+		return cli.Fail(cli.Refused, err, e.membership(), TokenHint)
+	} else if err != nil {
+		return err
 	}
 	e.cluster = election.ClusterID(answer.Cluster)
 	if e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster; e.leavesCluster() && !e.flags.Force {
@@ -161,15 +163,6 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	}
 
 	return nil
-}
-
-// noteMembership adds to the refusal of a key that this machine is in a cluster already, as after a rotation.
-func (e *enrollment) noteMembership(err error) error {
-	if !errors.Is(err, errWrongKey) || !e.before.isMember() {
-		return err
-	}
-
-	return cli.Fail(cli.Refused, err, e.membership(), TokenHint)
 }
 
 func (e *enrollment) leavesCluster() bool { return !e.isOwnCluster && e.before.isMember() }

@@ -109,18 +109,13 @@ func (e *enrollment) writeFiles() error {
 	if err == nil && e.text != "" {
 		err = e.replace(e.Machine.configFile(), e.text, nodecheck.JoinedMode(e.Machine.configFile(), e.mode))
 	}
+	for name := range e.compat {
+		if err == nil {
+			err = e.remember(filepath.Join(e.Machine.ConfigDir, name))
+		}
+	}
 	if err != nil {
 		return err
-	}
-
-	return e.writeCompat()
-}
-
-func (e *enrollment) writeCompat() error {
-	for name := range e.compat {
-		if err := e.remember(filepath.Join(e.Machine.ConfigDir, name)); err != nil {
-			return err
-		}
 	}
 
 	return compatfiles.Write(e.Machine.ConfigDir, e.compat)

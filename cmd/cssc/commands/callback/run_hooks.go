@@ -102,8 +102,8 @@ func observeForHooks(ctx context.Context, agent *cli.Agent, seen *hooks.Observat
 	if loaded, err := activeconfig.Load(names.RunDir, names.ConfigDir); err == nil {
 		seen.Hooks, seen.Node, seen.Hash, seen.Configured = loaded.Hooks, loaded.Local.Node, loaded.Hash, loaded.Addresses
 	}
-	_, err := os.Stat(filepath.Join(names.RunDir, "role", levels.RoleMaster.String()))
-	if seen.HasRole = err == nil; !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {
+	seen.HasRole = cli.Exists(filepath.Join(names.RunDir, "role", levels.RoleMaster.String()))
+	if !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {
 		return
 	}
 	if all, err := net.InterfaceAddrs(); err == nil {

@@ -23,7 +23,7 @@ type facts struct {
 	// Current and Next are the agreed configuration and the new one.
 	Current, Next config.Config
 	// OldAddresses are those in the old tool's configuration on this node, if it can be read.
-	OldAddresses []netip.Addr
+	OldAddresses []config.Address
 }
 
 // listedNodes returns the nodes that have an agent.
@@ -74,7 +74,8 @@ func (f *facts) checkFile(plan *migration.Plan) error {
 	case len(plan.Addresses) == 0:
 		return refuse("translate the old configuration: cssc import "+f.Tool, "the file has no [[address]]")
 	}
-	for _, ip := range f.OldAddresses {
+	for _, old := range f.OldAddresses {
+		ip := old.IP.Addr()
 		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
 		if !isListed && len(holders(plan, f.Reports, ip)) > 0 {
 			return refuse("add it to the file, or give it up with --accept-losses", "%s has the address %s, which the file lacks", f.Tool, ip)

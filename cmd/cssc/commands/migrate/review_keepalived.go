@@ -67,9 +67,7 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 	if m.flags.acceptsLosses {
 		return nil
 	}
-	for _, address := range old.Addresses {
-		m.OldAddresses = append(m.OldAddresses, address.IP.Addr())
-	}
+	m.OldAddresses = old.Addresses
 	if result.Balancer != (importer.Place{}) {
 		return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", result.Balancer),
 			"replace virtual_server first, for example with HAProxy",

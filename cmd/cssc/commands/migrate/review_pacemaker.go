@@ -23,9 +23,7 @@ func reviewPacemaker(ctx context.Context, m *move) error {
 		return err
 	}
 	if translated, err := config.Check(names.ConfigDir, result.Text); err == nil && !m.flags.acceptsLosses {
-		for _, address := range translated.Addresses {
-			m.OldAddresses = append(m.OldAddresses, address.IP.Addr())
-		}
+		m.OldAddresses = translated.Addresses
 	}
 	if m.text != nil {
 		return nil

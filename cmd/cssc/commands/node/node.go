@@ -38,7 +38,12 @@ func nodeAddCommand(a *cli.App) *cobra.Command {
 	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
 		e, err := edit.AddNode(args[0], cli.IfGiven(cmd, "voting-only", isVotingOnly))
 		e.Invite = func(*tomltext.Document) (string, string) {
-			return joinCommandLine(a), "to let the node join, run there"
+			invited, err := setup.ThisMachine().Invitation()
+			if err != nil { // without root
+				a.PrintWarning("the command with which the node joins is unknown: " + err.Error() + "; to print it later: cssc token")
+			}
+
+			return invited.Command, "to let the node join, run there"
 		}
 
 		return e, err
@@ -62,14 +67,4 @@ func nodeRemoveCommand(a *cli.App) *cobra.Command {
 	return configure.EditCommand(a, "most of the remaining voters are unreachable, or ", cmd, func(args []string) (edit.Edit, error) {
 		return edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0]))), nil
 	})
-}
-
-// joinCommandLine returns the command with which a listed machine joins the cluster of this node. Without root it only warns.
-func joinCommandLine(a *cli.App) string {
-	invited, err := setup.ThisMachine().Invitation()
-	if err != nil {
-		a.PrintWarning("the command with which the node joins is unknown: " + err.Error() + "; to print it later: cssc token")
-	}
-
-	return invited.Command
 }

@@ -60,9 +60,8 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 }
 
 // resumeWarnings lists what is not as it should be, and what follows from that after the pause.
-func resumeWarnings(overview diagnose.Overview, compat levels.Compat) []string {
+func resumeWarnings(overview diagnose.Overview, compat levels.Compat) (warnings []string) {
 	const recovers = "%s on %s%s; on_member_failure applies, which may restart it or move the master role"
-	warnings := []string{}
 	for _, service := range overview.Services {
 		switch {
 		case !service.Wanted || service.Node == "" || service.Optional:

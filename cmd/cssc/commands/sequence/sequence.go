@@ -30,11 +30,7 @@ func sequenceShowCommand(a *cli.App) *cobra.Command {
 		Use:     "show",
 		Short:   "Show the run in progress with its participants",
 		Example: "  cssc sequence show",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			status, err := a.Status(cmd.Context())
-			if err != nil {
-				return err
-			}
+		RunE: a.OnStatus(cli.CallTimeout, func(_ context.Context, _ *cli.Agent, status *levels.Status, _ []string) error {
 			switch {
 			case a.AsJSON:
 				return a.PrintJSON(status.Run)
@@ -47,7 +43,7 @@ func sequenceShowCommand(a *cli.App) *cobra.Command {
 			}
 
 			return nil
-		},
+		}),
 	}
 }
 

@@ -57,9 +57,12 @@ func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
 	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
 		e, err := edit.AddWitness(args[0], replaces)
 		e.Invite = func(text *tomltext.Document) (string, string) {
-			name, id := edit.WitnessOf(text)
+			invited, err := inviteWitness(edit.WitnessOf(text))
+			if err != nil { // without root
+				a.PrintWarning("the command for the witness is unknown: " + err.Error() + "; to print it later: cssc witness token")
+			}
 
-			return witnessCommandLine(a, name, id), "to let the witness vote, run there, with the --state of its server"
+			return invited.Command, "to let the witness vote, run there, with the --state of its server"
 		}
 
 		return e, err
@@ -123,14 +126,4 @@ func inviteWitness(name levels.NodeID, id string) (witnessInvitation, error) {
 	text := witness.Token{Credential: secret.Credential(), ID: id, Cluster: c.Levels.Cluster}.Text()
 
 	return witnessInvitation{Name: name, Token: text, Command: "cssc-witness add --token " + text}, nil
-}
-
-// witnessCommandLine returns the command that gives a witness its key. Without root it only warns.
-func witnessCommandLine(a *cli.App, name levels.NodeID, id string) string {
-	invited, err := inviteWitness(name, id)
-	if err != nil {
-		a.PrintWarning("the command for the witness is unknown: " + err.Error() + "; to print it later: cssc witness token")
-	}
-
-	return invited.Command
 }

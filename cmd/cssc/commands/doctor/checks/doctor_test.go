@@ -405,7 +405,7 @@ func TestEveryFaultIsFound(t *testing.T) {
 				got = append(got, text([]Result{r}))
 				found[r.Check] = true
 			}
-			if r.Do == nil || (r.Verdict == Pass && len(r.Do) > 0) || ((r.Verdict == Warn || r.Verdict == Fail) && len(r.Do) == 0) {
+			if (r.Verdict == Pass && len(r.Do) > 0) || ((r.Verdict == Warn || r.Verdict == Fail) && len(r.Do) == 0) {
 				t.Errorf("%s: %s %s: to do: %q", a.name, r.Check, r.Verdict, r.Do)
 			}
 			if strings.HasSuffix(r.Text, ".") || strings.Contains(r.Text, "%!") {

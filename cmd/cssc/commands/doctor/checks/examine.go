@@ -71,16 +71,13 @@ func needsConfig(what string, run func(Facts) []Result) func(Facts) []Result {
 	}
 }
 
-// Examine runs every check. No result has a nil Do.
+// Examine runs every check.
 func Examine(f Facts) []Result {
 	var results []Result
 	f = withAnsweringNodes(f)
 	for _, c := range checks() {
 		for _, result := range c.run(f) {
 			result.Check = c.name
-			if result.Do == nil {
-				result.Do = []string{}
-			}
 			results = append(results, result)
 		}
 	}

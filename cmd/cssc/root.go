@@ -32,33 +32,35 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/witness"
 )
 
-// rootCommand lists the families.
+// rootCommand lists the families, first those of a single command.
 func rootCommand(a *cli.App) *cobra.Command {
-	root := cli.NewRoot(a, slices.Concat(
-		address.Commands(a),
-		alert.Commands(a),
+	single := []*cobra.Command{
+		address.Command(a),
+		alert.Command(a),
+		check.Command(a),
+		checkpoint.Command(a),
+		fence.Command(a),
+		insync.Command(a),
+		keys.Command(a),
+		report.Command(a, rootCommand),
+		service.Command(a),
+		version.Command(a),
+		witness.Command(a),
+	}
+	root := cli.NewRoot(a, slices.Concat(single,
 		attach.Commands(a),
 		callback.Commands(a),
-		check.Commands(a),
-		checkpoint.Commands(a),
 		config.Commands(a),
 		doctor.Commands(a),
 		failover.Commands(a),
-		fence.Commands(a),
 		history.Commands(a),
 		install.Commands(a),
-		insync.Commands(a),
-		keys.Commands(a),
 		migrate.Commands(a),
 		node.Commands(a),
 		operate.Commands(a),
 		pause.Commands(a),
-		report.Commands(a, rootCommand),
 		sequence.Commands(a),
-		service.Commands(a),
 		status.Commands(a),
-		version.Commands(a),
-		witness.Commands(a),
 	)...)
 	addHelp(root)
 

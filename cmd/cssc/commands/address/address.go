@@ -14,12 +14,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{addressCommand(a)}
-}
-
-func addressCommand(a *cli.App) *cobra.Command {
+// Command returns cssc address.
+func Command(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("address", "List, add or remove IP addresses that follow the master",
 		addressListCommand(a), addressAddCommand(a), addressRemoveCommand(a))
 }

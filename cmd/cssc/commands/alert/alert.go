@@ -20,12 +20,8 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{alertCommand(a)}
-}
-
-func alertCommand(a *cli.App) *cobra.Command {
+// Command returns cssc alert.
+func Command(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("alert", "Test the alerts of this node", &cobra.Command{
 		Use:   "test NAME",
 		Short: "Run an alert of this node with the event test",

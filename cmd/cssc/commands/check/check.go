@@ -9,12 +9,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{checkCommand(a)}
-}
-
-func checkCommand(a *cli.App) *cobra.Command {
+// Command returns cssc check.
+func Command(a *cli.App) *cobra.Command {
 	list := render.OverviewList(a, "check", "List the checks, and their result on each node", func(overview diagnose.Overview) error {
 		g := &cli.Grid{Header: []string{"CHECK", "STATE", "NODE", "KIND", "TARGET", "OUTPUT"}}
 		for _, c := range overview.Checks {

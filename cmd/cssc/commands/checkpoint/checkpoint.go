@@ -17,11 +17,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{checkpointCommand(a)}
-}
-
 // Document is the JSON of "cssc checkpoint get" and "set".
 type Document struct {
 	Component string      `json:"component"`
@@ -31,7 +26,8 @@ type Document struct {
 	Data []byte `json:"data,omitempty"`
 }
 
-func checkpointCommand(a *cli.App) *cobra.Command {
+// Command returns cssc checkpoint.
+func Command(a *cli.App) *cobra.Command {
 	list := cli.ListCommand(a, cli.Listing[levels.CheckpointView]{
 		Name: "list", Noun: "component", Short: "List the checkpoints that this node knows", Empty: "no service has a checkpoint",
 		Entries:     func(status *levels.Status) []levels.CheckpointView { return status.Checkpoints },

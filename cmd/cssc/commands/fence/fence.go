@@ -17,11 +17,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{fenceCommand(a)}
-}
-
 // DeviceDocument is an entry in the JSON of "cssc fence list".
 type DeviceDocument struct {
 	levels.FenceDevice
@@ -30,7 +25,8 @@ type DeviceDocument struct {
 	From levels.NodeID `json:"from"`
 }
 
-func fenceCommand(a *cli.App) *cobra.Command {
+// Command returns cssc fence.
+func Command(a *cli.App) *cobra.Command {
 	list := &cobra.Command{
 		Use:     "list",
 		Short:   "List the fence devices with their last known state",

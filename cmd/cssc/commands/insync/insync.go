@@ -15,18 +15,14 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{inSyncCommand(a)}
-}
-
 // Document is the JSON of "cssc insync add", "remove" and "get".
 type Document struct {
 	Component string          `json:"component"`
 	Members   []levels.NodeID `json:"members"`
 }
 
-func inSyncCommand(a *cli.App) *cobra.Command {
+// Command returns cssc insync.
+func Command(a *cli.App) *cobra.Command {
 	list := cli.ListCommand(a, cli.Listing[levels.ReplicationView]{
 		Name: "list", Noun: "component", Short: "List the replicated services, their nodes in sync, and the lag",
 		Empty:       "no service has an in-sync set or reports on its replicas",

@@ -10,12 +10,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{keysCommand(a)}
-}
-
-func keysCommand(a *cli.App) *cobra.Command {
+// Command returns cssc keys.
+func Command(a *cli.App) *cobra.Command {
 	list := &cobra.Command{
 		Use:     "list",
 		Short:   "List the keys and the nodes that have them",

@@ -26,11 +26,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family. newRoot builds the commands whose output a report has.
-func Commands(a *cli.App, newRoot func(*cli.App) *cobra.Command) []*cobra.Command {
-	return []*cobra.Command{reporter{a, newRoot}.reportCommand()}
-}
-
 const (
 	// reportTimeout limits the whole command, reportPartTimeout one part.
 	reportTimeout     = 3 * time.Minute
@@ -53,7 +48,9 @@ type reporter struct {
 	newRoot func(*cli.App) *cobra.Command
 }
 
-func (a reporter) reportCommand() *cobra.Command {
+// Command returns cssc report. newRoot builds the commands whose output a report has.
+func Command(app *cli.App, newRoot func(*cli.App) *cobra.Command) *cobra.Command {
+	a := reporter{app, newRoot}
 	var options reportOptions
 	cmd := &cobra.Command{
 		Use:   "report [FILE]",

@@ -14,12 +14,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{serviceCommand(a)}
-}
-
-func serviceCommand(a *cli.App) *cobra.Command {
+// Command returns cssc service.
+func Command(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("service", "List, add, remove, restart, stop or start services", serviceListCommand(a), serviceAddCommand(a),
 		serviceRemoveCommand(a), serviceRestartCommand(a), serviceStopCommand(a), serviceStartCommand(a))
 }

@@ -13,12 +13,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/release"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{versionCommand(a)}
-}
-
-func versionCommand(a *cli.App) *cobra.Command {
+// Command returns cssc version.
+func Command(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version of cssc and of the agent",

@@ -21,11 +21,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
-// Commands returns the commands of this family.
-func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{witnessCommand(a)}
-}
-
 // witnessInvitation is the output of cssc witness token.
 type witnessInvitation struct {
 	Name    levels.NodeID `json:"name"`
@@ -33,7 +28,8 @@ type witnessInvitation struct {
 	Command string        `json:"command"`
 }
 
-func witnessCommand(a *cli.App) *cobra.Command {
+// Command returns cssc witness.
+func Command(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("witness", "Add, replace or remove a cssc-witness, a third voter that is no node",
 		witnessAddCommand(a, false), witnessAddCommand(a, true), witnessRemoveCommand(a), witnessTokenCommand(a))
 }

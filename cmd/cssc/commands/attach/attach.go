@@ -1,3 +1,4 @@
+// Package attach has cssc attach and detach, which change the units of this node without the agent.
 package attach
 
 import (
@@ -13,6 +14,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{attachCommand(a), detachCommand(a)}
+}
 
 func attachCommand(a *cli.App) *cobra.Command {
 	places := cli.PositionFlags{}

@@ -1,3 +1,4 @@
+// Package callback has cssc run-callback and run-hooks, which run a service's programs when the agent says so.
 package callback
 
 import (
@@ -19,6 +20,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{runCallbackCommand(a), runHooksCommand(a)}
+}
 
 // runOptions holds the flags of cssc run-callback.
 type runOptions struct {

@@ -1,3 +1,4 @@
+// Package config has cssc apply, config and reload, which deal with the whole configuration.
 package config
 
 import (
@@ -18,6 +19,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{applyCommand(a), configCommand(a), reloadCommand(a)}
+}
 
 const (
 	noAgreedText       = "the cluster has not agreed on a configuration yet"

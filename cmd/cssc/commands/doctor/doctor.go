@@ -1,3 +1,4 @@
+// Package doctor has cssc doctor and verify, which examine the node and change nothing.
 package doctor
 
 import (
@@ -11,6 +12,11 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{doctorCommand(a), verifier{a, readLimits, checkGraph}.verifyCommand()}
+}
 
 func doctorCommand(a *cli.App) *cobra.Command {
 	var strict, all bool

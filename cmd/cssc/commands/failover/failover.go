@@ -1,3 +1,4 @@
+// Package failover has cssc failover, voter and merge, with which an operator overrules the election.
 package failover
 
 import (
@@ -13,6 +14,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{failoverCommand(a), voterCommand(a), mergeCommand(a)}
+}
 
 func failoverCommand(a *cli.App) *cobra.Command {
 	var yes, acceptsLoss, force bool

@@ -1,3 +1,4 @@
+// Package history has cssc log, history, events, plot and blame, which show the past.
 package history
 
 import (
@@ -15,6 +16,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{logCommand(a), historyCommand(a), eventsCommand(a), plotCommand(a), blameCommand(a)}
+}
 
 func historyCommand(a *cli.App) *cobra.Command {
 	var limit int

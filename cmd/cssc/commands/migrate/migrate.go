@@ -1,3 +1,4 @@
+// Package migrate has cssc import and migrate, which move a cluster from keepalived or Pacemaker.
 package migrate
 
 import (
@@ -18,6 +19,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{importCommand(a), migrateCommand(a)}
+}
 
 // oldTool is what the command knows of a row of migration.Tools.
 type oldTool struct {

@@ -1,3 +1,4 @@
+// Package node has cssc node and nodes.
 package node
 
 import (
@@ -13,6 +14,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{nodeCommand(a), nodesCommand(a)}
+}
 
 func nodeCommand(a *cli.App) *cobra.Command {
 	cmd := cli.GroupCommand("node", "List, add or remove nodes", nodeListCommand(a), nodeAddCommand(a), nodeRemoveCommand(a))

@@ -1,14 +1,25 @@
+// Package operate has the commands that request an operation and follow it, and cssc operations, which lists them.
 package operate
 
 import (
 	"context"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{
+		shutdownCommand(a), rebootCommand(a), startCommand(a), switchoverCommand(a), lockCommand(a), unlockCommand(a),
+		operationsCommand(a),
+	}
+}
 
 // noSuccessor is what --force overrides.
 const noSuccessor = "no other node can take over"

@@ -1,3 +1,4 @@
+// Package pause has cssc pause and resume.
 package pause
 
 import (
@@ -10,6 +11,11 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{pauseCommand(a), resumeCommand(a)}
+}
 
 // Document is the result of cssc pause.
 type Document struct {

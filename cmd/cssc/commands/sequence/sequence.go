@@ -1,3 +1,4 @@
+// Package sequence has cssc sequence, sync, members and registrations, which show and steer the levels of this node.
 package sequence
 
 import (
@@ -12,6 +13,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{sequenceCommand(a), syncCommand(a), membersCommand(a), registrationsCommand(a)}
+}
 
 func sequenceCommand(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("sequence", "Show the run in progress; retry, skip or abort a held run",

@@ -1,3 +1,4 @@
+// Package status has cssc status, watch and explain, which show the present.
 package status
 
 import (
@@ -12,6 +13,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{statusCommand(a), watchCommand(a), explainCommand(a)}
+}
 
 func statusCommand(a *cli.App) *cobra.Command {
 	var check, wait bool

@@ -1,7 +1,10 @@
+// Package install has cssc init, join and token, which make this machine a member.
 package install
 
 import (
 	"context"
+
+	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
@@ -10,6 +13,13 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// Commands returns the commands of this family.
+func Commands(a *cli.App) []*cobra.Command {
+	here := installer{a, setup.ThisMachine(), readSecret}
+
+	return []*cobra.Command{here.initCommand(), here.joinCommand(), here.tokenCommand()}
+}
 
 // setupHost gives package setup the agent. Each call has a connection of its own.
 type setupHost struct{ *cli.App }

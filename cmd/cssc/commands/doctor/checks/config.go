@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -241,4 +243,46 @@ func Counted(n int, noun string) string {
 	}
 
 	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// resources reports what keeps a resource from starting on this node, and disks that nothing protects.
+func resources(f Facts) []Result {
+	results := lists.Map(f.ResourceProblems, func(text string) Result { return fail(text, "correct it, then run: cssc verify") })
+	for _, text := range f.ResourceWarnings {
+		results = append(results, warn(text, "details: cssc verify"))
+	}
+	c := f.Config.Value
+	if len(c.Resources) > 0 && c.Levels.Eligible && !f.Root {
+		results = append(results, skip("secrets files and what the resource agents need", "run as root"))
+	}
+	if len(results) == 0 {
+		return []Result{pass("no problem found with %s and the mount units of the roles", Counted(len(c.Resources), "resource"))}
+	}
+
+	return results
+}
+
+// oldBehavior names the behavior of earlier releases that is in force. It is no warning, so that --strict passes after an upgrade.
+func oldBehavior(f Facts) []Result {
+	c := f.Config.Value
+	keys := c.Levels.Compat
+	if f.Agent.ok() {
+		keys = f.Agent.Value.Compat
+	}
+	files := compatfiles.Differing(c.CompatFiles, nil)
+	if len(keys) == 0 && len(files) == 0 {
+		return nil
+	}
+	what := "the settings in " + strings.Join(files, " and ")
+	if len(keys) > 0 {
+		what = strings.ReplaceAll(strings.Trim(fmt.Sprint(keys), "[]"), " ", ", ")
+	}
+	end := "to end it on all nodes: " + advice.EndCompat
+	if f.Config.ok() && len(files) == 0 {
+		end = "to end it, remove [compat] from cssc.toml and run: cssc apply FILE"
+	}
+
+	text := fmt.Sprintf("behavior of earlier releases is in force: %s; see [compat] in cssc.toml(5); %s", what, end)
+
+	return []Result{{Verdict: Pass, IsNote: true, Text: text}}
 }

@@ -116,14 +116,9 @@ func CompleteNodes(a *App, fit func(status *levels.Status, node levels.NodeView)
 // NodeOffers returns a function that lists the nodes that fit, for CompleteFromStatus.
 func NodeOffers(fit func(status *levels.Status, node levels.NodeView) bool) func(*levels.Status) []Completion {
 	return func(status *levels.Status) []Completion {
-		var list []Completion
-		for _, node := range status.Nodes {
-			if fit(status, node) {
-				list = append(list, Completion{string(node.Node), nodeText(status, node)})
-			}
-		}
-
-		return list
+		return lists.FilterMap(status.Nodes, func(node levels.NodeView) (Completion, bool) {
+			return Completion{string(node.Node), nodeText(status, node)}, fit(status, node)
+		})
 	}
 }
 

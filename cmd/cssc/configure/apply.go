@@ -200,14 +200,10 @@ func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 }
 
 // shownSteps returns the lines of a plan that is carried out without a question. The user of an edit knows what it changes.
-func shownSteps(a *cli.App, p *plannedChange) (lines []string) {
-	for _, step := range p.plan.Steps {
-		if !a.IsBrief() && !p.isQuiet || step.IsWarning() && step.Kind != levels.ConfigStepTrial {
-			lines = append(lines, step.Text)
-		}
-	}
-
-	return lines
+func shownSteps(a *cli.App, p *plannedChange) []string {
+	return lists.FilterMap(p.plan.Steps, func(step levels.ConfigStep) (string, bool) {
+		return step.Text, !a.IsBrief() && !p.isQuiet || step.IsWarning() && step.Kind != levels.ConfigStepTrial
+	})
 }
 
 // commit stops the nodes that the change removes, and sends the request. A request without a base is for an agent of version 0.2.

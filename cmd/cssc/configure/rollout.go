@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -206,15 +207,12 @@ func (f *rolloutFollower) observe(ctx context.Context, agent *cli.Agent, generat
 }
 
 // in returns the nodes in a state. A state of a later release counts as pending.
-func (r rollout) in(wanted levels.RolloutState) (names []levels.NodeID) {
+func (r rollout) in(wanted levels.RolloutState) []levels.NodeID {
 	final := []levels.RolloutState{levels.RolloutActive, levels.RolloutAway, levels.RolloutFailed}
-	for _, node := range r.nodes {
-		if node.State == wanted || wanted == levels.RolloutPending && !slices.Contains(final, node.State) {
-			names = append(names, node.Node)
-		}
-	}
 
-	return names
+	return lists.FilterMap(r.nodes, func(node levels.NodeRollout) (levels.NodeID, bool) {
+		return node.Node, node.State == wanted || wanted == levels.RolloutPending && !slices.Contains(final, node.State)
+	})
 }
 
 func (r rollout) hasPendingVotes() bool {

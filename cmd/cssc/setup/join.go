@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -225,12 +226,9 @@ func (e *enrollment) stoppedServices() string {
 	case e.before.status == nil:
 		return "any services that its stopped agent has left running"
 	}
-	var listed []string
-	for _, service := range e.before.status.Services {
-		if service.State != levels.ServiceStopped {
-			listed = append(listed, service.Name)
-		}
-	}
+	listed := lists.FilterMap(e.before.status.Services, func(s levels.ServiceView) (string, bool) {
+		return s.Name, s.State != levels.ServiceStopped
+	})
 	for _, registration := range e.before.status.Registrations {
 		listed = append(listed, registration.Component)
 	}

@@ -256,7 +256,7 @@ func loadFile(ctx context.Context, path string) (config.Config, error) {
 }
 
 func showFindings(a *cli.App, findings []finding, files []string) error {
-	broken := len(lists.Filter(findings, func(found finding) bool { return found.Severity == "error" }))
+	broken := lists.Count(findings, func(found finding) bool { return found.Severity == "error" })
 	if a.AsJSON {
 		document := VerifyDocument{OK: broken == 0, Files: files, Findings: findings}
 		if err := a.PrintJSON(document); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -89,12 +90,9 @@ func runKeys(a *cli.App, verb levels.KeyVerb) func(*cobra.Command, []string) err
 func completeKey(a *cli.App) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		keys := cli.AskBriefly(cmd.Context(), a.ListKeys)
-		var list []cli.Completion
-		for _, key := range keys {
-			if !key.Primary {
-				list = append(list, cli.Completion{Word: key.Key, About: "accepted by " + cli.JoinNodes(key.Nodes)})
-			}
-		}
+		list := lists.FilterMap(keys, func(key levels.KeyView) (cli.Completion, bool) {
+			return cli.Completion{Word: key.Key, About: "accepted by " + cli.JoinNodes(key.Nodes)}, !key.Primary
+		})
 
 		return cli.CompleteFrom(list, begun)
 	}

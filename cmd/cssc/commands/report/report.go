@@ -153,7 +153,7 @@ func showReport(a *cli.App, path string, parts []bundle.Entry) error {
 	if a.AsJSON {
 		return a.PrintJSON(document)
 	}
-	missing := len(lists.Filter(parts, func(part bundle.Entry) bool { return part.Error != "" }))
+	missing := lists.Count(parts, func(part bundle.Entry) bool { return part.Error != "" })
 	p := a.Paint()
 	a.Printf("%s has %d parts, %d kB", cli.Printable(path), len(parts), (info.Size()+1023)/1024)
 	if missing > 0 {

@@ -209,14 +209,7 @@ func ownNetworkProblem(f Facts) levels.Problem {
 
 // reachedBy returns the other nodes that reach the node.
 func reachedBy(f Facts, node levels.NodeID) []levels.NodeID {
-	var via []levels.NodeID
-	for _, other := range f.Others {
-		if diagnose.FindNode(other.Nodes, node).Alive {
-			via = append(via, other.Node)
-		}
-	}
-
-	return via
+	return lists.FilterMap(f.Others, func(o Other) (levels.NodeID, bool) { return o.Node, diagnose.FindNode(o.Nodes, node).Alive })
 }
 
 // nodeOf returns a node as this node sees it, or the zero value.

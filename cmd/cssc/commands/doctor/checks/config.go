@@ -136,8 +136,8 @@ func voters(f Facts) []Result {
 	if problem, ok := lists.Find(c.Warnings, func(p config.Problem) bool { return p.Key == votersKey }); ok {
 		return []Result{warn(problem.Text, "details: cssc-safety(7), cssc.toml(5)")}
 	}
-	count := len(lists.Filter(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote }))
-	eligible := len(lists.Filter(c.Nodes, func(node config.Node) bool { return node.Eligible }))
+	count := lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
+	eligible := lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible })
 	if eligible == 1 {
 		return []Result{warn("only one node is eligible: no node can take over from it", "set eligible = true for another node")}
 	}

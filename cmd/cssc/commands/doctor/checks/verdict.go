@@ -42,7 +42,7 @@ func (r Result) withKind(kind levels.ProblemKind) Result {
 
 // Count returns the number of results with the verdict.
 func Count(results []Result, verdict Verdict) int {
-	return len(lists.Filter(results, func(r Result) bool { return r.Verdict == verdict }))
+	return lists.Count(results, func(r Result) bool { return r.Verdict == verdict })
 }
 
 // WorstFirst returns the results in the order fail, warn, skip, pass, and otherwise as they are.

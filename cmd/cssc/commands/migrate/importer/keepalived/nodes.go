@@ -28,14 +28,8 @@ func safeName(text, fallback string) string {
 	return cmp.Or(text[:min(len(text), maxLength)], fallback)
 }
 
-func (t *translation) eligibleNodes() (names []string) {
-	for _, node := range t.base.Config.Nodes {
-		if node.Eligible {
-			names = append(names, string(node.Name))
-		}
-	}
-
-	return names
+func (t *translation) eligibleNodes() []string {
+	return lists.FilterMap(t.base.Config.Nodes, func(node config.Node) (string, bool) { return string(node.Name), node.Eligible })
 }
 
 // nameMachines finds the node of each file. The name of a machine may stay empty.
@@ -300,7 +294,7 @@ func (t *translation) set(at importer.Place, key string, value any) bool {
 }
 
 func (t *translation) writeQuorum() {
-	voters := t.nodeCount + len(lists.Filter(t.base.Config.Nodes, func(node config.Node) bool { return node.Vote }))
+	voters := t.nodeCount + lists.Count(t.base.Config.Nodes, func(node config.Node) bool { return node.Vote })
 	switch nowhere := (importer.Place{}); {
 	case voters > 2 || t.base.Config.Witness != config.Witness{}:
 		t.Notef(importer.Differs, nowhere, "a master needs a majority of the voters, while keepalived serves as long as one node runs")

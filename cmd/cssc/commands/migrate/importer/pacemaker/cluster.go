@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // failbackDelay keeps a node that has just booted from taking the role at once.
@@ -223,7 +224,7 @@ func (t *translation) set(e *element, table string, field importer.Field) bool {
 func (t *translation) writeMastership(cib *element) {
 	voters, hasWitness := len(t.nodes), false
 	if base := t.Base.Config; t.Base.Exists() {
-		voters = len(slices.DeleteFunc(slices.Clone(base.Nodes), func(n config.Node) bool { return !n.Vote }))
+		voters = lists.Count(base.Nodes, func(n config.Node) bool { return n.Vote })
 		hasWitness = base.Witness.Name != ""
 	}
 	running := t.running(roleMaster)

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -66,7 +66,7 @@ type distantPeers struct{ *fakePeers }
 
 func (p distantPeers) Call(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {
 	answer, err := p.fakePeers.Call(ctx, node, data)
-	tasks.Sleep(ctx, 450*time.Millisecond)
+	async.Sleep(ctx, 450*time.Millisecond)
 
 	return answer, err
 }

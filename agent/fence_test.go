@@ -12,7 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -32,7 +32,7 @@ func (b *scriptedBoard) Run(ctx context.Context, request fence.Request) fence.Re
 	b.mu.Lock()
 	delay := time.Second + b.delay
 	b.mu.Unlock()
-	tasks.Sleep(ctx, delay)
+	async.Sleep(ctx, delay)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch b.calls = append(b.calls, request.Action); {

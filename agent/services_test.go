@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -25,7 +25,7 @@ func (f *fakeUnits) InspectServices(ctx context.Context, list serviceunit.List, 
 	f.mu.Lock()
 	delay := time.Duration(len(names)) * f.inspectTime
 	f.mu.Unlock()
-	if delay > 0 && !tasks.Sleep(ctx, delay) {
+	if delay > 0 && !async.Sleep(ctx, delay) {
 		return nil, ctx.Err()
 	}
 	f.mu.Lock()

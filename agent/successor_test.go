@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -30,14 +30,14 @@ type pairBoard struct {
 
 func (b *pairBoard) Run(ctx context.Context, request fence.Request) fence.Result {
 	switch {
-	case !tasks.Sleep(ctx, time.Second) || b.isDead.Load():
+	case !async.Sleep(ctx, time.Second) || b.isDead.Load():
 		return fence.Failure(errors.New("no answer"))
 	case request.Action == levels.FenceActionOff && b.hasSuspended.Load():
 		return fence.Result{State: levels.FenceOff, Effect: levels.FenceOffOrSuspended}
 	case request.Action == levels.FenceActionOff:
 		b.powerOffs.Add(1)
 		for b.wantsOff.Store(true); b.wantsOff.Load(); {
-			if !tasks.Sleep(ctx, 10*time.Millisecond) {
+			if !async.Sleep(ctx, 10*time.Millisecond) {
 				return fence.Failure(ctx.Err())
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -102,7 +103,7 @@ func (n *Node) sendBeacons(ctx context.Context, s *session) {
 			case <-ctx.Done():
 			}
 		}
-		sleep(ctx, beaconInterval)
+		async.Sleep(ctx, beaconInterval)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -62,9 +63,7 @@ func (t *transportFilter) receive(packet []byte, from netip.AddrPort) {
 
 		return
 	}
-	select {
-	case t.packets <- &memberlist.Packet{Buf: slices.Clone(packet), From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}:
-	default:
+	if !async.Offer(t.packets, &memberlist.Packet{Buf: slices.Clone(packet), From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}) {
 		t.droppedPackets.Add(1)
 	}
 }
@@ -218,9 +217,7 @@ func (n *Node) checkSender(from levels.NodeID, origin wire.Origin) bool {
 // Send queues a message. It never blocks. The message may be lost; Stats.Unsent counts those that were
 // never sent.
 func (n *Node) Send(message election.Message) {
-	select {
-	case n.outgoing <- message:
-	default:
+	if !async.Offer(n.outgoing, message) {
 		n.counters.unsent.Add(1)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -132,9 +133,7 @@ func (n *Node) dialBack(s *session, datagram []byte) {
 
 		return
 	}
-	select {
-	case s.dialBacks.slots <- struct{}{}:
-	default:
+	if !async.Offer(s.dialBacks.slots, struct{}{}) {
 		return
 	}
 	go func() {

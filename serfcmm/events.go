@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -96,7 +97,7 @@ func (n *Node) handleEvent(s *session, event serf.Event) {
 		if slices.ContainsFunc(event.Members, own) {
 			s.notifyNews()
 		} else {
-			notify(s.learned)
+			async.Wake(s.learned)
 		}
 		n.recordOwners(event.Members)
 		if event.Type == serf.EventMemberJoin { // it has a key of this node now

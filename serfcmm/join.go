@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -204,7 +205,7 @@ func (n *Node) reportUndecryptable(from string) {
 		return
 	}
 	n.problems.setTransient(keyTopic(from), fmt.Sprintf(advice.KeysDiffer, n.table.Load().nameAt(host)))
-	notify(n.beacons.needed)
+	async.Wake(n.beacons.needed)
 }
 
 // saveAddresses stores the addresses of all nodes for a start without a name service.

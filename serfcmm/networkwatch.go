@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -113,7 +114,7 @@ func selectProbes(due []*peerPaths) []*peerPaths {
 // setSilentPaths adds the paths to this node's gossip state.
 func (n *Node) setSilentPaths(paths []levels.SilentPath) {
 	if packed := levels.PackSilentPaths(paths); *n.silentPaths.Swap(&packed) != packed {
-		notify(n.stateChanged)
+		async.Wake(n.stateChanged)
 		n.notifyChanged()
 	}
 }

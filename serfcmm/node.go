@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -265,14 +266,14 @@ func (n *Node) refreshTable(ctx context.Context) {
 			continue // Reconfigure has replaced the table meanwhile
 		}
 		n.problems.setStanding("addresses", strings.Join(problems, "; "))
-		notify(n.addressesChanged)
+		async.Wake(n.addressesChanged)
 
 		return
 	}
 }
 
 // notifyChanged signals the channel of Changed.
-func (n *Node) notifyChanged() { notify(n.changed) }
+func (n *Node) notifyChanged() { async.Wake(n.changed) }
 
 func (n *Node) setMembership(ctx context.Context, wantsMember bool) error {
 	command := nodeCommand{wantsMember: wantsMember, done: make(chan struct{})}
@@ -312,8 +313,8 @@ func (n *Node) Reconfigure(peers []Peer) error {
 		n.problems.setStanding("unlisted "+string(peer.Name), "")
 		n.problems.setStanding("refused "+string(peer.Name), "")
 	}
-	notify(n.tableChanged)
-	notify(n.addressesChanged)
+	async.Wake(n.tableChanged)
+	async.Wake(n.addressesChanged)
 	n.notifyChanged()
 
 	return nil
@@ -331,7 +332,7 @@ func (n *Node) Changed() <-chan struct{} { return n.changed }
 func (n *Node) PublishState(state levels.GossipState) {
 	state.Node = n.options.Self
 	n.state.Store(&state)
-	notify(n.stateChanged)
+	async.Wake(n.stateChanged)
 }
 
 // GossipStates returns the gossip state of each node of the table, in its order. An unknown node has an

@@ -11,6 +11,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -172,9 +173,7 @@ func (n *Node) receiveOutside(s *session, conn net.Conn) {
 
 		return writeFrame(conn, seals, append(append([]byte{outsideResponse}, nonce...), answer...))
 	}
-	select {
-	case n.asked <- request:
-	default:
+	if !async.Offer(n.asked, request) {
 		closeConn()
 	}
 }

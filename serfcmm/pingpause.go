@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -46,7 +47,7 @@ func newHeardNodes() *heardNodes {
 }
 
 func (h *heardNodes) endPause() {
-	notify(h.silent)
+	async.Wake(h.silent)
 }
 
 // received notes a message. Only renewals and their answers count: a node that receives nothing still asks for votes.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -22,7 +23,7 @@ func (n *Node) publishState(ctx context.Context, s *session) {
 			return
 		}
 		timing := timingFor(len(n.table.Load().peers))
-		sleep(ctx, timing.stateDelay)
+		async.Sleep(ctx, timing.stateDelay)
 		state := n.ownState()
 		if state == s.publishedState {
 			continue
@@ -36,7 +37,7 @@ func (n *Node) publishState(ctx context.Context, s *session) {
 			n.log.to.LogAttrs(ctx, slog.LevelWarn, "the node's gossip state was not published", slog.Any("cause", err))
 		}
 		s.publishedState = state
-		sleep(ctx, pacer.delayAfter(time.Now(), timing.stateInterval))
+		async.Sleep(ctx, pacer.delayAfter(time.Now(), timing.stateInterval))
 	}
 }
 
@@ -54,17 +55,6 @@ func (p *publishPacer) delayAfter(now time.Time, each time.Duration) time.Durati
 	p.due = p.due.Add(each)
 
 	return p.due.Sub(now) - each
-}
-
-// sleep waits for the given time or until ctx ends.
-func sleep(ctx context.Context, duration time.Duration) {
-	if duration <= 0 {
-		return
-	}
-	select {
-	case <-time.After(duration):
-	case <-ctx.Done():
-	}
 }
 
 // leaveGossip leaves the cluster after publishState has ended. It also publishes the state leaving, because

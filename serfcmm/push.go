@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -22,15 +23,7 @@ const (
 )
 
 // notifyNews signals that gossip has something new for the other nodes.
-func (s *session) notifyNews() { notify(s.news) }
-
-// notify signals on a channel of capacity 1 and never blocks.
-func notify(signal chan struct{}) {
-	select {
-	case signal <- struct{}{}:
-	default:
-	}
-}
+func (s *session) notifyNews() { async.Wake(s.news) }
 
 // pushSuspicion sends at once what memberlist has to say about a node that may be lost, so that the node can refute it in time.
 func (n *Node) pushSuspicion() {
@@ -48,7 +41,7 @@ func (n *Node) pushNews(ctx context.Context, s *session) {
 		case <-s.news:
 		case <-s.learned:
 			s.ping(n.options.Self, forwardNodes)
-			sleep(ctx, pushInterval)
+			async.Sleep(ctx, pushInterval)
 
 			continue
 		case <-ctx.Done():
@@ -60,7 +53,7 @@ func (n *Node) pushNews(ctx context.Context, s *session) {
 				break
 			}
 			sent += pinged
-			sleep(ctx, pushInterval)
+			async.Sleep(ctx, pushInterval)
 		}
 	}
 }

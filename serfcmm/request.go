@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -192,13 +193,11 @@ func (n *Node) receiveRequest(s *session, text []byte) {
 	refusal, taken := n.openRequests.accept(request, rpc.Session)
 	switch {
 	case taken:
-		select {
-		case n.asked <- request:
+		if async.Offer(n.asked, request) {
 			return
-		default: // the owner does not read the channel, and the requests in it have expired
-			n.openRequests.close(request)
-			refusal = wire.RPC{Kind: wire.RPCBusy, To: rpc.From, ID: rpc.ID}
 		}
+		n.openRequests.close(request) // the owner does not read the channel, and the requests in it have expired
+		refusal = wire.RPC{Kind: wire.RPCBusy, To: rpc.From, ID: rpc.ID}
 	case refusal.Kind == 0: // a repeated request
 		return
 	}
@@ -211,12 +210,10 @@ func (n *Node) receiveRequest(s *session, text []byte) {
 // rejectRequest sends a rejection in the background. If too many are being sent, it is dropped and the
 // sender waits for its time limit.
 func (n *Node) rejectRequest(s *session, refusal wire.RPC) {
-	select {
-	case n.refusals <- struct{}{}:
+	if async.Offer(n.refusals, struct{}{}) {
 		go func() {
 			_ = n.sendStream(s, refusal) // if it is lost, the sender reaches its time limit
 			<-n.refusals
 		}()
-	default:
 	}
 }

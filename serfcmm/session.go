@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -127,7 +128,7 @@ type session struct {
 	publishedState levels.GossipState
 }
 
-func (s *session) notifyMembersChanged() { notify(s.membersChanged) }
+func (s *session) notifyMembersChanged() { async.Wake(s.membersChanged) }
 
 // open starts Serf at this node's address.
 func (n *Node) open(ctx context.Context) (*session, error) {
@@ -314,12 +315,7 @@ func (n *Node) shutdownSerf(s *session) {
 
 // push adds a value to a bounded channel. If it is full, the oldest value is dropped and counted.
 func push[T any](queue chan T, value T, dropped *atomic.Uint64) {
-	for {
-		select {
-		case queue <- value:
-			return
-		default:
-		}
+	for !async.Offer(queue, value) {
 		select {
 		case <-queue:
 			dropped.Add(1)

@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -107,9 +109,7 @@ func (s *sockets) accept() {
 				return
 			}
 		}
-		select {
-		case s.slots <- struct{}{}:
-		default:
+		if !async.Offer(s.slots, struct{}{}) {
 			_ = conn.Close()
 
 			continue

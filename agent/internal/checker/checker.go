@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -58,7 +58,7 @@ func Connect(ctx context.Context, dial Dialer, units *unitwork.Units) (net.Conn,
 	ctx, cancel := context.WithTimeout(ctx, checkerStartTimeout)
 	defer cancel()
 	conn, err := dial(ctx)
-	for attempt := 0; err != nil && attempt < checkerStartAttempts && (attempt == 0 || tasks.Sleep(ctx, RetryDelay)); attempt++ {
+	for attempt := 0; err != nil && attempt < checkerStartAttempts && (attempt == 0 || async.Sleep(ctx, RetryDelay)); attempt++ {
 		started, startErr := units.StartService(ctx, checkwire.Service)
 		if startErr != nil {
 			return nil, fmt.Errorf("it cannot be started: %w", startErr)

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -137,7 +137,7 @@ func (c *Client) pollJob(ctx context.Context, node levels.NodeID, request []byte
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	watcher.Go(func() {
-		for delay := silenceTimeout; tasks.Sleep(ctx, delay); delay = silenceInterval {
+		for delay := silenceTimeout; async.Sleep(ctx, delay); delay = silenceInterval {
 			if c.options.CheckPresence(ctx, node) != nil {
 				giveUp(levels.ErrUnreachable)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -116,7 +117,7 @@ func (r *Register) update(
 		}
 		lacksNodes := errors.Is(err, errNoQuorum) || errors.Is(err, errNeedsBoth)
 		isFinal := errors.Is(err, ErrOldNodes) || lacksNodes && time.Since(begin) > QuorumTimeout
-		if isFinal && !write.IsInDoubt() || errors.Is(err, tasks.ErrStopped) || !tasks.Sleep(ctx, PollInterval) {
+		if isFinal && !write.IsInDoubt() || errors.Is(err, tasks.ErrStopped) || !async.Sleep(ctx, PollInterval) {
 			return agreed.State{}, ExchangeError(err, write.IsInDoubt())
 		}
 	}

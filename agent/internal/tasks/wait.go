@@ -3,20 +3,7 @@ package tasks
 import (
 	"context"
 	"sync"
-	"time"
 )
-
-// Sleep returns false if ctx ends first.
-func Sleep(ctx context.Context, pause time.Duration) bool {
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // WaitFor waits until the channel receives or ctx ends. A nil channel does not make it wait.
 func WaitFor[T any](ctx context.Context, ready <-chan T) {

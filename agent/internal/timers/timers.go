@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,12 +60,7 @@ type Table struct {
 // suspend, like the clock. If it is nil, the table uses a timer of Go.
 func New(kernel *lease.Timer, clock func() levels.Instant, timers []Timer) *Table {
 	t := &Table{Expired: make(chan struct{}, 1), timers: timers}
-	notify := func() {
-		select {
-		case t.Expired <- struct{}{}:
-		default:
-		}
-	}
+	notify := func() { async.Wake(t.Expired) }
 	if kernel == nil {
 		after := time.AfterFunc(time.Hour, notify)
 		t.WakeAt, t.Stop = func(at levels.Instant) { after.Reset(max(0, at.Sub(clock()))) }, func() { after.Stop() }

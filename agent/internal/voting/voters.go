@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -81,7 +82,7 @@ func (e *Election) Request(ctx context.Context, event election.Event, what, by s
 		}); err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
-		if isFinal || !tasks.Sleep(ctx, pendingInterval) {
+		if isFinal || !async.Sleep(ctx, pendingInterval) {
 			return ToLevelsError(refusal)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -47,7 +48,7 @@ func (f *Feature) awaitGeneration(ctx context.Context, generation uint64) {
 		isKnown, err := tasks.Query(ctx, f.Tasks, func(reply chan<- bool) {
 			reply <- f.Register.Committed() != nil && f.Register.Committed().Configuration.Generation >= generation
 		})
-		if err != nil || isKnown || !tasks.Sleep(ctx, commitInterval) {
+		if err != nil || isKnown || !async.Sleep(ctx, commitInterval) {
 			return
 		}
 	}
@@ -240,7 +241,7 @@ func (r *applyRun) read(ctx context.Context) (old []levels.NodeID, err error) {
 		}
 		isRemoved := func(node *roster.Node) bool { return node.Answers() && !core.IsListed(&r.next, node.Node) }
 		isSettled := r.checkIdle(&r.state) == nil && (r.asked.DryRun || len(r.cluster.Others(isRemoved)) == 0)
-		if isSettled || time.Now().After(end) || !tasks.Sleep(ctx, settleInterval) {
+		if isSettled || time.Now().After(end) || !async.Sleep(ctx, settleInterval) {
 			return nil, nil
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -83,7 +84,7 @@ func (f *Feature) awaitCompatEnded(ctx context.Context, nodes []levels.NodeID) e
 	ctx, cancel := context.WithTimeout(ctx, endCompatTimeout)
 	defer cancel()
 	for len(nodes) > 0 {
-		if !tasks.Sleep(ctx, settleInterval) {
+		if !async.Sleep(ctx, settleInterval) {
 			return fmt.Errorf(advice.CompatStillLoaded, levels.ErrTryAgain, problems.Names(slices.Sorted(slices.Values(nodes))))
 		}
 		if _, holders, err := f.loadedCompat(ctx, nodes); err == nil {

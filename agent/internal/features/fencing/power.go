@@ -14,7 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -76,7 +76,7 @@ func (p *fencePart) powerOff(node levels.NodeID, cause string, done func(error))
 			err = driver.Off(ctx, methods)
 		}
 		if err != nil {
-			tasks.Sleep(ctx, time.Until(failAt))
+			async.Sleep(ctx, time.Until(failAt))
 		}
 
 		return err

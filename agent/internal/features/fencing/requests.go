@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -264,7 +265,7 @@ func (f *Feature) markUnderTest(ctx context.Context, method fence.Method) error 
 			return err
 		case obstacle == nil:
 			return flush()
-		case time.Now().After(until), !tasks.Sleep(ctx, interval):
+		case time.Now().After(until), !async.Sleep(ctx, interval):
 			return obstacle
 		}
 	}

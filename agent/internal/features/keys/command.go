@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -173,7 +174,7 @@ func (f *Feature) runKeyCommand(ctx context.Context, command *agreed.KeyCommand,
 		case err != nil && !errors.Is(err, errOvertaken):
 			return err
 		case err != nil:
-			tasks.Sleep(ctx, register.PollInterval)
+			async.Sleep(ctx, register.PollInterval)
 		}
 		if state, err = f.Register.ReadUnderMaster(ctx); err != nil {
 			return err
@@ -270,7 +271,7 @@ func (f *Feature) confirmKeysOn(ctx context.Context, node levels.NodeID, request
 		if next.err == nil || last.err == nil || ctx.Err() == nil { // the end of ctx says less than an earlier answer
 			last = next
 		}
-		if next.err == nil || errors.Is(next.err, levels.ErrRefused) || !tasks.Sleep(ctx, confirmKeysInterval) {
+		if next.err == nil || errors.Is(next.err, levels.ErrRefused) || !async.Sleep(ctx, confirmKeysInterval) {
 			return last
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -43,12 +44,12 @@ func (f *Feature) follow(ctx context.Context) {
 			continue
 		}
 		if record.Phase == migration.Restored && !f.hasAddresses() { // such a record stays until the next command, perhaps for months
-			tasks.Sleep(ctx, idleInterval)
+			async.Sleep(ctx, idleInterval)
 
 			continue
 		}
 		isUrgent := w.pass(peer.WithRequester(ctx, "the agent", ""), record)
-		for end := time.Now().Add(idleInterval); tasks.Sleep(ctx, pollInterval) && !isUrgent && time.Now().Before(end); {
+		for end := time.Now().Add(idleInterval); async.Sleep(ctx, pollInterval) && !isUrgent && time.Now().Before(end); {
 			isUrgent = w.loadedAt.IsZero() && f.hasAddresses()
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -196,10 +197,7 @@ func (f *Feature) save(record *migration.Record) (err error) {
 		return fmt.Errorf("save the state of the migration: %w", err)
 	}
 	f.record.Store(record)
-	select {
-	case f.saved <- struct{}{}:
-	default:
-	}
+	async.Wake(f.saved)
 
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -158,7 +159,7 @@ func (f *Feature) stop(ctx context.Context, unit string) error {
 
 // awaitStop waits for the end of a unit. It starts each kept service that stops meanwhile, and only once: systemd limits the starts.
 func (f *Feature) awaitStop(ctx context.Context, unit string, kept []string) error {
-	for tasks.Sleep(ctx, pollInterval) {
+	for async.Sleep(ctx, pollInterval) {
 		units, err := f.ports.Units.Read(ctx, append([]string{unit}, kept...))
 		if err != nil {
 			return err

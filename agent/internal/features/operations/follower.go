@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -116,7 +117,7 @@ type remoteFollower struct {
 func (r *remoteFollower) follow(ctx context.Context, report func(levels.OperationView)) (result levels.OperationResult, reason string) {
 	pause, request := pollFirst, stateRequest{ID: r.there.ID, Incarnation: r.there.Incarnation}
 	for {
-		if !tasks.Sleep(ctx, pause) {
+		if !async.Sleep(ctx, pause) {
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return levels.ResultFailed, fmt.Sprintf("it was not over after %v and is not followed any longer", followLimit)
 			}

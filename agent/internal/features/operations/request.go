@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
@@ -68,7 +68,7 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 	r := core.Request{Event: operation, LeavesUnits: bypass, Data: from}
 	result, err := f.Ask(ctx, r)
 	for range idleCheckTries { // a new master refuses cluster-wide operations during its idle check
-		if !operation.Kind.OfCluster() || !errors.Is(err, levels.ErrTryAgain) || !tasks.Sleep(ctx, idleCheckInterval) {
+		if !operation.Kind.OfCluster() || !errors.Is(err, levels.ErrTryAgain) || !async.Sleep(ctx, idleCheckInterval) {
 			break
 		}
 		result, err = f.Ask(ctx, r)

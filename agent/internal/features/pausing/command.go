@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -174,7 +175,7 @@ func (f *Feature) awaitAnswers(ctx context.Context) (pauseFacts, error) {
 		if err != nil || facts.isAnswered || facts.master == "" || facts.seen.Lease.Term == 0 {
 			return facts, err
 		}
-		if time.Now().After(end) || !tasks.Sleep(ctx, register.PollInterval) {
+		if time.Now().After(end) || !async.Sleep(ctx, register.PollInterval) {
 			return facts, fmt.Errorf("%w: no majority of the voters answers, so the master would stop its services; the pause is unchanged; "+
 				"first start the other agents or repair the network; %s", levels.ErrRefused, cmp.Or(facts.wayOut, advice.SeeStatus))
 		}
@@ -277,7 +278,7 @@ func (f *Feature) awaitConfirmations(ctx context.Context, version uint64) (misse
 				missed, mayAnswer = append(missed, levels.NodeID(other.Node)), mayAnswer || other.Alive
 			}
 		}
-		if !mayAnswer || time.Now().After(end) || !tasks.Sleep(ctx, register.PollInterval) {
+		if !mayAnswer || time.Now().After(end) || !async.Sleep(ctx, register.PollInterval) {
 			return missed
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -154,7 +155,7 @@ func (f *Feature) start(ctx context.Context, unit string) error {
 		if !isSyncing {
 			return f.readUnits(ctx)
 		}
-		tasks.Sleep(ctx, pollInterval)
+		async.Sleep(ctx, pollInterval)
 	}
 }
 

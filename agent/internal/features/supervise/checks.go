@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -184,7 +185,7 @@ func (p *checkPart) keepConnected(ctx context.Context, requests chan checkwire.R
 		if time.Since(began) > 2*maxCheckerDelay {
 			delay = checker.RetryDelay
 		}
-		if session.Observe(nil, err); !tasks.Sleep(ctx, delay) {
+		if session.Observe(nil, err); !async.Sleep(ctx, delay) {
 			return
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -167,7 +168,7 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 		if obstacle == nil && (!answer.Pending || time.Since(begin) > freshProbeTimeout) {
 			return nil
 		}
-		tasks.Sleep(ctx, interval)
+		async.Sleep(ctx, interval)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -154,7 +155,7 @@ func (f *Feature) moveAfterShutdown(ctx context.Context, by string) error {
 // awaitStatus returns false if ctx ends before the status meets the condition.
 func (f *Feature) awaitStatus(ctx context.Context, isMet func(*levels.Status) bool) bool {
 	for status := f.Status(); status == nil || !isMet(status); status = f.Status() {
-		if !tasks.Sleep(ctx, mergeInterval) {
+		if !async.Sleep(ctx, mergeInterval) {
 			return false
 		}
 	}

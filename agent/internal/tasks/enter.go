@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,13 @@ func (r *Runner) Do(ctx context.Context, do func()) error {
 	})
 
 	return err
+}
+
+// Try is Do for a function that can fail.
+func (r *Runner) Try(ctx context.Context, do func() error) error {
+	failure, err := Get(ctx, r, do)
+
+	return cmp.Or(err, failure)
 }
 
 // Get returns the result of a function that the loop runs.

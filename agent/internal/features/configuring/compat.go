@@ -59,17 +59,13 @@ type removeRequest struct {
 }
 
 func (f *Feature) removeVoters(ctx context.Context, _ levels.NodeID, request removeRequest) (struct{}, error) {
-	nodes := request.Nodes
-	var refused error
-	err := f.Tasks.Do(ctx, func() {
-		if slices.ContainsFunc(nodes, f.Roster.IsHeard) {
-			refused = fmt.Errorf("%w: the master still hears %s; stop the agent there", levels.ErrRefused, problems.Names(nodes))
-		} else {
-			refused = voting.ToLevelsError(f.Election.RemoveVoters(nodes))
+	return struct{}{}, f.Tasks.Try(ctx, func() error {
+		if slices.ContainsFunc(request.Nodes, f.Roster.IsHeard) {
+			return fmt.Errorf("%w: the master still hears %s; stop the agent there", levels.ErrRefused, problems.Names(request.Nodes))
 		}
-	})
 
-	return struct{}{}, cmp.Or(err, refused)
+		return voting.ToLevelsError(f.Election.RemoveVoters(request.Nodes))
+	})
 }
 
 // oldSources returns the nodes that may have a newer file during an upgrade.

@@ -119,17 +119,14 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	case isServing:
 		return nil, fmt.Errorf(advice.JoinerServes, levels.ErrRefused)
 	}
-	var refused error
-	forget := voting.ForgetRequest()
-	if err := f.Tasks.Do(ctx, func() {
-		refused = f.Election.Step(forget)
+	if err := f.Tasks.Try(ctx, func() error {
+		refused := f.Election.Step(voting.ForgetRequest())
 		f.Journal.Log(journal.Election, "topic", "join",
 			"text", fmt.Sprintf("join the cluster of %s, requested by %s", request.Address, request.By), "error", problems.Text(refused))
+
+		return voting.ToLevelsError(refused)
 	}); err != nil {
 		return nil, err
-	}
-	if refused != nil {
-		return nil, voting.ToLevelsError(refused)
 	}
 	// The agent restarts next. With its old vote, it would lead a second cluster with the services of this one.
 	if err := f.Election.WaitSaved(ctx); err != nil {

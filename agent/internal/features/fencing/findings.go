@@ -65,16 +65,11 @@ func (p *fencePart) noteShared(results []peer.Result[struct{}]) {
 }
 
 func (f *Feature) handleFenceFindings(ctx context.Context, _ levels.NodeID, request findingsRequest) (struct{}, error) {
-	var flush func() error
-	err := f.Tasks.Do(ctx, func() {
-		f.fence.mergeFindings(request.Findings)
-		flush = f.fence.flush
-	})
-	if err != nil {
+	if err := f.Tasks.Do(ctx, func() { f.fence.mergeFindings(request.Findings) }); err != nil {
 		return struct{}{}, err
 	}
 
-	return struct{}{}, flush()
+	return struct{}{}, f.fence.flush()
 }
 
 // mergeFindings takes the findings about the configured methods.

@@ -253,10 +253,9 @@ func (f *Feature) markUnderTest(ctx context.Context, method fence.Method) error 
 	const interval = 250 * time.Millisecond
 	for until := time.Now().Add(rejoinTimeout); ; {
 		var obstacle error
-		var flush func() error
 		err := f.Tasks.Do(ctx, func() {
 			nodes := f.Roster.Cluster().Shown()
-			if obstacle, flush = f.fence.testObstacle(method.Devices[0].Node, nodes), f.fence.flush; obstacle == nil {
+			if obstacle = f.fence.testObstacle(method.Devices[0].Node, nodes); obstacle == nil {
 				f.fence.setUnderTest(method.Key())
 			}
 		})
@@ -264,7 +263,7 @@ func (f *Feature) markUnderTest(ctx context.Context, method fence.Method) error 
 		case err != nil:
 			return err
 		case obstacle == nil:
-			return flush()
+			return f.fence.flush()
 		case time.Now().After(until), !async.Sleep(ctx, interval):
 			return obstacle
 		}

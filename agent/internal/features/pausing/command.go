@@ -192,9 +192,8 @@ func (f *Feature) endPause(ctx context.Context, facts *pauseFacts) (wasPaused bo
 			return wasPaused, err
 		}
 	}
-	refusal, err := tasks.Get(context.WithoutCancel(ctx), f.Tasks, func() error { return f.Election.Step(election.PauseWaived{}) })
 
-	return true, cmp.Or(err, voting.ToLevelsError(refusal))
+	return true, f.Tasks.Try(context.WithoutCancel(ctx), func() error { return voting.ToLevelsError(f.Election.Step(election.PauseWaived{})) })
 }
 
 func (f *Feature) saveResume(ctx context.Context, facts *pauseFacts) (wasPaused bool, err error) {

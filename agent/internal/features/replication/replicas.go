@@ -46,12 +46,7 @@ type replicaPart struct {
 
 // ReportReplicas is agent.Agent.ReportReplicas.
 func (f *Feature) ReportReplicas(ctx context.Context, component string, reports []levels.ReplicaReport) error {
-	refusal, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.replicas.setOwn(component, reports) })
-	if err != nil {
-		return err
-	}
-
-	return refusal
+	return f.Tasks.Try(ctx, func() error { return f.replicas.setOwn(component, reports) })
 }
 
 func (f *Feature) handleReplicas(ctx context.Context, from levels.NodeID, request replicasRequest) (none struct{}, _ error) {

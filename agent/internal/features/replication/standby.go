@@ -8,7 +8,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/mastership"
@@ -33,12 +32,7 @@ type verdict struct {
 
 // ReportStandby is agent.Agent.ReportStandby.
 func (f *Feature) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
-	refusal, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.standby.set(component, report) })
-	if err != nil {
-		return err
-	}
-
-	return refusal
+	return f.Tasks.Try(ctx, func() error { return f.standby.set(component, report) })
 }
 
 func (p *standbyPart) restore() {

@@ -185,12 +185,12 @@ func (g *startGate) ask(ctx context.Context, node levels.NodeID, request probeRe
 // inLoop calls do in the event loop. It returns an error if the start is no longer wanted.
 func (g *startGate) inLoop(ctx context.Context, do func()) error {
 	role, _ := levels.ParseRole(g.target.Group)
-	var outdated error
-	if err := g.Tasks.Do(ctx, func() {
+
+	return g.Tasks.Try(ctx, func() error {
 		do()
 		run, isMaster := g.View.Run, role == levels.RoleMaster
 		isEnding := run != nil && (run.Sequence == levels.Shut || run.Sequence == levels.Demote && (isMaster || g.Role.Decision().Role != role))
-		outdated = g.Election.RequireLease(isMaster, "start "+g.target.String())
+		outdated := g.Election.RequireLease(isMaster, "start "+g.target.String())
 		if isEnding || !g.Levels.MayRunUnitsOf(role) || isMaster && g.Role.Decision().Term != g.term {
 			outdated = fmt.Errorf("start %s: this node is giving up the role", g.target)
 		}
@@ -199,9 +199,7 @@ func (g *startGate) inLoop(ctx context.Context, do func()) error {
 				outdated = fmt.Errorf("start %s: the configuration of resource %s has changed meanwhile", g.target, name)
 			}
 		}
-	}); err != nil {
-		return err
-	}
 
-	return outdated
+		return outdated
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -112,13 +113,9 @@ func (c *Core) GossipStates() []levels.GossipState {
 
 // GossipState returns the gossip state of a node, or zero.
 func (c *Core) GossipState(node levels.NodeID) levels.GossipState {
-	for _, state := range c.GossipStates() {
-		if state.Node == node {
-			return state
-		}
-	}
+	state, _ := lists.Find(c.GossipStates(), func(state levels.GossipState) bool { return state.Node == node })
 
-	return levels.GossipState{}
+	return state
 }
 
 // LogRun records what this node is about to run for the requester of ctx.
@@ -135,12 +132,9 @@ func (c *Core) IsLocal(node levels.NodeID) (bool, error) {
 	if node == "" || node == active.Levels.Node {
 		return true, nil
 	}
-	names := make([]string, 0, len(active.Nodes))
-	for _, entry := range active.Nodes {
-		if entry.Name == node {
-			return false, nil
-		}
-		names = append(names, string(entry.Name))
+	names := lists.Map(active.Nodes, func(entry config.Node) string { return string(entry.Name) })
+	if slices.Contains(names, string(node)) {
+		return false, nil
 	}
 	suggestion := ""
 	if node == active.Witness.Name {
@@ -164,4 +158,14 @@ func (c *Core) Lists(node levels.NodeID) bool { return IsListed(c.Config(), node
 // IsListed is Lists for any configuration.
 func IsListed(c *config.Config, node levels.NodeID) bool {
 	return slices.ContainsFunc(c.Nodes, func(n config.Node) bool { return n.Name == node && !n.Unlisted })
+}
+
+// FindNode returns the entry of a node in the node table, or zero and false.
+func FindNode(c *config.Config, name levels.NodeID) (config.Node, bool) {
+	return lists.Find(c.Nodes, func(node config.Node) bool { return node.Name == name })
+}
+
+// NodeNames returns the names of the nodes that meet a condition.
+func NodeNames(nodes []config.Node, isWanted func(config.Node) bool) []levels.NodeID {
+	return lists.FilterMap(nodes, func(node config.Node) (levels.NodeID, bool) { return node.Name, isWanted(node) })
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -30,15 +31,10 @@ func (e roleEnvironment) variables() []string {
 
 // hostOf returns the address of a node without the port, which belongs to the agent.
 func (e roleEnvironment) hostOf(node levels.NodeID) string {
-	for _, entry := range e.config.Nodes {
-		if entry.Name == node {
-			host, _, _ := net.SplitHostPort(entry.Address) // empty in a cluster of one
+	entry, _ := core.FindNode(e.config, node)
+	host, _, _ := net.SplitHostPort(entry.Address) // empty in a cluster of one
 
-			return host
-		}
-	}
-
-	return ""
+	return host
 }
 
 // updateEnvironment writes the environment file if a value has changed. An error does not stop units that do not read it.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -75,8 +76,8 @@ func (r *applyRun) networkNotices() []string {
 
 // addressesOf returns the addresses of a node, or nil if it is not listed.
 func addressesOf(c *config.Config, name levels.NodeID) []string {
-	if at := slices.IndexFunc(c.Nodes, func(n config.Node) bool { return n.Name == name }); at >= 0 {
-		return c.Nodes[at].Addresses()
+	if node, isListed := core.FindNode(c, name); isListed {
+		return node.Addresses()
 	}
 
 	return nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
@@ -49,11 +50,7 @@ func (r *applyRun) sortNodes() error {
 		}
 	}
 	known := slices.Concat(r.members, r.away, r.running, r.removed)
-	for _, node := range r.next.Nodes {
-		if !slices.Contains(known, node.Name) {
-			r.added = append(r.added, node.Name)
-		}
-	}
+	r.added = core.NodeNames(r.next.Nodes, func(node config.Node) bool { return !slices.Contains(known, node.Name) })
 	known = append(known, r.next.Witness.Name)
 	for _, voter := range r.cluster.Election.Record.Voters { // after a boot, the node table lacks voters that the files do not list
 		if node := levels.NodeID(voter.Node); node != "" && !slices.Contains(known, node) && !core.IsListed(&r.next, node) {

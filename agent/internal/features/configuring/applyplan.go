@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/advice"
@@ -65,14 +66,8 @@ func warningSteps(warnings ...string) []levels.ConfigStep {
 }
 
 // listedVoters returns the nodes to which a configuration gives a vote.
-func listedVoters(c *config.Config) (voters []levels.NodeID) {
-	for _, node := range c.NodesAndWitness() {
-		if node.Vote {
-			voters = append(voters, node.Name)
-		}
-	}
-
-	return voters
+func listedVoters(c *config.Config) []levels.NodeID {
+	return core.NodeNames(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
 }
 
 // memberSteps describes the nodes that leave or join.
@@ -185,13 +180,9 @@ func serviceWarnings(now, next *config.Config) []string {
 
 // movedNodes returns the nodes whose address changes.
 func movedNodes(now, next *config.Config) []levels.NodeID {
-	var moved []levels.NodeID
-	for _, node := range next.Nodes {
-		isMoved := func(old config.Node) bool { return old.Name == node.Name && old.Address != node.Address }
-		if !now.ClusterOfOne() && slices.ContainsFunc(now.Nodes, isMoved) {
-			moved = append(moved, node.Name)
-		}
-	}
+	return core.NodeNames(next.Nodes, func(node config.Node) bool {
+		old, wasListed := core.FindNode(now, node.Name)
 
-	return moved
+		return !now.ClusterOfOne() && wasListed && old.Address != node.Address
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -35,12 +36,7 @@ func (f *Feature) resourceWarnings(ctx context.Context, next *config.Config, fil
 	if len(next.Resources)+len(next.Fences) == 0 {
 		return nil
 	}
-	var eligible []levels.NodeID
-	for _, node := range next.Nodes {
-		if node.Eligible {
-			eligible = append(eligible, node.Name)
-		}
-	}
+	eligible := core.NodeNames(next.Nodes, func(node config.Node) bool { return node.Eligible })
 	if next.ClusterOfOne() {
 		eligible = []levels.NodeID{next.Levels.Node}
 	}

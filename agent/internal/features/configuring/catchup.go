@@ -120,15 +120,9 @@ func lacksCommit(other *election.PeerView, stamp election.Stamp) bool {
 }
 
 func (p *catchUpPart) announcement() announceRequest {
-	c := p.Config()
-	own := announceRequest{Cluster: store.HexID(p.files.cluster), Generation: p.files.generation()}
-	for _, node := range c.Nodes {
-		if node.Name == c.Levels.Node {
-			own.Address = node.Address
-		}
-	}
+	self, _ := core.FindNode(p.Config(), p.Self())
 
-	return own
+	return announceRequest{Cluster: store.HexID(p.files.cluster), Generation: p.files.generation(), Address: self.Address}
 }
 
 // addresses returns the current and the former addresses of the nodes.

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -117,19 +118,14 @@ func listedNodes(c *config.Config, state *agreed.State) []levels.NodeID {
 	if state != nil {
 		agreedNodes = state.Configuration.Addresses
 	}
-	var listed []levels.NodeID
-	for _, node := range c.Nodes {
-		if _, isAgreed := agreedNodes[node.Name]; isAgreed || len(agreedNodes) == 0 && !node.Unlisted {
-			listed = append(listed, node.Name)
-		}
-	}
-	for _, node := range append([]levels.NodeID{c.Levels.Node}, slices.Sorted(maps.Keys(agreedNodes))...) {
-		if !slices.Contains(listed, node) {
-			listed = append(listed, node)
-		}
-	}
+	listed := core.NodeNames(c.Nodes, func(node config.Node) bool {
+		_, isAgreed := agreedNodes[node.Name]
 
-	return listed
+		return isAgreed || len(agreedNodes) == 0 && !node.Unlisted
+	})
+	listed = lists.AppendNew(listed, c.Levels.Node)
+
+	return lists.AppendNew(listed, slices.Sorted(maps.Keys(agreedNodes))...)
 }
 
 func (f *Feature) askRollout(ctx context.Context, node *roster.Node, request rolloutRequest) rolloutResponse {

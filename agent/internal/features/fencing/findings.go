@@ -3,13 +3,14 @@ package fencing
 import (
 	"context"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -33,10 +34,8 @@ type findingSharing struct {
 func (p *fencePart) planSharing() {
 	c := p.Config()
 	p.sharing.pending, p.sharing.at = nil, p.Clock()
-	for _, node := range c.Nodes {
-		if node.Eligible && node.Name != c.Levels.Node && len(p.log.Findings) > 0 && len(c.Fences) > 0 {
-			p.sharing.pending = append(p.sharing.pending, node.Name)
-		}
+	if len(p.log.Findings) > 0 && len(c.Fences) > 0 {
+		p.sharing.pending = core.NodeNames(c.Nodes, func(node config.Node) bool { return node.Eligible && node.Name != c.Levels.Node })
 	}
 }
 
@@ -56,10 +55,8 @@ func (p *fencePart) share() {
 func (p *fencePart) noteShared(results []peer.Result[struct{}]) {
 	p.sharing.isSending = false
 	for _, result := range results {
-		node := result.Node
-		isListed := slices.ContainsFunc(p.Config().Nodes, func(n config.Node) bool { return n.Name == node })
-		if result.Err != nil && isListed && !slices.Contains(p.sharing.pending, node) {
-			p.sharing.pending = append(p.sharing.pending, node)
+		if _, isListed := core.FindNode(p.Config(), result.Node); result.Err != nil && isListed {
+			p.sharing.pending = lists.AppendNew(p.sharing.pending, result.Node)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -13,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/holder"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -159,11 +162,7 @@ func (p *holderPart) step() {
 		Retirement: e.Retirement, DriftPermille: c.Mastership.ClockErrorPermille,
 	}
 	if !p.situation.IsServing {
-		for _, node := range c.Nodes {
-			if node.Eligible {
-				p.situation.Eligible = append(p.situation.Eligible, election.NodeID(node.Name))
-			}
-		}
+		p.situation.Eligible = lists.Convert[election.NodeID](core.NodeNames(c.Nodes, func(node config.Node) bool { return node.Eligible }))
 	}
 	p.plan = p.proofs.Step(p.Election.ReadClock(), &p.situation)
 }

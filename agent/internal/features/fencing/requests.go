@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
@@ -122,12 +124,7 @@ func (f *Feature) Fence(ctx context.Context, request levels.FenceRequest) (uint6
 
 // checkFenceDevices begins the checks on every eligible node. A node that does not answer shows that in its status.
 func (f *Feature) checkFenceDevices(ctx context.Context) error {
-	var nodes []levels.NodeID
-	for _, node := range f.Config().Nodes {
-		if node.Eligible || node.Name == f.Self() {
-			nodes = append(nodes, node.Name)
-		}
-	}
+	nodes := core.NodeNames(f.Config().Nodes, func(node config.Node) bool { return node.Eligible || node.Name == f.Self() })
 	var errs []error
 	for _, result := range f.checkDevices.All(ctx, nodes, struct{}{}) {
 		// After a refusal, an old result would pass for a new one.
@@ -226,12 +223,7 @@ func (f *Feature) testWiring(ctx context.Context, driver fence.Driver, methods [
 
 func (f *Feature) testMethod(ctx context.Context, driver fence.Driver, method fence.Method) error {
 	c, target := f.Config(), method.Devices[0].Node
-	var bystanders []levels.NodeID
-	for _, node := range c.Nodes {
-		if node.Name != target && node.Name != c.Levels.Node {
-			bystanders = append(bystanders, node.Name)
-		}
-	}
+	bystanders := core.NodeNames(c.Nodes, func(node config.Node) bool { return node.Name != target && node.Name != c.Levels.Node })
 	unmark := func() { _ = f.Tasks.Enter(ctx, func() { f.fence.setUnderTest("") }) }
 	defer unmark()
 	if err := f.markUnderTest(ctx, method); err != nil {

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -58,13 +60,8 @@ func (r *recoveryPart) hasLostPeer(election.Event, error) bool {
 
 // unheardNodes names the eligible nodes that do not hear this master. The levels must know them before a fault, because they choose
 // a successor in the same batch.
-func (f *Feature) unheardNodes() (names string) {
-	nodes := f.Config().Nodes
-	for i := range nodes {
-		if node := &nodes[i]; node.Eligible && node.Name != f.Self() && f.Election.Machine.IsUnheardBy(election.NodeID(node.Name)) {
-			names += string(node.Name) + " "
-		}
-	}
-
-	return names
+func (f *Feature) unheardNodes() string {
+	return problems.Names(core.NodeNames(f.Config().Nodes, func(node config.Node) bool {
+		return node.Eligible && node.Name != f.Self() && f.Election.Machine.IsUnheardBy(election.NodeID(node.Name))
+	}))
 }

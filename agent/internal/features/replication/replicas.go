@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
-	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -71,8 +71,7 @@ func (f *Feature) handleReplicas(ctx context.Context, from levels.NodeID, reques
 func (p *replicaPart) setOwn(component string, reports []levels.ReplicaReport) error {
 	c := p.Config()
 	for _, report := range reports {
-		isNamed := func(node config.Node) bool { return node.Name == report.Node }
-		if report.Node != c.Levels.Node && !slices.ContainsFunc(c.Nodes, isNamed) {
+		if _, isListed := core.FindNode(c, report.Node); !isListed && report.Node != c.Levels.Node {
 			return fmt.Errorf(advice.UnknownReplica, component, levels.ErrNoSuchNode, report.Node)
 		}
 	}

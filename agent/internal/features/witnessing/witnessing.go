@@ -4,6 +4,7 @@ package witnessing
 
 import (
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
@@ -51,13 +52,9 @@ func (f *Feature) Events() <-chan witness.Event {
 
 // takesPart reports whether this node may need the witness. Hundreds of observers do not connect to it.
 func (f *Feature) takesPart(c *config.Config) bool {
-	for i := range c.Nodes {
-		if node := &c.Nodes[i]; node.Name == f.Self() {
-			return c.Witness.Name != "" && (node.Vote || node.Eligible || f.Election.HasVote(node.Name))
-		}
-	}
+	node, isListed := core.FindNode(c, f.Self())
 
-	return false
+	return isListed && c.Witness.Name != "" && (node.Vote || node.Eligible || f.Election.HasVote(node.Name))
 }
 
 func (f *Feature) configure() {

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -166,15 +167,12 @@ func (p oldPeers) PublishNotice(notice []byte) {
 	}
 }
 
-func (p oldPeers) TypedProblems() (list []levels.Problem) {
+func (p oldPeers) TypedProblems() []levels.Problem {
 	if typed, ok := p.Peers.(TypedPeers); ok {
 		return typed.TypedProblems()
 	}
-	for _, text := range p.Problems() {
-		list = append(list, levels.LegacyProblem(text))
-	}
 
-	return list
+	return lists.Map(p.Problems(), levels.LegacyProblem)
 }
 
 type noPortProber struct{}

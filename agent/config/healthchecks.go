@@ -145,8 +145,8 @@ func (c Config) NodeChecks() []HealthCheck {
 func (c Config) portCheck(name string, of Address) HealthCheck {
 	check := defaultCheck(CheckPort)
 	check.Name, check.Target, check.Network, check.ARPRate, check.Rise = name, of.Interface, of.IP, c.ARPRate(), 1
-	eligible := lists.Filter(c.Nodes, func(n Node) bool { return n.Eligible })
-	check.Interval = max(time.Duration(len(eligible))*portShare, portInterval)
+	eligible := lists.Count(c.Nodes, func(n Node) bool { return n.Eligible })
+	check.Interval = max(time.Duration(eligible)*portShare, portInterval)
 	check.Ignored = lists.Map(c.Addresses, func(a Address) netip.Addr { return a.IP.Addr() })
 
 	return check

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // MaxNetworks is the number of addresses that a node can have.
@@ -118,7 +120,7 @@ func (r *reader) checkNetworks(nodes []Node) {
 func (r *reader) checkSingleNetwork(nodes []Node) {
 	hasMore := func(n Node) bool { return n.MoreAddresses != MoreAddresses{} }
 	single := slices.IndexFunc(nodes, func(n Node) bool { return n.Eligible && !hasMore(n) })
-	if single >= 0 && len(slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !hasMore(n) })) > 1 {
+	if single >= 0 && lists.Count(nodes, hasMore) > 1 {
 		r.warnOfNetworks(nodes[single], "node %q has one network and others have several: it loses its role with that network; "+
 			"add more_addresses to it", nodes[single].Name)
 	}

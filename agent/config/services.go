@@ -86,12 +86,9 @@ func ServicesOf(services []Service, unit string) []Service {
 
 // ChangedServices returns the units that are added, removed, stopped or started, or get another role or level, sorted.
 func ChangedServices(now, next []Service) []string {
-	var units []string
-	for _, s := range slices.Concat(now, next) {
-		if !slices.Contains(now, s) || !slices.Contains(next, s) {
-			units = append(units, s.Unit)
-		}
-	}
+	units := lists.FilterMap(slices.Concat(now, next), func(s Service) (string, bool) {
+		return s.Unit, !slices.Contains(now, s) || !slices.Contains(next, s)
+	})
 	slices.Sort(units)
 
 	return slices.Compact(units)

@@ -18,19 +18,19 @@ func exportHealth(to exporter, s *levels.Status) {
 	to.flag("cssc_failover_possible", "Whether a fit node would take over if the master were lost now.", diagnose.SurvivesMasterLoss(s))
 	to.flag("cssc_fit", "Whether this node has no fault.", len(s.Faults) == 0)
 	to.gauge("cssc_nodes_unfit", "Nodes that are alive and have a fault, including this one.",
-		counted(s.Nodes, func(n *levels.NodeView) bool { return n.Alive && !n.IsFit() }))
+		counted(s.Nodes, func(n levels.NodeView) bool { return n.Alive && !n.IsFit() }))
 	faults := to.family(gauge, "cssc_faults", "Faults of this node.", "kind")
 	for _, kind := range []levels.FaultKind{
 		levels.FaultCheck, levels.FaultUnit, levels.FaultComponent, levels.FaultPromote, levels.FaultStopped, levels.FaultMissing,
 		levels.FaultInit,
 	} {
-		faults(counted(s.Faults, func(f *levels.Fault) bool { return f.Kind == kind }), string(kind))
+		faults(counted(s.Faults, func(f levels.Fault) bool { return f.Kind == kind }), string(kind))
 	}
 	services := to.family(gauge, "cssc_services", "Services that should run on this node now.", "state")
 	for _, state := range []levels.ServiceState{
 		levels.ServiceStarting, levels.ServiceRunning, levels.ServiceStopping, levels.ServiceStopped, levels.ServiceFailed,
 	} {
-		services(counted(s.Services, func(v *levels.ServiceView) bool { return v.Wanted && v.State == state }), string(state))
+		services(counted(s.Services, func(v levels.ServiceView) bool { return v.Wanted && v.State == state }), string(state))
 	}
 	checks := to.family(gauge, "cssc_check_state", "1 for the current state of a check, 0 for the others.", "check", "kind", "unit", "state")
 	for i, check := range s.Checks {

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -91,12 +92,12 @@ func exportNode(to exporter, s *levels.Status) {
 	to.flag("cssc_quorate", "Whether a majority of the voters is reachable.", s.Quorate)
 	to.gauge("cssc_voters", "Nodes whose vote counts for the quorum.", float64(s.Voters))
 	to.gauge("cssc_voters_heard", "Voters that are reachable, including this node.", float64(s.VotersHeard))
-	to.gauge("cssc_nodes", "Nodes of the node table.", counted(s.Nodes, func(n *levels.NodeView) bool { return !n.Witness }))
+	to.gauge("cssc_nodes", "Nodes of the node table.", counted(s.Nodes, func(n levels.NodeView) bool { return !n.Witness }))
 	to.gauge("cssc_nodes_alive", "Nodes of the node table that are alive, including this one.",
-		counted(s.Nodes, func(n *levels.NodeView) bool { return n.Alive && !n.Witness }))
+		counted(s.Nodes, func(n levels.NodeView) bool { return n.Alive && !n.Witness }))
 	exportWitness(to, s)
 	to.gauge("cssc_nodes_out_of_step", "Nodes whose configuration differs from this node's.",
-		counted(s.Nodes, func(n *levels.NodeView) bool { return !n.InStep }))
+		counted(s.Nodes, func(n levels.NodeView) bool { return !n.InStep }))
 	exportPause(to, s.Pause)
 	to.flag("cssc_headless", "Whether the node is up and knows no master.", s.Headless)
 	to.flag("cssc_qualified", "Whether the node may hold a role: not locked.", s.Qualified)
@@ -134,9 +135,9 @@ func exportActivity(to exporter, s *levels.Status) {
 	to.gauge("cssc_callbacks_pending", "Open invocations.", float64(len(s.Pending)))
 	to.gauge("cssc_members", "Units that take part in a level.", float64(len(s.Members)))
 	to.gauge("cssc_members_failed", "Units that failed the last time a level started or stopped them.",
-		counted(s.Members, func(m *levels.MemberView) bool { return m.Outcome == levels.OutcomeFailed }))
+		counted(s.Members, func(m levels.MemberView) bool { return m.Outcome == levels.OutcomeFailed }))
 	to.gauge("cssc_operations_running", "Operations in progress on this node.",
-		counted(s.Operations, func(o *levels.OperationView) bool { return o.Result == levels.ResultRunning }))
+		counted(s.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }))
 }
 
 func states() []levels.NodeState {
@@ -145,16 +146,7 @@ func states() []levels.NodeState {
 	}
 }
 
-func counted[T any](list []T, counts func(*T) bool) float64 {
-	n := 0
-	for i := range list {
-		if counts(&list[i]) {
-			n++
-		}
-	}
-
-	return float64(n)
-}
+func counted[T any](list []T, counts func(T) bool) float64 { return float64(lists.Count(list, counts)) }
 
 // remaining returns the remaining time of the lease at this moment.
 func remaining(source Source, s *levels.Status) float64 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -89,12 +90,8 @@ func descriptionText(data []byte) string {
 	if text, err := config.Decode(data); err == nil {
 		return text
 	}
-	var text strings.Builder
-	for _, b := range data {
-		text.WriteRune(rune(b))
-	}
 
-	return text.String()
+	return string(lists.Map(data, func(b byte) rune { return rune(b) }))
 }
 
 // action returns the action with the depth, or else the first one with the name. Actions for a promoted instance come

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -63,14 +64,8 @@ func (e *nodeError) Error() string { return fmt.Sprintf("%s: %s", e.node, e.text
 func (e *nodeError) Unwrap() error { return e.sentinel }
 
 func decodeError(node levels.NodeID, r *peerwire.Refusal) error {
-	failure := &nodeError{node: node, text: Clean(r.Text)}
-	for _, row := range errorKinds() {
-		if row.kind == r.Kind {
-			failure.sentinel = row.sentinel
-
-			break
-		}
-	}
+	row, _ := lists.Find(errorKinds(), func(row errorKind) bool { return row.kind == r.Kind })
+	failure := &nodeError{node: node, text: Clean(r.Text), sentinel: row.sentinel}
 	if len(r.Obstacles) > 0 && errors.Is(failure.sentinel, levels.ErrRefused) {
 		failure.sentinel = &levels.RefusalError{Reason: failure.text, Obstacles: CleanProblems(r.Obstacles)}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -95,10 +96,7 @@ func (r *Registry) ApplyUnstartable(found []levels.Problem) {
 		return
 	}
 	slices.SortFunc(found, func(a, b levels.Problem) int { return cmp.Compare(a.Unit, b.Unit) })
-	var list []string
-	for _, one := range found[:min(len(found), maxNamedUnits)] {
-		list = append(list, one.Unit+": "+one.Text)
-	}
+	list := lists.Map(found[:min(len(found), maxNamedUnits)], func(one levels.Problem) string { return one.Unit + ": " + one.Text })
 	problem := levels.NewProblem(levels.ProblemUnitUnstartable, "units of the levels cannot be started: "+strings.Join(list, "; "))
 	if len(found) == 1 {
 		problem.Unit = found[0].Unit

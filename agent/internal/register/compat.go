@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,12 +40,7 @@ func (r *Register) OldVersionError(node levels.NodeID) error {
 	if at < 0 || all[at].Version == "" {
 		return OldNodesError(string(node))
 	}
-	var same []levels.NodeID
-	for i := range all {
-		if !all[i].Self && all[i].Version == all[at].Version {
-			same = append(same, all[i].Node)
-		}
-	}
+	same := lists.FilterMap(all, func(n levels.NodeView) (levels.NodeID, bool) { return n.Node, !n.Self && n.Version == all[at].Version })
 
 	return OldNodesError(problems.Names(same))
 }

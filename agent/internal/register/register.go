@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -126,12 +127,8 @@ func (r *Register) forget() {
 // Fetch gets the value of another node. After a failure the election asks again. A newer value does not wait for the transfer of an earlier
 // one, whose response may be lost: a master that moves waits less than fetchTimeout for the others.
 func (r *Register) Fetch(from levels.NodeID) {
-	wanted := transfer{from: from}
-	for _, other := range r.Election.Machine.View().Peers {
-		if levels.NodeID(other.Node) == from {
-			wanted.serial = other.Stamp.Serial
-		}
-	}
+	source, _ := lists.Find(r.Election.Machine.View().Peers, func(other election.PeerView) bool { return levels.NodeID(other.Node) == from })
+	wanted := transfer{from: from, serial: source.Stamp.Serial}
 	if slices.Contains(r.fetching, wanted) {
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -107,12 +108,7 @@ func (r *Role) endStop(retry, running []string) {
 
 // logFoundRunning reports the master's units that a new agent has found running and has stopped.
 func (r *Role) logFoundRunning(members []levels.Member, wereKilled bool) {
-	var units []string
-	for _, member := range members {
-		if member.Outcome == levels.OutcomeDone {
-			units = append(units, member.Unit)
-		}
-	}
+	units := lists.FilterMap(members, func(m levels.Member) (string, bool) { return m.Unit, m.Outcome == levels.OutcomeDone })
 	message, reason := journal.StrayStopped, "they ran before the agent started; the master starts them again"
 	if wereKilled {
 		message, reason = journal.MembersKilled, "they are left from a mastership before this start of the agent"

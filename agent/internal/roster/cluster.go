@@ -6,6 +6,7 @@ package roster
 import (
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/agent/internal/liveness"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -111,10 +112,5 @@ func (c *Cluster) OthersAndWitness(isWanted func(*Node) bool) (names []levels.No
 
 // Shown returns the nodes as the status shows them.
 func (c *Cluster) Shown() []levels.NodeView {
-	nodes := make([]levels.NodeView, len(c.Nodes))
-	for i := range c.Nodes {
-		nodes[i] = c.Nodes[i].Shown
-	}
-
-	return nodes
+	return lists.Map(c.Nodes, func(node Node) levels.NodeView { return node.Shown })
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -118,14 +119,10 @@ func (r *Roster) IsHeard(node levels.NodeID) bool {
 }
 
 // Unheard returns the nodes whose messages the election misses. Followers send each other none.
-func (r *Roster) Unheard() (nodes []levels.NodeID) {
-	for _, other := range r.election.Machine.View().Peers {
-		if !other.Alive {
-			nodes = append(nodes, levels.NodeID(other.Node))
-		}
-	}
-
-	return nodes
+func (r *Roster) Unheard() []levels.NodeID {
+	return lists.FilterMap(r.election.Machine.View().Peers, func(other election.PeerView) (levels.NodeID, bool) {
+		return levels.NodeID(other.Node), !other.Alive
+	})
 }
 
 // Cluster returns the records. It changes nothing.

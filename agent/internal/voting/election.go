@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -134,11 +135,7 @@ func (e *Election) SendProgress(progress election.Progress) {
 func (e *Election) SendLeft(left []levels.NodeID) {
 	if !slices.Equal(left, e.sentLeft) {
 		e.sentLeft = left
-		event := election.NodesLeft{}
-		for _, node := range left {
-			event.Nodes = append(event.Nodes, election.NodeID(node))
-		}
-		_ = e.Step(event)
+		_ = e.Step(election.NodesLeft{Nodes: lists.Convert[election.NodeID](left)})
 	}
 }
 

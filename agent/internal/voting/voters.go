@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -34,14 +35,9 @@ func (e *Election) HasVote(node levels.NodeID) bool {
 
 // RemoveVoters takes the votes of other nodes, if this one is the master.
 func (e *Election) RemoveVoters(nodes []levels.NodeID) error {
-	var event election.RemovalRequested
-	for _, node := range nodes {
-		if node != e.Self() {
-			event.Nodes = append(event.Nodes, election.NodeID(node))
-		}
-	}
+	others := lists.Filter(nodes, func(node levels.NodeID) bool { return node != e.Self() })
 
-	return e.Step(event)
+	return e.Step(election.RemovalRequested{Nodes: lists.Convert[election.NodeID](others)})
 }
 
 // KeepVoters adds the nodes of the active configuration that still vote.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -101,10 +102,7 @@ func (c *addressChange) isEmpty() bool {
 
 // stopAddresses stops the units that end or restart. It returns the addresses to start afterwards.
 func (f *Feature) stopAddresses(ctx context.Context, c *addressChange) (starts []config.Address, _ error) {
-	var asked []string
-	for _, address := range c.restarted {
-		asked = append(asked, address.Unit())
-	}
+	asked := lists.Map(c.restarted, config.Address.Unit)
 	for _, h := range c.handovers {
 		asked = append(asked, h.from)
 	}

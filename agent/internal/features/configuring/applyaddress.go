@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -45,12 +46,9 @@ func hasAddress(c *config.Config, ip netip.Addr) bool {
 
 // probeAddresses refuses a new address that is in use, unless the apply is forced. It returns warnings for the plan.
 func (r *applyRun) probeAddresses(ctx context.Context) ([]levels.ConfigStep, error) {
-	var request addressProbeRequest
-	for _, address := range r.next.Addresses {
-		if !hasAddress(&r.now, address.IP.Addr()) {
-			request.Addresses = append(request.Addresses, probedAddress{address.IP, address.Interface})
-		}
-	}
+	request := addressProbeRequest{lists.FilterMap(r.next.Addresses, func(address config.Address) (probedAddress, bool) {
+		return probedAddress{address.IP, address.Interface}, !hasAddress(&r.now, address.IP.Addr())
+	})}
 	if len(request.Addresses) == 0 {
 		return nil, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -63,15 +64,11 @@ func sharesOnlySilentNetworks(c *config.Config, from, to *levels.NodeView) bool 
 
 // networkNotices returns the warnings about more_addresses that are new with the file.
 func (r *applyRun) networkNotices() []string {
-	var notices []string
-	for _, warning := range r.next.Warnings {
+	return lists.FilterMap(r.next.Warnings, func(warning config.Problem) (string, bool) {
 		isKnown := slices.ContainsFunc(r.now.Warnings, func(old config.Problem) bool { return old.Text == warning.Text })
-		if warning.Key == config.MoreAddressesKey && !isKnown {
-			notices = append(notices, warning.Text)
-		}
-	}
 
-	return notices
+		return warning.Text, warning.Key == config.MoreAddressesKey && !isKnown
+	})
 }
 
 // addressesOf returns the addresses of a node, or nil if it is not listed.

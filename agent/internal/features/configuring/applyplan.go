@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // plan returns the changes, steps and warnings, or nil if nothing changes.
@@ -84,10 +85,7 @@ func (r *applyRun) memberSteps() (plan []string) {
 
 // voterSteps describes the change of the voters that follows.
 func (r *applyRun) voterSteps() []string {
-	var before []levels.NodeID
-	for _, voter := range r.cluster.Election.Record.Voters {
-		before = append(before, levels.NodeID(voter.Node))
-	}
+	before := lists.Map(r.cluster.Election.Record.Voters, func(voter election.Voter) levels.NodeID { return levels.NodeID(voter.Node) })
 	after := listedVoters(&r.next)
 	if len(r.next.Nodes) == 0 || slices.Equal(slices.Sorted(slices.Values(before)), slices.Sorted(slices.Values(after))) {
 		return nil
@@ -100,11 +98,7 @@ func (r *applyRun) voterSteps() []string {
 func (r *applyRun) disruptions() []string {
 	warnings := serviceWarnings(&r.now, &r.next)
 	for _, answer := range r.checks { // a node may have loaded an edit
-		for _, warning := range answer.Warnings {
-			if !slices.Contains(warnings, warning) {
-				warnings = append(warnings, warning)
-			}
-		}
+		warnings = lists.AppendNew(warnings, answer.Warnings...)
 	}
 	for _, holder := range []struct {
 		role levels.Role

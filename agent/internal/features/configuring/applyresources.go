@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -106,14 +107,9 @@ func (f *Feature) validateFile(ctx context.Context, file []byte) []string {
 
 // changedResources returns the names of the resources that are new or different in next.
 func changedResources(now, next *config.Config) []string {
-	var changed []string
-	for _, r := range next.Resources {
-		if !slices.ContainsFunc(now.Resources, func(old config.Resource) bool { return old.Name == r.Name && reflect.DeepEqual(old, r) }) {
-			changed = append(changed, r.Name)
-		}
-	}
-
-	return changed
+	return lists.FilterMap(next.Resources, func(r config.Resource) (string, bool) {
+		return r.Name, !slices.ContainsFunc(now.Resources, func(old config.Resource) bool { return reflect.DeepEqual(old, r) })
+	})
 }
 
 // checkResourceRoles refuses to move a resource to the other role. The nodes load a file independently, so one would start

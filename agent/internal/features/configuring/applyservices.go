@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -93,12 +94,9 @@ func (f *Feature) checkNeeds(ctx context.Context, next *config.Config) error {
 
 // checkAliases refuses a check of a service that is listed by an alias. It would never run, because members have their own names.
 func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
-	var checked []string
-	for _, check := range next.Checks {
-		if len(config.ServicesOf(next.NodeServices(), check.Unit)) > 0 {
-			checked = append(checked, check.Unit)
-		}
-	}
+	checked := lists.FilterMap(next.Checks, func(check config.HealthCheck) (string, bool) {
+		return check.Unit, len(config.ServicesOf(next.NodeServices(), check.Unit)) > 0
+	})
 	if len(checked) == 0 {
 		return nil
 	}
@@ -187,9 +185,8 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 		p.atBoot = append(p.atBoot, node)
 	}
 	for _, text := range effect.Warnings {
-		if p.warnedBy[text] = append(p.warnedBy[text], node); !slices.Contains(p.warnings, text) {
-			p.warnings = append(p.warnings, text)
-		}
+		p.warnedBy[text] = append(p.warnedBy[text], node)
+		p.warnings = lists.AppendNew(p.warnings, text)
 	}
 }
 

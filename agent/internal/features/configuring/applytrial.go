@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -61,14 +62,9 @@ type trialResponse struct {
 
 // changedChecks returns the names of the checks that are new or different in next.
 func changedChecks(now, next *config.Config) []string {
-	var changed []string
-	for _, check := range next.Checks {
-		if !slices.ContainsFunc(now.Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) }) {
-			changed = append(changed, check.Name)
-		}
-	}
-
-	return changed
+	return lists.FilterMap(next.Checks, func(check config.HealthCheck) (string, bool) {
+		return check.Name, !slices.ContainsFunc(now.Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) })
+	})
 }
 
 // tryChecks tries the changed checks on all members, and returns lines for the plan.

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -71,15 +72,13 @@ func (f *Feature) removeVoters(ctx context.Context, _ levels.NodeID, request rem
 // oldSources returns the nodes that may have a newer file during an upgrade.
 func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
 	c := p.Config()
-	var sources []levels.NodeID
-	for _, other := range seen.Peers {
-		mayHaveFile := other.Alive && (other.Node == seen.Master || p.Election.HasLease())
-		if c.Security.RemoteApply && (seen.Master == "" || mayHaveFile && (seen.Master != p.askedMaster || other.Hash != c.Hash)) {
-			sources = append(sources, levels.NodeID(other.Node))
-		}
-	}
 
-	return sources
+	return lists.FilterMap(seen.Peers, func(other election.PeerView) (levels.NodeID, bool) {
+		mayHaveFile := other.Alive && (other.Node == seen.Master || p.Election.HasLease())
+		mayBeNewer := seen.Master == "" || mayHaveFile && (seen.Master != p.askedMaster || other.Hash != c.Hash)
+
+		return levels.NodeID(other.Node), c.Security.RemoteApply && mayBeNewer
+	})
 }
 
 // knowsNoWitness reports whether an agent of that version cannot load a file with a [[witness]]. Earlier releases may call themselves 0.0,

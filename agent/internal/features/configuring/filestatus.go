@@ -9,6 +9,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -51,13 +53,9 @@ func (p *filePart) isRemoved() bool {
 
 // loadedGeneration returns the earlier generation whose text this node has loaded, as after a restore of /etc, or 0.
 func (p *filePart) loadedGeneration() uint64 {
-	for _, c := range p.Register.Stored().History {
-		if c.Digest == p.loadedDigest() {
-			return c.Generation
-		}
-	}
+	loaded, _ := lists.Find(p.Register.Stored().History, func(c agreed.Configuration) bool { return c.Digest == p.loadedDigest() })
 
-	return 0
+	return loaded.Generation
 }
 
 // reportUnknownVoters sets the problem of voters that the node table lacks. After a boot, it has only the nodes of the files.

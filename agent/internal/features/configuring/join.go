@@ -1,6 +1,7 @@
 package configuring
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -140,11 +141,7 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 }
 
 func clusterName(c *config.Config) string {
-	if c.Levels.Cluster == "" {
-		return "(without a name)"
-	}
-
-	return c.Levels.Cluster
+	return cmp.Or(c.Levels.Cluster, "(without a name)")
 }
 
 // installJoined installs the file of a join. The installation continues if ctx ends first.

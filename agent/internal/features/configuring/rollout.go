@@ -195,9 +195,8 @@ func (p *rolloutPart) noteFailures(now levels.Instant) {
 		isMoved := slices.ContainsFunc(moved, func(address config.Address) bool { return address.Unit() == member.Unit })
 		text := fmt.Sprintf("%s did not start: %s; to find the cause, run there: journalctl -b -u %s",
 			member.Unit, member.Reason, shell.Quote(member.Unit))
-		if member.Outcome == levels.OutcomeFailed && member.Component == "" && (isMoved || !slices.Contains(p.members, member.Unit)) &&
-			!slices.Contains(failures, text) {
-			failures = append(failures, text)
+		if member.Outcome == levels.OutcomeFailed && member.Component == "" && (isMoved || !slices.Contains(p.members, member.Unit)) {
+			failures = lists.AppendNew(failures, text)
 		}
 	}
 	if len(failures) > 0 {

@@ -137,11 +137,8 @@ func (p *holderPart) follow(now levels.Instant) {
 }
 
 func (p *holderPart) reportSuspects() {
-	var event election.SuspectsChanged
-	for _, wait := range p.plan.Waits {
-		event.Suspects = append(event.Suspects, wait.Suspect)
-	}
-	_ = p.Election.Step(event)
+	suspects := lists.Map(p.plan.Waits, func(wait holder.Wait) election.Suspect { return wait.Suspect })
+	_ = p.Election.Step(election.SuspectsChanged{Suspects: suspects})
 	p.Publisher.NoteChange(true)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -131,11 +132,9 @@ func (p *fencePart) interruptCheck(node levels.NodeID) {
 }
 
 func (p *fencePart) target(node levels.NodeID) *fenceTarget {
-	if i := slices.IndexFunc(p.monitor.targets, func(t *fenceTarget) bool { return t.node == node }); i >= 0 {
-		return p.monitor.targets[i]
-	}
+	target, _ := lists.Find(p.monitor.targets, func(t *fenceTarget) bool { return t.node == node })
 
-	return nil
+	return target
 }
 
 func (p *fencePart) check(target *fenceTarget) {

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/holder"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -99,12 +100,7 @@ func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ e
 }
 
 func waitNodes(waits []holder.Wait) []levels.NodeID {
-	var nodes []levels.NodeID
-	for _, wait := range waits {
-		nodes = append(nodes, levels.NodeID(wait.Node))
-	}
-
-	return nodes
+	return lists.Map(waits, func(wait holder.Wait) levels.NodeID { return levels.NodeID(wait.Node) })
 }
 
 func confirmOffCommand(waits []holder.Wait) string {

@@ -21,6 +21,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -133,12 +134,7 @@ func (f *Feature) recordKeys(ctx context.Context, keys agreed.Keys) error {
 	if isRecorded(keys) == nil {
 		return nil
 	}
-	var away []levels.NodeID
-	for _, node := range f.GossipStates() {
-		if !node.Alive {
-			away = append(away, node.Node)
-		}
-	}
+	away := lists.FilterMap(f.GossipStates(), func(node levels.GossipState) (levels.NodeID, bool) { return node.Node, !node.Alive })
 	if len(away) > 0 {
 		return fmt.Errorf("not reachable: %s", problems.Names(away))
 	}
@@ -305,10 +301,7 @@ func (f *Feature) confirmKeysHere(ctx context.Context, _ levels.NodeID, request 
 }
 
 func nodeTableDigest(c *config.Config) string {
-	all := make([]string, len(c.Nodes))
-	for i := range c.Nodes {
-		all[i] = string(c.Nodes[i].Name)
-	}
+	all := lists.Map(c.Nodes, func(node config.Node) string { return string(node.Name) })
 	slices.Sort(all)
 	sum := sha256.Sum256([]byte(strings.Join(all, "\n")))
 

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -84,11 +85,7 @@ func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migratio
 	if err != nil {
 		return err
 	}
-	for _, service := range services {
-		if service.IsActive && !tool.RunsServices {
-			record.Running = append(record.Running, service.Name)
-		}
-	}
+	record.Running = lists.FilterMap(services, func(u migration.Unit) (string, bool) { return u.Name, u.IsActive && !tool.RunsServices })
 
 	return f.save(&record)
 }
@@ -131,12 +128,10 @@ func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
 
 // stop stops a unit of the old tool. Its scripts may stop a service that cssc has taken over. That is no fault, and is undone at once.
 func (f *Feature) stop(ctx context.Context, unit string) error {
-	kept, err := tasks.Get(ctx, f.Tasks, func() (kept []string) {
-		for _, service := range f.Levels.Services() {
-			if service.Wanted && slices.Contains(f.record.Load().Running, service.Unit) {
-				kept = append(kept, service.Unit)
-			}
-		}
+	kept, err := tasks.Get(ctx, f.Tasks, func() []string {
+		kept := lists.FilterMap(f.Levels.Services(), func(service levels.ServiceView) (string, bool) {
+			return service.Unit, service.Wanted && slices.Contains(f.record.Load().Running, service.Unit)
+		})
 		if len(kept) > 0 {
 			f.Push(levels.InterruptionObserved{Active: true, Units: kept})
 		}

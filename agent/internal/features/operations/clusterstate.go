@@ -1,9 +1,8 @@
 package operations
 
 import (
-	"slices"
-
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
@@ -42,10 +41,8 @@ func (f *Feature) ownPart() localState {
 }
 
 // inProgress is the operation in progress on this node; zero if there is none.
-func inProgress(view *levels.View) (operation levels.OperationView) {
-	if at := slices.IndexFunc(view.Operations, core.IsRunning); at >= 0 {
-		operation = view.Operations[at]
-	}
+func inProgress(view *levels.View) levels.OperationView {
+	operation, _ := lists.Find(view.Operations, core.IsRunning)
 
 	return operation
 }

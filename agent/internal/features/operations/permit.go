@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -15,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -176,8 +176,8 @@ func (f *Feature) handleBusy(ctx context.Context, _ levels.NodeID, _ struct{}) (
 func (f *Feature) OwnText() string {
 	c, now := f.Config(), f.Clock()
 	running := inProgress(f.View)
-	if plans := f.clusterOps.operations(); slices.ContainsFunc(plans, core.IsRunning) {
-		running = plans[slices.IndexFunc(plans, core.IsRunning)]
+	if plan, isRunning := lists.Find(f.clusterOps.operations(), core.IsRunning); isRunning {
+		running = plan
 	}
 	age := now.Sub(running.Started)
 	if running.Kind.OfCluster() || running.ID != 0 && age < clusterOpsConfig(*c).Limits.MaxPermitAge {

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -55,14 +56,7 @@ func (f *Feature) StartOn(
 
 // openRemoteOperations counts the operations on other nodes that have not ended.
 func openRemoteOperations(operations []levels.OperationView) int {
-	count := 0
-	for i := range operations {
-		if operations[i].ID >= remoteBase && operations[i].Result == levels.ResultRunning {
-			count++
-		}
-	}
-
-	return count
+	return lists.Count(operations, func(o levels.OperationView) bool { return o.ID >= remoteBase && core.IsRunning(o) })
 }
 
 // requestRemote repeats a request until the node responds. All repetitions have the same key, so that the node starts

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -110,9 +111,7 @@ func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string,
 		return []levels.Problem{obstacle}
 	}
 	if len(answer.Details) == 0 {
-		for _, text := range peer.CleanList(answer.Obstacles) {
-			answer.Details = append(answer.Details, levels.LegacyProblem(text))
-		}
+		answer.Details = lists.Map(peer.CleanList(answer.Obstacles), levels.LegacyProblem)
 	}
 
 	return peer.CleanProblems(answer.Details)

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -107,12 +108,8 @@ func (p *listenerPart) find(ctx context.Context, checks []config.HealthCheck, ow
 }
 
 // strayNames names the units for the other nodes.
-func (p *listenerPart) strayNames() (names []string) {
-	for _, problem := range p.Facts.TakenPorts {
-		names = append(names, problem.Unit+" (outside its unit)")
-	}
-
-	return names
+func (p *listenerPart) strayNames() []string {
+	return lists.Map(p.Facts.TakenPorts, func(problem levels.Problem) string { return problem.Unit + " (outside its unit)" })
 }
 
 func (p *listenerPart) describe(report *host.Report) {

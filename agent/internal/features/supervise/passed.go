@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -63,11 +64,6 @@ func (p *checkPart) recordPassed(now levels.Instant) {
 	if now < p.recordDeadline() {
 		return
 	}
-	var digests []string
-	for _, check := range p.tracked {
-		if check.order.HasPassed && !isOfInterface(check) {
-			digests = append(digests, check.digest)
-		}
-	}
+	digests := lists.FilterMap(p.tracked, func(c *trackedCheck) (string, bool) { return c.digest, c.order.HasPassed && !isOfInterface(c) })
 	p.writer.Write(func(next *agreed.State) error { return next.AddPassedChecks(digests) })
 }

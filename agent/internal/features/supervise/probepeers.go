@@ -15,7 +15,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
@@ -101,9 +103,7 @@ func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) 
 	if len(g.names) == 0 {
 		return nil
 	}
-	for _, other := range p.Election.Machine.View().Peers {
-		g.nodes = append(g.nodes, levels.NodeID(other.Node))
-	}
+	g.nodes = lists.Map(p.Election.Machine.View().Peers, func(other election.PeerView) levels.NodeID { return levels.NodeID(other.Node) })
 
 	return g.wait
 }

@@ -40,19 +40,16 @@ func (s *strayPart) candidates() []string {
 	if s.mayChangeRole() {
 		return nil
 	}
-	var out []string
-	allowed := map[string]bool{}
+	var out, allowed []string
 	for target, members := range s.Units.Members {
 		if role, _ := levels.ParseRole(target.Group); role.Leads() && !s.Levels.MayRunUnitsOf(role) && s.Role.Decision().Role != role {
 			out = append(out, members...)
 		} else {
-			for _, unit := range members {
-				allowed[unit] = true
-			}
+			allowed = append(allowed, members...)
 		}
 	}
 
-	return slices.DeleteFunc(resync.Union(out), func(unit string) bool { return allowed[unit] })
+	return slices.DeleteFunc(resync.Union(out), func(unit string) bool { return slices.Contains(allowed, unit) })
 }
 
 // apply reports the stray units that a resync has found. It stops those that systemd would not start again, if this

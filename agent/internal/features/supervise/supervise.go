@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
@@ -56,23 +57,13 @@ func Add(h *host.Host, dial checker.Dialer) {
 
 func (f *feature) joinResync(query *resync.Query) host.Resync {
 	if c := f.Config(); c.Levels.Eligible {
-		for _, address := range c.Addresses {
-			if unit := address.Unit(); !slices.Contains(query.Reporters, unit) {
-				query.Reporters = append(query.Reporters, unit)
-			}
-		}
+		query.Reporters = lists.AppendNew(query.Reporters, lists.Map(c.Addresses, config.Address.Unit)...)
 		if !c.Routing.IsEmpty() {
 			query.Reporters = append(query.Reporters, names.RoutesUnit)
 		}
-		for _, resource := range c.Resources {
-			query.Reporters = append(query.Reporters, resource.Monitor())
-		}
+		query.Reporters = append(query.Reporters, lists.Map(c.Resources, config.Resource.Monitor)...)
 	}
-	for _, unit := range resync.MemberUnits(f.Units.Members) {
-		if serviceunit.StartsJobs(unit) {
-			query.Reporters = append(query.Reporters, unit)
-		}
-	}
+	query.Reporters = append(query.Reporters, lists.Filter(resync.MemberUnits(f.Units.Members), serviceunit.StartsJobs)...)
 	query.Suspects = f.strays.candidates()
 
 	return host.Resync{Apply: func() {

@@ -83,24 +83,11 @@ func (c *Cluster) node(id levels.NodeID) Node {
 	return Node{Node: id}
 }
 
-// voters counts all voters and the alive ones.
-func (c *Cluster) voters() (all, alive int) {
-	for i := range c.Nodes {
-		if c.Nodes[i].Vote {
-			all++
-			if c.Nodes[i].Alive {
-				alive++
-			}
-		}
-	}
-
-	return all, alive
-}
-
 // quorumLossReason explains why the cluster would lose its majority without the given nodes. It is
 // empty if enough voters remain. With hold, one of two voters is enough.
 func (c *Cluster) quorumLossReason(hold bool, nodes ...levels.NodeID) string {
-	all, alive := c.voters()
+	all := lists.Count(c.Nodes, func(node Node) bool { return node.Vote })
+	alive := lists.Count(c.Nodes, func(node Node) bool { return node.Vote && node.Alive })
 	left := alive
 	for _, id := range nodes {
 		if node := c.node(id); node.Vote && node.Alive {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -121,22 +122,13 @@ func (m *Machine) planText() string {
 func (m *Machine) planStep() string {
 	from, to := m.plan.group()
 	var texts []string
-	for i := from; i < to; i++ {
-		item := &m.plan.Items[i]
-		if item.isFinal() {
-			continue
-		}
-		texts = append(texts, fmt.Sprintf("%s: %s", item.Node, m.itemText(item)))
-	}
-	done, all := 0, 0
-	for i := range m.plan.Items {
-		if m.plan.Items[i].endsNode() {
-			all++
-			if m.plan.Items[i].isFinal() {
-				done++
-			}
+	for _, item := range m.plan.Items[from:to] {
+		if !item.isFinal() {
+			texts = append(texts, fmt.Sprintf("%s: %s", item.Node, m.itemText(&item)))
 		}
 	}
+	all := lists.Count(m.plan.Items, func(i PlanItem) bool { return i.endsNode() })
+	done := lists.Count(m.plan.Items, func(i PlanItem) bool { return i.endsNode() && i.isFinal() })
 
 	return strings.Join(append(texts, fmt.Sprintf("%d of %d done", done, all)), ", ")
 }
@@ -183,8 +175,7 @@ func (m *Machine) planWake() levels.Instant {
 	limits := m.config.Limits
 	consider(m.masterWaitUntil, m.now < m.masterWaitUntil)
 	from, to := m.plan.group()
-	for i := from; i < to; i++ {
-		item := &m.plan.Items[i]
+	for _, item := range m.plan.Items[from:to] {
 		if item.isFinal() {
 			continue
 		}

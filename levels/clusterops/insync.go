@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -12,13 +13,11 @@ import (
 func (c *Cluster) outOfSyncReason(next levels.NodeID, isForced bool) string {
 	mayTakeOver := func(node Node) bool { return node.Node != c.Master && node.Eligible && node.Alive && node.Qualified }
 	lacksSuccessor := next == c.Master && !slices.ContainsFunc(c.Nodes, func(node Node) bool { return mayTakeOver(node) && !node.IsOutOfSync })
-	var behind []levels.NodeID
-	for _, node := range c.Nodes {
+	behind := lists.FilterMap(c.Nodes, func(node Node) (levels.NodeID, bool) {
 		isCatchingUp := node.Role == levels.RoleVice || node.HasReplica
-		if mayTakeOver(node) && node.IsOutOfSync && node.Node != next && (lacksSuccessor || isCatchingUp && !isForced) {
-			behind = append(behind, node.Node)
-		}
-	}
+
+		return node.Node, mayTakeOver(node) && node.IsOutOfSync && node.Node != next && (lacksSuccessor || isCatchingUp && !isForced)
+	})
 	if len(behind) == 0 {
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -36,14 +37,7 @@ func (m *Machine) Check() error {
 
 // begun counts the items whose operation is in progress.
 func (p *Plan) begun() int {
-	count := 0
-	for i := range p.Items {
-		if p.Items[i].State == StateOrdered || p.Items[i].State == StateAccepted {
-			count++
-		}
-	}
-
-	return count
+	return lists.Count(p.Items, func(i PlanItem) bool { return i.State == StateOrdered || i.State == StateAccepted })
 }
 
 func (p *Plan) inOrder() bool {

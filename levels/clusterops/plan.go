@@ -302,13 +302,8 @@ func (m *Machine) describePlan(plan *Plan) []string {
 }
 
 func (m *Machine) outlineGroup(plan *Plan, items []PlanItem) string {
-	var names, staying []string
-	for i := range items {
-		names = append(names, fmt.Sprintf("%s (%v)", items[i].Node, items[i].Role))
-		if items[i].KeepVoting {
-			staying = append(staying, string(items[i].Node))
-		}
-	}
+	names := lists.Map(items, func(i PlanItem) string { return fmt.Sprintf("%s (%v)", i.Node, i.Role) })
+	staying := lists.FilterMap(items, func(i PlanItem) (levels.NodeID, bool) { return i.Node, i.KeepVoting })
 	line := strings.Join(names, ", ")
 	switch items[0].Action {
 	case ItemSwitchover:
@@ -324,7 +319,7 @@ func (m *Machine) outlineGroup(plan *Plan, items []PlanItem) string {
 			line += ", in parallel"
 		}
 		if len(staying) > 0 {
-			line += fmt.Sprintf("; voting until %s has stopped: %s", m.config.Self, strings.Join(staying, ", "))
+			line += fmt.Sprintf("; voting until %s has stopped: %s", m.config.Self, join(staying))
 		}
 	}
 

@@ -3,6 +3,7 @@ package clusterops
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -78,15 +79,10 @@ func (m *Machine) unqueriedNodes() []levels.NodeID {
 	if len(m.cluster.Nodes) > maxIdleQueries {
 		return nil
 	}
-	var nodes []levels.NodeID
-	for i := range m.cluster.Nodes {
-		node := &m.cluster.Nodes[i]
-		if m.mustBeIdle(node) && !m.idleNodes[node.Node] && !m.queried[node.Node] {
-			nodes = append(nodes, node.Node)
-		}
-	}
 
-	return nodes
+	return lists.FilterMap(m.cluster.Nodes, func(node Node) (levels.NodeID, bool) {
+		return node.Node, m.mustBeIdle(&node) && !m.idleNodes[node.Node] && !m.queried[node.Node]
+	})
 }
 
 // idleAnswered applies a reply. The number also ends an operation that gossip still shows.

@@ -113,13 +113,7 @@ func NewChart(t Transition, notes []string) Chart {
 // sanitizeChart removes control characters and line ends from texts that other nodes and services wrote.
 func sanitizeChart(c Chart) Chart {
 	c.title = oneLine(c.title)
-	lines := [][]string{c.about, c.failures, slices.Clone(c.notes)}
-	for _, list := range lines {
-		for i := range list {
-			list[i] = oneLine(list[i])
-		}
-	}
-	c.notes = lines[2]
+	c.about, c.failures, c.notes = lists.Map(c.about, oneLine), lists.Map(c.failures, oneLine), lists.Map(c.notes, oneLine)
 	sanitize := func(r *row) { r.label, r.title = oneLine(r.label), clean(r.title) }
 	for i := range c.lanes {
 		c.lanes[i].node = oneLine(c.lanes[i].node)

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // spanText formats a duration with at most three significant digits, such as 480µs, 3.2ms, 12.3s, 3m05s or
@@ -64,20 +66,14 @@ func ticks(total time.Duration, count int) []tick {
 
 // tickStep returns the smallest round step that gives at most count marks.
 func tickStep(total time.Duration, count int) time.Duration {
+	var steps []time.Duration
 	for decade := time.Microsecond; decade < 10*time.Second; decade *= 10 {
-		for _, step := range []time.Duration{decade, 2 * decade, 5 * decade} {
-			if total/step <= time.Duration(count) {
-				return step
-			}
-		}
+		steps = append(steps, decade, 2*decade, 5*decade)
 	}
-	for _, step := range []time.Duration{
-		10 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute,
-		30 * time.Minute, time.Hour, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour,
-	} {
-		if total/step <= time.Duration(count) {
-			return step
-		}
+	steps = append(steps, 10*time.Second, 15*time.Second, 30*time.Second, time.Minute, 2*time.Minute, 5*time.Minute, 10*time.Minute,
+		15*time.Minute, 30*time.Minute, time.Hour, 2*time.Hour, 6*time.Hour, 12*time.Hour)
+	if step, fits := lists.Find(steps, func(step time.Duration) bool { return total/step <= time.Duration(count) }); fits {
+		return step
 	}
 	step := 24 * time.Hour
 	for total/step > time.Duration(count) {

@@ -30,13 +30,13 @@ func (c Chart) SVG() string {
 	d := &drawing{chart: c, y: margin}
 	d.head()
 	d.legend()
-	d.axis(true)
+	d.axis(4)
 	top := d.y
 	for _, b := range c.lanes {
 		d.lane(b)
 	}
 	bottom := d.y
-	d.axis(false)
+	d.axis(10)
 	d.list("Failures", "bad", c.failures)
 	d.list("Not shown", "dim", c.notes)
 	height := d.y + margin
@@ -120,8 +120,8 @@ func (d *drawing) legend() {
 	d.y += 12
 }
 
-// axis writes the times, above or below the lanes.
-func (d *drawing) axis(above bool) {
+// axis writes the times, and leaves a space below them.
+func (d *drawing) axis(space float64) {
 	d.y += stripHeight
 	edge := -100.0
 	for _, mark := range ticks(d.chart.total, axisTicks) {
@@ -133,11 +133,7 @@ func (d *drawing) axis(above bool) {
 		edge = at + room
 		d.text("dim", at, d.y, smallSize, mark.text)
 	}
-	if above {
-		d.y += 4
-	} else {
-		d.y += 10
-	}
+	d.y += space
 }
 
 func (d *drawing) list(heading, class string, lines []string) {

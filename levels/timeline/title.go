@@ -143,7 +143,7 @@ func (t Transition) all(sequence levels.Sequence) bool {
 // names lists up to seven nodes. Of a longer list it names six and counts the others.
 func names(nodes []levels.NodeID) string {
 	const shown = 6
-	list := lists.Map(nodes, func(node levels.NodeID) string { return string(node) })
+	list := lists.Convert[string](nodes)
 	if len(nodes) > shown+1 {
 		list = append(list[:shown], fmt.Sprintf("%d more", len(nodes)-shown))
 	}

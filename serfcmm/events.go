@@ -32,11 +32,7 @@ type Event struct {
 
 // wrapEvent adds the sender, which Serf does not deliver with an event.
 func (n *Node) wrapEvent(data []byte) []byte {
-	sealed := append([]byte(nil), n.options.Origin[:]...)
-	sealed = append(sealed, byte(len(n.options.Self)))
-	sealed = append(sealed, n.options.Self...)
-
-	return append(sealed, data...)
+	return slices.Concat(n.options.Origin[:], []byte{byte(len(n.options.Self))}, []byte(n.options.Self), data)
 }
 
 // eventEnvelope is an event with its sender.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -171,14 +172,10 @@ func (n *Node) missingNodes(s *session) []levels.NodeID {
 	for i := range members {
 		alive[members[i].Name] = members[i].Status == serf.StatusAlive
 	}
-	var missing []levels.NodeID
-	for _, peer := range table.peers {
-		if peer.Name != n.options.Self && !alive[string(peer.Name)] && table.addresses[peer.Name].IsValid() {
-			missing = append(missing, peer.Name)
-		}
-	}
 
-	return missing
+	return lists.FilterMap(table.peers, func(peer Peer) (levels.NodeID, bool) {
+		return peer.Name, peer.Name != n.options.Self && !alive[string(peer.Name)] && table.addresses[peer.Name].IsValid()
+	})
 }
 
 // joinVia exchanges the complete state with one node.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -153,14 +154,11 @@ func (n *Node) rotate(ctx context.Context, s *session) (KeyReport, error) {
 	if report, err = n.sendKeyCommand(ctx, s, keyCommand{Verb: KeysUse, Key: key.String()}); err != nil {
 		return report, err
 	}
-	old := map[string]bool{}
+	var old []string
 	for _, node := range report.Nodes {
-		for _, fingerprint := range node.Keys {
-			old[fingerprint] = true
-		}
+		old = lists.AppendNew(old, node.Keys...)
 	}
-	delete(old, key.String())
-	for fingerprint := range old {
+	for _, fingerprint := range lists.Filter(old, func(fingerprint string) bool { return fingerprint != key.String() }) {
 		if report, err = n.sendKeyCommand(ctx, s, keyCommand{Verb: KeysRemove, Key: fingerprint}); err != nil {
 			break
 		}
@@ -207,14 +205,11 @@ func (n *Node) sendKeyCommand(ctx context.Context, s *session, command keyComman
 }
 
 func (n *Node) unanswered(replies map[levels.NodeID]keyReply) []string {
-	var missing []string
-	for _, peer := range n.table.Load().peers {
-		if _, answered := replies[peer.Name]; !answered {
-			missing = append(missing, string(peer.Name))
-		}
-	}
+	return lists.FilterMap(n.table.Load().peers, func(peer Peer) (string, bool) {
+		_, answered := replies[peer.Name]
 
-	return missing
+		return string(peer.Name), !answered
+	})
 }
 
 // collect receives replies until the wanted number has arrived or the query ends.
@@ -261,12 +256,7 @@ func (n *Node) keyReport(command keyCommand, replies map[levels.NodeID]keyReply)
 
 // unconfirmedText lists the nodes that have not confirmed, with the reasons.
 func (r *KeyReport) unconfirmedText() string {
-	var texts []string
-	for _, node := range r.Nodes {
-		if node.Problem != "" {
-			texts = append(texts, fmt.Sprintf("%s %s", node.Node, node.Problem))
-		}
-	}
+	texts := lists.FilterMap(r.Nodes, func(h KeyHolder) (string, bool) { return string(h.Node) + " " + h.Problem, h.Problem != "" })
 
 	return strings.Join(texts, ", ")
 }

@@ -1,9 +1,9 @@
 package serfcmm
 
 import (
-	"context"
 	"log"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -46,9 +46,7 @@ func (l *serfLog) Write(line []byte) (int, error) {
 		l.suspicion()
 	}
 	if level == slog.LevelDebug {
-		if l.to.Enabled(context.Background(), slog.LevelDebug) {
-			l.to.Debug("serf", "says", text)
-		}
+		l.to.Debug("serf", "says", text)
 
 		return len(line), nil
 	}
@@ -90,12 +88,8 @@ func serfLevel(text string) (slog.Level, string) {
 	routine := []string{
 		"Refuting", "Shutdown without a Leave", "ignoring alive message", "Got ping for unexpected node", "Was able to connect",
 	}
-	for _, part := range routine {
-		if strings.Contains(rest, part) {
-			return slog.LevelDebug, rest
-		}
-	}
-	if level == "WARN" || strings.HasPrefix(level, "ERR") {
+	isRoutine := slices.ContainsFunc(routine, func(part string) bool { return strings.Contains(rest, part) })
+	if !isRoutine && (level == "WARN" || strings.HasPrefix(level, "ERR")) {
 		return slog.LevelWarn, rest
 	}
 

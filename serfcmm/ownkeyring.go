@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
@@ -65,7 +66,7 @@ func (n *Node) checkKeyringFile(inUse, next keyring.Ring) error {
 	return nil
 }
 
-// isSameRing ignores the order of the keys that only decrypt, as HasKeys does.
+// isSameRing ignores the order of the keys that only decrypt.
 func isSameRing(a, b keyring.Ring) bool {
 	return len(a) == len(b) && slices.Equal(a[0], b[0]) && !slices.ContainsFunc(a, func(key keyring.Key) bool { return !b.Has(key) })
 }
@@ -99,10 +100,9 @@ func (n *Node) HasKeys(file keyring.Ring) bool {
 	if s == nil || s.ring == nil {
 		return true
 	}
-	present := s.ring.GetKeys() // the encrypting key first
+	present := lists.Map(s.ring.GetKeys(), func(key []byte) keyring.Key { return key }) // the encrypting key first
 
-	return len(present) == len(file) && file[0].String() == keyring.Key(present[0]).String() &&
-		!slices.ContainsFunc(present, func(key []byte) bool { return !file.Has(key) })
+	return isSameRing(present, file)
 }
 
 // install copies the keys of the file to memberlist's keyring. memberlist removes keys in place while

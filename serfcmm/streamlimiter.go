@@ -1,6 +1,8 @@
 package serfcmm
 
 import (
+	"bytes"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -71,7 +73,7 @@ func (s *streamLimiter) admit(conn net.Conn) {
 		return
 	}
 	free := sync.OnceFunc(func() { <-s.slots })
-	stream := &peekedConn{Conn: conn, first: first, free: free, share: time.AfterFunc(streamSlotTime, free)}
+	stream := &peekedConn{Conn: conn, reader: io.MultiReader(bytes.NewReader(first), conn), free: free, share: time.AfterFunc(streamSlotTime, free)}
 	select {
 	case s.streams <- stream:
 	case <-s.stop:
@@ -83,21 +85,13 @@ func (s *streamLimiter) admit(conn net.Conn) {
 type peekedConn struct {
 	net.Conn
 
-	first []byte
-	free  func()
-	share *time.Timer
+	reader io.Reader
+	free   func()
+	share  *time.Timer
 }
 
 // Read returns the first byte again, then reads from the connection.
-func (c *peekedConn) Read(into []byte) (int, error) {
-	if len(c.first) == 0 || len(into) == 0 {
-		return c.Conn.Read(into)
-	}
-	n := copy(into, c.first)
-	c.first = c.first[n:]
-
-	return n, nil
-}
+func (c *peekedConn) Read(into []byte) (int, error) { return c.reader.Read(into) }
 
 // Close frees the slot and closes the connection.
 func (c *peekedConn) Close() error {

@@ -5,8 +5,10 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 // The priorities of syslog that journald knows.
@@ -106,16 +108,9 @@ func quoteWhenNeeded(value string) string {
 
 // fieldName converts a name to one that journald accepts: capital letters, digits and underscores.
 func fieldName(key string) string {
-	return strings.Map(func(c rune) rune {
-		switch {
-		case c >= 'a' && c <= 'z':
-			return c - 'a' + 'A'
-		case c >= 'A' && c <= 'Z', c >= '0' && c <= '9':
-			return c
-		default:
-			return '_'
-		}
-	}, key)
+	isInvalid := func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) && !unicode.IsDigit(c) }
+
+	return strings.ToUpper(plaintext.Replace(key, isInvalid, '_'))
 }
 
 func priority(level slog.Level) int {

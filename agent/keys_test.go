@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -163,7 +163,7 @@ func TestConcurrentRotationsKeepOneKey(t *testing.T) {
 	runKeyTest(t, []string{"a"}, func(c keyCluster) {
 		last := c.requireSettled()
 		for round := range 40 {
-			errs := tasks.MapParallel([]int{0, 1, 2}, 3, func(i int) error {
+			errs := async.MapParallel([]int{0, 1, 2}, 3, func(i int) error {
 				time.Sleep(time.Duration(i*round*3) * time.Millisecond)
 
 				return c.run(levels.NodeID(fmt.Sprint("n", 1+(i+round)%3)), levels.KeysRotate, "")

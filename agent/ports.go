@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
 	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
 	"github.com/cssc-ha/cssc/agent/internal/features/programs"
+	"github.com/cssc-ha/cssc/agent/internal/features/twins"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
@@ -164,9 +164,7 @@ type Store interface {
 type Clock func() levels.Instant
 
 // alertRunner runs the command or unit of an alert until its end. It is implemented by units.AlertRunner.
-type alertRunner interface {
-	Run(ctx context.Context, action alert.Action, environment []string) error
-}
+type alertRunner alerts.Runner
 
 // fenceRunner runs a fence agent outside this process. It returns soon after ctx or the timeout of the device ends.
 type fenceRunner interface {
@@ -210,6 +208,4 @@ type programWatch = programs.Port
 type migrationStore = migrating.Store
 
 // addressProber asks cssc-address.service who has the master's addresses.
-type addressProber interface {
-	Probe(ctx context.Context, request addressunit.ProbeRequest) addressunit.ProbeResult
-}
+type addressProber twins.Prober

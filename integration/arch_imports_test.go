@@ -129,7 +129,7 @@ func rules() map[string]rule {
 		"internal/busconn":    {imports: []string{"godbus"}},
 		"internal/release":    {imports: []string{}},
 		"internal/lists":      {std: pure},
-		"internal/async":      {std: []string{"context", "time"}},
+		"internal/async":      {std: []string{"context", "sync", "time"}},
 		"internal/program":    {imports: []string{"internal/release"}},
 
 		"internal/witness": {

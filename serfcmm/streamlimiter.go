@@ -73,7 +73,8 @@ func (s *streamLimiter) admit(conn net.Conn) {
 		return
 	}
 	free := sync.OnceFunc(func() { <-s.slots })
-	stream := &peekedConn{Conn: conn, reader: io.MultiReader(bytes.NewReader(first), conn), free: free, share: time.AfterFunc(streamSlotTime, free)}
+	whole := io.MultiReader(bytes.NewReader(first), conn)
+	stream := &peekedConn{Conn: conn, reader: whole, free: free, share: time.AfterFunc(streamSlotTime, free)}
 	select {
 	case s.streams <- stream:
 	case <-s.stop:

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -284,7 +285,7 @@ func broadcast(network netip.Prefix) netip.Addr {
 // validInterface accepts the names that the kernel accepts and that need no escape in a unit file.
 func validInterface(name string) bool {
 	return name != "" && name != "." && name != ".." && len(name) <= maxInterfaceName &&
-		!strings.ContainsFunc(name, func(c rune) bool { return !isBare(c) && !strings.ContainsRune(".:@", c) })
+		!strings.ContainsFunc(name, func(c rune) bool { return !tomltext.IsBare(c) && !strings.ContainsRune(".:@", c) })
 }
 
 // checkAddresses checks the addresses against nodes and levels.

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/tomltext"
 )
 
 // agentTable reads the table of values for a resource agent or a fence agent, in which every key is known.
@@ -29,7 +31,7 @@ func (t *table) agentValue(key string) (text, converted string, isValid bool) {
 	switch value := t.values[key].(type) {
 	case string, bool:
 	case int64, float64:
-		if written := numberText(t.source.literal(keyPath(t.path, key))); written != "" && written != converted {
+		if written := numberText(t.source.literal(tomltext.KeyPath(t.path, key))); written != "" && written != converted {
 			t.warn(key, "the agent gets this number as written (octal with a leading 0), but older versions of cssc convert it; "+
 				"put the text that the agent expects in quotes")
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -91,7 +92,7 @@ func (r *reader) checkTimes() {
 	}
 	for _, sequence := range endingSequences() {
 		settings := r.config.Levels.Sequences[sequence]
-		r.limit(keyPath(keyPath("sequence", sequence.String()), "timeout"), settings.Timeout)
+		r.limit(tomltext.KeyPath(tomltext.KeyPath("sequence", sequence.String()), "timeout"), settings.Timeout)
 		for _, level := range slices.Sorted(maps.Keys(settings.Levels)) {
 			key := "sequence." + sequence.String() + ".level." + level.String() + ".timeout"
 			r.limit(key, settings.Levels[level].Timeout)

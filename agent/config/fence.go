@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -190,7 +191,7 @@ func readFenceOptions(t *table, entry *Fence) {
 // checkFenceOption returns an error if an option cannot be a line of an agent's input.
 func checkFenceOption(name, value string) error {
 	switch {
-	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !isBare(c) }):
+	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !tomltext.IsBare(c) }):
 		return errors.New("an option name may contain only letters, digits, '_' and '-'")
 	case slices.Contains([]string{"action", "option", "help", "version"}, name): // with the last two, an agent exits with status 0
 		return fmt.Errorf("%s selects what the agent does, which cssc decides; remove it", name)

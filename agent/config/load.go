@@ -228,7 +228,7 @@ func (r *reader) file(name, saved string) {
 		}
 	}
 	flatten(r.config.Settings, "", tables)
-	source := &source{name: name, text: text, places: locate(text)}
+	source := &source{name: name, text: text, places: tomltext.Scan(text).Places}
 	r.root(&table{source: source, values: tables, reader: r})
 }
 

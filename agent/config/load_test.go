@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -409,9 +410,9 @@ func TestErrorPositionsAfterUnusualValues(t *testing.T) {
 		"a = \"\"\"\n[x]\nb = 1\n\"\"\"\n", "a = '''\n[x]'''\n", "a = [ # ]\n \"]\", [1, 2],\n]\n",
 		"a = \"\\\"#\"\n", "a = '\\'\n", "a = { b = \"}\", c = [1] }\n", "a = \"\"\"x\"\"\"\"\"\n", "a.\"b.c\".'d' = 1979-05-27T07:32:00Z # c\n",
 	} {
-		places := locate(before + "here = 1\n")
+		places := tomltext.Scan(before + "here = 1\n").Places
 		if got, want := places["here"], len(before); got != want {
-			t.Errorf("locate(%q): here at %d, want %d", before, got, want)
+			t.Errorf("tomltext.Scan(%q).Places: here at %d, want %d", before, got, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -78,7 +79,7 @@ func validHost(host string) bool {
 		return false
 	}
 	for label := range strings.SplitSeq(strings.TrimSuffix(host, "."), ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || strings.ContainsFunc(label, func(c rune) bool { return !isBare(c) }) {
+		if label == "" || len(label) > 63 || label[0] == '-' || strings.ContainsFunc(label, func(c rune) bool { return !tomltext.IsBare(c) }) {
 			return false
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -70,7 +71,7 @@ func (r *reader) resource(t *table) {
 	entry := Resource{Target: levels.RoleTarget(levels.RoleMaster, 0)}
 	valid := r.resourceName(t, &entry.Name)
 	t.require("agent", `every [[resource]] needs one, like agent = "ocf:heartbeat:Filesystem"`)
-	if t.text("agent", &entry.Agent) && !agentPattern().MatchString(entry.Agent) {
+	if t.text("agent", &entry.Agent) && !agentPattern.MatchString(entry.Agent) {
 		t.problem("agent", "%q is not the name of a resource agent; want ocf:provider:type, like %q", entry.Agent, "ocf:heartbeat:Filesystem")
 	}
 	role := levels.RoleMaster.String()
@@ -100,9 +101,7 @@ func (r *reader) resource(t *table) {
 }
 
 // agentPattern matches the names of OCF agents. They are parts of a path.
-func agentPattern() *regexp.Regexp {
-	return regexp.MustCompile(`^ocf:[A-Za-z0-9_][A-Za-z0-9_.-]*:[A-Za-z0-9_][A-Za-z0-9_.-]*$`)
-}
+var agentPattern = regexp.MustCompile(`^ocf:[A-Za-z0-9_][A-Za-z0-9_.-]*:[A-Za-z0-9_][A-Za-z0-9_.-]*$`)
 
 // resourceName reads a name that needs no escape in a unit name.
 func (r *reader) resourceName(t *table, into *string) bool {
@@ -136,7 +135,7 @@ func (r *reader) parameters(t *table, entry *Resource) {
 			continue
 		}
 		if text != converted {
-			r.config.Settings[keyPath(keyPath("resource", entry.Name)+".parameters", name)] = text
+			r.config.Settings[tomltext.KeyPath(tomltext.KeyPath("resource", entry.Name)+".parameters", name)] = text
 		}
 		t.check(name, checkParameter(name, text))
 		if text != "" && entry.IsSecret(name) && isWorldReadable(t.source.name) {
@@ -156,7 +155,7 @@ func isWorldReadable(path string) bool {
 // checkParameter returns an error if a parameter cannot be an environment variable.
 func checkParameter(name, value string) error {
 	switch {
-	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !isBare(c) }):
+	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !tomltext.IsBare(c) }):
 		return errors.New("a parameter name may contain only letters, digits, '_' and '-'")
 	case strings.ContainsRune(value, 0):
 		return errors.New("the value contains a NUL character, which cannot be passed to a program")

@@ -121,14 +121,14 @@ func parseSecrets(data []byte) (map[string]string, error) {
 	if len(values) == 0 || len(values) > maxParameters {
 		return nil, fmt.Errorf("it has %d parameters; want 1 to %d lines of the form name = 'value'", len(values), maxParameters)
 	}
-	secrets, places := map[string]string{}, locate(text)
+	secrets, places := map[string]string{}, tomltext.Scan(text).Places
 	for _, name := range sortedKeys(values) {
 		value, isText := values[name].(string)
 		if !isText {
-			return nil, malformed(places[keyPath("", name)])
+			return nil, malformed(places[tomltext.KeyPath("", name)])
 		}
 		if err := checkParameter(name, value); err != nil {
-			line, _ := file.place(places[keyPath("", name)])
+			line, _ := file.place(places[tomltext.KeyPath("", name)])
 
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}

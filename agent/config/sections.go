@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -118,7 +119,7 @@ func validName(text string) bool {
 		return false
 	}
 
-	return !strings.ContainsFunc(text, func(c rune) bool { return !isBare(c) && c != '.' })
+	return !strings.ContainsFunc(text, func(c rune) bool { return !tomltext.IsBare(c) && c != '.' })
 }
 
 func (r *reader) sequences(t *table) {

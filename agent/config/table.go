@@ -78,12 +78,14 @@ type table struct {
 }
 
 // recordPlace stores the position of a key for the checks after all files are read.
-func (t *table) recordPlace(key string) { t.reader.places[keyPath(t.path, key)] = t.position(key) }
+func (t *table) recordPlace(key string) {
+	t.reader.places[tomltext.KeyPath(t.path, key)] = t.position(key)
+}
 
 func (t *table) report(problem Problem) { t.reader.report(problem) }
 
 func (t *table) problem(key, format string, args ...any) {
-	t.report(t.source.at(keyPath(t.path, key), fmt.Sprintf(format, args...)))
+	t.report(t.source.at(tomltext.KeyPath(t.path, key), fmt.Sprintf(format, args...)))
 }
 
 // require reports a missing key.
@@ -101,7 +103,7 @@ func (t *table) check(key string, err error) {
 }
 
 // position returns the position of a key, as a problem without a text.
-func (t *table) position(key string) Problem { return t.source.at(keyPath(t.path, key), "") }
+func (t *table) position(key string) Problem { return t.source.at(tomltext.KeyPath(t.path, key), "") }
 
 // tooMany is problem for a list that is too long. Only the first entry beyond the limit is reported.
 func (t *table) tooMany(key, format string, args ...any) {
@@ -243,7 +245,7 @@ func (t *table) texts(key string, add func(string) error) bool {
 
 // sub reads a table within this one.
 func (t *table) sub(key string, read func(*table)) {
-	path := keyPath(t.path, key)
+	path := tomltext.KeyPath(t.path, key)
 	if values, ok := typedValue[map[string]any](t, key, "a table ["+path+"]"); ok {
 		t.readChild(path, values, read)
 	}
@@ -251,10 +253,10 @@ func (t *table) sub(key string, read func(*table)) {
 
 // forEachEntry reads every entry of an array of tables.
 func (t *table) forEachEntry(key string, read func(*table)) {
-	path := keyPath(t.path, key)
+	path := tomltext.KeyPath(t.path, key)
 	entries, _ := typedValue[[]map[string]any](t, key, "entries that begin with [["+path+"]]")
 	for i, values := range entries {
-		t.readChild(entryPath(path, i), values, read)
+		t.readChild(tomltext.EntryPath(path, i), values, read)
 	}
 }
 

@@ -110,7 +110,7 @@ func JoinLocal(shared, local string) string {
 // and [local], which belongs to one node.
 func flatten(into map[string]string, path string, values map[string]any) {
 	for _, key := range sortedKeys(values) {
-		full := keyPath(path, key)
+		full := tomltext.KeyPath(path, key)
 		switch value := values[key].(type) {
 		case map[string]any:
 			if full != "local" {
@@ -124,7 +124,7 @@ func flatten(into map[string]string, path string, values map[string]any) {
 					flattenList(into, entry)
 				}
 				if named && full != "node" && full != "witness" {
-					flatten(into, keyPath(full, name), entry)
+					flatten(into, tomltext.KeyPath(full, name), entry)
 				}
 			}
 		case string:
@@ -141,7 +141,7 @@ func flattenList(into map[string]string, entry map[string]any) {
 	for _, ip := range ips {
 		one := maps.Clone(entry)
 		one["ips"] = ip
-		flatten(into, keyPath("address", fmt.Sprint(ip)), one)
+		flatten(into, tomltext.KeyPath("address", fmt.Sprint(ip)), one)
 	}
 }
 

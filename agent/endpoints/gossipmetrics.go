@@ -51,20 +51,20 @@ func newGossipSink(registry prometheus.Registerer, pauses func() time.Duration) 
 	s.addCounter("cssc_gossip_sent_bytes_total", "Bytes that gossip sent.", "protocol", map[string]string{
 		"memberlist.udp.sent": "udp", "memberlist.tcp.sent": "tcp",
 	})
-	queues := factory.NewGaugeVec(gaugeOpts("cssc_gossip_queue", "Gossip messages that waited to be sent at the last check."),
-		[]string{"queue"})
+	queues := factory.NewGaugeVec(
+		prometheus.GaugeOpts{Name: "cssc_gossip_queue", Help: "Gossip messages that waited to be sent at the last check."}, []string{"queue"})
 	for key, queue := range map[string]string{"serf.queue.Intent": "intent", "serf.queue.Event": "event", "serf.queue.Query": "query"} {
 		s.gauges[key] = queues.WithLabelValues(queue)
 	}
 	s.gauges["memberlist.health.score"] = factory.NewGauge(
-		gaugeOpts("cssc_gossip_health_score", "Health of this node as gossip rates it: 0 is healthy, higher is slower."))
+		prometheus.GaugeOpts{Name: "cssc_gossip_health_score", Help: "Health of this node as gossip rates it: 0 is healthy, higher is slower."})
 
 	return s
 }
 
 // addCounter adds a counter. keys maps each key of Serf to a value of the label.
 func (g *gossipSink) addCounter(name, help, label string, keys map[string]string) {
-	family := g.factory.NewCounterVec(counterOpts(name, help), []string{label})
+	family := g.factory.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{label})
 	for key, value := range keys {
 		g.counters[key] = family.WithLabelValues(value)
 	}

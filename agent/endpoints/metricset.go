@@ -39,22 +39,11 @@ type metricSet struct {
 	term levels.Term
 }
 
-// durations returns the buckets of the histograms in seconds, from an empty level to the longest
-// usual time limits.
-func durations() []float64 {
-	return []float64{.001, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300}
-}
-
-func counterOpts(name, help string) prometheus.CounterOpts {
-	return prometheus.CounterOpts{Name: name, Help: help}
-}
-
-func gaugeOpts(name, help string) prometheus.GaugeOpts {
-	return prometheus.GaugeOpts{Name: name, Help: help}
-}
-
+// timeOpts has buckets in seconds, from an empty level to the longest usual time limits.
 func timeOpts(name, help string) prometheus.HistogramOpts {
-	return prometheus.HistogramOpts{Name: name, Help: help, Buckets: durations()}
+	buckets := []float64{.001, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300}
+
+	return prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}
 }
 
 // newMetricSet creates the metrics. It is called when the server first listens, so that they cost
@@ -64,9 +53,11 @@ func newMetricSet(source Source) *metricSet {
 	registry.MustRegister(statusCollector(source), trafficCollector(source),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	factory := promauto.With(registry)
-	counter := func(name, help string) prometheus.Counter { return factory.NewCounter(counterOpts(name, help)) }
+	counter := func(name, help string) prometheus.Counter {
+		return factory.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
+	}
 	counters := func(name, help string, labels ...string) *prometheus.CounterVec {
-		return factory.NewCounterVec(counterOpts(name, help), labels)
+		return factory.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
 	}
 	times := func(name, help string, labels ...string) *prometheus.HistogramVec {
 		return factory.NewHistogramVec(timeOpts(name, help), labels)
@@ -79,7 +70,7 @@ func newMetricSet(source Source) *metricSet {
 		requests: counters("cssc_endpoint_requests_total", "HTTP responses.", "endpoint", "code"),
 		rejected: counter("cssc_endpoint_shed_total", "Requests and connections refused because there were too many."),
 		heartbeat: factory.NewGauge(
-			gaugeOpts("cssc_loop_answer_seconds", "Response time of the agent's event loop to the last request for /live.")),
+			prometheus.GaugeOpts{Name: "cssc_loop_answer_seconds", Help: "Response time of the agent's event loop to the last request for /live."}),
 
 		sequences:    counters("cssc_sequences_total", "Runs that ended on this node.", "sequence", "outcome"),
 		sequenceTime: times("cssc_sequence_duration_seconds", "Duration of completed runs.", "sequence"),
@@ -101,7 +92,7 @@ func newMetricSet(source Source) *metricSet {
 // a change.
 func (m *metricSet) zero() {
 	for _, sequence := range levels.Sequences() {
-		for _, outcome := range outcomes() {
+		for _, outcome := range []string{"completed", "failed", "canceled"} {
 			m.sequences.WithLabelValues(sequence.String(), outcome)
 		}
 		m.held.WithLabelValues(sequence.String())
@@ -110,8 +101,6 @@ func (m *metricSet) zero() {
 		m.roles.WithLabelValues(role.String())
 	}
 }
-
-func outcomes() []string { return []string{"completed", "failed", "canceled"} }
 
 func roles() []levels.Role {
 	return []levels.Role{levels.RoleMaster, levels.RoleVice, levels.RoleSpare, levels.RoleOffline, levels.RoleNone}

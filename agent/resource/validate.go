@@ -8,10 +8,11 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
@@ -47,27 +48,18 @@ func (v Validation) Run(ctx context.Context, root string) []config.Problem {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, v.Timeout, fmt.Errorf("not checked within %s", v.Timeout.Round(time.Second)))
 	defer cancel()
-	found := make([][]config.Problem, len(v.Config.Resources))
-	slots, work := make(chan struct{}, maxValidations), sync.WaitGroup{}
-	for i := range found {
-		slots <- struct{}{}
-		work.Go(func() {
-			defer func() { <-slots }()
-			found[i] = v.check(ctx, root, i)
-		})
-	}
-	work.Wait()
+	found := async.MapParallel(v.Config.Resources, maxValidations, func(r config.Resource) []config.Problem { return v.check(ctx, root, r) })
 
 	return slices.Concat(found...)
 }
 
-func (v Validation) check(ctx context.Context, root string, index int) []config.Problem {
-	r, err := v.Config.Resources[index].WithSecrets()
+func (v Validation) check(ctx context.Context, root string, r config.Resource) []config.Problem {
+	r, err := r.WithSecrets()
 	if err != nil {
 		return []config.Problem{problem(r, "secrets_file", "%v", err)}
 	}
 	a, err := Find(root, r.Agent)
-	isFirst := startsFirst(v.Config.Resources, index)
+	isFirst := startsFirst(v.Config.Resources, r)
 	if err != nil || !isFirst && !slices.Contains(v.Changed, r.Name) {
 		return nil // Verify reports a missing agent
 	}
@@ -81,16 +73,14 @@ func (v Validation) check(ctx context.Context, root string, index int) []config.
 	}
 }
 
-// startsFirst reports whether no resource of the same role starts before the one at index.
-func startsFirst(all []config.Resource, index int) bool {
-	own := all[index].Target
-	for i, other := range all {
-		if other.Target.Group == own.Group && (other.Target.Level < own.Level || other.Target == own && i < index) {
-			return false
-		}
+// startsFirst reports whether no resource of the same role starts before this one.
+func startsFirst(all []config.Resource, r config.Resource) bool {
+	first, _ := lists.Find(all, func(other config.Resource) bool { return other.Target == r.Target })
+	isLower := func(other config.Resource) bool {
+		return other.Target.Group == r.Target.Group && other.Target.Level < r.Target.Level
 	}
 
-	return true
+	return first.Name == r.Name && !slices.ContainsFunc(all, isLower)
 }
 
 func (a Agent) validate(ctx context.Context, r config.Resource) error {

@@ -1,8 +1,10 @@
 // Package async has the two selects that most goroutines need: a pause that ends with a context, and a send that never blocks.
+// It also runs a function for many items at a time.
 package async
 
 import (
 	"context"
+	"sync"
 	"time"
 )
 
@@ -30,3 +32,19 @@ func Offer[T any](to chan<- T, value T) bool {
 
 // Wake signals on a channel of capacity 1. Signals that are not received yet count as one.
 func Wake(to chan<- struct{}) { Offer(to, struct{}{}) }
+
+// MapParallel calls do for each item, for at most limit of them at a time, and returns the results in their order.
+func MapParallel[T, R any](items []T, limit int, do func(T) R) []R {
+	var calls sync.WaitGroup
+	results, slots := make([]R, len(items)), make(chan struct{}, limit)
+	for i, item := range items {
+		slots <- struct{}{}
+		calls.Go(func() {
+			results[i] = do(item)
+			<-slots
+		})
+	}
+	calls.Wait()
+
+	return results
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -30,12 +31,12 @@ func SingleRun(run Run) Transition { return Transition{Runs: []Run{run}} }
 func TransitionOf(run Run, runs []Run) Transition {
 	all := distinct(append([]Run{run}, runs...))
 	start := slices.IndexFunc(all, func(other Run) bool { return other.same(run) })
-	next := successors(all)
+	next := lists.Map(all, func(demoted Run) int { return successor(all, demoted) })
 	linked := map[int]bool{start: true}
 	for queue := []int{start}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]
 		for other := range all {
-			if !linked[other] && (next[at] == other+1 || next[other] == at+1 || belongTogether(all[at], all[other])) {
+			if !linked[other] && (next[at] == other || next[other] == at || belongTogether(all[at], all[other])) {
 				linked[other] = true
 				queue = append(queue, other)
 			}
@@ -64,23 +65,13 @@ func distinct(runs []Run) []Run {
 	return slices.CompactFunc(runs, Run.same)
 }
 
-// successors maps the index of each demote of a master to the index of its successor's run, plus one. 0
-// means none.
-func successors(runs []Run) []int {
-	next := make([]int, len(runs))
-	for i := range runs {
-		if runs[i].releasesMastership() {
-			next[i] = successor(runs, runs[i]) + 1
-		}
-	}
-
-	return next
-}
-
 // successor returns the index of the run that makes the successor master, or -1. It is the first one under
 // the same term on another node, or under the next term of any run. If that term has no such run, the
 // successor's node has sent no records.
 func successor(runs []Run, demoted Run) int {
+	if !demoted.releasesMastership() {
+		return -1
+	}
 	best := -1
 	for i, run := range runs { // sorted by start
 		makesMaster := run.makesMaster() && (run.Term > demoted.Term || run.Node != demoted.Node)

@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -96,7 +96,7 @@ type Result[A any] struct {
 
 // All calls the nodes at the same time, and returns the results in their order.
 func (m Method[Q, A]) All(ctx context.Context, nodes []levels.NodeID, request Q) []Result[A] {
-	return tasks.MapParallel(nodes, MaxConcurrentCalls, func(node levels.NodeID) Result[A] {
+	return async.MapParallel(nodes, MaxConcurrentCalls, func(node levels.NodeID) Result[A] {
 		answer, err := m.Call(ctx, node, request)
 
 		return Result[A]{Node: node, Answer: answer, Err: err}

@@ -20,9 +20,6 @@ func (r *Role) updateNonlocalBind() {
 		if was, known := r.files.nonlocalBind[family]; known && was == isWanted {
 			continue
 		}
-		if r.files.nonlocalBind == nil {
-			r.files.nonlocalBind = map[string]bool{}
-		}
 		r.files.nonlocalBind[family] = isWanted
 		if err := r.files.port.SetNonlocalBind(family, isWanted); err != nil {
 			r.Journal.Log(journal.Problem, "problem", err.Error()+

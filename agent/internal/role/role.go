@@ -51,7 +51,7 @@ func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files 
 ) *Role {
 	return &Role{
 		Core: e.Core, election: e, units: units, roster: nodes, featureHolds: holds,
-		files: roleFiles{port: files, exists: map[levels.Role]bool{}},
+		files: roleFiles{port: files, exists: map[levels.Role]bool{}, nonlocalBind: map[string]bool{}},
 	}
 }
 

@@ -1,9 +1,6 @@
 package tasks
 
-import (
-	"context"
-	"sync"
-)
+import "context"
 
 // WaitFor waits until the channel receives or ctx ends. A nil channel does not make it wait.
 func WaitFor[T any](ctx context.Context, ready <-chan T) {
@@ -14,22 +11,6 @@ func WaitFor[T any](ctx context.Context, ready <-chan T) {
 	case <-ready:
 	case <-ctx.Done():
 	}
-}
-
-// MapParallel calls do for each item, for at most limit of them at a time, and returns the results in their order.
-func MapParallel[T, R any](items []T, limit int, do func(T) R) []R {
-	var calls sync.WaitGroup
-	results, slots := make([]R, len(items)), make(chan struct{}, limit)
-	for i, item := range items {
-		slots <- struct{}{}
-		calls.Go(func() {
-			results[i] = do(item)
-			<-slots
-		})
-	}
-	calls.Wait()
-
-	return results
 }
 
 // IsClosed reports whether a caller has stopped waiting.

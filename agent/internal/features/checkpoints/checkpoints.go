@@ -112,19 +112,15 @@ func (f *Feature) deadline() levels.Instant {
 	return timers.If(len(f.queue) > 0 && !f.queue[0].hasBegun, f.nextWrite())
 }
 
+// follow continues the writes in the order of their arrival.
 func (f *Feature) follow(now levels.Instant) {
-	f.serve(now)
+	for len(f.queue) > 0 && (tasks.IsClosed(f.queue[0].canceled) || f.attempt(now, f.queue[0])) {
+		f.queue = f.queue[1:]
+	}
 	isSame := func(a, b levels.Checkpoint) bool { return a.Version == b.Version && a.Term == b.Term }
 	if state := f.Register.Committed(); state != nil && !maps.EqualFunc(state.Checkpoints, f.announced, isSame) {
 		f.announced = state.Checkpoints
 		f.Publisher.NoteChange(true) // an idle standby would otherwise send the signal seconds later
-	}
-}
-
-// serve continues the writes in the order of their arrival.
-func (f *Feature) serve(now levels.Instant) {
-	for len(f.queue) > 0 && (tasks.IsClosed(f.queue[0].canceled) || f.attempt(now, f.queue[0])) {
-		f.queue = f.queue[1:]
 	}
 }
 

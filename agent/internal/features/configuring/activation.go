@@ -118,11 +118,6 @@ type guardState struct {
 	err  error
 }
 
-func (p *activationPart) report() {
-	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, guardService))
-	p.Problems.PutIf(p.units.isOverdue, "generator", problems.Of(advice.UnitsOutdated))
-}
-
 // applyPrerequisites records what a resync has found, and repairs what is missing.
 func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardState) {
 	c, now := p.Config(), p.Clock()
@@ -145,7 +140,8 @@ func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardStat
 	} else {
 		p.guard = prerequisite{}
 	}
-	p.report()
+	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, guardService))
+	p.Problems.PutIf(p.units.isOverdue, "generator", problems.Of(advice.UnitsOutdated))
 }
 
 // generateUnits makes systemd follow the active configuration.

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -67,7 +68,7 @@ func (p *admissionPart) follow(now levels.Instant) {
 	p.at, p.isAsking = now.Add(p.delay), true
 	keyring, round := p.Config().Security.Keyring, p.round
 	p.Tasks.Run(2*fileTimeout, func(ctx context.Context) tasks.Result {
-		answers := tasks.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
+		answers := async.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
 
 		return func() {
 			if round == p.round {

@@ -262,7 +262,7 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 		change.MinGeneration = max(change.MinGeneration, change.Base+1) // the absent node may have a change that nobody has acknowledged
 	}
 	if err := r.Tasks.Do(ctx, func() {
-		r.files.noteOwnApply(change.Next.Digest)
+		r.files.ownDigest = change.Next.Digest
 		r.rollout.expect(r.members)
 	}); err != nil {
 		return 0, err

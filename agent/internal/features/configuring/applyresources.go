@@ -13,8 +13,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -43,7 +43,7 @@ func (f *Feature) resourceWarnings(ctx context.Context, next *config.Config, fil
 	}
 	nodesOf := map[string][]levels.NodeID{}
 	validate := func(node levels.NodeID) []string { return f.validateOn(ctx, node, file) }
-	for i, warnings := range tasks.MapParallel(eligible, peer.MaxConcurrentCalls, validate) {
+	for i, warnings := range async.MapParallel(eligible, peer.MaxConcurrentCalls, validate) {
 		for _, text := range warnings {
 			nodesOf[text] = append(nodesOf[text], eligible[i])
 		}

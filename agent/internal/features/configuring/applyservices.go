@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -162,21 +163,17 @@ type servicePlan struct {
 
 // servicePlans returns the answers for each changed unit.
 func (r *applyRun) servicePlans() []*servicePlan {
-	var plans []*servicePlan
+	plans := map[string]*servicePlan{}
 	for i, answer := range r.checks {
 		for _, effect := range answer.Services {
-			at := slices.IndexFunc(plans, func(p *servicePlan) bool { return p.unit == effect.Unit })
-			if at < 0 {
-				at, plans = len(plans), append(plans, &servicePlan{
-					unit: effect.Unit, nodesOf: map[serviceStep][]levels.NodeID{}, warnedBy: map[string][]levels.NodeID{},
-				})
+			if plans[effect.Unit] == nil {
+				plans[effect.Unit] = &servicePlan{unit: effect.Unit, nodesOf: map[serviceStep][]levels.NodeID{}, warnedBy: map[string][]levels.NodeID{}}
 			}
-			plans[at].add(r.members[i], effect)
+			plans[effect.Unit].add(r.members[i], effect)
 		}
 	}
-	slices.SortFunc(plans, func(a, b *servicePlan) int { return strings.Compare(a.unit, b.unit) })
 
-	return plans
+	return slices.SortedFunc(maps.Values(plans), func(a, b *servicePlan) int { return strings.Compare(a.unit, b.unit) })
 }
 
 func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {

@@ -142,14 +142,14 @@ func (f *Feature) runTrial(ctx context.Context, _ levels.NodeID, asked trialRequ
 		reply <- plan{f.trialOrders(&next, asked.Names, changes), len(f.View.Faults) > 0}
 	})
 	if answer.HasFault = planned.hasFault; err == nil {
-		answer.Checks, err = f.runOrders(ctx, planned.request)
+		answer.Checks, err = f.runOrders(ctx, planned.request, func(checkwire.Result) {})
 	}
 
 	return answer, err
 }
 
-// runOrders returns the first verdict of each order, and shows the observers its whole result. The IDs must be the indexes.
-func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, observers ...func(checkwire.Result),
+// runOrders returns the first verdict of each order, and passes its whole result to observe. The IDs must be the indexes.
+func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, observe func(checkwire.Result),
 ) (checks []levels.CheckView, _ error) {
 	if len(request.Orders) == 0 || f.ports.Dial == nil {
 		return nil, nil
@@ -174,9 +174,7 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 		for _, result := range results {
 			if result.ID < uint64(len(checks)) && result.State != levels.CheckUnknown && isOpen(checks[result.ID]) {
 				checks[result.ID].State, checks[result.ID].Output = result.State, result.Output
-				for _, observe := range observers {
-					observe(result)
-				}
+				observe(result)
 			}
 		}
 		if !slices.ContainsFunc(checks, isOpen) {

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -84,7 +85,7 @@ func (p *catchUpPart) follow(now levels.Instant) {
 	p.at, p.askedMaster = now.Add(p.delay*time.Duration(1+len(nodes)/peer.MaxConcurrentCalls)), seen.Master
 	own, addresses := p.announcement(), p.addresses(nodes)
 	p.Tasks.Call(tasks.Call{Name: callCatchUp, Timeout: time.Minute}, func(ctx context.Context) error {
-		tasks.MapParallel(addresses, peer.MaxConcurrentCalls, func(address string) (err error) { // the next round repeats what fails
+		async.MapParallel(addresses, peer.MaxConcurrentCalls, func(address string) (err error) { // the next round repeats what fails
 			if isUpgrade {
 				return p.fetchFile(ctx, address, peerwire.FileRequest{Cluster: own.Cluster, Generation: own.Generation})
 			}

@@ -329,8 +329,6 @@ func (p *filePart) noteFetched(answer peerwire.FileResponse) {
 	}
 }
 
-func (p *filePart) noteOwnApply(digest string) { p.ownDigest = digest }
-
 // installedText returns the text of the installed configuration, if this node still has it.
 func (p *filePart) installedText() (text string, isKnown bool) {
 	if p.generation() == 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -102,7 +103,7 @@ func (f *Feature) Rollout(ctx context.Context, generation uint64) ([]levels.Node
 		return nil, fmt.Errorf("%w: %w", levels.ErrTryAgain, err) // the configuration may restart the agent
 	}
 
-	return tasks.MapParallel(listed, peer.MaxConcurrentCalls, func(node levels.NodeID) levels.NodeRollout {
+	return async.MapParallel(listed, peer.MaxConcurrentCalls, func(node levels.NodeID) levels.NodeRollout {
 		answer := f.askRollout(ctx, cluster.Find(node), rolloutRequest{generation})
 		if answer.State == levels.RolloutAway && slices.Contains(expected, node) {
 			answer.State, answer.Detail = levels.RolloutPending, "it does not answer yet"

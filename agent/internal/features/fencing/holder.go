@@ -209,9 +209,7 @@ func (p *holderPart) schedule(now levels.Instant) {
 	if p.plan.Wake != 0 {
 		next = min(next, now.Add(p.plan.Wake.Sub(p.Election.Now)))
 	}
-	if p.stepAt = next; next == timers.Never {
-		p.stepAt = 0
-	}
+	p.stepAt = next
 }
 
 // routesTo adds the other voters for a suspect that this node does not hear, because only the link between the two may be cut.

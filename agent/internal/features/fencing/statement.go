@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/holder"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -54,19 +55,15 @@ func (f *Feature) endWaitForStop(ctx context.Context, request confirmOffRequest)
 		}
 		reply <- master
 	})
-	var answer confirmOffResponse
-	switch {
-	case err != nil, master == "", len(request.Nodes) == 0:
-	case master == f.Self():
-		answer, err = f.declareOff.Call(ctx, master, request)
-	default:
-		answer, err = f.declareOff.Call(ctx, master, request)
+	if err != nil || master == "" || len(request.Nodes) == 0 {
+		return err != nil, err
+	}
+	answer, err := f.declareOff.Call(ctx, master, request)
+	if master != f.Self() {
 		if peer.IsUnknownRequest(err) {
 			return false, nil
 		}
-		if err != nil {
-			err = fmt.Errorf("ask the master %s: %w", master, err)
-		}
+		err = problems.Wrap(err, "ask the master "+string(master))
 	}
 
 	return answer.WasWaiting || err != nil, err
@@ -131,7 +128,7 @@ func (f *Feature) Failover(ctx context.Context, request levels.FailoverRequest) 
 // requireNoPower refuses a statement that a fence device contradicts. A node that answers is left to the election, and a device that
 // does not answer leaves the decision to the operator.
 func (f *Feature) requireNoPower(ctx context.Context, nodes []election.NodeID) error {
-	states := tasks.MapParallel(nodes, election.MaxVoters, func(id election.NodeID) levels.FenceState {
+	states := async.MapParallel(nodes, election.MaxVoters, func(id election.NodeID) levels.FenceState {
 		node := levels.NodeID(id)
 		ask, err := tasks.Get(ctx, f.Tasks, func() func(context.Context) levels.FenceState {
 			if node == f.Self() || f.Roster.IsHeard(node) || !f.fence.hasDevice(node) {

@@ -226,7 +226,7 @@ func (f *Feature) confirmKeys(ctx context.Context, request confirmKeysRequest) (
 	ctx, cancel := context.WithTimeout(ctx, confirmKeysTimeout)
 	defer cancel()
 	c := f.Config()
-	answers := tasks.MapParallel(c.Nodes, peer.MaxConcurrentCalls, func(node config.Node) confirmation {
+	answers := async.MapParallel(c.Nodes, peer.MaxConcurrentCalls, func(node config.Node) confirmation {
 		return f.confirmKeysOn(ctx, node.Name, request)
 	})
 	var rings []agreed.Keyring

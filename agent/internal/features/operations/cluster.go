@@ -52,16 +52,6 @@ func (c *clusterOpsPart) start() {
 	}
 }
 
-// advance steps the machine, if there is one. Only stepClusterOps calls it.
-func (c *clusterOpsPart) advance(now levels.Instant, event clusterops.Event) (result clusterops.Result) {
-	if c.machine != nil {
-		result = c.machine.Step(now, event)
-		c.wake = result.Wake
-	}
-
-	return result
-}
-
 func (c *clusterOpsPart) deadline() levels.Instant {
 	return min(timers.If(c.wake != 0, c.wake), timers.If(c.abortAt != 0, c.abortAt), c.refreshDeadline())
 }
@@ -95,10 +85,6 @@ func (c *clusterOpsPart) refreshDeadline() levels.Instant {
 	return timers.If(c.wake != 0, c.sentAt.Add(clusterOpsInterval))
 }
 
-func (c *clusterOpsPart) noteSent(now levels.Instant, own localState) {
-	c.sentLocalState, c.sentAt = own, now
-}
-
 func clusterOpsConfig(c config.Config) clusterops.Config {
 	return clusterops.Config{
 		Self: c.Levels.Node, Hold: c.Election().TwoNodeHold, Limits: clusterops.DefaultLimits(c.Shutdown.Timeout),
@@ -115,7 +101,7 @@ func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request le
 
 		return
 	}
-	f.permits.add(next)
+	f.permits.waiting[next.permitRequestID] = next
 	if f.clusterOps.machine == nil {
 		f.beginWithoutRecord(next.permitRequestID, "")
 
@@ -133,7 +119,7 @@ func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, 
 		f.sendClusterState(now)
 		if f.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: try}).Err == nil {
 			next.permitRequestID = f.permits.nextID()
-			f.permits.add(next)
+			f.permits.waiting[next.permitRequestID] = next
 			f.acquirePermit(next.permitRequestID, request)
 
 			return
@@ -190,7 +176,11 @@ func (c *clusterOpsPart) nextNumber(now levels.Instant) levels.OperationID {
 }
 
 func (f *Feature) stepClusterOps(now levels.Instant, event clusterops.Event) clusterops.Result {
-	result := f.clusterOps.advance(now, event)
+	if f.clusterOps.machine == nil {
+		return clusterops.Result{}
+	}
+	result := f.clusterOps.machine.Step(now, event)
+	f.clusterOps.wake = result.Wake
 	for _, action := range result.Actions {
 		f.performClusterOps(action)
 	}

@@ -48,7 +48,7 @@ func inProgress(view *levels.View) levels.OperationView {
 }
 
 func (f *Feature) sendClusterState(now levels.Instant) {
-	f.clusterOps.noteSent(now, f.ownPart())
+	f.clusterOps.sentLocalState, f.clusterOps.sentAt = f.ownPart(), now
 	records := f.Roster.Cluster()
 	seen := &records.Election
 	master := levels.NodeID(seen.Master)

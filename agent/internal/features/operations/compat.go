@@ -89,19 +89,14 @@ func (f *Feature) handlePermitRequest(ctx context.Context, from levels.NodeID, r
 
 			return
 		}
-		now, id, by := f.Clock(), f.old.addPeerRequest(reply), fmt.Sprintf("%s on %s", request.By, from)
+		f.old.lastPeerRequest++
+		f.old.peerReplies[f.old.lastPeerRequest] = reply
+		now, id, by := f.Clock(), f.old.lastPeerRequest, fmt.Sprintf("%s on %s", request.By, from)
 		f.sendClusterState(now)
 		f.stepClusterOps(now, clusterops.PermitRequested{PeerRequestID: id, From: from, Kind: request.Kind, By: by})
 	})
 
 	return permitResponse{Outcome: given.Outcome, Permit: given.Permit, Text: given.Text}, err
-}
-
-func (p *oldPermits) addPeerRequest(reply chan<- clusterops.PermitReply) clusterops.PeerRequestID {
-	p.lastPeerRequest++
-	p.peerReplies[p.lastPeerRequest] = reply
-
-	return p.lastPeerRequest
 }
 
 // handlePermitRelease ends the permit of another node.

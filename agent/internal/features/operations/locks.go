@@ -3,7 +3,6 @@ package operations
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -43,7 +42,8 @@ func (f *Feature) reconcileLock(now levels.Instant) {
 	running := inProgress(f.View)
 	isIdle := running.ID == 0 && f.OwnText() == ""
 	if running.Kind == levels.OperationStart && f.View.State == levels.StateJoining && f.locks.isForgotten() {
-		isIdle = len(slices.Collect(f.requestedOperations)) == 0
+		_, isRequested := f.requestedOperation()
+		isIdle = !isRequested
 	}
 	f.locks.reconcile(now, f.Startup.AcceptsRequests && isIdle)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -183,30 +185,23 @@ func (f *Feature) OwnText() string {
 	if running.Kind.OfCluster() || running.ID != 0 && age < clusterOpsConfig(*c).Limits.MaxPermitAge {
 		return fmt.Sprintf("%v of %s by %s, for %v, at %s", running.Kind, c.Levels.Node, running.By, age.Round(time.Second), running.Step)
 	}
-	for next := range f.requestedOperations {
+	if next, exists := f.requestedOperation(); exists {
 		return fmt.Sprintf("%v of %s by %s, which is about to begin", next.Kind, c.Levels.Node, next.By)
 	}
 
 	return ""
 }
 
-// requestedOperations yields the operations that wait for a permit or for the next batch.
-func (f *Feature) requestedOperations(yield func(levels.OperationRequested) bool) {
-	emit := func(next core.Request) bool {
-		request, ok := next.Event.(levels.OperationRequested)
+// requestedOperation returns an operation that waits for a permit or for the next batch.
+func (f *Feature) requestedOperation() (levels.OperationRequested, bool) {
+	waiting := lists.Map(slices.Collect(maps.Values(f.permits.waiting)), queuedEvent.pack)
+	for _, next := range slices.Concat(waiting, f.Queue) {
+		if request, ok := next.Event.(levels.OperationRequested); ok && !request.DryRun {
+			return request, true
+		}
+	}
 
-		return !ok || request.DryRun || yield(request)
-	}
-	for _, next := range f.permits.waiting {
-		if !emit(next.Request) {
-			return
-		}
-	}
-	for _, next := range f.Queue {
-		if !emit(next) {
-			return
-		}
-	}
+	return levels.OperationRequested{}, false
 }
 
 // permitPart holds the requests of this node that wait for a permit.
@@ -220,8 +215,6 @@ func (p *permitPart) nextID() clusterops.RequestID {
 
 	return p.lastRequest
 }
-
-func (p *permitPart) add(next queuedEvent) { p.waiting[next.permitRequestID] = next }
 
 func (p *permitPart) take(id clusterops.RequestID) queuedEvent {
 	defer delete(p.waiting, id)

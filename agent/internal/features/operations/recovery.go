@@ -65,7 +65,10 @@ func (r *recoveryPart) follow(levels.Instant) {
 	if source.isUrgent {
 		r.markClaimants(peers)
 	}
-	r.sendPeers(peers, source)
+	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {
+		r.Push(levels.PeersObserved{Peers: peers})
+	}
+	r.peers, r.source, r.hasSent = peers, source, true
 }
 
 func (r *recoveryPart) plansMove() bool {
@@ -95,13 +98,6 @@ func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
 	}
 
 	return peers
-}
-
-func (r *recoveryPart) sendPeers(peers []levels.Peer, source peerSource) {
-	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {
-		r.Push(levels.PeersObserved{Peers: peers})
-	}
-	r.peers, r.source, r.hasSent = peers, source, true
 }
 
 // requestSwitchover requests a switchover like an operator would, with the same checks and the same permit.

@@ -94,9 +94,6 @@ func (p *replicaPart) set(source clusterview.ReplicaSource, reports []levels.Rep
 
 		return
 	}
-	if p.reports == nil {
-		p.reports, p.expiry = map[clusterview.ReplicaSource][]levels.ReplicaReport{}, map[clusterview.ReplicaSource]levels.Instant{}
-	}
 	p.reports[source], p.expiry[source] = reports, p.Clock().Add(replicaLifetime)
 }
 

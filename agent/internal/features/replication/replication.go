@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -25,6 +26,8 @@ type Feature struct {
 func New(h *host.Host, saved port.Store) *Feature {
 	f := &Feature{Host: h}
 	f.inSync.Feature, f.replicas.Feature, f.standby.Feature = f, f, f
+	f.replicas.reports = map[clusterview.ReplicaSource][]levels.ReplicaReport{}
+	f.replicas.expiry = map[clusterview.ReplicaSource]levels.Instant{}
 	f.standby.store = saved
 	spec := peer.Spec{Name: "replicas", Access: peer.Members(), Timeout: replicaMinInterval}
 	f.report = peer.Register(h.Peers, spec, f.handleReplicas)

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/standby"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -57,7 +58,7 @@ func (f *feature) follow(now levels.Instant) {
 		return
 	}
 	f.Tasks.Run(peer.ResponseTimeout, func(ctx context.Context) tasks.Result {
-		probes := tasks.MapParallel(due, peer.MaxConcurrentCalls, func(node levels.NodeID) standby.Probe {
+		probes := async.MapParallel(due, peer.MaxConcurrentCalls, func(node levels.NodeID) standby.Probe {
 			isOpen, isKnown := network.ProbePort(ctx, node)
 
 			return standby.Probe{Node: node, IsOpen: isOpen, IsKnown: isKnown}
@@ -75,9 +76,7 @@ func (f *feature) follow(now levels.Instant) {
 func (f *feature) subjects(seen *election.View, canProbe bool) (list []standby.Subject) {
 	c, isWatched := f.Config(), map[levels.NodeID]bool{}
 	for i := range c.Nodes {
-		if node := &c.Nodes[i]; node.Vote || node.Eligible {
-			isWatched[node.Name] = true
-		}
+		isWatched[c.Nodes[i].Name] = c.Nodes[i].Vote || c.Nodes[i].Eligible
 	}
 	for i := range seen.Peers {
 		other := &seen.Peers[i]

@@ -13,7 +13,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -129,7 +128,7 @@ func (g *startGate) wait(ctx context.Context) error {
 	if len(request.Resources) == 0 || len(g.nodes) == 0 {
 		return nil
 	}
-	errs := tasks.MapParallel(g.nodes, peer.MaxConcurrentCalls, func(node levels.NodeID) error { return g.waitForNode(ctx, node, request) })
+	errs := async.MapParallel(g.nodes, peer.MaxConcurrentCalls, func(node levels.NodeID) error { return g.waitForNode(ctx, node, request) })
 	if err := cmp.Or(errs...); err != nil {
 		return err
 	}

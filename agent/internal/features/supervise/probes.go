@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -120,7 +121,7 @@ func (f *feature) probeResources(ctx context.Context, resources []config.Resourc
 
 		return err == nil && !mayRun
 	}
-	tasks.MapParallel(resources, maxConcurrentProbes, func(r config.Resource) bool { return probe(r, false) })
+	async.MapParallel(resources, maxConcurrentProbes, func(r config.Resource) bool { return probe(r, false) })
 	isStuck := map[string]bool{}
 	for _, r := range slices.Backward(unitwork.InStartOrder(resources)) {
 		if isStuck[r.Target.Group] {

@@ -6,13 +6,12 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
+	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
 	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
 	"github.com/cssc-ha/cssc/agent/internal/features/programs"
 	"github.com/cssc-ha/cssc/agent/internal/features/twins"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
-	"github.com/cssc-ha/cssc/internal/fence"
-	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -166,17 +165,11 @@ type Clock func() levels.Instant
 // alertRunner runs the command or unit of an alert until its end. It is implemented by units.AlertRunner.
 type alertRunner alerts.Runner
 
-// fenceRunner runs a fence agent outside this process. It returns soon after ctx or the timeout of the device ends.
-type fenceRunner interface {
-	Run(ctx context.Context, request fence.Request) fence.Result
-}
+// fenceRunner runs a fence agent outside this process.
+type fenceRunner fencing.Runner
 
-// watchdogPort reaches the guard and the count of resets. It is implemented by watchdog.Node, which documents the methods.
-type watchdogPort interface {
-	Ask(ctx context.Context, request watchdog.Request) (watchdog.State, error)
-	CountBoot(now levels.Instant) (budget watchdog.Budget, isNew bool, err error)
-	ClearBudget() error
-}
+// watchdogPort is implemented by watchdog.Node.
+type watchdogPort fencing.Watchdog
 
 // ConfigFiles are the configuration files of this node.
 type ConfigFiles interface {

@@ -119,19 +119,16 @@ func (a *Agent) ConfigValue(key string) (any, error) {
 		return uint64(c.Shutdown.Emergency.Microseconds()), nil
 	}
 	group, name, found := strings.Cut(key, ".")
-	sequence, err := levels.ParseSequence(name)
-	if !found || err != nil {
-		return nil, fmt.Errorf("%w: no configuration value %q", levels.ErrInvalid, key)
+	if sequence, err := levels.ParseSequence(name); found && err == nil {
+		switch settings := c.Levels.Sequences[sequence]; group {
+		case "levels":
+			return int32(settings.LevelRange.Top), nil
+		case "timeout":
+			return uint64(settings.Timeout.Microseconds()), nil
+		case "on-failure":
+			return settings.OnFailure.String(), nil
+		}
 	}
-	settings := c.Levels.Sequences[sequence]
-	switch group {
-	case "levels":
-		return int32(settings.LevelRange.Top), nil
-	case "timeout":
-		return uint64(settings.Timeout.Microseconds()), nil
-	case "on-failure":
-		return settings.OnFailure.String(), nil
-	default:
-		return nil, fmt.Errorf("%w: no configuration value %q", levels.ErrInvalid, key)
-	}
+
+	return nil, fmt.Errorf("%w: no configuration value %q", levels.ErrInvalid, key)
 }

@@ -2,6 +2,7 @@ package serfcmm
 
 import (
 	"bytes"
+	"encoding/json"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -149,7 +150,8 @@ func FuzzKeyCommand(f *testing.F) {
 	f.Add([]byte(`{"verb":7}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ring := keyring.Ring{keyring.NewKey(), keyring.NewKey()}
-		command, err := readKeyCommand(data)
+		var command keyCommand
+		err := json.Unmarshal(data, &command)
 		if err != nil {
 			return
 		}

@@ -286,8 +286,8 @@ func (n *Node) serveKeyCommands(ctx context.Context, s *session) {
 }
 
 func (n *Node) applyKeyCommand(s *session, data []byte) keyReply {
-	command, err := readKeyCommand(data)
-	if err != nil {
+	var command keyCommand
+	if json.Unmarshal(data, &command) != nil {
 		return keyReply{Problem: "received an invalid command"}
 	}
 	if s.ring == nil {
@@ -306,13 +306,6 @@ func (n *Node) applyKeyCommand(s *session, data []byte) keyReply {
 	}
 
 	return reply
-}
-
-func readKeyCommand(data []byte) (keyCommand, error) {
-	var command keyCommand
-	err := json.Unmarshal(data, &command)
-
-	return command, err
 }
 
 // changed returns the keyring after a command, or the reason why the command is impossible. It is idempotent.

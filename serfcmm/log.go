@@ -1,7 +1,6 @@
 package serfcmm
 
 import (
-	"log"
 	"log/slog"
 	"slices"
 	"strings"
@@ -30,9 +29,6 @@ type serfLog struct {
 	lines   int
 	skipped int
 }
-
-// logger returns the logger for Serf and memberlist.
-func (l *serfLog) logger() *log.Logger { return log.New(l, "", 0) }
 
 // Write handles one line.
 func (l *serfLog) Write(line []byte) (int, error) {

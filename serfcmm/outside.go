@@ -96,7 +96,7 @@ func outsideSealer(ring keyring.Ring) (*sealer, error) {
 		return nil, nil //nolint:nilnil // a cluster without encryption
 	}
 
-	return newSealerFor(ring, outsidePurpose)
+	return newSealer(ring, outsidePurpose)
 }
 
 func writeFrame(conn net.Conn, seals *sealer, text []byte) error {

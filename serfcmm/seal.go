@@ -28,10 +28,8 @@ type sealer struct {
 	keys []cipher.AEAD
 }
 
-func newSealer(ring keyring.Ring) (*sealer, error) { return newSealerFor(ring, sealPurpose) }
-
-// newSealerFor derives the keys for the given purpose.
-func newSealerFor(ring keyring.Ring, purpose string) (*sealer, error) {
+// newSealer derives the keys for the given purpose.
+func newSealer(ring keyring.Ring, purpose string) (*sealer, error) {
 	s := &sealer{}
 	for _, key := range ring {
 		derived, err := hkdf.Key(sha256.New, key, nil, purpose, len(key))

@@ -12,7 +12,7 @@ import (
 
 func sealerOf(tb testing.TB, ring ...keyring.Key) *sealer {
 	tb.Helper()
-	s, err := newSealer(ring)
+	s, err := newSealer(ring, sealPurpose)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"net"
 	"net/netip"
 	"strconv"
@@ -185,7 +186,7 @@ func (n *Node) loadKeyring(s *session) error {
 
 // updateSealer derives the keys for election messages and for AskAt from the keyring.
 func (s *session) updateSealer() error {
-	next, err := newSealer(s.file)
+	next, err := newSealer(s.file, sealPurpose)
 	if err != nil {
 		return err
 	}
@@ -213,7 +214,7 @@ func (n *Node) serfConfig(s *session) *serf.Config {
 		list.Ping = &pingPauses{node: n, stop: s.transport.stop}
 	}
 	list.DeadNodeReclaimTime = time.Second // the node table decides which address is valid
-	list.LogOutput, list.Logger = nil, n.log.logger()
+	list.LogOutput, list.Logger = nil, log.New(n.log, "", 0)
 	s.transport.installFilter = func() {
 		list.Delegate = &messageFilter{
 			Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }, onDialBack: func(text []byte) { n.dialBack(s, text) },

@@ -238,14 +238,7 @@ func operations() []levels.OperationKind {
 }
 
 func profileLease(profile string) time.Duration {
-	switch profile {
-	case "fast":
-		return 560 * time.Millisecond
-	case "floor":
-		return 250 * time.Millisecond
-	case "wide":
-		return 10 * time.Second
-	default:
-		return 2 * time.Second
-	}
+	return map[string]time.Duration{
+		"default": 2 * time.Second, "fast": 560 * time.Millisecond, "floor": 250 * time.Millisecond, "wide": 10 * time.Second,
+	}[profile]
 }

@@ -246,10 +246,8 @@ func (r *reader) text(limit int) string {
 
 		return ""
 	}
-	text := r.rest[:length]
-	r.rest = r.rest[length:]
 
-	return text
+	return r.bytes(uint64(length))
 }
 
 // uvarint decodes a number and rejects any but its shortest encoding.

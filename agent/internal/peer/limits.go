@@ -38,6 +38,12 @@ func Clean(text string) string {
 // CleanLines applies Clean to each line.
 func CleanLines(lines []string) []string { return lists.Map(lines, Clean) }
 
+// ListRequest asks for the newest documents of a list.
+type ListRequest struct {
+	// Limit is their maximum number; 0 means all that fit.
+	Limit int `json:"limit"`
+}
+
 // Documents returns the JSON documents of a response as texts. D-Bus accepts only valid UTF-8.
 func Documents(list []json.RawMessage) []string {
 	return lists.Map(list, func(document json.RawMessage) string { return strings.ToValidUTF8(string(document), "?") })

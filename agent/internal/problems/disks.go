@@ -6,10 +6,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// ApplyPeerDisks reports the other nodes that cannot save a vote, or are too slow to.
+// ApplyPeerDisks adds the other nodes that cannot save a vote, or are too slow to, to the problems of a status.
 func (r *Registry) ApplyPeerDisks(nodes []levels.NodeView) {
 	const prefix = "vote of "
-	r.ClearAll(prefix)
 	for i := range nodes {
 		node := &nodes[i]
 		if node.Self || node.Witness || !node.Alive || !node.Vote && !node.Eligible {

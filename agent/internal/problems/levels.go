@@ -25,9 +25,8 @@ const (
 	maxNamedUnits = 5
 )
 
-// ApplyEnded sets the problems of the members that have failed, and of unhealthy components.
+// ApplyEnded adds the problems of the members that have failed, and of unhealthy components, to those of a status.
 func (r *Registry) ApplyEnded(view *levels.View) {
-	r.ClearAll(memberTopic)
 	var failed []string
 	for _, member := range view.EndedMembers {
 		if member.Outcome != levels.OutcomeFailed || slices.Contains(failed, member.Name()) {
@@ -126,13 +125,11 @@ func (r *Registry) ApplyStrays(found, stopping []string) {
 	}
 }
 
-// ApplyPeerStrays sets a problem for each other node on which units run without their role.
+// ApplyPeerStrays adds a problem for each other node on which units run without their role, to those of a status.
 func (r *Registry) ApplyPeerStrays(nodes []levels.NodeView) {
 	for i := range nodes {
 		if node := &nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStrayUnits {
 			r.Put("stray "+string(node.Node), levels.NewProblem(levels.ProblemStrayUnits, string(node.Node)+": "+node.Trouble).WithNode(node.Node))
-		} else {
-			r.Clear("stray " + string(node.Node))
 		}
 	}
 }

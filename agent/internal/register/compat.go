@@ -46,12 +46,10 @@ func (r *Register) OldVersionError(node levels.NodeID) error {
 }
 
 // OldNodes returns the nodes that an error of OldNodesError names, or nil for another error.
-func OldNodes(err error) (nodes []levels.NodeID) {
+func OldNodes(err error) []levels.NodeID {
 	if upgrade, ok := errors.AsType[*upgradeError](err); ok {
-		for name := range strings.SplitSeq(upgrade.nodes, ", ") {
-			nodes = append(nodes, levels.NodeID(name))
-		}
+		return lists.Convert[levels.NodeID](strings.Split(upgrade.nodes, ", "))
 	}
 
-	return nodes
+	return nil
 }

@@ -117,13 +117,6 @@ func (r *Register) Exists() bool { return r.Election.Machine.Value().Serial != 0
 // Commit records that the node's value is committed.
 func (r *Register) Commit() { r.committed = r.Stored() }
 
-// forget drops the state of a cluster that this node has left for good.
-func (r *Register) forget() {
-	if !r.Exists() {
-		r.committed = nil
-	}
-}
-
 // Fetch gets the value of another node. After a failure the election asks again. A newer value does not wait for the transfer of an earlier
 // one, whose response may be lost: a master that moves waits less than fetchTimeout for the others.
 func (r *Register) Fetch(from levels.NodeID) {
@@ -172,7 +165,9 @@ func (r *Register) addCommands(count int) {
 
 // serve answers the exchanges that the register allows now. A repeated proposal is harmless, and conflicts once it is committed.
 func (r *Register) serve() {
-	r.forget()
+	if !r.Exists() { // this node has left its cluster for good
+		r.committed = nil
+	}
 	r.waiting = slices.DeleteFunc(r.waiting, func(w waitingExchange) bool {
 		if tasks.IsClosed(w.canceled) {
 			return true

@@ -65,12 +65,9 @@ func (r *Roster) Follow(now levels.Instant) {
 		return
 	}
 	gossip := r.gossip()
-	r.followed, r.followedAt, r.leftAt, r.stillServing = versions, now, r.leftTimes(gossip), nil
+	r.followed, r.followedAt, r.leftAt, r.stillServing = versions, now, r.leftTimes(gossip), map[levels.NodeID]string{}
 	for i := range gossip {
 		if state := &gossip[i]; state.StillServing && state.Alive && state.Node != r.Self() {
-			if r.stillServing == nil {
-				r.stillServing = map[levels.NodeID]string{}
-			}
 			r.stillServing[state.Node] = state.Problem
 		}
 	}

@@ -83,8 +83,9 @@ func (e *Election) Advance(event election.Event) election.Result {
 	result := e.Machine.Step(e.ReadClock(), event)
 	e.wake = result.Wake
 	e.recordLease()
-	e.recordViceLease()
-	e.recordFenceRight()
+	vice := e.Machine.ViceLease()
+	e.recordOtherLease(e.records.Vice, vice, vice.Until)
+	e.recordOtherLease(e.records.FenceRight, e.Machine.FenceRight(), 0) // its end must be there before a vote or a promise reports it
 	e.recordActiveLease()
 	e.followSave(event, result.Persist != nil)
 	for _, action := range result.Actions {

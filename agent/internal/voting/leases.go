@@ -77,28 +77,17 @@ func (e *Election) recordLease() {
 	writeIfNew(e.records.Master, next)
 }
 
-func (e *Election) recordViceLease() {
-	if e.records.Vice == nil {
+// recordOtherLease writes the lease of the vice or the fence right, for cssc-address and the next agent.
+func (e *Election) recordOtherLease(to Record, held election.Lease, killAt election.Instant) {
+	if to == nil {
 		return
 	}
 	next := lease.Record{Boot: lease.BootOf(e.Incarnation)}
-	if held := e.Machine.ViceLease(); held.Term != 0 {
+	if held.Term != 0 {
 		next.Held, next.Term = true, uint64(held.Term)
-		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), int64(held.Until)
+		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), int64(killAt)
 	}
-	writeIfNew(e.records.Vice, next)
-}
-
-// recordFenceRight keeps the right for the next agent. Its end must be there before a vote or a promise reports it.
-func (e *Election) recordFenceRight() {
-	if e.records.FenceRight == nil {
-		return
-	}
-	next := lease.Record{Boot: lease.BootOf(e.Incarnation)}
-	if held := e.Machine.FenceRight(); held.Term != 0 {
-		next.Held, next.Term, next.From, next.Until = true, uint64(held.Term), int64(held.From), int64(held.Until)
-	}
-	writeIfNew(e.records.FenceRight, next)
+	writeIfNew(to, next)
 }
 
 func writeIfNew(record Record, next lease.Record) {

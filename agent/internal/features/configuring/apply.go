@@ -138,7 +138,10 @@ type applyRun struct {
 
 // perform makes the plan, and without DryRun the change.
 func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error) {
-	if err := r.prepareRun(ctx); err != nil {
+	if err := r.observe(ctx); err != nil {
+		return result, err
+	}
+	if err := r.checkHere(ctx); err != nil {
 		return result, err
 	}
 	release, err := r.Register.AllowCaretaker(ctx)
@@ -188,17 +191,6 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	return result, err
 }
 
-func (r *applyRun) prepareRun(ctx context.Context) error {
-	if err := r.observe(ctx); err != nil {
-		return err
-	}
-	if err := r.checkPausedMaster(); err != nil {
-		return err
-	}
-
-	return r.checkHere(ctx)
-}
-
 // observe reads what this node knows of the others.
 func (r *applyRun) observe(ctx context.Context) (err error) {
 	r.WaitPublished(ctx)
@@ -210,8 +202,11 @@ func (r *applyRun) observe(ctx context.Context) (err error) {
 	return err
 }
 
-// checkHere parses the file on this node.
+// checkHere makes the checks that need no other node, and parses the file.
 func (r *applyRun) checkHere(ctx context.Context) (err error) {
+	if err := r.checkPausedMaster(); err != nil {
+		return err
+	}
 	if listed := config.NodeNames(r.text); len(listed) > 0 && !r.Config().ClusterOfOne() {
 		if master := r.seen.Master; master != "" && !slices.Contains(listed, master) {
 			return fmt.Errorf(advice.MasterUnlisted, levels.ErrRefused, master)

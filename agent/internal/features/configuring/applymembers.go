@@ -34,21 +34,17 @@ type checkResponse struct {
 	Services []serviceEffect `json:"services,omitempty"`
 }
 
-func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request checkRequest) (checkResponse, error) {
-	if from != f.Self() { // else checkHere has logged it
-		f.logCheck(ctx, string(request.File))
-	}
-
-	return f.checkInstall(ctx, string(request.File))
-}
-
 // logCheck records the check of a text, which runs the resource and fence agents that it names for their metadata.
 func (f *Feature) logCheck(ctx context.Context, text string) {
 	f.LogRun(ctx, "check of a configuration", "digest", config.SharedDigest(text))
 }
 
-// checkInstall finds out what the installation of a text would do on this node.
-func (f *Feature) checkInstall(ctx context.Context, shared string) (answer checkResponse, _ error) {
+// handleCheck finds out what the installation of a text would do on this node.
+func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request checkRequest) (answer checkResponse, _ error) {
+	shared := string(request.File)
+	if from != f.Self() { // else checkHere has logged it
+		f.logCheck(ctx, shared)
+	}
 	c := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared)}
 	var work *installation
 	if err := f.Tasks.Do(ctx, func() {

@@ -77,17 +77,12 @@ func notValidated(why string) string {
 	return "resources and fence devices not validated: " + why + advice.VerifyAfterApply
 }
 
-// handleValidate checks the resources of a file on this node.
+// handleValidate returns the warnings about the resources and fence devices of a file on this node.
 func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request validateRequest) (validateResponse, error) {
-	return validateResponse{Warnings: peer.CleanList(f.validateFile(ctx, request.File))}, nil
-}
-
-// validateFile returns the warnings about the resources and fence devices of a file on this node.
-func (f *Feature) validateFile(ctx context.Context, file []byte) []string {
 	ctx, cancel := context.WithTimeout(ctx, peer.WorkTime(ctx, maxValidateTime))
 	defer cancel()
-	f.LogRun(ctx, "validation of resources", "digest", config.SharedDigest(string(file)))
-	next, err := f.checkFile(ctx, string(file))
+	f.LogRun(ctx, "validation of resources", "digest", config.SharedDigest(string(request.File)))
+	next, err := f.checkFile(ctx, string(request.File))
 	var found []config.Problem
 	if err == nil && len(next.Resources) > 0 {
 		found, err = f.ports.Files.ValidateResources(ctx, next, changedResources(f.Config(), &next))
@@ -102,7 +97,7 @@ func (f *Feature) validateFile(ctx context.Context, file []byte) []string {
 		warnings = append(warnings, notValidated(err.Error()))
 	}
 
-	return warnings
+	return validateResponse{Warnings: peer.CleanList(warnings)}, nil
 }
 
 // changedResources returns the names of the resources that are new or different in next.

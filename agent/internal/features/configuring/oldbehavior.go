@@ -106,7 +106,7 @@ type compatAttempt struct {
 func (a *compatAttempt) run(ctx context.Context) {
 	if !a.mustInstall {
 		if a.mayAsk && a.adoptCompat(ctx, a.own, a.wanted, a.others) {
-			a.problem = compatDiffers(a.own, a.wanted)
+			a.problem = problems.Of(advice.CompatDiffers, strings.Join(compatfiles.Differing(a.own, a.wanted.Files), " and "), names.ConfigDir)
 		}
 
 		return
@@ -115,7 +115,8 @@ func (a *compatAttempt) run(ctx context.Context) {
 	if a.isInstalled = err == nil; a.isInstalled {
 		return
 	}
-	a.problem = compatNotInstalled(err)
+	a.problem = levels.NewProblem(levels.ProblemConfigDiffers, "the agreed compat files cannot be installed in "+names.ConfigDir+": "+
+		strings.ReplaceAll(err.Error(), "\n", " ")+"; the agent tries again")
 	if a.mayAsk && !errors.Is(err, levels.ErrTryAgain) { // where the agent may not write the files, operators change them on every node
 		a.adoptCompat(ctx, a.own, a.wanted, a.others)
 	}
@@ -200,15 +201,6 @@ func (f *Feature) adoptCompat(ctx context.Context, own compatfiles.Texts, base a
 
 func newCompat(files compatfiles.Texts) agreed.Compat {
 	return agreed.Compat{ID: rand.Text(), Files: files}
-}
-
-func compatNotInstalled(cause error) levels.Problem {
-	return levels.NewProblem(levels.ProblemConfigDiffers, "the agreed compat files cannot be installed in "+names.ConfigDir+": "+
-		strings.ReplaceAll(cause.Error(), "\n", " ")+"; the agent tries again")
-}
-
-func compatDiffers(own compatfiles.Texts, wanted agreed.Compat) levels.Problem {
-	return problems.Of(advice.CompatDiffers, strings.Join(compatfiles.Differing(own, wanted.Files), " and "), names.ConfigDir)
 }
 
 func (p *oldBehaviorPart) describe(report *host.Report) {

@@ -29,7 +29,7 @@ type Feature struct {
 	*host.Host
 
 	store  port.Store
-	method peer.Method[logRequest, logResponse]
+	method peer.Method[peer.ListRequest, logResponse]
 
 	observer   eventlog.Observer
 	limiter    eventlog.Limiter
@@ -37,11 +37,6 @@ type Feature struct {
 	// unwritten has the oldest entry first. isWriting reports that a task uses the store.
 	unwritten []string
 	isWriting bool
-}
-
-type logRequest struct {
-	// Limit is the maximum number of entries; 0 means all that fit.
-	Limit int `json:"limit"`
 }
 
 type logResponse struct {
@@ -149,7 +144,7 @@ func (f *Feature) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([
 		return nil, fmt.Errorf("log of a node: %w", err)
 	}
 	node = cmp.Or(node, f.Self())
-	answer, err := f.method.Call(ctx, node, logRequest{Limit: limit})
+	answer, err := f.method.Call(ctx, node, peer.ListRequest{Limit: limit})
 	if err != nil {
 		return nil, fmt.Errorf("log of %s: %w", node, err)
 	}
@@ -158,7 +153,7 @@ func (f *Feature) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([
 }
 
 // handle returns the newest entries that fit into a response.
-func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request logRequest) (logResponse, error) {
+func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request peer.ListRequest) (logResponse, error) {
 	unwritten, err := tasks.Get(ctx, f.Tasks, func() []string {
 		f.follow(f.Clock())
 

@@ -15,17 +15,23 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// Runner runs a fence agent outside this process. It returns soon after ctx or the timeout of the device ends.
+type Runner interface {
+	Run(ctx context.Context, request fence.Request) fence.Result
+}
+
+// Watchdog reaches the guard and the count of resets. It is implemented by watchdog.Node, which documents the methods.
+type Watchdog interface {
+	Ask(ctx context.Context, request watchdog.Request) (watchdog.State, error)
+	CountBoot(now levels.Instant) (budget watchdog.Budget, isNew bool, err error)
+	ClearBudget() error
+}
+
 // Ports are those of agent.Ports. Fence and Watchdog can be nil.
 type Ports struct {
-	Fence interface {
-		Run(ctx context.Context, request fence.Request) fence.Result
-	}
-	Watchdog interface {
-		Ask(ctx context.Context, request watchdog.Request) (watchdog.State, error)
-		CountBoot(now levels.Instant) (budget watchdog.Budget, isNew bool, err error)
-		ClearBudget() error
-	}
-	Store port.Store
+	Fence    Runner
+	Watchdog Watchdog
+	Store    port.Store
 }
 
 // Feature has exported methods for tasks, except PowerOff.
@@ -40,7 +46,7 @@ type Feature struct {
 	attempts  attemptPart
 
 	boot         peer.Method[struct{}, bootResponse]
-	history      peer.Method[historyRequest, fenceHistoryResponse]
+	history      peer.Method[peer.ListRequest, fenceHistoryResponse]
 	checkDevices peer.Method[struct{}, struct{}]
 	findings     peer.Method[findingsRequest, struct{}]
 	hasStopped   peer.Method[struct{}, holder.Answer]

@@ -30,11 +30,6 @@ type bootResponse struct {
 	Incarnation string `json:"incarnation"`
 }
 
-type historyRequest struct {
-	// Limit is the maximum number of attempts; 0 means all that fit.
-	Limit int `json:"limit"`
-}
-
 type fenceHistoryResponse struct {
 	Attempts []json.RawMessage `json:"attempts"`
 }
@@ -55,7 +50,7 @@ func (f *Feature) FenceHistory(ctx context.Context, node levels.NodeID, limit in
 	var answer fenceHistoryResponse
 	_, err := f.IsLocal(node)
 	if err == nil {
-		answer, err = f.history.Call(ctx, cmp.Or(node, f.Self()), historyRequest{limit})
+		answer, err = f.history.Call(ctx, cmp.Or(node, f.Self()), peer.ListRequest{Limit: limit})
 	}
 	if err != nil && !peer.IsUnknownRequest(err) { // an earlier release has fenced no node
 		return nil, fmt.Errorf("history of fencing: %w", err)
@@ -64,7 +59,7 @@ func (f *Feature) FenceHistory(ctx context.Context, node levels.NodeID, limit in
 	return peer.Documents(answer.Attempts), nil
 }
 
-func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request historyRequest) (fenceHistoryResponse, error) {
+func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request peer.ListRequest) (fenceHistoryResponse, error) {
 	var answer fenceHistoryResponse
 	attempts, err := tasks.Get(ctx, f.Tasks, func() []levels.FenceAttempt { return f.fence.log.Newest(max(0, request.Limit)) })
 	size := 0

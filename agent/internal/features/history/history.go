@@ -19,7 +19,7 @@ type Feature struct {
 	*host.Host
 
 	store  port.Store
-	method peer.Method[historyRequest, historyResponse]
+	method peer.Method[peer.ListRequest, historyResponse]
 }
 
 // New adds the feature.
@@ -29,11 +29,6 @@ func New(h *host.Host, saved port.Store) *Feature {
 	f.method = peer.Register(h.Peers, spec, f.handleHistory)
 
 	return f
-}
-
-type historyRequest struct {
-	// Limit is the maximum number of runs; 0 means all that fit.
-	Limit int `json:"limit"`
 }
 
 type historyResponse struct {
@@ -50,7 +45,7 @@ func (f *Feature) NodeHistory(ctx context.Context, node levels.NodeID, limit int
 	case here:
 		return f.read(ctx, limit)
 	}
-	answer, err := f.method.Call(ctx, node, historyRequest{Limit: limit})
+	answer, err := f.method.Call(ctx, node, peer.ListRequest{Limit: limit})
 	if err != nil {
 		return nil, fmt.Errorf("history of %s: %w", node, err)
 	}
@@ -75,7 +70,7 @@ func (f *Feature) read(ctx context.Context, limit int) ([]string, error) {
 }
 
 // handleHistory returns the newest runs that fit into a response.
-func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request historyRequest) (historyResponse, error) {
+func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request peer.ListRequest) (historyResponse, error) {
 	records, err := f.read(ctx, max(0, request.Limit))
 	if err != nil {
 		return historyResponse{}, err

@@ -138,16 +138,11 @@ func (r pauseRequest) text() string {
 	return fmt.Sprintf("pause for %v (%s)", r.Length, cmp.Or(peer.Clean(r.Reason), "no reason given"))
 }
 
-func (f *Feature) handlePause(ctx context.Context, from levels.NodeID, request pauseRequest) (pauseResponse, error) {
+// handlePause performs a command that was given on the node from.
+func (f *Feature) handlePause(ctx context.Context, from levels.NodeID, request pauseRequest) (answer pauseResponse, err error) {
 	if err := checkPauseLength(request.Length); err != nil && request.Length != 0 {
-		return pauseResponse{}, err
+		return answer, err
 	}
-
-	return f.changePause(ctx, from, request)
-}
-
-// changePause performs a command that was given on the node from.
-func (f *Feature) changePause(ctx context.Context, from levels.NodeID, request pauseRequest) (answer pauseResponse, err error) {
 	ctx, cancel := context.WithTimeout(ctx, pauseTimeout)
 	defer cancel()
 	facts, err := f.awaitAnswers(ctx)

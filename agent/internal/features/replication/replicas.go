@@ -168,7 +168,9 @@ func (p *replicaPart) follow(now levels.Instant) {
 	p.sentAt, p.hasChanged = now, false
 	own := p.own()
 	p.Tasks.Call(tasks.Call{Name: callReplicas, Timeout: replicaMinInterval}, func(ctx context.Context) error {
-		p.sendReplicas(ctx, fittingReplicas(own))
+		if cluster, err := p.Roster.Fetch(ctx); err == nil { // errors do not matter, because the next request replaces this one
+			p.report.All(ctx, cluster.Others(func(n *roster.Node) bool { return n.MayAnswer() && (n.Eligible || n.Vote) }), fittingReplicas(own))
+		}
 
 		return nil
 	})
@@ -189,13 +191,6 @@ func fittingReplicas(reports map[string][]levels.ReplicaReport) replicasRequest 
 	}
 
 	return replicasRequest{Reports: short}
-}
-
-// sendReplicas ignores errors, because the next request replaces this one.
-func (f *Feature) sendReplicas(ctx context.Context, request replicasRequest) {
-	if cluster, err := f.Roster.Fetch(ctx); err == nil {
-		f.report.All(ctx, cluster.Others(func(n *roster.Node) bool { return n.MayAnswer() && (n.Eligible || n.Vote) }), request)
-	}
 }
 
 // isCatchingUp reports whether a service whose set lacks the node has a copy there that is to join it.

@@ -53,15 +53,13 @@ func (f *Feature) begin(target election.ClusterID, by string) {
 	f.Tasks.Run(mergeStopTimeout+mergeJoinTimeout, func(ctx context.Context) tasks.Result {
 		err := f.moveAfterShutdown(ctx, by)
 
-		return func() { f.end(err) }
+		return func() {
+			f.Election.Target = 0
+			if err != nil {
+				f.Journal.Log(journal.Election, "topic", "merge", "text", "this node has not joined the other cluster", "error", err.Error())
+			}
+		}
 	})
-}
-
-func (f *Feature) end(err error) {
-	f.Election.Target = 0
-	if err != nil {
-		f.Journal.Log(journal.Election, "topic", "merge", "text", "this node has not joined the other cluster", "error", err.Error())
-	}
 }
 
 // MergeNode is agent.Agent.MergeNode.

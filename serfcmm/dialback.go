@@ -56,9 +56,7 @@ type waitingDial struct {
 }
 
 func (w waitingDial) offer(conn net.Conn) {
-	select {
-	case w.streams <- conn:
-	case <-w.done:
+	if !async.Send(w.done, w.streams, conn) {
 		_ = conn.Close()
 	}
 }

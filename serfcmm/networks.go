@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -215,9 +216,7 @@ func (w *networks) forwardStreams(l *link, isFirst bool) {
 		if !isFirst {
 			conn = w.routes.Load().withFirstAddress(conn)
 		}
-		select {
-		case w.streams <- conn:
-		case <-l.stop:
+		if !async.Send(l.stop, w.streams, conn) {
 			_ = conn.Close()
 
 			return

@@ -277,9 +277,7 @@ func (n *Node) notifyChanged() { async.Wake(n.changed) }
 
 func (n *Node) setMembership(ctx context.Context, wantsMember bool) error {
 	command := nodeCommand{wantsMember: wantsMember, done: make(chan struct{})}
-	select {
-	case n.commands <- command:
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), n.commands, command) {
 		return context.Cause(ctx)
 	}
 	select {

@@ -115,9 +115,7 @@ func (s *sockets) accept() {
 			continue
 		}
 		counted := &countedConn{Conn: conn, free: sync.OnceFunc(func() { <-s.slots })}
-		select {
-		case s.streams <- counted:
-		case <-s.stop:
+		if !async.Send[net.Conn](s.stop, s.streams, counted) {
 			_ = counted.Close()
 
 			return

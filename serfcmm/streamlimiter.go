@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 const (
@@ -65,9 +67,7 @@ func (s *streamLimiter) admit(conn net.Conn) {
 
 		return
 	}
-	select {
-	case s.slots <- struct{}{}:
-	case <-s.stop:
+	if !async.Send(s.stop, s.slots, struct{}{}) {
 		_ = conn.Close()
 
 		return
@@ -75,9 +75,7 @@ func (s *streamLimiter) admit(conn net.Conn) {
 	free := sync.OnceFunc(func() { <-s.slots })
 	whole := io.MultiReader(bytes.NewReader(first), conn)
 	stream := &peekedConn{Conn: conn, reader: whole, free: free, share: time.AfterFunc(streamSlotTime, free)}
-	select {
-	case s.streams <- stream:
-	case <-s.stop:
+	if !async.Send[net.Conn](s.stop, s.streams, stream) {
 		_ = stream.Close()
 	}
 }

@@ -1,4 +1,4 @@
-// Package async has the two selects that most goroutines need: a pause that ends with a context, and a send that never blocks.
+// Package async has the selects that most goroutines need: a pause and a send that can be given up, and a send that never blocks.
 // It also runs a function for many items at a time.
 package async
 
@@ -16,6 +16,16 @@ func Sleep(ctx context.Context, pause time.Duration) bool {
 	case <-timer.C:
 		return true
 	case <-ctx.Done():
+		return false
+	}
+}
+
+// Send waits until the channel takes a value, and returns false if done is closed first.
+func Send[T any](done <-chan struct{}, to chan<- T, value T) bool {
+	select {
+	case to <- value:
+		return true
+	case <-done:
 		return false
 	}
 }

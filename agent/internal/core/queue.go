@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -76,10 +77,7 @@ func (c *Core) Ask(ctx context.Context, r Request) (levels.Result, error) {
 
 // Observe sends an event that must not be lost. It waits while the inbox is full, so that the event stays behind earlier requests.
 func (c *Core) Observe(event levels.Event) {
-	select {
-	case c.Inbox <- Request{Event: event}:
-	case <-c.Tasks.Context().Done():
-	}
+	async.Send(c.Tasks.Context().Done(), c.Inbox, Request{Event: event})
 }
 
 // IsRunning reports whether an operation is in progress.

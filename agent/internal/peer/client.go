@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
@@ -69,9 +70,7 @@ func (c *Client) Serve(ctx context.Context, next func(context.Context) (port.Pee
 		if err != nil {
 			return
 		}
-		select {
-		case slots <- struct{}{}:
-		case <-ctx.Done():
+		if !async.Send(ctx.Done(), slots, struct{}{}) {
 			return
 		}
 		work.Go(func() {

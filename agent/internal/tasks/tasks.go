@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -65,12 +66,8 @@ func (r *Runner) Wait() { r.group.Wait() }
 
 // Send passes a result to the loop, unless it is nil or ctx ends first. A task uses it to report progress.
 func (r *Runner) Send(ctx context.Context, result Result) {
-	if result == nil {
-		return
-	}
-	select {
-	case r.results <- result:
-	case <-ctx.Done():
+	if result != nil {
+		async.Send(ctx.Done(), r.results, result)
 	}
 }
 

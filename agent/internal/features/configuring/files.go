@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/peerwire"
@@ -301,12 +302,10 @@ func (p *filePart) end(work *installation, err error) {
 // saveAgain repeats the last step of an installation. One that runs meanwhile may be of a newer generation, and goes first.
 func (p *filePart) saveAgain() {
 	p.Tasks.Go(func(ctx context.Context) {
-		select {
-		case p.installing <- struct{}{}:
-			defer func() { <-p.installing }()
-		case <-ctx.Done():
+		if !async.Send(ctx.Done(), p.installing, struct{}{}) {
 			return
 		}
+		defer func() { <-p.installing }()
 		installed, err := tasks.Get(ctx, p.Tasks, func() store.AppliedState { return p.installed })
 		if err == nil {
 			err = p.ports.Store.SaveApplied(installed)

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -206,12 +207,10 @@ func (i *installation) mayMoveMaster(active *config.Config) bool {
 // install replaces cssc.toml, loads it, and then records the generation. An agent that has crashed in between loads the file at its
 // start, and repeats the steps that are left. onLoaded runs in the loop when the configuration is active.
 func (f *Feature) install(ctx context.Context, work *installation, onLoaded func()) error {
-	select {
-	case f.installing <- struct{}{}:
-		defer func() { <-f.installing }()
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), f.installing, struct{}{}) {
 		return fmt.Errorf("%w: another configuration is being installed", levels.ErrTryAgain)
 	}
+	defer func() { <-f.installing }()
 	if f.sharesEditWithMaster(ctx, work) {
 		return errDeferred
 	}

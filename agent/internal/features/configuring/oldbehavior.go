@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -144,12 +145,10 @@ func (f *Feature) reachableNodes(now levels.Instant) (others []levels.NodeID, ma
 
 // installCompat writes and loads the files of an agreement, unless this node has done that before.
 func (f *Feature) installCompat(ctx context.Context, wanted agreed.Compat) error {
-	select {
-	case f.installing <- struct{}{}:
-		defer func() { <-f.installing }()
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), f.installing, struct{}{}) {
 		return fmt.Errorf("%w: another configuration is being installed", levels.ErrTryAgain)
 	}
+	defer func() { <-f.installing }()
 	switch c, onDisk := f.Config(), f.ports.Digest(); {
 	case f.ports.Files.CompatMark() == wanted.ID, maps.Equal(c.CompatFiles, wanted.Files):
 	case !c.Security.RemoteApply:

@@ -163,9 +163,7 @@ const stepTimeout = 3 * time.Minute
 
 // locked runs one change at a time. A change that has begun outlasts its requester, but not the agent.
 func (f *Feature) locked(ctx context.Context, do func(context.Context) error) error {
-	select {
-	case f.busy <- struct{}{}:
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), f.busy, struct{}{}) {
 		return ctx.Err()
 	}
 	defer func() { <-f.busy }()

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -168,8 +169,8 @@ func sameEnded(ended []levels.Member, shown []levels.MemberView) bool {
 	var known []levels.Member
 	for _, member := range shown {
 		now := levels.Member{Unit: member.Unit, Outcome: member.Outcome, Reason: member.Reason}
-		if member.Component == "" && !slices.Contains(known, now) {
-			known = append(known, now)
+		if member.Component == "" {
+			known = lists.AppendNew(known, now)
 		}
 	}
 

@@ -99,14 +99,11 @@ func undecryptableSender(text string) (from string, found bool) {
 		"Decrypt packet failed", "o installed keys could decrypt",
 		"remote state is not encrypted", "remote state is encrypted and encryption is not configured",
 	}
-	for _, message := range messages {
-		if strings.Contains(text, message) {
-			_, from, _ = strings.Cut(text, "from=")
-			from, _, _ = strings.Cut(from, " ")
-
-			return from, true
-		}
+	if !slices.ContainsFunc(messages, func(message string) bool { return strings.Contains(text, message) }) {
+		return "", false
 	}
+	_, from, _ = strings.Cut(text, "from=")
+	from, _, _ = strings.Cut(from, " ")
 
-	return "", false
+	return from, true
 }

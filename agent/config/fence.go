@@ -75,12 +75,8 @@ func (c Config) FenceMethods(node levels.NodeID) [][]Fence {
 			byNumber[fence.Method] = append(byNumber[fence.Method], fence)
 		}
 	}
-	var methods [][]Fence
-	for _, number := range slices.Sorted(maps.Keys(byNumber)) {
-		methods = append(methods, byNumber[number])
-	}
 
-	return methods
+	return slices.SortedFunc(maps.Values(byNumber), func(a, b []Fence) int { return cmp.Compare(a[0].Method, b[0].Method) })
 }
 
 // FenceTime returns the longest time of one attempt to fence a node. The devices of a method run in parallel.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -121,12 +122,10 @@ func (r *reader) checkMastership() {
 // deriveRecovery fills in the settings of the recovery that follow from other tables.
 func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
-	recovery.HasStopTimeout, recovery.Sequences, recovery.Listed, recovery.Stopped = r.isSet("sequence.demote.timeout"), nil, nil, nil
-	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
-		if !r.isSet("sequence." + sequence.String() + ".on_failure") {
-			recovery.Sequences = append(recovery.Sequences, sequence)
-		}
-	}
+	recovery.HasStopTimeout, recovery.Listed, recovery.Stopped = r.isSet("sequence.demote.timeout"), nil, nil
+	recovery.Sequences = lists.Filter([]levels.Sequence{levels.Init, levels.Promote, levels.Demote}, func(sequence levels.Sequence) bool {
+		return !r.isSet("sequence." + sequence.String() + ".on_failure")
+	})
 	for _, service := range sortedServices(c.Services) {
 		if service.Stopped {
 			recovery.Stopped = append(recovery.Stopped, service.Unit)

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // Root is the directory of OCF on all distributions.
@@ -62,11 +63,10 @@ func (a Agent) script() string {
 
 // advice names an installed agent with a similar name, or the package to install.
 func (a Agent) advice() string {
-	var installed []string
 	files, _ := filepath.Glob(filepath.Join(a.root, "resource.d", "*", "*"))
-	for _, file := range files {
-		installed = append(installed, "ocf:"+filepath.Base(filepath.Dir(file))+":"+filepath.Base(file))
-	}
+	installed := lists.Map(files, func(file string) string {
+		return "ocf:" + filepath.Base(filepath.Dir(file)) + ":" + filepath.Base(file)
+	})
 	same := slices.IndexFunc(installed, func(name string) bool { return strings.EqualFold(name[strings.LastIndexByte(name, ':')+1:], a.kind) })
 	if same >= 0 {
 		return fmt.Sprintf("did you mean %q?", installed[same])

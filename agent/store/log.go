@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // maxClusterLogSize is the size at which the log replaces log.1.
@@ -35,9 +37,7 @@ func (s *Store) LogDocuments() (documents []string, _ error) {
 		if err != nil {
 			return nil, wrap("read the log", err)
 		}
-		for _, body := range bodies {
-			documents = append(documents, string(body))
-		}
+		documents = append(documents, lists.Map(bodies, func(body []byte) string { return string(body) })...)
 	}
 	slices.Reverse(documents)
 

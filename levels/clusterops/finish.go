@@ -80,18 +80,14 @@ func (m *Machine) finish(result levels.OperationResult, why string) {
 // resultSummary lists the nodes that are done, in progress and not begun.
 func (m *Machine) resultSummary() string {
 	var text strings.Builder
-	for _, part := range []struct {
-		label string
-		is    func(PlanItem) bool
-	}{
-		{"done", func(i PlanItem) bool { return i.State == StateDone && i.endsNode() }},
-		{"in progress", func(i PlanItem) bool { return i.State == StateOrdered || i.State == StateAccepted }},
-		{"not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.endsNode() }},
-	} {
-		if nodes := m.nodeList(part.is, false); nodes != "" {
-			text.WriteString("; " + part.label + ": " + nodes)
+	add := func(label string, is func(PlanItem) bool) {
+		if nodes := m.nodeList(is, false); nodes != "" {
+			text.WriteString("; " + label + ": " + nodes)
 		}
 	}
+	add("done", func(i PlanItem) bool { return i.State == StateDone && i.endsNode() })
+	add("in progress", func(i PlanItem) bool { return i.State == StateOrdered || i.State == StateAccepted })
+	add("not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.endsNode() })
 
 	return text.String()
 }

@@ -43,13 +43,10 @@ func (m *Machine) othersIdle(owner levels.NodeID) bool {
 	if owner != m.config.Self && len(m.ownPermits) > 0 {
 		return false
 	}
-	for i := range m.cluster.Nodes {
-		if node := &m.cluster.Nodes[i]; node.Node != owner && m.mustBeIdle(node) && !m.idleNodes[node.Node] {
-			return false
-		}
-	}
 
-	return true
+	return !slices.ContainsFunc(m.cluster.Nodes, func(node Node) bool {
+		return node.Node != owner && m.mustBeIdle(&node) && !m.idleNodes[node.Node]
+	})
 }
 
 // mustBeIdle reports whether the idle check must wait for the node.

@@ -86,7 +86,7 @@ func (t Transition) Title() string {
 		return fmt.Sprintf("%v of %s, %s takes over", operation, operatedNodes, successor)
 	case operation != levels.OperationUnknown:
 		return fmt.Sprintf("%v of %s", operation, operatedNodes)
-	case t.all(levels.Init):
+	case !slices.ContainsFunc(t.Runs, func(run Run) bool { return run.Sequence != levels.Init }):
 		return "init of " + names(t.Nodes())
 	case successor != "" && old != "" && old != successor:
 		return fmt.Sprintf("failover from %s to %s", old, successor)
@@ -134,10 +134,6 @@ func (t Transition) operation() (kind levels.OperationKind, nodes []levels.NodeI
 	slices.SortFunc(nodes, func(a, b levels.NodeID) int { return compareNames(string(a), string(b)) })
 
 	return kind, nodes
-}
-
-func (t Transition) all(sequence levels.Sequence) bool {
-	return !slices.ContainsFunc(t.Runs, func(run Run) bool { return run.Sequence != sequence })
 }
 
 // names lists up to seven nodes. Of a longer list it names six and counts the others.

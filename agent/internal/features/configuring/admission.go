@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -161,19 +162,17 @@ func (r votersResponse) rejection(by levels.NodeID) election.Rejected {
 }
 
 // silentNodes returns the nodes to ask. A node that follows a master is admitted, but a master may be one of the past.
-func (p *admissionPart) silentNodes() (silent []config.Node) {
+func (p *admissionPart) silentNodes() []config.Node {
 	c := p.Config()
 	if c.ClusterOfOne() || !p.Peers.CanCallAt() || p.Facts.HasLeft || p.View.Master != "" && p.View.Master != p.Self() {
 		return nil
 	}
 	unheard := p.Roster.Unheard()
-	for _, node := range c.Nodes {
-		if (node.Vote || node.Eligible || p.View.Master == "") && slices.Contains(unheard, node.Name) && len(silent) < maxAdmissionQuestions {
-			silent = append(silent, node)
-		}
-	}
+	silent := lists.Filter(c.Nodes, func(node config.Node) bool {
+		return (node.Vote || node.Eligible || p.View.Master == "") && slices.Contains(unheard, node.Name)
+	})
 
-	return silent
+	return silent[:min(len(silent), maxAdmissionQuestions)]
 }
 
 func rejecters(asked []config.Node, answers []error) (names []levels.NodeID) {

@@ -109,11 +109,8 @@ func probeCause(result levels.CheckView) string {
 
 // IsVacant reports whether this node's probes have found that no machine has any of the addresses.
 func (f *Feature) IsVacant(ctx context.Context, addresses []migration.Address) bool {
-	var request addressProbeRequest
-	for _, address := range addresses {
-		request.Addresses = append(request.Addresses, probedAddress{IP: address.IP, Interface: address.Interface})
-	}
-	answer, err := f.runAddressProbes(ctx, f.Self(), request)
+	probed := lists.Map(addresses, func(a migration.Address) probedAddress { return probedAddress{a.IP, a.Interface} })
+	answer, err := f.runAddressProbes(ctx, f.Self(), addressProbeRequest{probed})
 
 	return err == nil && len(answer.Results) == len(addresses) &&
 		!slices.ContainsFunc(answer.Results, func(result levels.CheckView) bool { return result.State != levels.CheckPassing })

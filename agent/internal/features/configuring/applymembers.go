@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -65,12 +66,8 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 	if answer.Services, err = f.checkServices(ctx, &p.next); err != nil {
 		return checkResponse{}, err
 	}
-	answer.Warnings = serviceWarnings(f.Config(), &p.next)
-	for _, warning := range p.next.Warnings {
-		if warning.Key == "address" {
-			answer.Warnings = append(answer.Warnings, warning.Text)
-		}
-	}
+	ofAddresses := lists.FilterMap(p.next.Warnings, func(w config.Problem) (string, bool) { return w.Text, w.Key == "address" })
+	answer.Warnings = append(serviceWarnings(f.Config(), &p.next), ofAddresses...)
 
 	return answer, nil
 }

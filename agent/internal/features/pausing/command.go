@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -238,12 +239,8 @@ func (f *Feature) beginPause(ctx context.Context, facts *pauseFacts, request pau
 
 // checkMaster returns why this node cannot begin a pause. A node of an earlier release would go on restarting its services.
 func (facts *pauseFacts) checkMaster() error {
-	old := slices.Concat(facts.seen.NotUpgraded, facts.seen.OldNodes)
-	for _, other := range facts.seen.Peers {
-		if other.Outdated {
-			old = append(old, other.Node)
-		}
-	}
+	outdated := lists.FilterMap(facts.seen.Peers, func(other election.PeerView) (election.NodeID, bool) { return other.Node, other.Outdated })
+	old := slices.Concat(facts.seen.NotUpgraded, facts.seen.OldNodes, outdated)
 	slices.Sort(old)
 	switch {
 	case facts.seen.Phase != election.PhaseLeading:

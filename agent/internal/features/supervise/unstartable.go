@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
@@ -26,13 +27,11 @@ func (p *unstartablePart) joinResync(query *resync.Query) host.Resync {
 		if query.Err != nil {
 			return
 		}
-		p.units = nil
-		for _, found := range query.Unstartable {
+		p.units = lists.FilterMap(query.Unstartable, func(found levels.Problem) (string, bool) {
 			isListed := slices.ContainsFunc(query.Missing, func(missing levels.Member) bool { return missing.Unit == found.Unit })
-			if found.Kind == levels.ProblemUnitUnstartable && !isListed {
-				p.units = append(p.units, found.Unit)
-			}
-		}
+
+			return found.Unit, found.Kind == levels.ProblemUnitUnstartable && !isListed
+		})
 		slices.Sort(p.units)
 	}}
 }

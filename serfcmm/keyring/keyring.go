@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
@@ -167,7 +166,12 @@ func (r Ring) Without(key Key) Ring {
 
 // Fingerprints returns the fingerprints of the keys, the encrypting one first.
 func (r Ring) Fingerprints() []string {
-	return lists.Map(r, Key.String)
+	var all []string
+	for _, key := range r {
+		all = append(all, key.String())
+	}
+
+	return all
 }
 
 // ReplaceFile replaces a file atomically: it writes and syncs a temporary file in the same directory, then

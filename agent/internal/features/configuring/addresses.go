@@ -67,12 +67,12 @@ func compareAddresses(now, next *config.Config) (c addressChange) {
 }
 
 func listsOf(c *config.Config) map[string][]config.Address {
-	lists := map[string][]config.Address{}
+	byUnit := map[string][]config.Address{}
 	for _, address := range c.Addresses {
-		lists[address.Unit()] = append(lists[address.Unit()], address)
+		byUnit[address.Unit()] = append(byUnit[address.Unit()], address)
 	}
 
-	return lists
+	return byUnit
 }
 
 // orderReloads begins with the lists that take addresses from other lists. Of two that exchange addresses, one must let go first.

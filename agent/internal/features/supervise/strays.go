@@ -40,16 +40,19 @@ func (s *strayPart) candidates() []string {
 	if s.mayChangeRole() {
 		return nil
 	}
-	var out, allowed []string
+	var out []string
+	allowed := map[string]bool{}
 	for target, members := range s.Units.Members {
 		if role, _ := levels.ParseRole(target.Group); role.Leads() && !s.Levels.MayRunUnitsOf(role) && s.Role.Decision().Role != role {
 			out = append(out, members...)
 		} else {
-			allowed = append(allowed, members...)
+			for _, unit := range members {
+				allowed[unit] = true
+			}
 		}
 	}
 
-	return slices.DeleteFunc(resync.Union(out), func(unit string) bool { return slices.Contains(allowed, unit) })
+	return slices.DeleteFunc(resync.Union(out), func(unit string) bool { return allowed[unit] })
 }
 
 // apply reports the stray units that a resync has found. It stops those that systemd would not start again, if this

@@ -1,6 +1,7 @@
 package serfcmm
 
 import (
+	"log"
 	"log/slog"
 	"slices"
 	"strings"
@@ -29,6 +30,9 @@ type serfLog struct {
 	lines   int
 	skipped int
 }
+
+// logger returns the logger for Serf and memberlist.
+func (l *serfLog) logger() *log.Logger { return log.New(l, "", 0) }
 
 // Write handles one line.
 func (l *serfLog) Write(line []byte) (int, error) {

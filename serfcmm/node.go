@@ -116,7 +116,7 @@ func New(options Options) (*Node, error) {
 		commands: make(chan nodeCommand), addressesChanged: make(chan struct{}, 1), listenMissing: listenFreely,
 	}
 	n.problems = newProblems(n.notifyChanged)
-	n.openRequests = newRequestTable()
+	n.openRequests = newRequestTable(newSessionID)
 	n.heard, n.beacons = newHeardNodes(), newBeacons()
 	n.log = &serfLog{to: options.Log, undecryptable: n.reportUndecryptable, suspicion: n.pushSuspicion}
 	n.state.Store(&levels.GossipState{Node: options.Self})

@@ -27,6 +27,8 @@ type requestTable struct {
 	requesters map[levels.NodeID]*requester
 	// incoming are the requests of other nodes without a response, with the timers that expire them.
 	incoming map[*Request]*time.Timer
+	// random returns a new session number, never zero.
+	random func() uint64
 }
 
 type outgoingRequest struct {
@@ -61,9 +63,9 @@ func (r *requester) markSeen(id uint64) {
 	r.seen |= 1 << (r.highest - id)
 }
 
-func newRequestTable() *requestTable {
+func newRequestTable(random func() uint64) *requestTable {
 	return &requestTable{
-		next: uint64(max(1, time.Now().UnixNano())), outgoing: map[uint64]outgoingRequest{},
+		next: uint64(max(1, time.Now().UnixNano())), random: random, outgoing: map[uint64]outgoingRequest{},
 		peerSessions: map[levels.NodeID]uint64{}, requesters: map[levels.NodeID]*requester{}, incoming: map[*Request]*time.Timer{},
 	}
 }
@@ -109,14 +111,14 @@ func (r *requestTable) accept(request *Request, session uint64) (refusal wire.RP
 	defer r.mutex.Unlock()
 	from := r.requesters[request.From]
 	if from == nil {
-		from = &requester{session: newSessionID()}
+		from = &requester{session: r.random()}
 		r.requesters[request.From] = from
 	}
 	refusal = wire.RPC{To: election.NodeID(request.From), ID: request.id}
 	isNew, low := from.isNew(request.id)
 	again := session != from.session
 	if !again && low { // the sender's clock was set back, or the request was delayed
-		*from, again = requester{session: newSessionID()}, true
+		*from, again = requester{session: r.random()}, true
 	}
 	switch {
 	case r.isOpen(request), !again && !isNew:

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log"
 	"net"
 	"net/netip"
 	"strconv"
@@ -214,7 +213,7 @@ func (n *Node) serfConfig(s *session) *serf.Config {
 		list.Ping = &pingPauses{node: n, stop: s.transport.stop}
 	}
 	list.DeadNodeReclaimTime = time.Second // the node table decides which address is valid
-	list.LogOutput, list.Logger = nil, log.New(n.log, "", 0)
+	list.LogOutput, list.Logger = nil, n.log.logger()
 	s.transport.installFilter = func() {
 		list.Delegate = &messageFilter{
 			Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }, onDialBack: func(text []byte) { n.dialBack(s, text) },

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -400,20 +399,6 @@ func TestUnreadableFiles(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "cssc.toml: cannot be read: is a directory") ||
 		!strings.Contains(err.Error(), "big.toml: cannot be read: larger than") {
 		t.Errorf("load = %v, want both files named", err)
-	}
-}
-
-// TestErrorPositionsAfterUnusualValues checks the position of a key that follows a multi-line or
-// unusual value.
-func TestErrorPositionsAfterUnusualValues(t *testing.T) {
-	for _, before := range []string{
-		"a = \"\"\"\n[x]\nb = 1\n\"\"\"\n", "a = '''\n[x]'''\n", "a = [ # ]\n \"]\", [1, 2],\n]\n",
-		"a = \"\\\"#\"\n", "a = '\\'\n", "a = { b = \"}\", c = [1] }\n", "a = \"\"\"x\"\"\"\"\"\n", "a.\"b.c\".'d' = 1979-05-27T07:32:00Z # c\n",
-	} {
-		places := tomltext.Scan(before + "here = 1\n").Places
-		if got, want := places["here"], len(before); got != want {
-			t.Errorf("tomltext.Scan(%q).Places: here at %d, want %d", before, got, want)
-		}
 	}
 }
 

@@ -39,6 +39,7 @@ const (
 	differs                   // its configuration differs, so the election prefers the others
 	unfit                     // it has a fault, or would skip a unit that the master runs
 	lessFit                   // its faults are worse than the master's
+	repeated                  // the same, but its answer has named them all to the operator
 	replica                   // a replicated service objects, which only protects a master that works
 	answered                  // it has answered that it cannot start a service, or has not answered
 	portTaken                 // a service runs there outside its unit; the others may still gain by a move
@@ -54,6 +55,7 @@ func (c class) purposes() Purpose {
 		differs:      Failback | Switchover | Shutdown | Forced,
 		unfit:        Redundancy,
 		lessFit:      Move | Failback | Switchover,
+		repeated:     Move,
 		replica:      Failback | Switchover,
 		answered:     Move | Failback | Switchover | Shutdown,
 		portTaken:    Failback | Switchover | Shutdown,
@@ -141,7 +143,7 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 	if own := Reported(&node); own.Kind == levels.ProblemUnitUnstartable && own.Text != Reported(master).Text {
 		list = append(list, Obstacle{Problem: own, Brief: own.Text, purposes: unfit.purposes()})
 	}
-	add(lessFit, node.FitnessObstacles(master)...)
+	add(fitnessClass(node.Faults, list.For(Switchover)), node.FitnessObstacles(master)...)
 	add(replica, known.Replicas...)
 
 	return append(list, c.ofOthers(&node)...)
@@ -231,6 +233,18 @@ func ofAnswer(node, master *levels.NodeView, problem levels.Problem, isShared bo
 	}
 
 	return purposes
+}
+
+// fitnessClass keeps a refusal from naming a missing unit twice, with different advice.
+func fitnessClass(faults []levels.Fault, named Obstacles) class {
+	isNew := func(fault levels.Fault) bool {
+		return fault.Kind != levels.FaultMissing || !slices.ContainsFunc(named, func(o Obstacle) bool { return o.Unit == fault.Name })
+	}
+	if len(faults) == 0 || slices.ContainsFunc(faults, isNew) {
+		return lessFit
+	}
+
+	return repeated
 }
 
 // ofOthers returns the obstacles that depend on the other nodes.

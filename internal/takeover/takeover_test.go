@@ -77,3 +77,19 @@ func TestPurposes(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingUnitIsNamedOnce(t *testing.T) {
+	t.Parallel()
+	web, db := levels.Fault{Kind: levels.FaultMissing, Name: "web.service"}, levels.Fault{Kind: levels.FaultMissing, Name: "db.service"}
+	known := Evidence{Answer: []levels.Problem{{Kind: levels.ProblemUnitUnstartable, Unit: web.Name}}}
+	for want, faults := range map[int][]levels.Fault{1: {web}, 2: {web, db}} {
+		vice := levels.NodeView{Node: "n2", State: levels.StateUp, Eligible: true, Qualified: true, Alive: true, InStep: true, Faults: faults}
+		obstacles := Cluster{}.Obstacles(vice, known)
+		if got := obstacles.For(Switchover); len(got) != want || got[0].Kind != levels.ProblemUnitUnstartable {
+			t.Errorf("%v: a switchover has the obstacles %+v, want %d with the answer first", faults, got, want)
+		}
+		if !obstacles.For(Move).IsOnly(levels.ProblemNodeUnfit) {
+			t.Errorf("%v: a move has the obstacles %+v, want the fitness", faults, obstacles.For(Move))
+		}
+	}
+}

@@ -7,10 +7,8 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
-	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,15 +57,12 @@ func classifyStart(e startResult) (levels.Outcome, string) {
 	}
 }
 
-// noUnitFile precedes the command that takes the unit out of the cluster.
-const noUnitFile = "it has no unit file; install it, or run: "
-
 // classifyLoad returns the outcome of a unit that cannot be started at all, and OutcomeWaiting for
 // any other unit.
 func classifyLoad(s *state) (levels.Outcome, string) {
 	switch s.loadState {
 	case "not-found":
-		return levels.OutcomeSkipped, noUnitFile + advice.Detach + shell.Quote(s.id)
+		return levels.OutcomeSkipped, "it has no unit file; install it, or run: " + removeCommand(s.id)
 	case "masked":
 		return levels.OutcomeSkipped, "masked"
 	case "bad-setting", "error":

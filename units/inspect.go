@@ -9,6 +9,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -182,9 +183,8 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 		case st.loadState == "masked":
 			unmask := "systemctl unmask " + shell.Quote(unit)
 			out = append(out, levels.NewProblem(levels.ProblemUnitMasked, "it is masked; run there: "+unmask, unmask).WithUnit(unit))
-		case st.loadState == "not-found" && isActivelyListed(unit):
-			remove := serviceunit.RemoveCommand(unit)
-			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, noUnitFile+remove, remove).WithUnit(unit))
+		case st.loadState == "not-found":
+			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, reason, removeCommand(st.id)).WithUnit(unit))
 		case outcome != levels.OutcomeWaiting:
 			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, reason).WithUnit(unit))
 		}
@@ -193,7 +193,11 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 	return out, nil
 }
 
-// isActivelyListed reports whether a [[service]] of the active configuration names the unit.
-func isActivelyListed(unit string) bool {
-	return slices.ContainsFunc(activeListed("").Entries, func(entry serviceunit.Entry) bool { return entry.Unit == unit })
+// removeCommand returns the command that takes the unit out of the cluster. cssc detach refuses the unit of a [[service]].
+func removeCommand(unit string) string {
+	if slices.ContainsFunc(activeListed("").Entries, func(entry serviceunit.Entry) bool { return entry.Unit == unit }) {
+		return serviceunit.RemoveCommand(unit)
+	}
+
+	return advice.Detach + shell.Quote(unit)
 }

@@ -52,6 +52,8 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return good("role", name+" cannot become master now: "+status.Why)
 	case status.Pause != nil:
 		return good("role", name+" takes no other role while the cluster is paused")
+	case node.Role == levels.RoleVice && status.Master == "": // it keeps its role and its services until the next election
+		return good("role", name+" is still vice, although there is no master, and can become master")
 	case status.Vice != "":
 		return good("role", fmt.Sprintf("%s is spare: %s is vice", name, status.Vice))
 	default:
@@ -79,8 +81,7 @@ func viceReason(status *levels.Status, node levels.NodeView) Reason {
 	case status.Succession != nil: // successionReason has the answer
 		return good("role", name+" is vice")
 	case HasSeveralVoters(status) && 2*left <= all:
-		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %d of %d votes would be left, which is not a majority",
-			name, master, left, all)
+		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %s, which is not a majority", name, master, votesLeft(status, left, all))
 
 		return bad("role", levels.ProblemNoQuorum, text, advice.AddWitness)
 	case node.State != levels.StateUp:

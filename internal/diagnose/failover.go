@@ -57,7 +57,7 @@ func failoverObstacle(status *levels.Status) string {
 		return SuccessionObstacle(status)
 	}
 	if 2*left <= all && status.Succession == nil {
-		text := fmt.Sprintf("%d of %d votes would be left", left, all)
+		text := votesLeft(status, left, all)
 		if len(unsaved) > 0 {
 			text += ", because votes cannot be saved on " + JoinNodes(unsaved, ", ")
 		}
@@ -66,6 +66,16 @@ func failoverObstacle(status *levels.Status) string {
 	}
 
 	return successorsObstacle(status, takeover.Redundancy)
+}
+
+// votesLeft names the second vote of the master, without which the sum would contradict the number of voters.
+func votesLeft(status *levels.Status, left, all int) string {
+	text := fmt.Sprintf("%d of %d votes would be left", left, all)
+	if FindNode(status.Nodes, status.Master).SecondVote {
+		text += " (the master has two)"
+	}
+
+	return text
 }
 
 // successorsObstacle says why none of the other eligible nodes would take over. It is empty if one is, or if there are none.

@@ -17,6 +17,27 @@ func TestViceDoesNotTakeOverInAPause(t *testing.T) {
 	}
 }
 
+func TestViceWithoutAMasterIsNotCalledSpare(t *testing.T) {
+	t.Parallel()
+	status := healthy()
+	status.Master, status.Vice, status.Nodes[1].Role = "", "", levels.RoleVice
+	if reason := (Explainer{}).roleReason(status, status.Nodes[1]); !strings.Contains(reason.Text, "n2 is still vice") {
+		t.Errorf("got %+v", reason)
+	}
+}
+
+func TestSecondVoteOfTheMasterIsNamed(t *testing.T) {
+	t.Parallel()
+	status := witnessedPair()
+	status.Nodes, status.Voters = status.Nodes[:2], 2
+	status.Nodes[0].SecondVote = true
+	for _, got := range []string{failoverObstacle(status), viceReason(status, status.Nodes[1]).Text} {
+		if !strings.Contains(got, "1 of 3 votes would be left (the master has two)") {
+			t.Errorf("got %q", got)
+		}
+	}
+}
+
 // TestNoReasonPromisesAHeldTakeover holds the vice n2 of a cluster with a witness, with and without require_stopped and fence devices.
 func TestNoReasonPromisesAHeldTakeover(t *testing.T) {
 	t.Parallel()

@@ -212,7 +212,7 @@ type NodeView struct {
 	Alive bool `json:"alive"`
 	// Suspect means that it is not alive, and that gossip has not confirmed that.
 	Suspect bool `json:"suspect,omitempty"`
-	// Heard is the time of the last message from the node; 0 = none, or this node.
+	// Heard is the time of the last message from the node, or of the master's last report of one; 0 = no message, or this node.
 	Heard Instant `json:"heard,omitempty"`
 	// Reached is the highest init level reached. It is valid if ReachedAny is set.
 	Reached    Level `json:"reached"`

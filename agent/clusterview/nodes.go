@@ -148,9 +148,7 @@ func (b *builder) describe(node *levels.NodeView) {
 	node.Trouble, node.TroubleKind, node.Barred = state.Problem, state.ProblemKind, state.InBackoff
 	node.Faults, node.Handicap = state.KnownFaults(), state.Standing.Handicap
 	peer := b.peer(node.Node)
-	if peer.LastMessageAt != 0 {
-		node.Heard = max(1, levels.Instant(peer.LastMessageAt).Add(b.clockOffset))
-	}
+	node.Heard = b.heard(peer)
 	switch {
 	case state.Left && b.isBack(node.Node, peer): // its next gossip state has the details
 		node.State, node.Qualified = levels.StateInitializing, peer.Readiness.Qualified
@@ -173,6 +171,19 @@ func (b *builder) describe(node *levels.NodeView) {
 		explainAbsence(node, &state)
 	}
 	b.describeCluster(node, &state)
+}
+
+// heard returns NodeView.Heard. Followers exchange messages only in an election, so the last one may be months older than a silence.
+func (b *builder) heard(peer election.PeerView) levels.Instant {
+	at := peer.LastMessageAt
+	if at == 0 {
+		return 0
+	}
+	if b.ReportedAt != nil {
+		at = max(at, b.ReportedAt(peer.Node))
+	}
+
+	return max(1, levels.Instant(at).Add(b.clockOffset))
 }
 
 // isUnseen reports whether gossip has never delivered a state of the node.

@@ -20,6 +20,9 @@ func TestNodeViewsMergeElectionAndGossip(t *testing.T) {
 	}
 	view := New(Input{
 		Now: 950, LeaseNow: 1000, LeftAt: map[levels.NodeID]election.Instant{"n9": 750, "n10": 800, "n11": 700, "n12": 700},
+		ReportedAt: func(node election.NodeID) election.Instant {
+			return map[election.NodeID]election.Instant{"n6": 600, "n7": 600}[node]
+		},
 		Config: c,
 		Self:   &levels.View{Node: "n1", State: levels.StateUp, Role: levels.RoleSpare, Qualified: true, Term: 5, Reached: 3, ReachedAny: true},
 		Election: &election.View{
@@ -58,7 +61,7 @@ func TestNodeViewsMergeElectionAndGossip(t *testing.T) {
 		`n3 up vice term=6 alive=true in-step=true heard=0 why=""`,
 		`n4 up none term=0 alive=true in-step=true heard=0 why="not eligible: votes only"`,
 		`n5 up spare term=4 alive=true in-step=false heard=0 why="configuration differs: mastership.lease"`,
-		`n6 up unknown term=0 alive=false in-step=true heard=50 why="silent"`,
+		`n6 up unknown term=0 alive=false in-step=true heard=550 why="silent"`,
 		`n7 down unknown term=0 alive=false in-step=true heard=0 why="not seen since the agent started"`,
 		`n8 up unknown term=0 alive=true in-step=false heard=0 why="configuration differs: the version of cssc"`,
 		`n9 leaving unknown term=0 alive=false in-step=true heard=750 why="has left the cluster"`,

@@ -24,6 +24,8 @@ type Input struct {
 	LeftAt map[levels.NodeID]election.Instant
 	// Verdict tells sooner than gossip whether a node is alive. It is nil for decisions, which tolerate a longer silence.
 	Verdict func(levels.NodeID) liveness.Verdict
+	// ReportedAt returns when the master last said that a node answers. It can be nil.
+	ReportedAt func(election.NodeID) election.Instant
 	// Problem explains why this node can have no role; see DescribeLocal.
 	Problem levels.Problem
 	// LocalProblem is a text that stands in for Problem if that is not set.

@@ -13,9 +13,7 @@ func (b *builder) withWitness(nodes []levels.NodeView) []levels.NodeView {
 	}
 	node := levels.NodeView{
 		Node: entry.Name, Address: entry.Address, Witness: true, Vote: true, State: levels.StateUp, Qualified: true, InStep: true,
-	}
-	if heard := b.peer(entry.Name).LastMessageAt; heard != 0 {
-		node.Heard = max(1, levels.Instant(heard).Add(b.clockOffset))
+		Heard: b.heard(b.peer(entry.Name)),
 	}
 	b.describeVote(&node, config.Node{Vote: true, Unlisted: entry.Unlisted})
 	if b.DescribeWitness != nil {

@@ -407,7 +407,8 @@ One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
 	properties are the last known ones.
 
 *HeardUSec t*
-	When its last message arrived, on the boot-time clock in microseconds; 0 = never. Changes are not signalled.
+	When its last message arrived or, if that is later, the master last reported it to answer, on the boot-time clock in microseconds;
+	0 = no message yet. Changes are not signalled.
 
 *ReachedLevel s*
 	Highest init level it has reached, as a number or last; empty before the first.

@@ -54,6 +54,8 @@ type peer struct {
 	// heardAt is the time of its last message, wasRenewal reports that this was a renewal.
 	heardAt    election.Instant
 	wasRenewal bool
+	// reportedAt is the time of the last renewal in which the master has said that it answers.
+	reportedAt election.Instant
 	// unanswered counts the requests since that message. The first was sent at firstAskedAt, the last at askedAt.
 	unanswered            int
 	firstAskedAt, askedAt election.Instant
@@ -109,6 +111,9 @@ func (p *peer) isSilent(now election.Instant, c *config.Config, minRequests int)
 func (t *Tracker) Verdict(now election.Instant, c *config.Config, node election.NodeID) Verdict {
 	return t.peers[node].current(now, c)
 }
+
+// ReportedAt returns when the master last said that a node answers, or 0.
+func (t *Tracker) ReportedAt(node election.NodeID) election.Instant { return t.peer(node).reportedAt }
 
 // MastersVerdict returns the verdict of another node, the master, on a third one, whatever this node hears itself.
 func (t *Tracker) MastersVerdict(now election.Instant, c *config.Config, master, node election.NodeID) Verdict {
@@ -223,7 +228,11 @@ func (t *Tracker) adoptVerdicts(now election.Instant, c *config.Config) (hasChan
 		if verdict == Unknown || node == t.master || nodes[i].Name == c.Levels.Node {
 			continue
 		}
-		if p := t.peer(node); verdict != Silent || p.heardAt == 0 || now.Sub(p.heardAt) >= silenceTimeout(c) {
+		p := t.peer(node)
+		if verdict != Silent {
+			p.reportedAt = now
+		}
+		if verdict != Silent || p.heardAt == 0 || now.Sub(p.heardAt) >= silenceTimeout(c) {
 			p.unanswered, p.wasRenewal = 0, false
 			hasChanged = p.judge(now, c, verdict) || hasChanged
 		}

@@ -93,6 +93,9 @@ func TestFollowerIsSilentOnEveryNodeWithinALease(t *testing.T) {
 	n.require(t, "within a lease", "n2", "n3", Silent)
 	n.renew(100, interval)
 	n.require(t, "much later", "n2", "n3", Silent)
+	if silence := n.now.Sub(n.trackers["n2"].ReportedAt("n3")); silence != 101*interval {
+		t.Errorf("n3 was reported to answer %v ago, want the renewal before its verdict", silence)
+	}
 	n.isCut["n3"] = false
 	n.renew(2, interval)
 	n.require(t, "after its return", "n2", "n3", Up)

@@ -143,7 +143,7 @@ func (r *Roster) input(view *levels.View) clusterview.Input {
 	return clusterview.Input{
 		Config: c, Version: r.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: r.leftTimes(gossip),
 		Problem: r.reason(), PausedMaster: pausedMaster, Now: r.Clock(), LeaseNow: r.LeaseClock(),
-		Verdict: r.Verdict, DescribeWitness: r.DescribeWitness,
+		Verdict: r.Verdict, ReportedAt: r.tracker.ReportedAt, DescribeWitness: r.DescribeWitness,
 	}
 }
 

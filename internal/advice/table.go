@@ -337,6 +337,11 @@ const (
 	WatchdogSettingsLost = "%s is armed, but its settings were removed from /run/cssc; hand the role over: cssc switchover"
 )
 
+// Notes of cssc log.
+const (
+	LogGap = "what only %s has seen until %s is missing: %s; to see only the time after that: cssc log --since %s"
+)
+
 // Advice about services, and obstacles to a downgrade.
 const (
 	StopInPause         = "; to stop it without a failover: cssc pause && systemctl stop "

@@ -20,6 +20,8 @@ type LogDocument struct {
 	NotShown []cli.MissingNode `json:"not_shown"`
 	// MissingUntil is the result of eventlog.MissingUntil.
 	MissingUntil map[levels.NodeID]time.Time `json:"missing_until,omitempty"`
+	// Listed has the present nodes and the witness.
+	Listed []levels.NodeID `json:"-"`
 }
 
 // ReadLog joins the logs of all nodes that answer. It fails only without the log of this node.
@@ -51,7 +53,8 @@ func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
 		}
 	}
 	found.Entries, found.NotShown = eventlog.Merge(found.Entries), missing
-	found.MissingUntil = eventlog.MissingUntil(found.Entries, lists.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node }))
+	found.Listed = lists.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node })
+	found.MissingUntil = eventlog.MissingUntil(found.Entries, found.Listed)
 
 	return found, nil
 }

@@ -12,7 +12,9 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -96,8 +98,11 @@ func printLog(a *cli.App, found render.LogDocument, omitted int) error {
 	}
 	for _, node := range slices.Sorted(maps.Keys(found.MissingUntil)) {
 		if until := found.MissingUntil[node]; len(found.Entries) > 0 && !until.Before(found.Entries[0].Time) {
-			a.PrintWarning(fmt.Sprintf("what only %s has seen until %s is missing: it was replaced or removed, or its log was full",
-				node, until.Local().Format(time.DateTime)))
+			cause, after := "it was removed", until.Local().Add(time.Second).Format(time.DateTime)
+			if slices.Contains(found.Listed, node) {
+				cause = "it was replaced, or its log was full"
+			}
+			a.PrintWarning(fmt.Sprintf(advice.LogGap, node, until.Local().Format(time.DateTime), cause, shell.Quote(after)))
 		}
 	}
 	if a.AsJSON || !a.TerminalOut || len(found.Entries) == 0 {

@@ -12,10 +12,10 @@ cssc_has_cluster: "{{ not ansible_check_mode or cssc_configured | length > 0 }}"
 
 # Only for a new cluster: cssc init takes the name and the nodes as arguments, and runs on the first eligible node.
 cssc_settings: "{{ cssc_text | cssc_from_toml }}"
-cssc_witnesses: "{{ cssc_settings.node | selectattr('eligible', 'defined') | rejectattr('eligible') | map(attribute='name') | list }}"
-cssc_first_node: "{{ cssc_settings.node | map(attribute='name') | reject('in', cssc_witnesses) | first }}"
+cssc_voting_only: "{{ cssc_settings.node | selectattr('eligible', 'defined') | rejectattr('eligible') | map(attribute='name') | list }}"
+cssc_first_node: "{{ cssc_settings.node | map(attribute='name') | reject('in', cssc_voting_only) | first }}"
 cssc_init: >-
   cssc init {{ cssc_settings.cluster.name | default('local') | quote }}
   {%- for node in cssc_settings.node %} {{ (node.name ~ '=' ~ ([node.address] + node.more_addresses | default([])) | join(',')) | quote }}
   {%- endfor %}
-  {%- for name in cssc_witnesses %} --witness {{ name | quote }}{% endfor %}
+  {%- for name in cssc_voting_only %} --witness {{ name | quote }}{% endfor %}

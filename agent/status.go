@@ -2,8 +2,10 @@ package agent
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -52,7 +54,10 @@ func (l *loop) describe() *host.Report {
 	report.Diagnosis = report.Found.List(view.Node)
 	report.Problems = append([]string{}, levels.ProblemTexts(report.Diagnosis)...)
 	reported, isReported := l.Roster.ReportedOutage(report.Master)
-	report.OutageCause = clusterview.NextOutage(report.Status, l.outage, diagnose.CompleteOutage(report.Status, reported), isReported)
+	reported = diagnose.CompleteOutage(reported, func(name string) bool { // a node that only votes has no checks in its status
+		return slices.ContainsFunc(c.Checks, func(h config.HealthCheck) bool { return h.Name == name && h.Kind == config.CheckPing && h.Unit == "" })
+	})
+	report.OutageCause = clusterview.NextOutage(report.Status, l.outage, reported, isReported)
 	report.Outage = report.OutageCause.Text
 
 	return report

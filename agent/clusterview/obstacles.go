@@ -19,7 +19,9 @@ func DescribeLocal(view *levels.View, until func(*levels.PromoteBackoff) string,
 	case run != nil && run.Phase == levels.PhaseHeld:
 		return gossipProblem(levels.ProblemHeld, fitReason("held: ", run.Reason, run.Step))
 	case view.Barred != nil:
-		return gossipProblem(levels.ProblemPromoteFailed, fitReason("promote failed, no role "+until(view.Barred)+": ", view.Barred.Reason, view.Barred.Step))
+		front := "promote failed, no role " + until(view.Barred) + ": "
+
+		return gossipProblem(levels.ProblemPromoteFailed, fitReason(front, view.Barred.Reason, view.Barred.Step))
 	case len(strays) > 0:
 		return gossipProblem(levels.ProblemStrayUnits, levels.WithoutRole+strings.Join(strays, " "))
 	default:

@@ -88,7 +88,7 @@ func impairMaster(s *levels.Status) {
 
 func TestOutageOfAnEarlierReleaseGetsItsCause(t *testing.T) {
 	t.Parallel()
-	status := &levels.Status{View: levels.View{Checks: []levels.CheckView{{Name: "gw", Kind: "ping"}, {Name: "web", Kind: "http"}}}}
+	isPing := func(name string) bool { return name == "gw" }
 	for _, want := range []levels.Outage{
 		{},
 		{Kind: levels.OutageStopped, Node: "n1", Name: "a.service", Text: "n1: a.service was stopped, but not by the agent"},
@@ -99,7 +99,7 @@ func TestOutageOfAnEarlierReleaseGetsItsCause(t *testing.T) {
 		{Kind: levels.OutagePing, Node: "n1", Name: "gw", Text: "n1: check gw fails"},
 		{Kind: levels.OutageDoubt, Node: "n1", Name: "web", Text: "n1: check web has no verdict"},
 	} {
-		if got := CompleteOutage(status, levels.Outage{Text: want.Text}); got != want {
+		if got := CompleteOutage(levels.Outage{Text: want.Text}, isPing); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

@@ -10,7 +10,9 @@ import (
 // Complete adds what the status of an earlier release lacks: the cause of its outage, and before version 0.3 the kinds and the diagnosis.
 func Complete(status *levels.Status) {
 	status.OutageCause.Text = status.Outage
-	status.OutageCause = CompleteOutage(status, status.OutageCause)
+	status.OutageCause = CompleteOutage(status.OutageCause, func(name string) bool {
+		return slices.ContainsFunc(status.Checks, func(c levels.CheckView) bool { return c.Name == name && c.Kind == "ping" && c.Unit == "" })
+	})
 	if status.Diagnosis != nil {
 		return
 	}
@@ -27,7 +29,8 @@ func Complete(status *levels.Status) {
 }
 
 // CompleteOutage takes the cause from the text of an outage that version 0.3 or 0.4 has reported. It leaves any other outage unchanged.
-func CompleteOutage(status *levels.Status, outage levels.Outage) levels.Outage {
+// isPing reports whether the check with that name is a ping of the node.
+func CompleteOutage(outage levels.Outage, isPing func(name string) bool) levels.Outage {
 	if outage.Kind != "" || outage.Text == "" {
 		return outage
 	}
@@ -37,7 +40,6 @@ func CompleteOutage(status *levels.Status, outage levels.Outage) levels.Outage {
 		return outage
 	}
 	name, state, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(cause, "check "), "component "), " ")
-	isPing := func(check levels.CheckView) bool {
 		return check.Name == name && check.Kind == "ping" && check.Unit == ""
 	}
 	switch outage.Node, outage.Name = levels.NodeID(node), name; {
@@ -45,7 +47,7 @@ func CompleteOutage(status *levels.Status, outage levels.Outage) levels.Outage {
 		outage.Kind = levels.OutageStopped
 	case state == "has no verdict":
 		outage.Kind = levels.OutageDoubt
-	case state == "fails" && slices.ContainsFunc(status.Checks, isPing):
+	case state == "fails" && isPing(name):
 		outage.Kind = levels.OutagePing
 	case state == "fails":
 		outage.Kind = levels.OutageCheck

@@ -81,7 +81,8 @@ func viceReason(status *levels.Status, node levels.NodeView) Reason {
 	case status.Succession != nil: // successionReason has the answer
 		return good("role", name+" is vice")
 	case HasSeveralVoters(status) && 2*left <= all:
-		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %s, which is not a majority", name, master, votesLeft(status, left, all))
+		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %s, which is not a majority",
+			name, master, votesLeft(status, left, all))
 
 		return bad("role", levels.ProblemNoQuorum, text, advice.AddWitness)
 	case node.State != levels.StateUp:

@@ -86,7 +86,8 @@ func OfConfiguration(generation uint64, by, reason string, changes []string) lev
 	if reason != "" {
 		text += ": " + reason
 	}
-	if len(subjects) > 0 {
+	command, _, _ := strings.Cut(reason, " ") // the default reason of an edit is its command line, which names the subject
+	if len(subjects) > 0 && !slices.Contains([]string{"service", "address", "node"}, command) {
 		text += " (" + strings.Join(subjects, ", ") + ")"
 	}
 

@@ -54,7 +54,7 @@ func TestEntriesOfConfigurationsNameNoValues(t *testing.T) {
 		{"", nil, "configuration 7"},
 		{"new probe", []string{"check.web.http: a → http://ada:secret@web/"}, "configuration 7: new probe (check.web.http)"},
 		{"", []string{"a: 1 → 2", "b: 1 → 2", "c: 1 → 2", "d: 1 → 2"}, "configuration 7 (a, b, 2 more)"},
-		{"new disk", []string{"service web.service is stopped"}, "configuration 7: new disk (service web.service is stopped)"},
+		{"service stop web.service", []string{"service web.service is stopped"}, "configuration 7: service stop web.service"},
 	} {
 		if got := OfConfiguration(7, "ada", c.reason, c.changes); got.Text != c.want || got.By != "ada" || got.Generation != 7 {
 			t.Errorf("got %+v, want %q by ada", got, c.want)

@@ -153,7 +153,15 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 		Example:           "  cssc insync delete db",
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
 		RunE: a.OnStatus(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, args []string) error {
-			return deleteInSync(ctx, a, agent, status, args[0], yes)
+			if err := confirmDeletion(ctx, a, status, args[0], yes); err != nil {
+				return err
+			}
+			if err := agent.DeleteInSync(ctx, args[0], status.Term); err != nil {
+				return err
+			}
+
+			return a.PrintResult(cli.ActionDocument{Action: "insync delete", Node: string(status.Node)}, "%s has no in-sync set\n",
+				cli.Printable(args[0]))
 		}),
 	}
 	cli.AddYesFlag(cmd, &yes)
@@ -161,7 +169,7 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func deleteInSync(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, component string, yes bool) error {
+func confirmDeletion(ctx context.Context, a *cli.App, status *levels.Status, component string, yes bool) error {
 	if status.Master != status.Node {
 		return cli.Fail(cli.Refused, errors.New("delete the in-sync set: this node is not the master"), "to find the master: cssc status")
 	}
@@ -170,15 +178,8 @@ func deleteInSync(ctx context.Context, a *cli.App, agent *cli.Agent, status *lev
 			"stop the service on all nodes; its last report expires after 30 s: cssc insync list")
 	}
 	plan := []string{"any node can be promoted, even if it lacks the data of " + component, "if the service still runs, stop it first"}
-	if err := a.ConfirmPlan(ctx, yes, "delete the in-sync set of "+component, plan); err != nil {
-		return err
-	}
-	if err := agent.DeleteInSync(ctx, component, status.Term); err != nil {
-		return err
-	}
 
-	return a.PrintResult(cli.ActionDocument{Action: "insync delete", Node: string(status.Node)}, "%s has no in-sync set\n",
-		cli.Printable(component))
+	return a.ConfirmPlan(ctx, yes, "delete the in-sync set of "+component, plan)
 }
 
 func replicationOffers(status *levels.Status) []cli.Completion {

@@ -38,14 +38,16 @@ func expectations() []struct{ words, hint string } {
 			"maintenance maintenance-mode freeze unmanage",
 			"take a node out for maintenance: cssc lock NODE; keep all roles and services as they are: cssc pause",
 		},
-		{"standby drain disqualify nofailover", "prevent a node from holding a role: cssc lock NODE"},
-		{"qualify", "allow a node to hold a role again: cssc unlock NODE"},
+		{"standby lock drain disqualify nofailover", "prevent a node from holding a role: cssc lock NODE"},
+		{"qualify unstandby undrain", "allow a node to hold a role again: cssc unlock NODE"},
+		{"unpause unfreeze manage", "end the pause: cssc resume"},
 		{"enable add", "add to the cluster: cssc service add, cssc address add, cssc node add"},
 		{"disable remove", "remove from the cluster: cssc service remove, cssc address remove, cssc node remove"},
 		{
-			"list ls ps units topology status quorum",
+			"list ls ps units topology status stat show quorum",
 			"show the cluster: cssc status; list one kind: cssc service list, cssc address list, cssc node list, cssc check list",
 		},
+		{"replica replicas", "list the replicas: cssc insync list"},
 		{"services", "did you mean: cssc service list"},
 		{"addresses", "did you mean: cssc address list"},
 		{"checks", "did you mean: cssc check list"},
@@ -55,7 +57,7 @@ func expectations() []struct{ words, hint string } {
 			"print the configuration: cssc config show; apply an edited copy: cssc apply FILE; " +
 				"for PostgreSQL's settings, edit postgresql.conf on each node, and run there: cssc-postgresql reload",
 		},
-		{"validate-config config-test", "check the configuration: cssc verify"},
+		{"validate-config config-test --config-test", "check the configuration: cssc verify"},
 		{"vip virtual-ip floating-ip virtual-ipaddress ip", "add a virtual IP: cssc address add ADDRESS/LENGTH"},
 		{
 			"track-script vrrp-script track-interface track-process",
@@ -101,6 +103,9 @@ func subcommands(cmd *cobra.Command, args []string) error {
 		hint = "did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")
 	}
 	expected := ExpectedBy(args[0])
+	if cmd.Name() == "service" && (args[0] == "enable" || args[0] == "disable") {
+		hint = "keep a service stopped: cssc service stop UNIT; run it again: cssc service start UNIT"
+	}
 	if cmd.HasParent() && slices.Contains(strings.Fields("add remove stop restart enable disable create setup"), args[0]) {
 		expected = "" // the hint is about other things than those of this command
 	}

@@ -40,8 +40,6 @@ func CompleteOutage(outage levels.Outage, isPing func(name string) bool) levels.
 		return outage
 	}
 	name, state, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(cause, "check "), "component "), " ")
-		return check.Name == name && check.Kind == "ping" && check.Unit == ""
-	}
 	switch outage.Node, outage.Name = levels.NodeID(node), name; {
 	case strings.HasPrefix(state, "was stopped, but not by the agent"):
 		outage.Kind = levels.OutageStopped

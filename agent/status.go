@@ -55,7 +55,9 @@ func (l *loop) describe() *host.Report {
 	report.Problems = append([]string{}, levels.ProblemTexts(report.Diagnosis)...)
 	reported, isReported := l.Roster.ReportedOutage(report.Master)
 	reported = diagnose.CompleteOutage(reported, func(name string) bool { // a node that only votes has no checks in its status
-		return slices.ContainsFunc(c.Checks, func(h config.HealthCheck) bool { return h.Name == name && h.Kind == config.CheckPing && h.Unit == "" })
+		return slices.ContainsFunc(c.Checks, func(check config.HealthCheck) bool {
+			return check.Name == name && check.Kind == config.CheckPing && check.Unit == ""
+		})
 	})
 	report.OutageCause = clusterview.NextOutage(report.Status, l.outage, reported, isReported)
 	report.Outage = report.OutageCause.Text

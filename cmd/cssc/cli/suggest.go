@@ -99,7 +99,10 @@ func subcommands(cmd *cobra.Command, args []string) error {
 	}
 	hint := "the commands: " + cmd.CommandPath() + " --help"
 	cmd.SuggestionsMinimumDistance = 2
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+	isRisky := func(name string) bool { // the opposite of the word, or a removal that it does not begin to spell
+		return args[0] == "un"+name || (name == "remove" || name == "delete") && !strings.HasPrefix(name, args[0])
+	}
+	if near := slices.DeleteFunc(cmd.SuggestionsFor(args[0]), isRisky); len(near) > 0 {
 		hint = "did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")
 	}
 	expected := ExpectedBy(args[0])
@@ -128,7 +131,7 @@ func flagError(cmd *cobra.Command, err error) error {
 }
 
 func nearestFlag(cmd *cobra.Command, name string) string {
-	best, bestDistance := "", 3
+	best, bestDistance := "", min(3, 1+len(name)/2) // two edits turn any short word into another
 	consider := func(flag *pflag.Flag) {
 		if flag.Hidden {
 			return

@@ -169,11 +169,12 @@ func compatValues() map[string]string {
 	}
 }
 
+// hookValues has only commands that succeed, because a failed one is a problem.
 func hookValues() map[string]string {
 	return map[string]string{
 		"hook.name":    `"first"|"second"`,
 		"hook.master":  `["/bin/true"]|"sleep 1"`,
-		"hook.backup":  `|["/bin/false"]`,
+		"hook.backup":  `|["/bin/true"]`,
 		"hook.fault":   `|["/bin/true"]`,
 		"hook.stop":    `|"sleep 1"`,
 		"hook.user":    `|"root"`,

@@ -34,7 +34,7 @@ func runHooksCommand(a *cli.App) *cobra.Command {
 }
 
 // runHooks follows the state of this node until ctx ends, and then runs the commands for stop. SIGUSR1 repeats those of the
-// current state.
+// current state, and SIGUSR2 those of them that have failed.
 func runHooks(ctx context.Context, a *cli.App) error {
 	agent, err := a.Dial(ctx, a.Address)
 	if err != nil {
@@ -48,6 +48,7 @@ func runHooks(ctx context.Context, a *cli.App) error {
 	)
 	repeat := make(chan os.Signal, 1)
 	signal.Notify(repeat, syscall.SIGUSR1)
+	results := newHookResults(a)
 	for {
 		if len(repeat) > 0 && ctx.Err() == nil {
 			<-repeat
@@ -57,16 +58,16 @@ func runHooks(ctx context.Context, a *cli.App) error {
 			events, _ = agent.Events(ctx) // without the bus, the interval does
 		}
 		observeForHooks(ctx, agent, &seen)
-		switch call := tracker.Step(seen); {
+		call := tracker.Step(seen)
+		results.publish(&tracker)
+		switch {
 		case call != nil:
-			a.PrintErrorf("hook %s: %s\n", call.Hook.Name, call.State)
-			if err := call.Run(a.Err, hooks.Patience); err != nil {
-				a.PrintErrorf("<4>hook %s: %s: %s\n", call.Hook.Name, call.State, cli.Printable(err.Error()))
-			}
+			results.run(call)
 		case seen.IsEnding:
 			return nil
 		default:
 			events = awaitEvents(ctx, events)
+			results.collect(&tracker)
 		}
 	}
 }

@@ -161,8 +161,8 @@ func TestRun(t *testing.T) {
 		{self.Username, []string{"sleep", "1"}, time.Millisecond, "still running"},
 		{"no-such-user", []string{"true"}, Patience, "unknown user"},
 	} {
-		call := Call{config.Hook{User: c.user, Command: map[string][]string{"stop": c.command}}, "stop"}
-		if got := fmt.Sprint(call.Run(nil, c.patience)); !strings.Contains(got, c.want) {
+		call := Call{Hook: config.Hook{User: c.user, Command: map[string][]string{"stop": c.command}}, State: "stop"}
+		if got := fmt.Sprint(call.Run(nil, c.patience, func(error) {})); !strings.Contains(got, c.want) {
 			t.Errorf("%q: got %s, want %s", c.command, got, c.want)
 		}
 	}

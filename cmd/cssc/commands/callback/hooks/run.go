@@ -15,23 +15,26 @@ import (
 // Patience is how long a command delays the next one.
 const Patience = 10 * time.Second
 
-// Run runs a command, and returns when it has ended or after patience. It never kills one, which may be a daemon by design.
-func (c Call) Run(output io.Writer, patience time.Duration) error {
+// Run runs a command, and returns when it has ended or after patience. It never kills one, which may be a daemon by design. If it stops
+// waiting, late gets the result in another goroutine.
+func (c Call) Run(output io.Writer, patience time.Duration, late func(error)) error {
 	words := c.Hook.Command[c.State]
 	command, err := start(words, c.Hook.User, output)
 	if errors.Is(err, syscall.ENOEXEC) { // a script without #!
 		command, err = start(append([]string{"/bin/sh", command.Path}, words[1:]...), c.Hook.User, output)
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("%w as %s: %w", errNotStarted, c.Hook.User, err)
 	}
-	done := make(chan error, 1) // buffered, so that the goroutine ends with a command that was not awaited
+	done := make(chan error)
 	go func() { done <- command.Wait() }()
 	select {
 	case err := <-done:
 		return err
 	case <-time.After(patience):
-		return fmt.Errorf("still running after %s; the next hook does not wait for it", patience)
+		go func() { late(<-done) }()
+
+		return fmt.Errorf("%w after %s; the next hook does not wait for it", errStillRunning, patience)
 	}
 }
 

@@ -31,6 +31,8 @@ type Observation struct {
 type Call struct {
 	Hook  config.Hook
 	State string
+
+	result *result
 }
 
 // phase is the state of one hook. term is set for the master, whose command runs again in each term.
@@ -51,29 +53,41 @@ func (p phase) continues(last phase, isByAddress bool) bool {
 }
 
 // Tracker decides which commands are due. A new or changed hook is called for the present state.
-type Tracker struct{ phases map[string]phase }
+type Tracker struct {
+	phases map[string]phase
+	// results has the last call of each hook that is still in the state of that call.
+	results map[string]*result
+}
 
 // Step returns the first due call in the order of the entries, or nil. The next one needs a new observation, because the node may
 // lose its role during a command.
 func (t *Tracker) Step(seen Observation) (due *Call) {
-	next := map[string]phase{}
+	next, results := map[string]phase{}, map[string]*result{}
 	for _, hook := range seen.Hooks {
 		if hook.Node != "" && hook.Node != seen.Node {
 			continue
 		}
 		key := fmt.Sprintf("%q", hook)
 		last := t.phases[key]
-		switch now := seen.phaseOf(hook, last); {
-		case now.continues(last, hook.Address.IsValid()) || hook.Command[now.state] == nil:
+		now := seen.phaseOf(hook, last)
+		isSame := now.continues(last, hook.Address.IsValid())
+		if before := t.results[key]; isSame && before != nil {
+			results[key] = before
+		}
+		switch {
+		case isSame && !results[key].isRepeated(seen) || hook.Command[now.state] == nil:
 			next[key] = now
 		case due == nil:
-			next[key], due = now, &Call{hook, now.state}
+			results[key] = results[key].next(hook.Name, now.state)
+			next[key], due = now, &Call{hook, now.state, results[key]}
+		case isSame:
+			next[key] = now
 		default:
 			last.hasEnded = last.state == config.HookMaster
 			next[key] = last
 		}
 	}
-	t.phases = next
+	t.phases, t.results = next, results
 
 	return due
 }

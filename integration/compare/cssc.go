@@ -100,8 +100,7 @@ func (c cssc) start(s *site) {
 	n1 := s.servers[0]
 	s.await(n1, inOrder)
 	if c.hasOwnWitness(s) {
-		s.await(n1, "cssc witness add w="+s.witness.Address+" --yes")
-		s.witness.Run(s.t, "sh", "-c", regexp.MustCompile(`cssc-witness add --token \S+`).FindString(n1.Run(s.t, "cssc", "witness", "token")))
+		s.addWitness()
 	}
 	for _, node := range s.servers {
 		s.await(node, "cssc status --check")
@@ -109,6 +108,12 @@ func (c cssc) start(s *site) {
 	if s.row.Cluster == available {
 		s.await(s.servers[1], "cssc status | grep 'two masters only while'")
 	}
+}
+
+func (s *site) addWitness() {
+	n1 := s.servers[0]
+	s.await(n1, "cssc witness add w="+s.witness.Address+" --yes")
+	s.witness.Run(s.t, "sh", "-c", regexp.MustCompile(`cssc-witness add --token \S+`).FindString(n1.Run(s.t, "cssc", "witness", "token")))
 }
 
 // follow reads "cssc explain" too, if the status refers to it. It skips the line "cluster", whose reason a terminal does not show.

@@ -58,15 +58,20 @@ func (keepalived) tree() (string, error) { return "", nil }
 
 func (k keepalived) configure(s *site) {
 	for i, node := range s.servers {
-		node.WriteFile(s.t, "/etc/keepalived/keepalived.conf", k.config(s, i))
-		node.WriteFile(s.t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp\n") // load balancing needs kernel modules
+		s.installKeepalived(node, k.config(s, i))
 		for _, unit := range append(s.row.units(), "keepalived.service") {
 			if strings.HasSuffix(unit, ".service") && unit != "haproxy.service" { // that has Restart=always
 				node.WriteFile(s.t, "/etc/systemd/system/"+unit+".d/00-restart.conf", "[Service]\nRestart=on-failure\n")
 			}
 		}
-		s.enable(node, append(s.row.units(), "keepalived")...)
 	}
+}
+
+// installKeepalived enables keepalived and the services on a server that is off.
+func (s *site) installKeepalived(node *lab.Node, conf string) {
+	node.WriteFile(s.t, keepalivedConf, conf)
+	node.WriteFile(s.t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp\n") // load balancing needs kernel modules
+	s.enable(node, append(s.row.units(), "keepalived")...)
 }
 
 // config lets VRRP run on the clients' network, where its silence tells of a dead port.

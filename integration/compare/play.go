@@ -218,7 +218,7 @@ func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 	output, code, _ := p.exec(ctx, node, time.Hour, script, args...)
 	p.logf("%s has ended on %s with status %d: %s", st, node.Name, code, cmp.Or(strings.TrimSpace(output), "no output"))
 	// A refusal spares the clients, so that of the work tree must not go unseen.
-	mustSucceed := st.verb == "run" || st.isOperation() && !st.mayBeRefused && p.manager == cssc{}
+	mustSucceed := st.verb == "run" || st.isOperation() && !st.mayBeRefused && p.system == Current
 	if mustSucceed && code != 0 && !hasEndedWithNode(ctx, code, exited) || st.verb != "try" && isNotUnderstood(code) {
 		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, output))
 	}

@@ -27,8 +27,8 @@ const (
 
 // Scenario is the content of a scenario's file.
 type Scenario struct {
-	Name, Source string
-	IsImportant  bool
+	Name, Folder, Source string
+	IsImportant          bool
 
 	clusters       []string
 	networks       string
@@ -53,6 +53,11 @@ type Row struct {
 // String returns the row's name, such as "power-cut/three".
 func (r Row) String() string { return r.Name + "/" + r.Cluster }
 
+// IsSelectedBy reports whether the name is that of the row, of its scenario or of its folder.
+func (r Row) IsSelectedBy(name string) bool {
+	return name == r.String() || name == r.Name || name == r.Folder
+}
+
 // Load returns the rows of all scenarios in the folders of files, sorted by name.
 func Load(files fs.FS) (rows []Row, err error) {
 	paths, err := fs.Glob(files, "*/*.txt")
@@ -67,6 +72,7 @@ func Load(files fs.FS) (rows []Row, err error) {
 
 			continue
 		}
+		s.Folder = path.Dir(file)
 		for _, cluster := range s.clusters {
 			rows = append(rows, Row{s, cluster})
 		}
@@ -100,6 +106,8 @@ func parse(name string, text []byte) (*Scenario, error) {
 		return nil, errors.New("no service has a client")
 	case len(s.steps) == 0 || slices.IndexFunc(s.steps, func(st step) bool { return st.verb == "end" }) != len(s.steps)-1:
 		return nil, errors.New("the last step, and only that, must be end")
+	case s.isMove():
+		return s, s.checkMove()
 	}
 
 	return s, nil

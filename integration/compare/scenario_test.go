@@ -101,7 +101,8 @@ func TestManualHasTheSumsOfTheLastRun(t *testing.T) {
 	if err != nil || len(table) == 0 {
 		t.Fatalf("results.tsv has %d rows: %v", len(table), err)
 	}
-	if !strings.Contains(read(t, "../../docs/performance.md"), table.Sums()) {
-		t.Errorf("docs/performance.md lacks these sums:\n%s", table.Sums())
+	rows, _ := repository(t)
+	if sums := table.Sums(rows); !strings.Contains(read(t, "../../docs/performance.md"), sums) {
+		t.Errorf("docs/performance.md lacks these sums:\n%s", sums)
 	}
 }

@@ -38,6 +38,7 @@ func (s *Scenario) clientNetworks() []network {
 type site struct {
 	t       lab.TB
 	row     Row
+	system  string
 	manager manager
 	lab     *lab.Lab
 	servers []*lab.Node
@@ -50,7 +51,7 @@ type site struct {
 // newSite returns when n1 serves.
 func newSite(t lab.TB, row Row, system string) *site {
 	t.Helper()
-	s := &site{t: t, row: row, manager: managerOf(system), lab: lab.New(t), networks: row.clientNetworks()}
+	s := &site{t: t, row: row, system: system, manager: row.managerOf(system), lab: lab.New(t), networks: row.clientNetworks()}
 	s.addMachines()
 	s.lab.HostAddress(t)
 	for _, n := range s.networks {

@@ -35,8 +35,21 @@ func (r Row) Systems() []string {
 	}
 
 	return slices.DeleteFunc(systems, func(name string) bool {
-		return slices.Contains(r.without, name) || name == Third && r.Cluster == available
+		isRelease := name == Third || name == Fourth
+
+		return slices.Contains(r.without, name) || name == Third && r.Cluster == available || isRelease && r.isMove()
 	})
+}
+
+func (r Row) managerOf(system string) manager {
+	switch {
+	case !r.isMove():
+		return managerOf(system)
+	case system == Current:
+		return afterMove{}
+	}
+
+	return beforeMove{}
 }
 
 func managerOf(system string) manager {

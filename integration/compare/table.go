@@ -130,13 +130,22 @@ func (t Table) Verdict(row Row, known Known) string {
 }
 
 // Sums returns a table in Markdown. It adds up each other system over the rows that it has played, beside cssc in the same rows: first
-// over all, and then over those on three nodes or with a witness.
-func (t Table) Sums() string {
-	majority := maps.Clone(t)
+// over all, and then over those on three nodes or with a witness. The moves among the rows have other configurations on both sides,
+// so they count only in a last line.
+func (t Table) Sums(rows []Row) string {
+	all, moves := maps.Clone(t), Table{}
+	for _, row := range rows {
+		if row.isMove() {
+			moves[row.String()] = t[row.String()]
+			delete(all, row.String())
+		}
+	}
+	majority := maps.Clone(all)
 	maps.DeleteFunc(majority, func(row string, _ Outcome) bool { return !hasThreeVoters(row) })
 
 	return "| cssc : other | rows | seconds without service | broken connections | lost writes | seconds with two holders | rows with a wrong status |\n" +
-		"|---|---|---|---|---|---|---|\n" + t.sumLines("") + majority.sumLines(", three nodes or a witness")
+		"|---|---|---|---|---|---|---|\n" + all.sumLines("") + majority.sumLines(", three nodes or a witness") +
+		moves.sumLines(", before a move")
 }
 
 func (t Table) sumLines(label string) string {

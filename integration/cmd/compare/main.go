@@ -1,7 +1,7 @@
 // Command compare plays scenarios against cssc, its releases and its rivals, and prints one table. "make compare" runs it, and
 // docs/internals/compare.md describes it.
 //
-// Its arguments are scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv; -merge writes
+// Its arguments are folders, scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv; -merge writes
 // some rows into it. It fails if a row cannot be played, or if cssc loses one that is no known failure.
 package main
 
@@ -83,7 +83,7 @@ func (r *run) run(ctx context.Context, names []string) error {
 		return err
 	}
 	r.table.Print(os.Stdout, rows, r.known)
-	fmt.Printf("\n%s", r.table.Sums())
+	fmt.Printf("\n%s", r.table.Sums(r.allRows))
 	if fresh := slices.DeleteFunc(rows, func(row compare.Row) bool { return len(r.newLosses(row)) == 0 }); len(fresh) > 0 {
 		r.err = errors.Join(r.err, fmt.Errorf("cssc loses %v; see %s, and fix that or list it in %s/known-failures.txt", fresh, logs, folder))
 	}
@@ -106,8 +106,8 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if !slices.ContainsFunc(rows, func(row compare.Row) bool { return name == row.Name || name == row.String() }) {
-			return nil, fmt.Errorf("there is no scenario or row %q; to list them: ls %s/scenarios/*", name, folder)
+		if !slices.ContainsFunc(rows, func(row compare.Row) bool { return row.IsSelectedBy(name) }) {
+			return nil, fmt.Errorf("there is no folder, scenario or row %q; to list them: ls %s/scenarios/*", name, folder)
 		}
 	}
 	for system := range strings.SplitSeq(r.systems, ",") {
@@ -119,7 +119,7 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 	r.allRows = slices.Clone(rows)
 
 	return slices.DeleteFunc(rows, func(row compare.Row) bool {
-		isNamed := len(names) == 0 || slices.Contains(names, row.Name) || slices.Contains(names, row.String())
+		isNamed := len(names) == 0 || slices.ContainsFunc(names, row.IsSelectedBy)
 
 		return !isNamed || r.isImportant && !row.IsImportant
 	}), nil

@@ -161,7 +161,7 @@ func ServiceUnit(text string) (string, error) {
 		return "", errors.New(name + " runs while the configuration has a table [routing]; change that with cssc apply")
 	case serviceunit.AdapterAdvice(name) != "":
 		return "", errors.New(name + " is run by cssc itself; " + serviceunit.AdapterAdvice(name))
-	case strings.HasPrefix(name, names.UnitPrefix):
+	case strings.HasPrefix(name, names.UnitPrefix) && name != names.IPVSUnit:
 		return "", errors.New(name + " is part of cssc itself; name one of your own units")
 	case systemUnitPattern.MatchString(name):
 		return "", fmt.Errorf("every node needs %s to run; name one of your own units", name)

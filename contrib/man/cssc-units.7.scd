@@ -212,6 +212,12 @@ WantedBy=cssc-master-0.target
 *cssc verify* reports services of a role that use such a command without a slice. A container that
 the Docker daemon restarts by itself needs the restart policy _no_.
 
+# LOAD BALANCING
+
+cssc-ipvs.service runs *keepalived --check*, which keeps the kernel's IPVS table for the _virtual_server_ blocks of keepalived.conf, and
+ignores its VRRP instances. *cssc migrate keepalived* adds it as a service of all nodes. It stops keepalived.service when it starts, and
+keepalived.service cannot start while it runs.
+
 # DEPENDENCIES
 
 Give a service that registers callbacks *After=dbus.service*, or the bus may stop at a shutdown before the service is called. Do not use

@@ -230,7 +230,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		certificates are not verified. Can be repeated.
 
 	*--accept-losses*
-		Proceed even if the translation loses something, _FILE_ lacks an address that keepalived has, or there is a _virtual_server_.
+		Proceed even if the translation loses something, or _FILE_ lacks an address that keepalived has or the service for its _virtual_server_.
 
 	*--force*
 		Proceed even if a check fails on the node with the address, another machine has a new address, or *--back* is refused.

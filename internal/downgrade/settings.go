@@ -42,6 +42,7 @@ func additions() []addition {
 		{V04, `mastership\.two_node`, "available"},
 		{V04, `security\.remote_operations`, "pause|keys|fence|failover"},
 
+		{v05, `service\.unit`, `cssc-ipvs(\.service)?`},
 		{v05, `compat\.keep_stopped_units`, ""},
 	}
 }

@@ -64,6 +64,7 @@ const (
 	StandaloneUnit   = UnitPrefix + "standalone.service"
 	CheckUnit        = UnitPrefix + "check.service"
 	HooksUnit        = UnitPrefix + "hooks.service"
+	IPVSUnit         = UnitPrefix + "ipvs.service"
 	RoutesUnit       = UnitPrefix + "routes.service"
 	AddressHolder    = UnitPrefix + "address.service"
 	EarlyAddressUnit = UnitPrefix + "address-early.service"

@@ -14,7 +14,7 @@ import (
 
 // StartCommand returns the command that starts a unit of a level. The units of addresses and resources are no services.
 func StartCommand(unit string) string {
-	if strings.HasPrefix(unit, names.UnitPrefix) {
+	if strings.HasPrefix(unit, names.UnitPrefix) && unit != names.IPVSUnit {
 		return advice.Sync
 	}
 

@@ -74,7 +74,7 @@ func TestTrialMoveIsRefused(t *testing.T) {
 	s.Expect(s.n1, 4, "sed s/192.0.2.100/192.0.2.101/"+line, "keepalived has the address 192.0.2.100, which the file lacks")
 	s.Expect(s.n1, 4, migrateLine+" --check http://192.0.2.100/missing", "before the move, .* 404")
 	s.Expect(s.n1, 4, backLine, "nothing to undo")
-	s.Expect(s.n2, 4, "echo 'virtual_server 192.0.2.100 80 { }' >>"+confPath+"; "+migrateLine, "keepalived balances load")
+	s.Expect(s.n2, 4, "echo 'virtual_server 192.0.2.100 80 { }' >>"+confPath+"; "+migrateLine, "keepalived balances load.*cssc-ipvs")
 	s.Nodes()[2].PowerCut(t)
 	s.Expect(s.n1, 3, migrateLine, "n3")
 	s.awaitKeepalived(true)

@@ -17,6 +17,9 @@ import (
 
 // reviewKeepalivedBack requires that this node's keepalived.conf still has an address. Months may have passed since the move.
 func reviewKeepalivedBack(ctx context.Context, m *move) error {
+	if back, err := config.Check(names.ConfigDir, string(m.text)); err == nil && hasIPVS(&back) {
+		return refuse("remove that [[service]] from the file", "%s would keep keepalived.service from starting", names.IPVSUnit)
+	}
 	own := m.Reports[m.Cluster.Node].Record
 	if own == nil || !slices.ContainsFunc(own.Found, func(u migration.Unit) bool { return u.IsActive }) {
 		return nil // keepalived has not run here
@@ -64,17 +67,26 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 		m.warnings = append(m.warnings, levels.PlanWarning+"keepalived runs its notify scripts when it stops; "+
 			"if they stop a service, list it in the file as a [[service]], or clients wait for the hooks")
 	}
-	if m.flags.acceptsLosses {
-		return nil
+	if !m.flags.acceptsLosses {
+		m.OldAddresses = old.Addresses
 	}
-	m.OldAddresses = old.Addresses
-	if result.Balancer != (importer.Place{}) {
-		return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", result.Balancer),
-			"replace virtual_server first, for example with HAProxy",
-			"or proceed with --accept-losses, and then start keepalived without its vrrp_instance blocks")
+	if !m.flags.acceptsLosses && hasIPVS(&old) && lacksIPVS(m.text) {
+		return refuse("import again, or give that up with --accept-losses",
+			"keepalived balances load, which would end with it, because the file lacks the service %s", names.IPVSUnit)
 	}
 
 	return nil
+}
+
+func hasIPVS(c *config.Config) bool {
+	return slices.ContainsFunc(c.Services, func(service config.Service) bool { return service.Unit == names.IPVSUnit })
+}
+
+// lacksIPVS is false for an invalid text, which the move refuses later with its faults.
+func lacksIPVS(text []byte) bool {
+	next, err := config.Check(names.ConfigDir, string(text))
+
+	return err == nil && !hasIPVS(&next)
 }
 
 // useTranslation makes the translation the text of the move, unless it lacks a part of the old configuration, which is called source.

@@ -80,8 +80,6 @@ type Result struct {
 	// Secrets are never printed.
 	Secrets  []Secret
 	Findings []Finding
-	// Balancer is the first place at which the old tool balances load, or the zero value.
-	Balancer Place
 }
 
 // Of returns the findings of one kind.

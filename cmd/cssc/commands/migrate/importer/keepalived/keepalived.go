@@ -86,12 +86,9 @@ func translate(from disk, base importer.Base, sources []Source) (importer.Result
 	t.writeMastership(t.writeChecks())
 	t.writeHooks()
 	t.writeMail()
-	result, err := t.Result()
-	for _, m := range t.machines {
-		result.Balancer = cmp.Or(result.Balancer, m.balancer)
-	}
+	t.writeBalancer()
 
-	return result, err
+	return t.Result()
 }
 
 // perNode repeats a single file with conditional lines for each node that it describes.

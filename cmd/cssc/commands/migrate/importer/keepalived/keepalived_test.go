@@ -257,22 +257,12 @@ func featureExamples() []example {
 		{"opposite nodes of three", []string{web("priority 150") + second(), web() + second("priority 150"), web() + second()}, []string{
 			"differs: n2.conf:6: instance api prefers n2, but follows the vice",
 		}},
-		one("IPVS", web()+"virtual_server 192.0.2.100 80 { real_server a { weight 1 } }", oneIP, "lost:    n1.conf:6: virtual_server", "with losses"),
 	}
 }
 
 func TestFeatures(t *testing.T) {
 	t.Parallel()
 	check(t, importer.Base{}, featureExamples())
-}
-
-func TestBalancerIsReported(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]string{"": "", "virtual_server a 1 { }\nvirtual_server b 2 { }": "n1.conf:6"} {
-		if result, err := run(importer.Base{}, web()+text); err != nil || result.Balancer.String() != want {
-			t.Errorf("got %q, %v; want %q", result.Balancer, err, want)
-		}
-	}
 }
 
 func TestPasswordsAreNotCopied(t *testing.T) {

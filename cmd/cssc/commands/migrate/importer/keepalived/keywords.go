@@ -30,7 +30,6 @@ const (
 	protocol   = "concerns only the VRRP protocol, which cssc does not use"
 	announcing = "cssc announces addresses on its own schedule, see cssc-address(8)"
 	firewall   = "cssc adds no firewall rules, so the addresses accept all packets"
-	ipvs       = "cssc does not balance load; keep keepalived for IPVS alone, without its vrrp_instance blocks, or run HAProxy as a service"
 	noBFD      = "cssc has no BFD; add a [[check]] with ping"
 	noFiles    = "cssc tracks no files; add a [[check]] whose command reads the file, or use cssc lock for maintenance"
 	noEvents   = "cssc has no such event; see [[hook]] and [[alert]] in cssc.toml(5)"
@@ -86,10 +85,6 @@ func differingRemarks() []remark {
 
 func lostRemarks() []remark {
 	return []remark{
-		{inRoot, "virtual_server virtual_server_group SSL net_namespace_ipvs", importer.Lost, ipvs},
-		{inGlobals, `lvs_timeouts lvs_flush lvs_flush_on_stop lvs_flush_onstop lvs_sync_daemon nftables_ipvs nftables_ipvs_priority
-			nftables_ipvs_start_fwmark lvs_notify_fifo lvs_notify_fifo_script`, importer.Lost, ipvs},
-		{inInstance, "lvs_sync_daemon_interface", importer.Lost, ipvs},
 		{inRoot, "bfd_instance", importer.Lost, noBFD},
 		{inInstance | inGroup, "track_bfd", importer.Lost, noBFD},
 		{inRoot | inInstance | inGroup, "track_file vrrp_track_file", importer.Lost, noFiles},

@@ -23,6 +23,7 @@ type reader struct {
 
 func readMachine(b *importer.Builder, path string, statements []*statement) (*machine, error) {
 	r := &reader{Builder: b, machine: &machine{Place: importer.Place{File: path}, probes: map[[2]string]*probe{}}}
+	r.balancer = findBalancer(statements)
 	r.each(inRoot, &statement{block: statements}, r.root)
 	if len(r.instances) == 0 && r.err == nil {
 		r.err = r.Errorf("there is no vrrp_instance, so there is nothing to translate")
@@ -37,7 +38,7 @@ func readMachine(b *importer.Builder, path string, statements []*statement) (*ma
 // each passes the statements of a block to read, which reports whether it knows the keyword.
 func (r *reader) each(block int, parent *statement, read func(*statement) bool) {
 	for i, s := range parent.block {
-		if read(s) {
+		if read(s) || r.balancing(block, s) {
 			continue
 		}
 		known := remarkOn(block, s.keyword())
@@ -70,10 +71,6 @@ func (r *reader) root(s *statement) bool {
 		r.instance(s)
 	case "vrrp_sync_group":
 		r.group(s)
-	case "virtual_server":
-		r.balancer = cmp.Or(r.balancer, s.Place)
-
-		return false // it has a remark
 	default:
 		return false
 	}

@@ -116,6 +116,7 @@ func rules() map[string]rule {
 		"internal/eventlog":   {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels"}},
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/takeover":   {std: pure, imports: []string{"levels", "serfcmm/election", "internal/mastership"}},
+		"internal/ifaddr":     {imports: []string{}},
 		"internal/freespace":  {imports: []string{"x/sys"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
@@ -153,12 +154,12 @@ func rules() map[string]rule {
 		"levels/clusterops": {std: pure, imports: []string{"levels", "internal/takeover"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/routing", "internal/serviceunit", "internal/textfile", "internal/tomltext", "toml"}},
+		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/ifaddr", "internal/routing", "internal/serviceunit", "internal/textfile", "internal/tomltext", "toml"}},
 		"agent/lease":  {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},
 
-		"agent/address":  {imports: []string{"internal/addressunit", "netlink"}},
+		"agent/address":  {imports: []string{"internal/addressunit", "internal/ifaddr", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
 		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership", "internal/standby", "internal/takeover"}},

@@ -3,6 +3,7 @@ package units
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
@@ -47,6 +48,22 @@ func addressVariables(all []Address, role string) string {
 	return fmt.Sprintf("Environment=\"ADDRESSES=%s\" ROLE=%s\n", strings.Join(words, " "), role)
 }
 
+// primariesVariable returns the line that names the addresses which must get their prefix before those of a unit, or "".
+func primariesVariable(ofUnit, all []Address) string {
+	var primaries []string
+	for _, a := range ofUnit {
+		first, _ := lists.Find(all, func(other Address) bool { return other.Target == a.Target && other.IP.Masked() == a.IP.Masked() })
+		if first != a && a.IP.Addr().Is4() && !slices.Contains(primaries, first.IP.String()) {
+			primaries = append(primaries, first.IP.String())
+		}
+	}
+	if primaries == nil {
+		return ""
+	}
+
+	return "Environment=" + addressunit.PrimariesVariable + "=" + strings.Join(primaries, ",") + "\n"
+}
+
 // GenerateAddresses renders the settings of the units of the addresses, and what makes them members of
 // their targets. The keys are paths as in [Generated].
 func GenerateAddresses(addresses []Address) map[string]string {
@@ -66,7 +83,7 @@ func GenerateAddresses(addresses []Address) map[string]string {
 			role, ofMaster.Group = "vice-or-master", levels.RoleMaster.String()
 			wanted[TargetUnit(ofMaster)] += "Wants=" + a.Unit + "\n"
 		}
-		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role)
+		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role) + primariesVariable(byUnit[a.Unit], addresses)
 		wanted[names.AgentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
 		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
 	}

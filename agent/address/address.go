@@ -13,6 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 // forever is the lifetime of an address that does not end. netlink stores it in an int, where it is -1 on a 32-bit machine.
@@ -24,9 +25,10 @@ func OfUnit(unit string) (ip netip.Addr, ok bool) { return addressunit.Parse(uni
 // Entry is an entry of an address on one interface.
 type Entry struct{ netlink.Addr }
 
-// IsTemporary reports whether the entry has the form that cssc-address gives it: without a network, and with a
-// lifetime.
-func (e Entry) IsTemporary() bool { return e.IsSingle() && uint32(e.ValidLft) != forever }
+// IsTemporary reports whether the entry has a form that cssc-address gives it: with its short lifetime, or without a network and with any.
+func (e Entry) IsTemporary() bool {
+	return uint32(e.ValidLft) <= ifaddr.LeasedSeconds || e.IsSingle() && uint32(e.ValidLft) != forever
+}
 
 // IsSingle reports whether the entry has no network.
 func (e Entry) IsSingle() bool {

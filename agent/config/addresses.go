@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
@@ -344,22 +345,25 @@ type Interface struct {
 	Addresses []netip.Prefix
 }
 
-// Interfaces returns the network interfaces of this node.
+// Interfaces returns the network interfaces of this node. An address that cssc holds is listed without its network.
 func Interfaces() ([]Interface, error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("list the network interfaces: %w", err)
 	}
+	entries, err := ifaddr.List()
+	if err != nil {
+		return nil, err
+	}
 	var out []Interface
 	for _, one := range all {
 		found := Interface{Name: one.Name}
-		addresses, err := one.Addrs()
-		if err != nil {
-			continue // it was removed meanwhile
-		}
-		for _, address := range addresses {
-			if ip, err := netip.ParsePrefix(address.String()); err == nil {
-				found.Addresses = append(found.Addresses, ip)
+		for _, entry := range entries {
+			if entry.IsLeased {
+				entry.Prefix = netip.PrefixFrom(entry.Addr(), entry.Addr().BitLen())
+			}
+			if entry.Link == one.Index {
+				found.Addresses = append(found.Addresses, entry.Prefix)
 			}
 		}
 		out = append(out, found)

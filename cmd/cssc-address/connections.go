@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -14,7 +13,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/agent/address"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 // resetTimeout bounds one pass over the connections, well below TimeoutStopSec= of the unit.
@@ -36,25 +35,21 @@ const (
 // release removes addresses and resets their TCP connections. Those could never continue, but a server that stops gracefully would
 // wait for them. The first pass still reaches the clients; the second one ends the connections that were opened meanwhile.
 func (k *kernel) release(all []request) (err error) {
-	links := map[netip.Addr]int{}
-	for _, r := range all {
-		if r.Link != 0 {
-			links[r.IP.Addr()] = r.Link
-		}
-	}
+	entries, _ := k.entries(k.now()) // the addresses must go in any case
+	held := slices.DeleteFunc(slices.Clone(all), func(r request) bool { return r.Link == 0 })
 	var reset []netip.Addr
-	if k.resetsConnections && len(links) > 0 {
-		reset = slices.Collect(maps.Keys(links))
-		entries, _ := address.FindAll(reset)
-		for _, e := range entries {
-			if ip, _ := netip.AddrFromSlice(e.IP); e.LinkIndex != links[ip.Unmap()] || !e.IsSingle() { // the node keeps it in this entry
-				reset = slices.DeleteFunc(reset, func(other netip.Addr) bool { return other == ip.Unmap() })
-			}
+	for i := range held {
+		r := &held[i]
+		isKept := func(one ifaddr.Entry) bool {
+			return one.Addr() == r.IP.Addr() && (one.Link != r.Link || !r.isOwn(one, true, entries))
+		}
+		if k.resetsConnections && !slices.ContainsFunc(entries, isKept) {
+			reset = append(reset, r.IP.Addr())
 		}
 	}
 	resetConnections(reset...)
-	for ip, link := range links {
-		err = cmp.Or(k.remove(ip, link), err)
+	for i := range held {
+		err = cmp.Or(k.remove(&held[i], entries), err)
 	}
 	resetConnections(reset...)
 	if slices.ContainsFunc(all, func(r request) bool { return r.MAC != "" }) {

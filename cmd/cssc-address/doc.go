@@ -13,7 +13,8 @@
 // cssc-generator gives it one.
 //
 // holder.go and conflict.go decide for one address, on one goroutine. task.go runs one such goroutine for each address of
-// a unit, beat.go wakes them, and server.go runs a task for each unit. vmac.go keeps the macvlans of virtual MACs.
+// a unit, beat.go wakes them, and server.go runs a task for each unit. form.go decides on the prefix
+// length, and vmac.go keeps the macvlans of virtual MACs.
 // request.go has the file and the commands by which a unit makes its request. host.go and kernel.go are the access to
 // the node, neighbors.go that to the network, with the packets of arp.go and ndp.go, at the rate of pacer.go.
 //

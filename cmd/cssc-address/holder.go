@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 const (
 	// lifetime is the time after which the kernel removes the address without a renewal. The kernel
 	// counts whole seconds.
-	lifetime = time.Second
+	lifetime = ifaddr.LeasedSeconds * time.Second
 	// expiryDelay is the time by which the kernel may be late, because it rounds its timer up.
 	expiryDelay = 250 * time.Millisecond
 	// renewMargin is the time that a renewal may take.

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 // systemHost implements host on the real system.
@@ -41,8 +42,9 @@ type systemHost struct {
 	parent  *netlink.LinkAttrs
 	mac     net.HardwareAddr
 	macvlan *net.Interface
-	// needsRoute reports that the interface has no address of its own in the network.
-	needsRoute bool
+	// entries are those of the node at the last inspect. absentAt is when that last missed the address.
+	entries  []ifaddr.Entry
+	absentAt int64
 	// near is the socket on the interface, or nil. It stays open, so that it receives the claims of other machines.
 	near *neighbors
 }
@@ -132,7 +134,7 @@ func (s *systemHost) inspect() (addressState, error) {
 	if counters := link.Attrs().Statistics; counters != nil {
 		state.received = counters.RxPackets
 	}
-	s.parent, s.needsRoute = link.Attrs(), !s.address.IsHost()
+	s.parent, s.entries = link.Attrs(), all
 	device := s.link
 	if s.mac != nil {
 		device = s.kernel.indexOf(macvlanName(s.link, s.mac))
@@ -140,9 +142,7 @@ func (s *systemHost) inspect() (addressState, error) {
 	for _, one := range all {
 		switch {
 		case one.Addr() != ip:
-			s.needsRoute = s.needsRoute && (one.link != s.link || one.IsSingleIP() || !one.Contains(ip))
-		// systemd-networkd 252 clears the lifetime when it reconfigures the interface. The next renewal sets it again.
-		case one.link == device && one.IsSingleIP() && (one.hasLifetime || s.heldOn == device):
+		case one.Link == device && s.request.isOwn(one, s.heldOn == device, all):
 			state.present = true
 		default:
 			err := fmt.Errorf("something else has set it on this node as %s; remove it there, or take another address", one.Prefix)
@@ -150,12 +150,15 @@ func (s *systemHost) inspect() (addressState, error) {
 			return state, &inUseError{err}
 		}
 	}
+	if !state.present {
+		s.absentAt = s.now()
+	}
 
 	return state, nil
 }
 
 // findLink returns the interface of the address and all addresses of the node. It finds another interface if the last was removed.
-func (s *systemHost) findLink() (netlink.Link, []nodeAddress, error) {
+func (s *systemHost) findLink() (netlink.Link, []ifaddr.Entry, error) {
 	if s.link != 0 {
 		link, all, err := s.kernel.view(s.link, s.wokeAt)
 		if _, removed := errors.AsType[netlink.LinkNotFoundError](err); !removed {
@@ -195,15 +198,43 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 			return fmt.Errorf("record the interface: %w", err)
 		}
 	}
-	if err := s.kernel.set(ip, device, s.request.Label, lifetime); err != nil {
+
+	return s.setOn(device, lifetime)
+}
+
+// setOn adds or renews the address in the form that it needs now, and then removes it in any other.
+func (s *systemHost) setOn(device int, lifetime time.Duration) error {
+	f := formOf(s.address.IP, device, s.entries)
+	if s.now() < s.absentAt+int64(primaryTimeout) && s.request.lacksPrimary(device, s.entries) {
+		f.entry = single(f.entry.Addr())
+	}
+	var others []netip.Prefix
+	isNew := true
+	for _, one := range s.entries {
+		if one.Link == device && one.Prefix == f.entry {
+			isNew = false
+		} else if one.Link == device && one.Addr() == f.entry.Addr() {
+			others = append(others, one.Prefix)
+		}
+	}
+	if len(others) > 0 || isNew && !f.entry.IsSingleIP() {
+		if err := s.kernel.promoteSecondaries(device); err != nil {
+			return err
+		}
+	}
+	err := s.kernel.set(f, device, s.request.Label, lifetime)
+	if err != nil {
 		return fmt.Errorf("add the address: %w", err)
 	}
 	s.heldOn = device
-	if !s.needsRoute {
-		return nil
+	for _, other := range others {
+		err = errors.Join(err, s.kernel.removeEntry(other, device))
+	}
+	if f.needsRoute {
+		err = errors.Join(err, s.kernel.route(s.address.IP, device))
 	}
 
-	return s.kernel.route(s.address.IP, device)
+	return err
 }
 
 func (s *systemHost) remove() (err error) {
@@ -219,7 +250,7 @@ func (s *systemHost) remove() (err error) {
 	case s.isEnding():
 		return s.kernel.release([]request{held})
 	default:
-		err = s.kernel.remove(ip, held.Link)
+		err = s.kernel.remove(&held, s.entries)
 	}
 	if s.mac != nil {
 		err = errors.Join(err, s.kernel.macvlans.sweep())

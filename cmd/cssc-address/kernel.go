@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 // routeMetric lets the node's own routes to a network take precedence.
@@ -38,20 +40,12 @@ type kernel struct {
 	sequence uint32
 	// addresses and links are cached since readAt, so that one renewal of all addresses reads them once.
 	readAt    int64
-	addresses []nodeAddress
+	addresses []ifaddr.Entry
 	links     map[int]netlink.Link
 	indexes   map[string]int
 	// listed is cached since listedAt.
 	listedAt int64
 	listed   []config.Interface
-}
-
-// nodeAddress is an address of this node.
-type nodeAddress struct {
-	netip.Prefix
-
-	link        int
-	hasLifetime bool
 }
 
 func openKernel() (*kernel, error) {
@@ -90,23 +84,34 @@ func (k *kernel) waitIdle() {
 	defer k.mu.Unlock()
 }
 
-// view returns an interface and all addresses of the node, read at the given time or later.
-func (k *kernel) view(index int, since int64) (link netlink.Link, addresses []nodeAddress, err error) {
+// entries returns all addresses of the node, read at the given time or later.
+func (k *kernel) entries(since int64) ([]ifaddr.Entry, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.readAt < since {
 		now := k.now()
 		all, err := k.listAddresses()
 		if err != nil {
-			return nil, nil, fmt.Errorf("list the addresses of this node: %w", err)
+			return nil, fmt.Errorf("list the addresses of this node: %w", err)
 		}
 		k.readAt, k.addresses, k.links, k.indexes = now, all, map[int]netlink.Link{}, map[string]int{}
 	}
+
+	return k.addresses, nil
+}
+
+// view returns an interface and the entries, read at the given time or later.
+func (k *kernel) view(index int, since int64) (link netlink.Link, all []ifaddr.Entry, err error) {
+	if all, err = k.entries(since); err != nil {
+		return nil, nil, err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	if k.links[index] == nil {
 		k.links[index], err = netlink.LinkByIndex(index)
 	}
 
-	return k.links[index], k.addresses, err
+	return k.links[index], all, err
 }
 
 // indexOf returns the index of an interface as of the last view, or 0.
@@ -140,30 +145,63 @@ func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
 	return k.listed, nil
 }
 
-// set adds or renews an address. It has no network of its own, or other addresses of that network could come to depend on it.
-func (k *kernel) set(ip netip.Addr, link int, label string, lifetime time.Duration) error {
-	message, times, flags := addressMessage(ip, link), nl.IfaCacheInfo{}, 0
-	times.Valid = uint32(lifetime / time.Second)
-	if ip.Is4() {
+// set adds or renews an address.
+func (k *kernel) set(f form, link int, label string, lifetime time.Duration) error {
+	ip, times, flags := f.entry.Addr(), nl.IfaCacheInfo{}, 0
+	if times.Valid = uint32(lifetime / time.Second); !f.isDeprecated {
 		times.Prefered = times.Valid //nolint:misspell // the kernel's spelling
-	} else { // it is not preferred, so that this node's own connections do not use it as their source
+	}
+	if ip.Is6() {
 		flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE // the kernel's check for duplicates takes a second
 	}
 	parts := []nl.NetlinkRequestData{
-		message, nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()), nl.NewRtAttr(unix.IFA_CACHEINFO, times.Serialize()),
+		addressMessage(f.entry, link), nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()), nl.NewRtAttr(unix.IFA_CACHEINFO, times.Serialize()),
 		numberAttribute(unix.IFA_FLAGS, flags),
 	}
 	if label != "" && ip.Is4() {
 		parts = append(parts, nl.NewRtAttr(unix.IFA_LABEL, nl.ZeroTerminated(label)))
 	}
+	if !f.entry.IsSingleIP() {
+		parts = append(parts, numberAttribute(unix.IFA_RT_PRIORITY, routeMetric))
+	}
 
 	return k.change(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE, parts...)
 }
 
-// remove removes an address if it is there, even if another program has cleared its lifetime.
-func (k *kernel) remove(ip netip.Addr, link int) error {
-	err := k.change(unix.RTM_DELADDR, 0, addressMessage(ip, link), nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()),
-		nl.NewRtAttr(unix.IFA_ADDRESS, ip.AsSlice())) // with it, the kernel also compares the prefix length
+// promoteSecondaries keeps the other IPv4 addresses of a network on the interface when the first one goes. Unlike /proc/sys, this also
+// works in a container.
+func (k *kernel) promoteSecondaries(link int) error {
+	const setting = 20 // IPV4_DEVCONF_PROMOTE_SECONDARIES
+	message, families := nl.NewIfInfomsg(unix.AF_UNSPEC), nl.NewRtAttr(unix.IFLA_AF_SPEC, nil)
+	message.Index = int32(link)
+	families.AddRtAttr(unix.AF_INET, nil).AddRtAttr(unix.IFLA_INET_CONF, nil).AddRtAttr(setting, nl.Uint32Attr(1))
+	if err := k.change(unix.RTM_SETLINK, 0, message, families); !isGone(err) {
+		return fmt.Errorf("set promote_secondaries: %w", err)
+	}
+
+	return nil
+}
+
+// remove removes an address in either form, even if another program has cleared its lifetime. all may be older than the last renewal.
+func (k *kernel) remove(r *request, all []ifaddr.Entry) error {
+	err := k.removeEntry(single(r.IP.Addr()), r.Link)
+	isForeign := func(one ifaddr.Entry) bool {
+		return one.Link == r.Link && one.Prefix == r.IP && !r.isOwn(one, true, all)
+	}
+	if r.IP.IsSingleIP() || r.IP.Addr().Is6() || slices.ContainsFunc(all, isForeign) {
+		return err
+	}
+	if slices.ContainsFunc(all, func(one ifaddr.Entry) bool { return one.Link == r.Link && one.Prefix == r.IP }) {
+		_ = k.promoteSecondaries(r.Link) // sysctl may have reset it, and the address must go in any case
+	}
+
+	return errors.Join(err, k.removeEntry(r.IP, r.Link))
+}
+
+func (k *kernel) removeEntry(entry netip.Prefix, link int) error {
+	ip := entry.Addr().AsSlice()
+	err := k.change(unix.RTM_DELADDR, 0, addressMessage(entry, link), nl.NewRtAttr(unix.IFA_LOCAL, ip),
+		nl.NewRtAttr(unix.IFA_ADDRESS, ip)) // with it, the kernel also compares the prefix length
 	if isGone(err) {
 		return nil
 	}
@@ -176,16 +214,13 @@ func isGone(err error) bool {
 	return err == nil || errors.Is(err, unix.EADDRNOTAVAIL) || errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ENXIO)
 }
 
-// route adds or renews the route to the network of an address. The kernel removes an IPv4 route with its source address, and an
-// IPv6 route when it expires.
+// route adds or renews the route to the network of an IPv6 address, which expires soon after the address.
 func (k *kernel) route(ip netip.Prefix, link int) error {
-	message, end := nl.NewRtMsg(), numberAttribute(unix.RTA_EXPIRES, int(2*lifetime/time.Second))
-	message.Family, message.Dst_len, message.Protocol = family(ip.Addr()), uint8(ip.Bits()), unix.RTPROT_KERNEL
-	if ip.Addr().Is4() {
-		message.Scope, end = unix.RT_SCOPE_LINK, nl.NewRtAttr(unix.RTA_PREFSRC, ip.Addr().AsSlice())
-	}
+	message := nl.NewRtMsg()
+	message.Family, message.Dst_len, message.Protocol = unix.AF_INET6, uint8(ip.Bits()), unix.RTPROT_KERNEL
 	err := k.change(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_APPEND, message, nl.NewRtAttr(unix.RTA_DST, ip.Masked().Addr().AsSlice()),
-		numberAttribute(unix.RTA_OIF, link), numberAttribute(unix.RTA_PRIORITY, routeMetric), end)
+		numberAttribute(unix.RTA_OIF, link), numberAttribute(unix.RTA_PRIORITY, routeMetric),
+		numberAttribute(unix.RTA_EXPIRES, int(2*lifetime/time.Second)))
 	if err == nil || errors.Is(err, unix.EEXIST) {
 		return nil
 	}
@@ -193,8 +228,8 @@ func (k *kernel) route(ip netip.Prefix, link int) error {
 	return fmt.Errorf("add the route to %s: %w", ip.Masked(), err)
 }
 
-func addressMessage(ip netip.Addr, link int) *nl.IfAddrmsg {
-	return &nl.IfAddrmsg{IfAddrmsg: unix.IfAddrmsg{Family: family(ip), Prefixlen: uint8(ip.BitLen()), Index: uint32(link)}}
+func addressMessage(entry netip.Prefix, link int) *nl.IfAddrmsg {
+	return &nl.IfAddrmsg{IfAddrmsg: unix.IfAddrmsg{Family: family(entry.Addr()), Prefixlen: uint8(entry.Bits()), Index: uint32(link)}}
 }
 
 func numberAttribute(kind, value int) *nl.RtAttr {

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/neighbor"
 )
 
@@ -235,15 +236,15 @@ func (n *neighbors) findKnown() map[netip.Addr]netip.Addr {
 	}
 	known := map[netip.Addr]netip.Addr{}
 	all, _ := netlink.NeighList(n.link.Index, netlink.FAMILY_V4) // without any, answers get more time
-	addresses, _ := n.link.Addrs()
+	entries, _ := ifaddr.List()
 	const spoken = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
 	for _, one := range all {
 		ip, ok := netip.AddrFromSlice(one.IP)
 		if ip = ip.Unmap(); !ok || ip == n.ip || one.State&spoken == 0 || len(known) == maxKnown {
 			continue
 		}
-		for _, address := range addresses {
-			if own, err := netip.ParsePrefix(address.String()); err == nil && own.Addr() != n.ip && own.Contains(ip) {
+		for _, own := range entries {
+			if own.Link == n.link.Index && !own.IsLeased && own.Addr() != n.ip && own.Contains(ip) {
 				known[ip] = own.Addr()
 			}
 		}

@@ -3,12 +3,13 @@ package main
 import (
 	"encoding/binary"
 	"errors"
-	"net/netip"
 	"runtime"
 	"syscall"
 
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 const (
@@ -68,7 +69,7 @@ func (k *kernel) flush() {
 }
 
 // listAddresses returns the addresses of the node. It may miss one that changes meanwhile, which is then only announced again.
-func (k *kernel) listAddresses() (all []nodeAddress, _ error) {
+func (k *kernel) listAddresses() (all []ifaddr.Entry, _ error) {
 	request := nl.NewNetlinkRequest(unix.RTM_GETADDR, unix.NLM_F_DUMP)
 	request.AddData(nl.NewIfAddrmsg(unix.AF_UNSPEC))
 	if _, err := unix.Write(k.socket, request.Serialize()); err != nil {
@@ -77,7 +78,7 @@ func (k *kernel) listAddresses() (all []nodeAddress, _ error) {
 	if k.dump == nil {
 		k.dump = make([]byte, dumpSize)
 	}
-	for all = make([]nodeAddress, 0, len(k.addresses)); ; {
+	for all = make([]ifaddr.Entry, 0, len(k.addresses)); ; {
 		length, err := unix.Read(k.socket, k.dump)
 		if err != nil {
 			return nil, err
@@ -93,23 +94,8 @@ func (k *kernel) listAddresses() (all []nodeAddress, _ error) {
 			case unix.NLMSG_ERROR:
 				return nil, syscall.Errno(-int32(binary.NativeEndian.Uint32(m.Data)))
 			case unix.RTM_NEWADDR:
-				all = append(all, parseAddress(m.Data))
+				all = append(all, ifaddr.Parse(m.Data))
 			}
 		}
 	}
-}
-
-// parseAddress reads a struct ifaddrmsg with its attributes. IFA_ADDRESS is that of the peer if there is an IFA_LOCAL.
-func parseAddress(data []byte) nodeAddress {
-	head := nl.DeserializeIfAddrmsg(data)
-	var ip netip.Addr
-	for rest := data[unix.SizeofIfAddrmsg:]; len(rest) >= unix.SizeofRtAttr; {
-		length, kind := max(int(binary.NativeEndian.Uint16(rest)), unix.SizeofRtAttr), binary.NativeEndian.Uint16(rest[2:])
-		if kind == unix.IFA_LOCAL || kind == unix.IFA_ADDRESS && !ip.IsValid() {
-			ip, _ = netip.AddrFromSlice(rest[unix.SizeofRtAttr:length])
-		}
-		rest = rest[min((length+unix.RTA_ALIGNTO-1)&^(unix.RTA_ALIGNTO-1), len(rest)):]
-	}
-
-	return nodeAddress{netip.PrefixFrom(ip, int(head.Prefixlen)), int(head.Index), head.Flags&unix.IFA_F_PERMANENT == 0}
 }

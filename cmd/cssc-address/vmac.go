@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 // An address with a virtual MAC is on a macvlan, which exists only while it has addresses. It sends nothing but ARP and neighbor
@@ -47,10 +48,12 @@ func parentSettings() []sysctl {
 }
 
 // macvlanSettings keep a macvlan from answering for other addresses and from getting any of its own. Replies leave by the parent, so the
-// filter of return paths must be loose. IPv6 reports the groups of an expired address once more, which must not come late.
+// filters of ARP and of return paths must be loose.
+// IPv6 reports the groups of an expired address once more, which must not come late.
 func macvlanSettings(has6 bool) []sysctl {
 	all := []sysctl{
 		{"ipv4", "arp_ignore", []string{"1"}},
+		{"ipv4", "arp_filter", []string{"0"}},
 		{"ipv4", "rp_filter", []string{"2"}},
 		{"ipv6", "accept_ra", []string{"0"}},
 		{"ipv6", "addr_gen_mode", []string{"1"}},
@@ -157,19 +160,19 @@ func findOrAddMacvlan(name string, parent int, mac net.HardwareAddr) (netlink.Li
 	return macvlan, sysctl{"ipv6", "disable_ipv6", []string{"1"}}.ensure(name, "")
 }
 
-// sweep removes the macvlans without addresses, and restores the settings of the interfaces that have none left.
+// sweep removes the macvlans without an address of this program, and restores the settings of the interfaces that have none left.
+// A network manager may have given one further addresses.
 func (m *macvlans) sweep() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all, err := net.Interfaces()
-	if err != nil {
+	entries, failed := ifaddr.List()
+	if err = errors.Join(err, failed); err != nil {
 		return fmt.Errorf("remove the virtual MAC: %w", err)
 	}
 	all = slices.DeleteFunc(all, func(one net.Interface) bool {
-		if !macvlanNames.MatchString(one.Name) {
-			return false
-		}
-		if addresses, failed := one.Addrs(); failed != nil || len(addresses) > 0 {
+		isHeld := func(entry ifaddr.Entry) bool { return entry.Link == one.Index && entry.IsLeased }
+		if !macvlanNames.MatchString(one.Name) || slices.ContainsFunc(entries, isHeld) {
 			return false
 		}
 		clear(m.checked)

@@ -63,11 +63,16 @@ the unit fails. The program then keeps announcing the address (gratuitous ARP) a
 Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and announcements. For IPv6 the interface needs no link-local
 address, and announcements have the router flag if it forwards packets.
 
-## Routes
+## Prefix and source
 
-The address is added with prefix length 32 or 128. If the interface has no address in its network, the program also adds a route with metric
-4096. An IPv6 address is marked as deprecated, so that
-outgoing connections use the node's own.
+If the interface has an address of its own in the network, that one stays the source of outgoing connections. The virtual IP then has prefix
+length 32, and acts as a secondary address would. So does one on lo.
+
+Any other IPv4 address has its prefix, and a route with metric 4096. The first one of a network in *cssc.toml*(5) is the source for that
+network, also for masquerading. The program sets promote_secondaries on the interface, so that the others outlast it.
+
+An IPv6 address has prefix length 128, and such a route if the interface lacks its network. It is deprecated, and so no preferred source, if it
+is written with /128 or if the node has an address of its own in the network.
 
 ## Virtual MAC
 
@@ -165,8 +170,9 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
 	Set by systemd.
 
-*CSSC_ARP_RATE*, *CSSC_LABEL*, *CSSC_MAC*, *CSSC_CONNECTIONS*
-	Set by *cssc-generator*(8): the defaults of these options, and whether a stop is to _reset_ or _keep_ the TCP connections.
+*CSSC_ARP_RATE*, *CSSC_LABEL*, *CSSC_MAC*, *CSSC_CONNECTIONS*, *CSSC_PRIMARIES*
+	Set by *cssc-generator*(8): the defaults of these options, whether a stop is to _reset_ or _keep_ the TCP connections, and the addresses
+	that come first in their networks.
 
 # FILES
 

@@ -25,6 +25,8 @@ const (
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
 	RateVariable = "CSSC_ARP_RATE"
+	// PrimariesVariable lists, with commas, the first IPv4 address of each network in which the unit has a later one.
+	PrimariesVariable = "CSSC_PRIMARIES"
 	// LabelVariable is the label of a unit's only address.
 	LabelVariable = "CSSC_LABEL"
 	// MACVariable is its virtual MAC.

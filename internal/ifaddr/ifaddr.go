@@ -1,0 +1,61 @@
+// Package ifaddr reads the kernel's entries of this node's addresses, and tells those of cssc-address from the node's own.
+package ifaddr
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"os"
+	"syscall"
+)
+
+// LeasedSeconds is the lifetime that cssc-address gives an entry. No other program keeps one so short.
+const LeasedSeconds = 1
+
+// Entry is an address on one interface.
+type Entry struct {
+	netip.Prefix
+
+	// Link is the index of the interface.
+	Link int
+	// IsLeased marks an entry of cssc-address.
+	IsLeased bool
+}
+
+// List returns all entries.
+func List() (all []Entry, _ error) {
+	dump, err := syscall.NetlinkRIB(syscall.RTM_GETADDR, syscall.AF_UNSPEC)
+	if err != nil {
+		return nil, fmt.Errorf("list the addresses of this node: %w", os.NewSyscallError("netlink", err))
+	}
+	messages, err := syscall.ParseNetlinkMessage(dump)
+	if err != nil {
+		return nil, fmt.Errorf("list the addresses of this node: %w", err)
+	}
+	for _, m := range messages {
+		if m.Header.Type == syscall.RTM_NEWADDR {
+			all = append(all, Parse(m.Data))
+		}
+	}
+
+	return all, nil
+}
+
+// Parse reads a struct ifaddrmsg with its attributes. IFA_ADDRESS is that of the peer if there is an IFA_LOCAL.
+func Parse(data []byte) Entry {
+	const lengthAt, indexAt, validAt = 1, 4, 4
+	var ip netip.Addr
+	isLeased := false
+	for rest := data[syscall.SizeofIfAddrmsg:]; len(rest) >= syscall.SizeofRtAttr; {
+		length, kind := max(int(binary.NativeEndian.Uint16(rest)), syscall.SizeofRtAttr), binary.NativeEndian.Uint16(rest[2:])
+		switch value := rest[syscall.SizeofRtAttr:length]; {
+		case kind == syscall.IFA_LOCAL, kind == syscall.IFA_ADDRESS && !ip.IsValid():
+			ip, _ = netip.AddrFromSlice(value)
+		case kind == syscall.IFA_CACHEINFO:
+			isLeased = binary.NativeEndian.Uint32(value[validAt:]) <= LeasedSeconds
+		}
+		rest = rest[min((length+syscall.RTA_ALIGNTO-1)&^(syscall.RTA_ALIGNTO-1), len(rest)):]
+	}
+
+	return Entry{netip.PrefixFrom(ip, int(data[lengthAt])), int(binary.NativeEndian.Uint32(data[indexAt:])), isLeased}
+}

@@ -43,6 +43,8 @@ type Ports struct {
 	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
 	OldTools  oldTools
 	Migration migrationStore
+	// OldFiles returns the configuration of keepalived for cssc import. It can be nil.
+	OldFiles func() []byte
 	// Alerts can be nil. Then no alert runs.
 	Alerts alertRunner
 	// Programs can be nil. Then no outdated program is reported.

@@ -57,7 +57,9 @@ func addFeatures(h *host.Host, ports *completePorts, options *Options) (f featur
 	f.history = history.New(h, ports.Store)
 	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
 	f.services = services.New(h)
-	f.migrating = migrating.New(h, migrating.Ports{Units: ports.OldTools, Store: ports.Migration, IsVacant: f.configuring.IsVacant})
+	f.migrating = migrating.New(h, migrating.Ports{
+		Units: ports.OldTools, Store: ports.Migration, Files: ports.OldFiles, IsVacant: f.configuring.IsVacant,
+	})
 	twins.Add(h, ports.Addresses) // after fencing, whose report it completes
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)

@@ -87,6 +87,8 @@ func rules() map[string]rule {
 		"internal/port":         {imports: []string{"levels", "serfcmm/election", "agent/config", "agent/store", "internal/compatfiles", "internal/serviceunit"}},
 		"internal/port/busport": {imports: []string{"levels"}},
 
+		"internal/keepalivedconf": {imports: []string{"internal/textfile"}},
+
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
@@ -197,7 +199,7 @@ func rules() map[string]rule {
 
 		families + "migrate/importer/pacemaker": {imports: []string{"levels", "agent/config", families + "migrate/importer", "go-systemd"}},
 
-		families + "migrate/importer/keepalived": {imports: []string{"agent/config", families + "migrate/importer", "internal/addressunit", "internal/routing", "internal/textfile"}},
+		families + "migrate/importer/keepalived": {imports: []string{"agent/config", families + "migrate/importer", "internal/addressunit", "internal/routing", "internal/keepalivedconf"}},
 
 		families + "callback/hooks": {imports: []string{"levels", "agent/config"}},
 		families + "report/bundle":  {imports: []string{}},

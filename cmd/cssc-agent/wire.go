@@ -27,6 +27,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/port/busport"
@@ -189,6 +190,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
 			OldTools: units.Foreign{System: n.system}, Migration: state,
+			OldFiles: func() []byte { return keepalivedconf.Collect(keepalivedconf.DefaultFile).Pack() },
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,

@@ -116,9 +116,11 @@ print "nothing to change" and exit with 0.
 	*Anyone who has it can control the cluster*, until *cssc keys rotate*. cssc never logs it or sends it over the bus.
 
 *cssc import keepalived* [[_NODE_=]_FILE_ ...]
-	Print the translation of _FILE_, by default /etc/keepalived/keepalived.conf, see _from-keepalived.md_. This needs no agent, changes
-	nothing, runs no script and copies no password. To compare priorities and weights, give the file of each node, or one with conditional
-	lines. Includes are read from this machine.
+	Print the translation of keepalived.conf, see _from-keepalived.md_. This changes nothing, runs no script and copies no password.
+
+	The default is /etc/keepalived/keepalived.conf of every node. The agents supply the other nodes' files, with their includes and
+	scripts, to a user who may apply; they cannot read /root and /home. A file that is unknown is a _todo_, and keeps *cssc migrate*
+	from translating. _FILE_ needs no agent: give one for each node, or one with conditional lines. Its includes are read from this machine.
 
 	On a node of a cluster, the output is its cssc.toml with the translation added. Elsewhere it has the nodes that the files reveal,
 	placeholders for the rest, and the first node in _[local]_. Standard error has a verdict, with the file and line of each finding:
@@ -130,6 +132,9 @@ print "nothing to change" and exit with 0.
 	- _todo_: what you must fill in.
 
 	The exit status is 1 for an unrendered template, a missing or circular include, unbalanced braces, or more than 4 MiB.
+
+	*--all*
+		Also print what is the same, and the differences that need no attention. JSON always has all findings.
 
 # CHANGING THE CLUSTER
 
@@ -215,7 +220,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Print the command for the witness again, as after its reinstallation. This needs root, and no agent.
 
 *cssc migrate keepalived* [_FILE_]
-	Apply _FILE_, by default the translation of this node's keepalived.conf, take its addresses over from the running keepalived, and disable
+	Apply _FILE_, by default the translation of the nodes' keepalived.conf, take its addresses over from the running keepalived, and disable
 	that on all nodes; see _from-keepalived.md_. All nodes must answer and allow _apply_ in *remote_operations*. The cluster must have no
 	address and no pause.
 
@@ -295,6 +300,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc import pacemaker* [_FILE_]
 	Translate a CIB in XML, with the verdict of *cssc import keepalived*; see _from-pacemaker.md_. The default is the configuration section
 	from *cibadmin*(8), or else /var/lib/pacemaker/cib/cib.xml. A file may have 8 MiB and 400 primitives.
+
+	*--all*
+		Print the whole verdict.
 
 	*--secrets* _DIR_
 		Write the passwords of each resource and fence device to a file with mode 0600 in _DIR_, which you copy to every eligible node. Otherwise

@@ -105,11 +105,15 @@ type Request struct {
 	Action Action `json:"action"`
 	Tool   string `json:"tool"`
 	Plan   *Plan  `json:"plan,omitempty"`
+	// WithFiles asks for Report.Files.
+	WithFiles bool `json:"with_files,omitempty"`
 }
 
 // Report is the state of a node after a request.
 type Report struct {
 	Record *Record `json:"record,omitempty"`
+	// Files is a packed keepalivedconf.Supply. Its scripts may contain passwords.
+	Files []byte `json:"files,omitempty"`
 	// Units are those of the old tool.
 	Units []Unit `json:"units"`
 	// IPs are the addresses on the node's interfaces, and Listeners its TCP sockets.

@@ -154,8 +154,7 @@ func TestTrialTranslationsActLikeKeepalived(t *testing.T) {
 			}
 
 			s.formCluster()
-			s.n1.WriteFile(t, "/srv/n2.conf", file.textFor(1))
-			s.Expect(s.n1, 0, "cssc import keepalived n1="+confPath+" n2=/srv/n2.conf >/srv/cluster.toml")
+			s.Expect(s.n1, 0, "cssc import keepalived >/srv/cluster.toml")
 			wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, migrateLine) })
 			if t.Logf("clients have waited for %v", wait); t.Failed() {
 				return

@@ -80,13 +80,15 @@ func TestTrialMoveIsRefused(t *testing.T) {
 	s.awaitKeepalived(true)
 }
 
-// TestTrialMoveKeepsAnAddressOfAnotherFile gives keepalived an instance that the file of the command's node does not show.
+// TestTrialMoveKeepsAnAddressOfAnotherFile gives keepalived an instance that only the other node's file shows, and then no file.
 func TestTrialMoveKeepsAnAddressOfAnotherFile(t *testing.T) {
 	t.Parallel()
 	s := newServingSite(t, 2, "all", "")
 	s.n1.WriteFile(t, "/srv/more.conf", instance("more", 102, "priority 100"))
 	harness.Shell(t, s.n1, "cat /srv/more.conf >>"+confPath+"; systemctl restart keepalived")
 	harness.AwaitOutput(t, s.n1, "192.0.2.102", "ip", "address")
+	s.Expect(s.n2, 4, migrateLine, "keepalived has the address 192.0.2.102, which the file lacks")
+	harness.Shell(t, s.n1, "sed -i '/^vrrp_instance more/,$d' "+confPath)
 	s.Expect(s.n2, 1, migrateLine, "the move was undone: 192.0.2.102 has left n1 with keepalived")
 	harness.AwaitOutput(t, s.n1, "192.0.2.102", "ip", "address")
 

@@ -42,6 +42,8 @@ type Store interface {
 type Ports struct {
 	Units Units
 	Store Store
+	// Files returns migration.Report.Files. It may be nil.
+	Files func() []byte
 	// IsVacant reports whether a probe has found that no machine has the addresses.
 	IsVacant func(ctx context.Context, addresses []migration.Address) bool
 }
@@ -153,6 +155,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	}
 	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
 		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
+	}
+	if request.WithFiles && f.ports.Files != nil {
+		report.Files = f.ports.Files()
 	}
 
 	return report, err

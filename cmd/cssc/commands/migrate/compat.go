@@ -1,10 +1,14 @@
 package migrate
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,4 +32,13 @@ func completeStep(step levels.ConfigStep) levels.ConfigStep {
 	}
 
 	return step
+}
+
+// isTooOldForFiles recognizes an agent of version 0.4 or earlier. It refuses WithFiles from another node, and ignores it from a command.
+func isTooOldForFiles(answer cli.Answer[*migration.Report]) bool {
+	if answer.Err == nil {
+		return answer.Value.Files == nil
+	}
+
+	return errors.Is(answer.Err, dbusapi.ErrUnknownCall) || strings.Contains(answer.Err.Error(), "do the nodes run different versions?")
 }

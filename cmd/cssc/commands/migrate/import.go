@@ -45,13 +45,17 @@ func translate(ctx context.Context, a *cli.App, work func(importer.Base) (import
 }
 
 // printImport prints the configuration on standard output and the verdict on standard error.
-func printImport(a *cli.App, result importer.Result) error {
+func printImport(a *cli.App, result importer.Result, showsAll bool) error {
 	document := ImportDocument{Complete: result.IsComplete(), Configuration: result.Text, Findings: result.Findings}
 	if err := a.PrintResult(document, "%s", result.Text); err != nil {
 		return err
 	}
-	if !a.AsJSON {
+	switch {
+	case a.AsJSON:
+	case showsAll:
 		a.PrintErrorf("%s", result.Verdict())
+	default:
+		a.PrintErrorf("%s", result.Brief())
 	}
 	if !result.IsComplete() {
 		return cli.StatusError(cli.Attention)
@@ -68,24 +72,36 @@ type ImportDocument struct {
 }
 
 func importKeepalivedCommand(a *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var showsAll bool
+	cmd := &cobra.Command{
 		Use:   "keepalived [[NODE=]FILE...]",
 		Short: "Print the translation of keepalived.conf",
 		Long: "Print a cssc.toml for the keepalived.conf of one or several nodes, and on standard error what " +
-			"is the same, what differs and what is lost. Nothing is changed. The default is " + keepalived.DefaultFile + ".",
+			"differs and what is lost. Nothing is changed. The default is " + keepalived.DefaultFile + " of every node of the cluster.",
 		Example: "  cssc import keepalived\n  cssc import keepalived n1=first.conf n2=second.conf",
 		Args:    cobra.ArbitraryArgs,
 
 		ValidArgsFunction: cli.CompleteFiles,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			result, err := translate(cmd.Context(), a, func(base importer.Base) (importer.Result, error) {
+				if len(args) == 0 {
+					return keepalived.Translate(base, keepalivedSources(cmd.Context(), a, base)...)
+				}
+
 				return keepalived.Translate(base, lists.Map(args, keepalived.ParseSource)...)
 			})
 			if err != nil {
 				return err
 			}
 
-			return printImport(a, result)
+			return printImport(a, result, showsAll)
 		},
 	}
+	addAllFlag(cmd, &showsAll)
+
+	return cmd
+}
+
+func addAllFlag(cmd *cobra.Command, showsAll *bool) {
+	cmd.Flags().BoolVar(showsAll, "all", false, "also print what is the same, and what differs for every configuration")
 }

@@ -28,11 +28,14 @@ import (
 const storedCIB = "/var/lib/pacemaker/cib/cib.xml"
 
 func importPacemakerCommand(a *cli.App) *cobra.Command {
-	var secretsDir string
+	var (
+		secretsDir string
+		showsAll   bool
+	)
 	cmd := &cobra.Command{
 		Use:   "pacemaker [FILE]",
 		Short: "Translate the CIB of Pacemaker",
-		Long: "Print a cssc.toml for a CIB in XML, and on standard error what is the same, what differs and what is lost. " +
+		Long: "Print a cssc.toml for a CIB in XML, and on standard error what differs and what is lost. " +
 			"The default is the CIB of the Pacemaker on this machine. The exit status is 6 if something is lost.",
 		Example: "  cssc import pacemaker >cluster.toml\n  cssc import pacemaker cib.xml --secrets " + pacemaker.SecretsDir + " >cluster.toml",
 
@@ -47,9 +50,10 @@ func importPacemakerCommand(a *cli.App) *cobra.Command {
 			}
 			result.Findings = append(result.Findings, agentFindings(cmd.Context(), a, result.Text)...)
 
-			return printImport(a, result)
+			return printImport(a, result, showsAll)
 		},
 	}
+	addAllFlag(cmd, &showsAll)
 	cmd.Flags().StringVar(&secretsDir, "secrets", "", "write passwords into files with mode 0600 in `DIR`; without it they are lost")
 	_ = cmd.MarkFlagDirname("secrets") // fails only for an unknown flag
 

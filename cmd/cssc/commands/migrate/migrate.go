@@ -80,7 +80,7 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 		Use:   tool.name + " [FILE]",
 		Short: "Take the addresses over from " + tool.name + ", and disable it on all nodes",
 		Long: "Check all nodes, apply FILE as cssc apply does, and take its addresses over from the running " +
-			tool.name + ". Without FILE, translate this node's configuration as cssc import does. If the service " +
+			tool.name + ". Without FILE, translate the configuration as cssc import does. If the service " +
 			"does not answer afterwards, " + tool.name + " returns. After an interruption, run the command again on " +
 			"any node: it finishes or undoes the move.",
 		Example: "  cssc migrate " + tool.name + " cluster.toml --dry-run\n  cssc migrate " + tool.name + " --back",

@@ -9,8 +9,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// checkKept returns an error if one of the nodes had an address that the plan lacks, and that no node has now. The command reads
-// only its own node's configuration, so this is how it learns what else the old tool has served.
+// checkKept returns an error if one of the nodes had an address that the plan lacks, and that no node has now. The old tool may
+// run with an earlier version of its file, so this is how the command learns what else it has served.
 func checkKept(plan *migration.Plan, before, now migration.Reports, nodes ...levels.NodeID) error {
 	if plan.RunsServices() { // all nodes have the same configuration
 		return nil

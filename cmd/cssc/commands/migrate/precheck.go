@@ -22,7 +22,7 @@ type facts struct {
 	Reports migration.Reports
 	// Current and Next are the agreed configuration and the new one.
 	Current, Next config.Config
-	// OldAddresses are those in the old tool's configuration on this node, if it can be read.
+	// OldAddresses are those in the old tool's configuration, if it can be read.
 	OldAddresses []config.Address
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -44,9 +45,16 @@ func reviewKeepalivedBack(ctx context.Context, m *move) error {
 	return err
 }
 
-// reviewKeepalived translates this node's keepalived.conf, also with FILE: the translation shows what that must not lack.
+// reviewKeepalived translates the keepalived.conf of all nodes, also with FILE: the translation shows what that must not lack.
 func reviewKeepalived(ctx context.Context, m *move) error {
-	result, err := translate(ctx, m.App, func(base importer.Base) (importer.Result, error) { return keepalived.Translate(base) })
+	result, err := translate(ctx, m.App, func(base importer.Base) (importer.Result, error) {
+		sources := keepalivedSources(ctx, m.App, base)
+		if err := m.reviewSources(sources); err != nil {
+			return importer.Result{}, err
+		}
+
+		return keepalived.Translate(base, sources...)
+	})
 	var old config.Config
 	if err == nil {
 		old, err = config.Check(names.ConfigDir, result.Text)
@@ -89,11 +97,29 @@ func lacksIPVS(text []byte) bool {
 	return err == nil && !hasIPVS(&next)
 }
 
+// reviewSources refuses to translate while the file of a node is unknown: its addresses and scripts would be lost.
+func (m *move) reviewSources(sources []keepalived.Source) error {
+	for _, source := range sources {
+		switch problem := source.Supply.Problem; {
+		case problem == "":
+		case m.text != nil:
+			m.warnings = append(m.warnings, plaintext.ForTerminal(
+				fmt.Sprintf("%sthe file is not compared with the keepalived.conf of %s: %s", levels.PlanWarning, source.Node, problem)))
+		case !m.flags.acceptsLosses:
+			return cli.Fail(cli.Refused, fmt.Errorf("the keepalived.conf of %s is unknown: %s", source.Node, problem),
+				"copy each node's file here, save the output of cssc import keepalived NODE=FILE NODE=FILE, and pass it as FILE",
+				"or proceed with --accept-losses")
+		}
+	}
+
+	return nil
+}
+
 // useTranslation makes the translation the text of the move, unless it lacks a part of the old configuration, which is called source.
 func (m *move) useTranslation(result importer.Result, source string) error {
 	m.text, m.source = []byte(result.Text), "the translation"
 	if !m.AsJSON {
-		m.PrintErrorf("%s", result.Verdict())
+		m.PrintErrorf("%s", result.Brief())
 	}
 	if !result.IsComplete() && !m.flags.acceptsLosses {
 		return cli.Fail(cli.Refused, errors.New("a part of "+source+" would be lost"),

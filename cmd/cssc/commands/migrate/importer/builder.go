@@ -155,6 +155,30 @@ func (b *Builder) Set(table string, field Field) error {
 	return b.accept(text[:at]+line+text[at:], first, first+strings.Count(line, "\n")-1)
 }
 
+// OrderNodes exchanges the [[node]] entries with these names, so that they are in this order. It reports whether the text allows that.
+func (b *Builder) OrderNodes(order []string) bool {
+	listed, statements := config.NodeNames(b.text), tomltext.Scan(b.text).Statements
+	var slots []tomltext.Span
+	entries := map[string]string{}
+	for i, name := range listed {
+		path := tomltext.EntryPath("node", i)
+		own := lists.Filter(statements, func(s tomltext.Span) bool { return s.Path == path || strings.HasPrefix(s.Path, path+".") })
+		if len(own) > 0 && slices.Contains(order, string(name)) {
+			end := own[len(own)-1].End
+			slot := tomltext.Span{Start: own[0].Start, End: end + strings.IndexByte(b.text[end:], '\n')}
+			slots, entries[string(name)] = append(slots, slot), b.text[slot.Start:slot.End]
+		}
+	}
+	if len(slots) != len(order) { // the entries are inline tables, or in conf.d
+		return false
+	}
+	for i, slot := range slices.Backward(slots) {
+		b.text = b.text[:slot.Start] + entries[order[i]] + b.text[slot.End:]
+	}
+
+	return true
+}
+
 // accept takes a text unless cssc refuses one of the given lines. A later entry may still mend another line.
 func (b *Builder) accept(text string, firstLine, lastLine int) error {
 	if len(text) > config.MaxSize {
@@ -186,7 +210,11 @@ func (b *Builder) Secret(path string, values map[string]string) {
 
 // Notef adds a finding, unless it is a repetition.
 func (b *Builder) Notef(kind Kind, place Place, format string, args ...any) {
-	if finding := (Finding{kind, place, fmt.Sprintf(format, args...)}); !b.noted[finding] {
+	finding := Finding{Kind: kind, Place: place, Text: fmt.Sprintf(format, args...)}
+	if kind == Usual {
+		finding.Kind, finding.IsGeneral = Differs, true
+	}
+	if !b.noted[finding] {
 		b.noted[finding], b.result.Findings = true, append(b.result.Findings, finding)
 	}
 }

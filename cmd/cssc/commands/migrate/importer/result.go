@@ -28,6 +28,9 @@ const (
 	Todo Kind = "todo"
 )
 
+// Usual is Differs for what holds for every configuration, or needs no attention. Notef turns it into a general finding of that kind.
+const Usual Kind = "usual"
+
 func kinds() []Kind { return []Kind{Same, Differs, Fault, Lost, Todo} }
 
 // Place is a line of a file. Line is 0 for the whole file, and File is empty for the whole configuration.
@@ -55,6 +58,8 @@ type Finding struct {
 	Kind Kind `json:"kind"`
 	Place
 	Text string `json:"text"`
+	// IsGeneral is set for a finding that was noted as Usual.
+	IsGeneral bool `json:"-"`
 }
 
 // String returns the finding without its kind, on one line that is safe for a terminal.
@@ -91,19 +96,34 @@ func (r Result) Of(kind Kind) []Finding {
 func (r Result) IsComplete() bool { return len(r.Of(Lost)) == 0 }
 
 // Verdict returns one line for each finding, and a last one that counts them.
-func (r Result) Verdict() string {
+func (r Result) Verdict() string { return r.verdict(func(Finding) bool { return true }) }
+
+// Brief is Verdict without the lines that need no attention.
+func (r Result) Brief() string {
+	return r.verdict(func(f Finding) bool { return f.Kind != Same && !f.IsGeneral })
+}
+
+func (r Result) verdict(isShown func(Finding) bool) string {
 	var (
 		b      strings.Builder
 		counts []string
+		hidden int
 	)
 	for _, kind := range kinds() {
 		findings := r.Of(kind)
 		for _, finding := range findings {
-			fmt.Fprintf(&b, "%-8s %s\n", kind+":", finding)
+			if isShown(finding) {
+				fmt.Fprintf(&b, "%-8s %s\n", kind+":", finding)
+			} else {
+				hidden++
+			}
 		}
 		if len(findings) > 0 {
 			counts = append(counts, fmt.Sprintf("%d %s", len(findings), kind))
 		}
+	}
+	if hidden > 0 {
+		fmt.Fprintf(&b, "(%d more, which need no attention: see --all of cssc import)\n", hidden)
 	}
 	outcome := "translated with losses"
 	if r.IsComplete() {

@@ -1,9 +1,8 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"net"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -18,7 +17,7 @@ import (
 // movedAtOnce is the number of addresses that the default limits.arp_rate does not delay.
 const movedAtOnce = 5
 
-var pacingPattern = regexp.MustCompile(`(?m)^[^#!\n]*(garp|gna)_interval\s+[0-9.]*[1-9]`)
+var pacingPattern = regexp.MustCompile(`(garp|gna)_interval\s+[0-9.]*[1-9]`)
 
 // placement has the options of an [[address]].
 type placement struct{ device, label, mac string }
@@ -31,7 +30,8 @@ func (t *translation) writeAddresses() {
 	for _, r := range t.routers {
 		t.writeAddressesOf(r, seen)
 		if r.vmac != nil {
-			t.Notef(importer.Differs, r.vmac.Place, "the virtual MAC is the same, but its interface gets another name; check firewall rules")
+			t.Notef(importer.Differs, r.vmac.Place, "the virtual MAC is the same, but its interface %s gets a name that begins with cssc; "+
+				"check firewall rules and scripts", r.vmacName())
 		}
 	}
 	if len(seen) > movedAtOnce && len(t.routers) > 0 && t.base.Config.Limits.ARPRate == 0 {
@@ -41,7 +41,7 @@ func (t *translation) writeAddresses() {
 
 // writeARPRate lifts the limit that would delay many addresses, unless keepalived has spared the switch too.
 func (t *translation) writeARPRate(at importer.Place, count int) {
-	isPaced := slices.ContainsFunc(slices.Collect(maps.Values(t.texts)), pacingPattern.MatchString)
+	isPaced := slices.ContainsFunc(t.machines, func(m *machine) bool { return m.pacesAnnouncements })
 	if !isPaced && t.Set("limits", importer.F("arp_rate", addressunit.MaxARPRate)) == nil {
 		t.Notef(importer.Same, at, "arp_rate = %d: all %d addresses are announced at once", addressunit.MaxARPRate, count)
 
@@ -60,6 +60,10 @@ func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
 				continue
 			}
 			p := t.place(r, i, a)
+			if a.ip.Addr().Is6() && !a.ip.IsSingleIP() && a.ip.Addr().IsGlobalUnicast() {
+				t.Notef(importer.Differs, i.at("virtual_ipaddress"),
+					"if the node has an IPv6 address of its own in the network, that is now the source of outgoing connections")
+			}
 			if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
 				t.writeAddressList(r, p, []address{a})
 
@@ -102,7 +106,9 @@ func (t *translation) place(r *router, i *instance, a address) placement {
 	if a.ip.Addr().Is4() {
 		p.label = a.label
 	}
-	if i.vmac != nil && p.device == i.device || i.hasVMACs || a.hasVMAC {
+	if owner := i.machine.ownerOfVMAC(cmp.Or(a.device, i.device)); owner != nil {
+		p.mac = owner.mac()
+	} else if i.vmac != nil && p.device == i.device || i.hasVMACs || a.hasVMAC {
 		p.mac = i.mac()
 	}
 	for _, other := range r.all {
@@ -119,35 +125,6 @@ func (t *translation) place(r *router, i *instance, a address) placement {
 	}
 
 	return p
-}
-
-func (i *instance) isIPv6() bool { return len(i.addresses) > 0 && i.addresses[0].ip.Addr().Is6() }
-
-func (i *instance) vmacName() string {
-	if i.isIPv6() {
-		return fmt.Sprintf("vrrp6.%d", i.id)
-	}
-
-	return fmt.Sprintf("vrrp.%d", i.id)
-}
-
-// mac returns the address of use_vmac, whose last byte may be left to the router's ID, or else that of RFC 5798.
-func (i *instance) mac() string {
-	last := fmt.Sprintf(":%02x", i.id)
-	if i.vmac != nil {
-		for _, word := range i.vmac.words[1:] {
-			for _, text := range []string{word, strings.TrimSuffix(word, ":") + last} {
-				if mac, err := net.ParseMAC(text); err == nil {
-					return mac.String()
-				}
-			}
-		}
-	}
-	if i.isIPv6() {
-		return "00:00:5e:00:02" + last
-	}
-
-	return "00:00:5e:00:01" + last
 }
 
 // writeAddressList halves a list that cssc refuses, so that only the refused addresses are lost.
@@ -192,15 +169,19 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 	for _, r := range t.routers {
 		for _, i := range r.all {
 			for _, s := range of(i) {
-				text := strings.Join(slices.DeleteFunc(slices.Clone(s.words), func(word string) bool { return word == "no_track" }), " ")
+				words := slices.DeleteFunc(slices.Clone(s.words), func(word string) bool { return word == "no_track" })
+				if key == "routes" {
+					words = t.routeWithoutVMAC(i.machine, s.Place, words)
+				}
+				text := strings.Join(words, " ")
 				switch entry, err := parse(text); {
 				case err != nil:
 					t.Notef(importer.Lost, s.Place, "virtual_%s: %v", key, err)
 				case seen[entry]:
 				case r.isVice || i != r.instance:
 					t.Notef(importer.Lost, s.Place, "virtual_%s: only the master has them, the same on every node; run ip(8) in a [[hook]]", key)
-				case i.vmac != nil && slices.ContainsFunc(s.words, func(w string) bool { return w == i.vmacName() || w == i.vmac.word(1) }):
-					t.Notef(importer.Lost, s.Place, "virtual_%s: the interface of the virtual MAC gets another name; add the line to [routing]", key)
+				case i.machine.selectsVMAC(words):
+					t.Notef(importer.Lost, s.Place, "virtual_rules: no rule can select the interface of a virtual MAC; select by from or to instead")
 				default:
 					t.noteNodeIn(s.Place, text)
 					seen[entry], texts, places = true, append(texts, text), append(places, s.Place)

@@ -46,7 +46,7 @@ func (t *translation) writeChecks() (hasMinor bool) {
 		}
 	}
 	if len(penalties) > 0 {
-		t.Notef(importer.Differs, importer.Place{}, "if a check fails on all nodes, the master keeps its addresses, with or without a weight")
+		t.Notef(importer.Usual, importer.Place{}, "if a check fails on all nodes, the master keeps its addresses, with or without a weight")
 	}
 	if delete(penalties, 0); len(penalties) > 1 {
 		t.Notef(importer.Differs, importer.Place{}, "if minor checks fail on several nodes, their number decides, not the sum of their weights")
@@ -60,7 +60,7 @@ func (t *translation) tracksOf(i *instance) []track {
 	switch {
 	case i.noTracking:
 		t.Notef(importer.Differs, i.at("dont_track_primary"), "dont_track_primary: cssc checks the interface of each address")
-	case i.device != "" && !i.hasAddressOn(i.device) &&
+	case i.device != "" && !i.hasAddressOn(i.machine.realDevice(i.device)) &&
 		!slices.ContainsFunc(i.tracks, func(other track) bool { return other.kind == linkProbe && other.probe.name == i.device }):
 		own := &statement{line: line{Place: i.at("interface")}}
 
@@ -197,6 +197,7 @@ func (t *translation) checkName(p *probe) string {
 func (t *translation) compareUses(first use, all []use) {
 	for _, u := range all {
 		a, b := first.probe, u.probe
+		t.isPortable(b.script) // each node has its own copy of the script
 		switch {
 		case !slices.Equal(a.command, b.command) || u.isReverse != first.isReverse:
 			t.Notef(importer.Lost, b.Place, "%s: all nodes run the command of %s; move the difference into the script", b, a.Place)

@@ -1,126 +1,111 @@
 package keepalived
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/textfile"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 )
 
-const (
-	// maxBytes bounds all files together.
-	maxBytes = 4 << 20
-	// maxPatterns bounds what the braces of an include expand to.
-	maxPatterns = 256
-)
+// line is a line without comments, includes, conditions, variables and loops.
+type line struct {
+	importer.Place
 
-// disk is the file system. The fuzz test has one in memory.
-type disk interface {
-	Open(path string) (fs.File, error)
-	Stat(path string) (fs.FileInfo, error)
-	Glob(pattern string) ([]string, error)
+	text string
 }
 
-type realDisk struct{}
-
-func (realDisk) Open(path string) (fs.File, error)     { return os.Open(path) }
-func (realDisk) Stat(path string) (fs.FileInfo, error) { return os.Stat(path) }
-func (realDisk) Glob(pattern string) ([]string, error) { return filepath.Glob(pattern) }
-
-// files reads each file once, because one may be a pipe, and may describe several nodes.
+// files has what the translation has read.
 type files struct {
-	disk
-	*importer.Builder
-
-	texts map[string]string
-	size  int
+	local *keepalivedconf.Files
+	// scripts has the scripts of a node by the name of each of its files in the verdict.
+	scripts map[string]map[string]keepalivedconf.Script
 	// includers has the first main file that has led to each included one.
 	includers map[string]string
 }
 
-func (f *files) text(path string) (string, error) {
-	if text, isKnown := f.texts[path]; isKnown {
-		return text, nil
+// place names the node in a file that is not on this machine.
+func (s Source) place(at keepalivedconf.Place) importer.Place {
+	if s.Supply.Config != nil {
+		at.File = s.Node + ":" + at.File
 	}
-	data, err := f.read(path, maxBytes-f.size+1)
-	if err != nil {
-		return "", err
-	}
-	if f.size += len(data); f.size > maxBytes {
-		return "", importer.Place{File: path, Line: 1 + bytes.Count(data, []byte("\n"))}.
-			Errorf("the configuration exceeds %d MiB here; check that this is the right file", maxBytes>>20)
-	}
-	text, _ := textfile.Text(data) // keepalived reads bytes, and comments come in all encodings
-	if before, _, found := strings.Cut(text, "\x00"); found {
-		return "", importer.Place{File: path, Line: 1 + strings.Count(before, "\n")}.Errorf("a NUL byte; this is not a text file")
-	}
-	if slices.ContainsFunc([]string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}, func(mark string) bool {
-		return bytes.HasPrefix(data, []byte(mark))
-	}) {
-		f.Notef(importer.Fault, importer.Place{File: path, Line: 1},
-			"keepalived takes the byte-order mark for part of the first word; the translation skips it")
-	}
-	f.texts[path] = text
 
-	return text, nil
+	return importer.Place(at)
 }
 
-func (f *files) read(path string, limit int) ([]byte, error) {
-	var data []byte
-	file, err := f.Open(path)
-	if err == nil {
-		data, err = io.ReadAll(io.LimitReader(file, int64(limit)))
-		_ = file.Close() // it was only read
+// read returns the lines of a source, and the names in its conditional lines.
+func (t *translation) read(source Source) (lines []line, ids []string, err error) {
+	conf := source.Supply.Config
+	if conf == nil {
+		if conf, err = t.local.Read(source.Path, cmp.Or(source.ID, shortName(source.Node))); err != nil {
+			return nil, nil, err
+		}
 	}
-	if cause, ok := errors.AsType[*fs.PathError](err); ok {
-		err = fmt.Errorf("read %s: %w", path, cause.Err)
+	for _, l := range conf.Lines {
+		at := source.place(l.Place)
+		lines, t.scripts[at.File] = append(lines, line{at, string(l.Text)}), conf.Scripts
+	}
+	for _, note := range conf.Notes {
+		t.noteOnFile(source, note)
 	}
 
-	return data, err
+	return lines, conf.IDs, nil
 }
 
-// matches returns the regular files that an include names. The pattern has the syntax of glob(3) with GLOB_BRACE.
-func (f *files) matches(pattern string) (paths []string, _ error) {
-	for patterns, count := []string{pattern}, 0; len(patterns) > 0; count++ {
-		next := patterns[0]
-		patterns = patterns[1:]
-		end := strings.IndexByte(next, '}')
-		if count > maxPatterns {
-			return nil, errors.New("its braces expand to too many names")
-		} else if start := strings.LastIndexByte(next[:max(end, 0)], '{'); start >= 0 {
-			var choices []string
-			for choice := range strings.SplitSeq(next[start+1:end], ",") {
-				choices = append(choices, next[:start]+choice+next[end+1:])
+func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
+	switch at := source.place(note.Place); note.Kind {
+	case keepalivedconf.ByteOrderMark:
+		t.Notef(importer.Fault, at, "keepalived takes the byte-order mark for part of the first word; the translation skips it")
+	case keepalivedconf.NoName:
+		t.Notef(importer.Lost, at, "$_INSTANCE is the name of the node, which is unknown; write NODE=FILE")
+	case keepalivedconf.NoMatch:
+		if source.Path == DefaultFile {
+			t.Notef(importer.Same, at, "include %s adds nothing, because no file matches", note.Subject)
+		} else {
+			t.Notef(importer.Todo, at, "include %s adds nothing, because no file on this machine matches; copy those of the node", note.Subject)
+		}
+	case keepalivedconf.Included:
+		if source.Supply.Config != nil {
+			return
+		}
+		first := cmp.Or(t.includers[note.Subject], source.Path)
+		if t.includers[note.Subject] = first; first != source.Path {
+			t.Notef(importer.Todo, at, "%s also includes %s; if the nodes' copies of that differ, give each file its own", first, note.Subject)
+		}
+	}
+}
+
+// scriptText returns a script that a line names, as the node of that line has it. It returns false for a program or a missing file.
+func (t *translation) scriptText(at importer.Place, path string) (text string, isKnown bool) {
+	found, exists := t.scripts[at.File][path]
+	if found.IsDenied {
+		t.Notef(importer.Todo, at, "%s cannot be read from here, so the verdict has not examined it; to see it all, import on its node as root",
+			path)
+	}
+
+	return string(found.Text), exists && !found.IsDenied
+}
+
+// noteOtherNodes notes the nodes that have no part in the translation, and the addresses that only they have.
+func (t *translation) noteOtherNodes(sources []Source, voters []*machine) {
+	for _, source := range sources {
+		switch {
+		case source.Supply.Problem != "":
+			t.Notef(importer.Todo, importer.Place{}, "the file of %s is not compared: %s; for an exact verdict, give a copy of each as NODE=FILE",
+				source.Node, strings.TrimPrefix(source.Supply.Problem, source.Node+": "))
+		case source.Path == "":
+			t.Notef(importer.Differs, importer.Place{}, noFile, source.Node)
+		}
+	}
+	for _, m := range voters {
+		t.Notef(importer.Differs, m.Place, "%s only votes, so it no longer takes the addresses", m.name)
+		for _, i := range m.instances {
+			for _, a := range i.addresses {
+				if !slices.ContainsFunc(t.routers, func(r *router) bool { return r.hasAnywhere(a) }) {
+					t.Notef(importer.Lost, a.Place, "%s is only in the file of %s, which only votes; add an [[address]] for it", a.ip, m.name)
+				}
 			}
-			patterns = append(choices, patterns...)
-
-			continue
-		}
-		found, err := f.Glob(strings.ReplaceAll(next, "[!", "[^"))
-		if err != nil {
-			return nil, err
-		}
-		for _, path := range found {
-			isHidden := strings.HasPrefix(filepath.Base(path), ".") && !strings.HasPrefix(filepath.Base(next), ".")
-			if f.isRegular(path) && !isHidden && !slices.Contains(paths, path) {
-				paths = append(paths, path)
-			}
 		}
 	}
-
-	return paths, nil
-}
-
-func (f *files) isRegular(path string) bool {
-	info, err := f.Stat(path)
-
-	return err == nil && info.Mode().IsRegular()
 }

@@ -1,23 +1,26 @@
-// Package keepalived translates keepalived.conf. It expands the files of each node into lines, parses those into statements, reads
+// Package keepalived translates keepalived.conf. It parses the lines of each node into statements, reads
 // them into a model, and writes the models of all nodes as one configuration. It runs nothing that the files name.
 package keepalived
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // DefaultFile is where keepalived looks for its configuration.
-const DefaultFile = "/etc/keepalived/keepalived.conf"
+const DefaultFile = keepalivedconf.DefaultFile
 
 // These limits are far above what one master can stand for, and keep a translation quick.
 const (
-	maxNodes     = 16
+	maxNodes     = keepalivedconf.MaxNodes
 	maxBlocks    = 256
 	maxAddresses = 1000
 )
@@ -26,36 +29,47 @@ const (
 type Source struct {
 	// Node is the name of the node, or empty if it is unknown. Conditional lines compare with its part before the first dot.
 	Node string
+	// ID replaces Node in that comparison.
+	ID string
+	// Path is empty for a node that has no file, or whose Supply has a problem.
 	Path string
+	// Supply is what the node's agent has read. Without one, Path is read on this machine.
+	Supply keepalivedconf.Supply
 }
+
+func (s Source) hasFile() bool { return s.Path != "" }
 
 // ParseSource reads FILE or NODE=FILE.
 func ParseSource(argument string) Source {
 	if node, path, found := strings.Cut(argument, "="); found && namePattern.MatchString(node) {
-		return Source{Node: node, Path: path}
+		return Source{Node: node, Path: cmp.Or(path, argument)}
 	}
 
 	return Source{Path: argument}
 }
 
-// Translate returns the base with the translation of the files. Without sources, it reads DefaultFile. An error begins with
-// the file and the line, if it has one.
+// Translate returns the base with the translation of the files. If no source has a file, it reads DefaultFile. An error
+// begins with the file and the line, if it has one.
 func Translate(base importer.Base, sources ...Source) (importer.Result, error) {
-	if len(sources) == 0 {
+	if !slices.ContainsFunc(sources, Source.hasFile) {
 		host, _ := os.Hostname() // without one, the node gets a placeholder
-		sources = []Source{{Node: cmp.Or(string(base.Config.Local.Node), host), Path: DefaultFile}}
+		own := Source{Node: cmp.Or(string(base.Config.Local.Node), host), Path: DefaultFile}
+		sources = append(lists.Filter(sources, func(s Source) bool { return s.Node != own.Node }), own)
 	}
 
-	return translate(realDisk{}, base, sources)
+	return translate(keepalivedconf.RealDisk{}, base, sources)
 }
 
 // translation writes the configuration of all machines.
 type translation struct {
-	*files
+	*importer.Builder
+	files
 
 	base     importer.Base
 	machines []*machine
 	routers  []*router
+	// absent are the nodes that were asked for their files, and have given none.
+	absent []Source
 	// nodeCount is the number of nodes that were written.
 	nodeCount        int
 	hasMasterAddress bool
@@ -63,22 +77,20 @@ type translation struct {
 	entryNames []string
 }
 
-func translate(from disk, base importer.Base, sources []Source) (importer.Result, error) {
-	all := &files{disk: from, Builder: importer.NewBuilder(base), texts: map[string]string{}, includers: map[string]string{}}
-	t := &translation{files: all, base: base}
-	sources, err := t.perNode(sources)
+func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (importer.Result, error) {
+	t := &translation{Builder: importer.NewBuilder(base), base: base, files: files{
+		local: keepalivedconf.NewFiles(from), scripts: map[string]map[string]keepalivedconf.Script{}, includers: map[string]string{},
+	}}
+	voters, err := t.loadAll(sources)
 	if err != nil {
 		return importer.Result{}, err
 	}
-	for _, source := range sources {
-		if err := t.load(source); err != nil {
-			return importer.Result{}, err
-		}
-	}
+	t.dropOwnersWeights()
 	t.matchInstances()
 	if err := t.nameMachines(); err != nil {
 		return importer.Result{}, err
 	}
+	t.noteOtherNodes(t.absent, voters)
 	t.assignRoles()
 	t.writeNodes()
 	t.writeAddresses()
@@ -91,23 +103,54 @@ func translate(from disk, base importer.Base, sources []Source) (importer.Result
 	return t.Result()
 }
 
+// loadAll reads the machines. It returns those of the cluster's nodes that only vote, which have no part in the translation.
+func (t *translation) loadAll(sources []Source) (voters []*machine, err error) {
+	isAsked := slices.ContainsFunc(sources, func(s Source) bool { return s.Supply.Config != nil })
+	t.absent = lists.Filter(sources, func(s Source) bool { return !s.hasFile() })
+	if sources = lists.Filter(sources, Source.hasFile); len(sources) == 0 {
+		return nil, errors.New("the name of the file is empty")
+	}
+	if sources, err = t.perNode(sources); err != nil {
+		return nil, err
+	}
+	for _, source := range sources {
+		m, err := t.load(source)
+		switch {
+		case err != nil:
+			return nil, err
+		case isAsked && !slices.Contains(t.eligibleNodes(), source.Node):
+			voters = append(voters, m)
+		default:
+			t.machines = append(t.machines, m)
+		}
+	}
+	if len(t.machines) == 0 {
+		return nil, voters[0].Errorf("only %s has a file, and that node only votes; remove its eligible = false", voters[0].name)
+	}
+
+	return voters, nil
+}
+
 // perNode repeats a single file with conditional lines for each node that it describes.
 func (t *translation) perNode(sources []Source) ([]Source, error) {
 	if len(sources) > maxNodes {
 		return nil, fmt.Errorf("%d files, limit %d; give one for each node that can be master", len(sources), maxNodes)
 	}
 	first := sources[0]
-	e, err := expand(t.files, first.Path, shortName(first.Node))
-	if err != nil || len(sources) > 1 || len(e.ids) == 0 {
+	if len(sources) > 1 || first.Supply.Config != nil {
+		return sources, nil
+	}
+	_, ids, err := t.read(first)
+	if err != nil || len(ids) == 0 {
 		return sources, err
 	}
 	nodes := t.eligibleNodes()
-	if !slices.ContainsFunc(nodes, func(node string) bool { return slices.Contains(e.ids, shortName(node)) }) {
+	if !slices.ContainsFunc(nodes, func(node string) bool { return slices.Contains(ids, shortName(node)) }) {
 		if t.base.Exists() {
 			return nil, importer.Place{File: first.Path}.Errorf(
-				"the conditional lines name %.80q, which is no node; write the names of the nodes into a copy of the file", e.ids)
+				"the conditional lines name %.80q, which is no node; write the names of the nodes into a copy of the file", ids)
 		}
-		if nodes = e.ids; len(nodes) == 1 {
+		if nodes = ids; len(nodes) == 1 {
 			nodes = append(nodes, "") // for the lines with @^
 		}
 	}
@@ -119,23 +162,24 @@ func (t *translation) perNode(sources []Source) ([]Source, error) {
 	return sources, nil
 }
 
-func (t *translation) load(source Source) error {
-	e, err := expand(t.files, source.Path, shortName(source.Node))
+func (t *translation) load(source Source) (*machine, error) {
+	lines, ids, err := t.read(source)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if len(e.ids) > 0 && source.Node == "" && len(t.machines) == 0 {
-		return importer.Place{File: source.Path}.Errorf("the file has conditional lines; name its node, as in NODE=%s", source.Path)
+	if len(ids) > 0 && source.Node == "" && len(t.machines) == 0 {
+		return nil, importer.Place{File: source.Path}.Errorf("the file has conditional lines; name its node, as in NODE=%s", source.Path)
 	}
-	statements, err := parse(e.lines)
+	statements, err := parse(lines)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	m, err := readMachine(t.Builder, source.Path, statements)
+	m, err := readMachine(t.Builder, source.place(keepalivedconf.Place{File: source.Path}).File, statements)
 	m.name, m.isNamed = source.Node, source.Node != ""
-	t.machines = append(t.machines, m)
+	m.scriptUser = cmp.Or(m.scriptUser, source.Supply.ScriptUser)
+	m.pacesAnnouncements = slices.ContainsFunc(lines, func(l line) bool { return pacingPattern.MatchString(l.text) })
 
-	return err
+	return m, err
 }
 
 func shortName(node string) string {

@@ -237,7 +237,8 @@ func featureExamples() []example {
 		two("peers of two files", web("unicast_peer { 192.0.2.2 }"), web("unicast_peer { 192.0.2.1 }", "priority 101"),
 			"\"n2\"\naddress = \"192.0.2.2\"\n\n# from n1.conf", `two_node = "available"`, "!fill in"),
 		two("opposite nodes", web("priority 150")+second("notify_master /bin/up"), web()+second("priority 150", "notify_master /bin/up"),
-			"\"192.0.2.101/24\"\ninterface = \"eth0\"\nrole = \"vice\"\nfallback = true", `address = "192.0.2.101"`, "translated completely"),
+			"\"192.0.2.101/24\"\ninterface = \"eth0\"\nrole = \"vice\"\nfallback = true", `address = "192.0.2.101"`, "translated completely",
+			"differs: n2.conf:…gone for about 3 s"),
 		one("opposite nodes in one file", web("state MASTER")+second(), `role = "vice"`, "seems to prefer"),
 		one("sync group", web("priority 150")+second()+"vrrp_sync_group g { group { web\napi }\nnotify /bin/n }",
 			"!vice\"", `stop = ["/bin/n", "GROUP", "g", "STOP", "0"]`),
@@ -301,10 +302,9 @@ func TestClusterIsExtended(t *testing.T) {
 	t.Parallel()
 	check(t, baseOf(t, cluster), []example{
 		two("same order", web("priority 101"), web(), "# ours", oneIP, "agrees with the priorities", `two_node = "available"`, "!todo"),
-		two("other order", web(), web("priority 101"), "lost:    n2.conf:4: the priorities prefer n2 to n1"),
-		two("other order without preemption", web("nopreempt"), web("priority 101", "nopreempt"), "differs: n2.conf:4: the priorities prefer n2"),
+		two("other order", web(), web("priority 101"), "!lost:", "\"n2\"\naddress = \"192.0.2.2\"\n[[node]]\nname = \"n1\"\naddress"),
 		two("the first instance is the vice's", web()+second("priority 150"), web("priority 150")+second(), "the vice has 192.0.2.100", "!lost:"),
-		one("conditions", web("@n2 priority 200"), "the priorities prefer n2 to n1"),
+		one("conditions", web("@n2 priority 200"), "the order of the priorities: n2, n1"),
 		one("conditions of other nodes", web("@x priority 200"), "error: n1.conf: the conditional lines name"),
 		{"unknown node", []string{web(), web(), web()}, []string{`error: n3.conf: "n3" is no node`}},
 		one("check of one node", probeScript(`script "curl http://192.0.2.1:80/"`)+web(tracked), "lost:    n1.conf:1: 192.0.2.1 is one node"),
@@ -315,6 +315,9 @@ func TestClusterIsExtended(t *testing.T) {
 		one("address of a node", web("virtual_ipaddress { 192.0.2.2/24 }"), oneIP, "lost:    n1.conf:4: address 192.0.2.2/24"),
 	})
 	expect(t, outcome(baseOf(t, strings.NewReplacer("n1", "n2", "n2", "n1").Replace(cluster)), web()), "differs: …that of n2 decides it")
+	const inline = `node = [{ name = "n1", address = "192.0.2.1" }, { name = "n2", address = "192.0.2.2" }]` +
+		"\nlocal.node = \"n1\"\nsecurity.insecure = true\n"
+	expect(t, outcome(baseOf(t, inline), web(), web("priority 101")), "lost:    n2.conf:4: the priorities prefer n2 to n1")
 	expect(t, outcome(baseOf(t, cluster+"[mastership]\ntwo_node = \"hold\"\n"), web()), "a lost master is not replaced", `!= "available"`+"\n")
 }
 

@@ -22,7 +22,9 @@ type machine struct {
 	isNamed bool
 
 	routerID, scriptUser, defaultInterface string
+	vmacPrefix                             string
 	mail                                   mail
+	pacesAnnouncements                     bool
 	// probes has the scripts and processes by their kind and name.
 	probes    map[[2]string]*probe
 	instances []*instance

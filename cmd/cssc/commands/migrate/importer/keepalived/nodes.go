@@ -15,6 +15,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 )
 
+const noFile = "%s has no file, but can become master; eligible = false prevents that"
+
 var (
 	namePattern    = regexp.MustCompile(`^[A-Za-z0-9][\w.-]{0,62}$`)
 	notNamePattern = regexp.MustCompile(`[^\w.-]+`)
@@ -232,21 +234,33 @@ func (t *translation) compareOrder() {
 		return
 	}
 	for _, node := range nodes {
-		if !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == node }) {
-			t.Notef(importer.Differs, importer.Place{}, "%s has no file, but can become master; eligible = false prevents that", node)
+		isNoted := slices.ContainsFunc(t.absent, func(s Source) bool { return s.Node == node })
+		if !isNoted && !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == node }) {
+			t.Notef(importer.Differs, importer.Place{}, noFile, node)
 		}
 	}
 	for n, better := range lead.all {
 		for _, worse := range lead.all[n+1:] {
 			if better.healthy(0) > worse.healthy(0) && slices.Index(nodes, better.machine.name) > slices.Index(nodes, worse.machine.name) {
-				t.Notef(kind, better.at("priority"), "the priorities prefer %s to %s, and the cluster the opposite: reorder the [[node]] entries",
-					better.machine.name, worse.machine.name)
+				t.reorder(kind, better, worse)
 
 				return
 			}
 		}
 	}
 	t.Notef(importer.Same, at, "the order of the nodes agrees with the priorities")
+}
+
+// reorder puts the nodes in the order of the priorities, or notes with a kind that it cannot.
+func (t *translation) reorder(kind importer.Kind, better, worse *instance) {
+	order := lists.Map(t.machines, func(m *machine) string { return m.name })
+	if t.OrderNodes(order) {
+		t.Notef(importer.Same, better.at("priority"), "the [[node]] entries are now in the order of the priorities: %s", strings.Join(order, ", "))
+
+		return
+	}
+	t.Notef(kind, better.at("priority"), "the priorities prefer %s to %s, and the cluster the opposite: reorder the [[node]] entries",
+		better.machine.name, worse.machine.name)
 }
 
 func (t *translation) writeMastership(hasMinorChecks bool) {
@@ -279,8 +293,13 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 	if (returns || hasMinorChecks) && t.set(at, "flap_limit", 0) {
 		t.Notef(importer.Same, at, "flap_limit = 0: the role moves as often as a fault comes and goes; remove the key to damp that")
 	}
-	t.Notef(importer.Differs, lead.at("advert_int"), "a lost master is replaced after about one lease (%s) instead of three adverts (%s)",
-		cmp.Or(t.base.Config.Mastership.Lease, 2*time.Second), 3*lead.advert)
+	lease, kind := cmp.Or(t.base.Config.Mastership.Lease, 2*time.Second), importer.Usual
+	if lease > 3*lead.advert {
+		kind = importer.Differs
+	}
+	t.Notef(kind, lead.at("advert_int"), "a lost master is replaced after about one lease (%s) instead of three adverts (%s)",
+		lease, 3*lead.advert)
+	t.Notef(importer.Usual, importer.Place{}, "after a boot of all nodes, clients wait some seconds longer than under keepalived")
 	t.writeQuorum()
 }
 

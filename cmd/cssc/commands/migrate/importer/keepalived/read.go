@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 )
 
 // reader turns statements into a machine, and notes what keepalived ignores in them.
@@ -43,6 +44,8 @@ func (r *reader) each(block int, parent *statement, read func(*statement) bool) 
 		}
 		known := remarkOn(block, s.keyword())
 		switch {
+		case known != nil && known.kind == importer.Lost && s.hasBlock && len(s.block) == 0 && len(s.words) == 1:
+			r.Notef(importer.Same, s.Place, "%s is empty", s.keyword())
 		case known != nil:
 			r.Notef(known.kind, s.Place, "%s: %s", s.keyword(), known.text)
 		case s.hasBlock && block != inRoot:
@@ -87,6 +90,8 @@ func (r *reader) global(s *statement) bool {
 	switch s.keyword() {
 	case "router_id":
 		r.routerID = s.word(1)
+	case "vmac_prefix":
+		r.vmacPrefix = s.word(1)
 	case "default_interface":
 		r.defaultInterface = r.value(s, 1)
 	case "script_user":
@@ -163,14 +168,6 @@ func (r *reader) resolve() {
 			}
 			i.tracks = append(i.tracks, i.group.tracks...)
 		}
-		i.tracks = slices.DeleteFunc(i.tracks, func(t track) bool {
-			isIgnored := t.weight != 0 && i.priority == ownerPriority
-			if isIgnored {
-				r.Notef(importer.Fault, t.Place, "%s can never move the address from this node: priority 255 ignores weights", t.probe)
-			}
-
-			return isIgnored
-		})
 	}
 	for _, p := range r.probes {
 		if !p.isMentioned {
@@ -223,7 +220,7 @@ func (r *reader) resolved(tracks []track) (found []track) {
 	for _, t := range tracks {
 		switch later := r.probes[[2]string{t.kind, t.keyword()}]; {
 		case t.kind == linkProbe:
-			t.probe = &probe{kind: linkProbe, name: t.keyword(), script: script{Place: t.Place}}
+			t.probe = &probe{kind: linkProbe, name: r.realDevice(t.keyword()), script: script{Place: t.Place}}
 		case t.probe == nil && later != nil:
 			later.isMentioned = true
 			r.Notef(importer.Fault, t.Place,
@@ -257,8 +254,8 @@ func (r *reader) weight(s *statement, index int, into *weighting) {
 // value returns a word that must not be a placeholder.
 func (r *reader) value(s *statement, index int) string {
 	word := s.word(index)
-	if placeholderPattern.MatchString(word) {
-		r.fail(s.Errorf("%.40q is a placeholder: %s", word, renderHint))
+	if keepalivedconf.IsPlaceholder(word) {
+		r.fail(s.Errorf("%.40q is a placeholder: %s", word, keepalivedconf.RenderHint))
 	}
 
 	return word

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
@@ -96,7 +97,8 @@ func (r *reader) network(i *instance, s *statement) bool {
 
 // nodeAddress returns "" for an address that no node of cssc can have.
 func (r *reader) nodeAddress(s *statement, index int) string {
-	switch ip, err := netip.ParseAddr(r.value(s, index)); {
+	text, _, _ := strings.Cut(r.value(s, index), "/") // keepalived drops the length of a prefix
+	switch ip, err := netip.ParseAddr(text); {
 	case err != nil:
 		r.Notef(importer.Fault, s.Place, "%.60q is no IP address, so keepalived ignores it", s.word(index))
 	case !ip.IsGlobalUnicast() || ip.Zone() != "" || ip.Is4In6():
@@ -147,9 +149,5 @@ func (r *reader) address(i *instance, s *statement) {
 
 // deviceOf returns the interface that an address is on, or on which its virtual MAC is.
 func (i *instance) deviceOf(a address) string {
-	if i.vmac != nil && (slices.Contains(i.vmac.words[1:], a.device) || a.device == i.vmacName()) {
-		return i.device
-	}
-
-	return cmp.Or(a.device, i.device, i.machine.defaultInterface, "eth0")
+	return i.machine.realDevice(cmp.Or(a.device, i.device, i.machine.defaultInterface, "eth0"))
 }

@@ -50,8 +50,28 @@ func (r *router) on(m *machine) *instance {
 	return found
 }
 
+func (r *router) hasAnywhere(a address) bool {
+	return slices.ContainsFunc(r.all, func(i *instance) bool { return i.has(a) })
+}
+
 // isTied reports whether no node is preferred.
 func (r *router) isTied() bool { return len(r.all) > 1 && r.all[0].healthy(0) == r.all[1].healthy(0) }
+
+// dropOwnersWeights removes the weights that priority 255 ignores. A single file keeps them, because it stands for the other nodes too.
+func (t *translation) dropOwnersWeights() {
+	for _, m := range t.machines {
+		for _, i := range m.instances {
+			i.tracks = slices.DeleteFunc(i.tracks, func(tracked track) bool {
+				isIgnored := tracked.weight != 0 && i.priority == ownerPriority
+				if isIgnored {
+					t.Notef(importer.Fault, tracked.Place, "%s can never move the address from this node: priority 255 ignores weights", tracked.probe)
+				}
+
+				return isIgnored && len(t.machines) > 1
+			})
+		}
+	}
+}
 
 func (t *translation) matchInstances() {
 	for _, m := range t.machines {
@@ -157,7 +177,8 @@ func (t *translation) noteRole(r *router) {
 	case r.isVice && max(len(t.machines), len(t.eligibleNodes())) > 2:
 		t.Notef(importer.Differs, r.Place, "instance %s prefers %s, but follows the vice, which may be another node", r.name, r.machine)
 	case r.isVice:
-		t.Notef(importer.Same, r.Place, "instance %s prefers another node than %s: it follows the vice, and the master while no vice is as fit",
+		t.Notef(importer.Differs, r.Place, "instance %s prefers another node than %s, so it follows the vice, and a fault of the other node "+
+			"now disturbs it: its addresses are gone for about 3 s when that node is lost, and twice for about 1 s when it returns",
 			r.name, lead.name)
 	case r == lead:
 		t.Notef(importer.Same, r.Place, "instance %s follows the master", r.name)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/url"
 	"os/user"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -48,7 +47,6 @@ func (m *machine) userOf(s script) string {
 
 // isPortable reports whether a command may be written. It also notes a script that cannot work as it is.
 func (t *translation) isPortable(s script) bool {
-	const maxScript = 64 << 10
 	if len(s.command) == 0 {
 		return true
 	}
@@ -59,12 +57,10 @@ func (t *translation) isPortable(s script) bool {
 		return false
 	}
 	t.noteNodeIn(s.Place, text)
-	if path := s.command[0]; filepath.IsAbs(path) && t.isRegular(path) {
-		if content, err := t.read(path, maxScript); err == nil && !slices.Contains(content, 0) {
-			if text += "\n" + string(content); !strings.HasPrefix(string(content), "#!") {
-				t.Notef(importer.Fault, s.Place, "%s does not begin with #!, which keepalived may take for a success without running it; "+
-					"add #!/bin/sh, and test the script", path)
-			}
+	if content, isKnown := t.scriptText(s.Place, s.command[0]); isKnown {
+		if text += "\n" + content; !strings.HasPrefix(content, "#!") {
+			t.Notef(importer.Fault, s.Place, "%s does not begin with #!, which keepalived may take for a success without running it; "+
+				"add #!/bin/sh, and test the script", s.command[0])
 		}
 	}
 	if stopPattern.MatchString(text) {

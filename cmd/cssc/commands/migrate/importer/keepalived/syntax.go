@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 )
 
 var (
@@ -13,8 +14,6 @@ var (
 	// bracePattern finds braces, and the quoted texts in which they do not count.
 	bracePattern  = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\\"|["{}]`)
 	escapePattern = regexp.MustCompile(`^\\(x[[:xdigit:]]{1,2}|[0-7]{1,3}|c.|.)`)
-	// placeholderPattern matches what sed or envsubst should have replaced.
-	placeholderPattern = regexp.MustCompile(`^(\$[A-Za-z_{]|@\w+@|<|%\w+%|__\w+__)`)
 )
 
 // statement is a keyword with its arguments, and the block that follows it.
@@ -65,7 +64,7 @@ func parse(lines []line) ([]*statement, error) {
 				return nil, l.Errorf("this } closes no block; remove it, or add the missing {")
 			case mark == "}":
 				open = open[:len(open)-1]
-			case len(siblings) == 0 || siblings[len(siblings)-1].hasBlock || len(open) > maxDepth:
+			case len(siblings) == 0 || siblings[len(siblings)-1].hasBlock || len(open) > keepalivedconf.MaxDepth:
 				return nil, l.Errorf("this { follows no keyword, or is nested too deeply; remove it")
 			default:
 				siblings[len(siblings)-1].hasBlock = true

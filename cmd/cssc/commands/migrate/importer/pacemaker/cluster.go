@@ -55,7 +55,7 @@ func explainProperty(name, value string) (importer.Kind, string) {
 	case isAmong(name, "dc-version cluster-infrastructure last-lrm-refresh expected-quorum-votes"):
 		return importer.Same, "Pacemaker's own record needs no translation"
 	case name == "cluster-name":
-		return importer.Differs, "the cluster has the name in [cluster]"
+		return importer.Usual, "the cluster has the name in [cluster]"
 	case isAmong(name, "have-watchdog fencing-watchdog-timeout") && !isFalse(value):
 		return importer.Lost, insteadOfSBD
 	case isAmong(name, "have-watchdog fencing-watchdog-timeout maintenance-mode stop-all-resources enable-acl shutdown-lock") &&
@@ -76,7 +76,7 @@ func explainProperty(name, value string) (importer.Kind, string) {
 		"migration-limit node-action-limit node-pending-timeout pe-error-series-max pe-input-series-max pe-warn-series-max "+
 		"priority-fencing-delay shutdown-escalation startup-fencing stop-orphan-actions stop-orphan-resources stop-removed-resources "+
 		"cancel-removed-actions remove-after-stop transition-delay"), strings.HasPrefix(name, "crmd-"):
-		return importer.Differs, "this tunes Pacemaker itself, and cssc needs no such setting"
+		return importer.Usual, "this tunes Pacemaker itself, and cssc needs no such setting"
 	case name == "placement-strategy":
 		return importer.Lost, "the master runs everything, so each node needs the capacity for that"
 	case strings.HasPrefix(name, "node-health-"):
@@ -252,7 +252,7 @@ func (t *translation) writeTwoNode(cib *element, running []*primitive) {
 	switch {
 	case t.isFullyFenced:
 		if t.set(cib, "mastership", importer.F("two_node", config.TwoNodeFence)) {
-			t.notef(importer.Differs, cib, `two_node = "fence": only the vice fences, so the nodes never race`)
+			t.notef(importer.Usual, cib, `two_node = "fence": only the vice fences, so the nodes never race`)
 		}
 	case !t.isFencingOn && hasAddress && isStateless && t.builder.Set("mastership", importer.F("two_node", config.TwoNodeAvailable)) == nil:
 		t.notef(importer.Differs, cib, `two_node = "available": as under Pacemaker without fencing, a split network can have two masters, `+

@@ -229,7 +229,7 @@ func (t *translation) readLocation(e *element) {
 		return
 	}
 	if len(members) > 0 && !slices.ContainsFunc(members, func(p *primitive) bool { return p.kind != kindFence }) {
-		t.settlef(importer.Differs, e, "%.80s places a fence device; in cssc every other eligible node can use it", id)
+		t.settlef(importer.Usual, e, "%.80s places a fence device; in cssc every other eligible node can use it", id)
 
 		return
 	}

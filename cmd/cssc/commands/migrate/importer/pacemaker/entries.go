@@ -265,7 +265,7 @@ func (t *translation) findNetwork(address netip.Addr, device string) (name strin
 func explainAddress(name, value string) (importer.Kind, string) {
 	switch {
 	case strings.HasPrefix(name, "arp_"), isAmong(name, "send_arp_opts run_arping nodad flush_routes"):
-		return importer.Differs, "cssc probes for the address and announces it by itself, see cssc-address(8)"
+		return importer.Usual, "cssc probes for the address and announces it by itself, see cssc-address(8)"
 	case strings.HasPrefix(name, "lvs_") && isTrue(value):
 		return importer.Lost, insteadOfIPVS
 	case isAmong(name, "lvs_support lvs_ipv6_addrlabel unique_clone_address noprefixroute") && isFalse(value):

@@ -176,7 +176,7 @@ func isSeparator(c rune) bool { return strings.ContainsRune("; \t\n", c) }
 func explainFenceOption(name, _ string) (importer.Kind, string) {
 	switch {
 	case isAmong(name, "delay pcmk_delay_base pcmk_delay_max"):
-		return importer.Differs, "no delay is needed, because two nodes never fence each other"
+		return importer.Usual, "no delay is needed, because two nodes never fence each other"
 	case isAmong(name, "action option method pcmk_reboot_action"):
 		return importer.Differs, "cssc always powers a node off, and on again after the takeover"
 	case name == "pcmk_host_check":

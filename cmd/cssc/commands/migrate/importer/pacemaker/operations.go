@@ -83,7 +83,7 @@ func explainOperation(name, value string) (importer.Kind, string) {
 	case name == "role" && value == "Started", name == "start-delay" && isAmong(value, "0 0s"):
 		return importer.Same, "cssc always behaves so"
 	case isAmong(name, "start-delay interval-origin record-pending requires"):
-		return importer.Differs, "cssc runs an action as soon as it is due"
+		return importer.Usual, "cssc runs an action as soon as it is due"
 	default:
 		return "", ""
 	}

@@ -1,4 +1,4 @@
-package keepalived
+package keepalivedconf
 
 import (
 	"cmp"
@@ -9,18 +9,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 const (
 	// maxLine is the size of keepalived's line buffer.
 	maxLine = 1024
-	// maxLines bounds the lines that are read or generated for one node, and maxDepth the nesting of includes, variables and blocks.
+	// maxLines bounds the lines that are read or generated for one node.
 	maxLines = 100_000
-	maxDepth = 32
-
-	renderHint = "this template was never rendered; import the file that the node has in /etc/keepalived"
 )
 
 var (
@@ -31,37 +27,31 @@ var (
 	tuplePattern      = regexp.MustCompile(`\{([^}]*)\}`)
 	quotedPattern     = regexp.MustCompile(`"[^"]*"`)
 	templatePattern   = regexp.MustCompile(`\{\{|\{%|<%|\$\{`)
+	// secretPattern matches the password of VRRP. Its groups are what precedes one with and without quotes.
+	secretPattern = regexp.MustCompile(`(\bauth_pass\s+")[^"]*|(\bauth_pass\s+)[^\s}"]+(?:\}+[^\s}"]+)*`)
 	// quotedTemplatePattern spares the formats of docker inspect, which begin with a dot or a function.
 	quotedTemplatePattern = regexp.MustCompile(`\{\{ +[A-Za-z_][\w.]* *(\||\}\})|\{% |<%=`)
 )
 
-// line is a line without comments, includes, conditions, variables and loops.
-type line struct {
-	importer.Place
-
-	text string
-}
-
 // expander turns the files of one node into lines.
 type expander struct {
-	*files
+	*Files
+	Config
 
-	// id is what conditional lines compare with, and ids are the names in those lines.
-	id  string
-	ids []string
+	// id is what conditional lines compare with.
+	id string
 
 	variables map[string]string
 	// continued is the variable whose definition goes on in the next line.
 	continued string
 	including []string
-	lines     []line
 	count     int
 }
 
-func expand(f *files, path, id string) (*expander, error) {
-	e := &expander{files: f, id: id, variables: map[string]string{"_HASH": `\#`, "_BANG": `\!`, "_INSTANCE": id}}
-
-	return e, e.file(filepath.Clean(path))
+func (e *expander) note(kind NoteKind, at Place, subject string) {
+	if note := (Note{at, kind, subject}); len(e.Notes) == 0 || e.Notes[len(e.Notes)-1] != note {
+		e.Notes = append(e.Notes, note)
+	}
 }
 
 func (e *expander) file(path string) error {
@@ -69,11 +59,13 @@ func (e *expander) file(path string) error {
 	if err != nil {
 		return err
 	}
-	e.including = append(e.including, path)
-	at := importer.Place{File: path}
+	if e.including = append(e.including, path); e.isMarked[path] {
+		e.note(ByteOrderMark, Place{File: path, Line: 1}, "")
+	}
+	at := Place{File: path}
 	for raw := range strings.Lines(text) {
 		if at.Line++; len(raw) >= maxLine && !strings.ContainsAny(raw[:maxLine], "#!") {
-			return at.Errorf("the line has more than the %d bytes that keepalived reads", maxLine-1)
+			return at.errorf("the line has more than the %d bytes that keepalived reads", maxLine-1)
 		}
 		if err := e.line(at, withoutComment(strings.TrimRight(raw, "\r\n")), 0); err != nil {
 			return err
@@ -101,12 +93,12 @@ func withoutComment(text string) string {
 	return strings.Trim(text, " \t")
 }
 
-func (e *expander) line(at importer.Place, text string, depth int) error {
+func (e *expander) line(at Place, text string, depth int) error {
 	switch e.count++; {
 	case e.count > maxLines:
-		return at.Errorf("the configuration exceeds %d lines here; check the file, its loops and its includes", maxLines)
-	case depth > maxDepth || len(text) >= maxLine:
-		return at.Errorf("the line is too long or nested too deeply; check whether a variable contains itself")
+		return at.errorf("the configuration exceeds %d lines here; check the file, its loops and its includes", maxLines)
+	case depth > MaxDepth || len(text) >= maxLine:
+		return at.errorf("the line is too long or nested too deeply; check whether a variable contains itself")
 	case e.continued != "":
 		e.define(e.continued, e.variables[e.continued]+"\n", text)
 
@@ -136,14 +128,15 @@ func (e *expander) line(at importer.Place, text string, depth int) error {
 	return nil
 }
 
-func (e *expander) emit(at importer.Place, text string) error {
+func (e *expander) emit(at Place, text string) error {
 	if templatePattern.MatchString(quotedPattern.ReplaceAllString(text, `""`)) || quotedTemplatePattern.MatchString(text) {
-		return at.Errorf(renderHint)
+		return at.errorf(RenderHint)
 	}
 	if match := includePattern.FindStringSubmatch(text); match != nil {
 		return e.include(at, match[1])
 	}
-	e.lines = append(e.lines, line{at, strings.NewReplacer(`\#`, "#", `\!`, "!").Replace(text)})
+	text = secretPattern.ReplaceAllString(strings.NewReplacer(`\#`, "#", `\!`, "!").Replace(text), "${1}${2}hidden")
+	e.Lines = append(e.Lines, Line{at, []byte(text)})
 
 	return nil
 }
@@ -157,11 +150,11 @@ func (e *expander) define(name, before, text string) {
 }
 
 // condition handles "@ID text" and "@^ID text".
-func (e *expander) condition(at importer.Place, text string, depth int) error {
+func (e *expander) condition(at Place, text string, depth int) error {
 	end := strings.IndexAny(text, " \t")
 	id, isNegated := strings.CutPrefix(text[1:end], "^")
-	if !slices.Contains(e.ids, id) && len(e.ids) <= maxNodes {
-		e.ids = append(e.ids, id)
+	if !slices.Contains(e.IDs, id) && len(e.IDs) <= MaxNodes {
+		e.IDs = append(e.IDs, id)
 	}
 	if (id == e.id) == isNegated {
 		return nil
@@ -171,7 +164,7 @@ func (e *expander) condition(at importer.Place, text string, depth int) error {
 }
 
 // substitute replaces the defined variables once.
-func (e *expander) substitute(at importer.Place, text string) (_ string, err error) {
+func (e *expander) substitute(at Place, text string) (_ string, err error) {
 	if !strings.Contains(text, "$") {
 		return text, nil
 	}
@@ -181,7 +174,7 @@ func (e *expander) substitute(at importer.Place, text string) (_ string, err err
 		name := match[1] + match[3]
 		switch value, isDefined := e.variables[name]; {
 		case name == "_INSTANCE" && value == "":
-			e.Notef(importer.Lost, at, "$_INSTANCE is the name of the node, which is unknown; write NODE=FILE")
+			e.note(NoName, at, "")
 
 			return match[4]
 		case isDefined && match[2] == "":
@@ -191,7 +184,7 @@ func (e *expander) substitute(at importer.Place, text string) (_ string, err err
 
 			return dir + match[4]
 		case name == "_ENV" || name == "_RANDOM":
-			err = at.Errorf("only the running keepalived knows the value of $%s; write it into a copy of the file", name)
+			err = at.errorf("only the running keepalived knows the value of $%s; write it into a copy of the file", name)
 		}
 
 		return reference
@@ -199,10 +192,10 @@ func (e *expander) substitute(at importer.Place, text string) (_ string, err err
 }
 
 // loop handles "~SEQ(NAME, FIRST, STEP, LAST) text" and "~LST(NAME, VALUE…) text".
-func (e *expander) loop(at importer.Place, text string, depth int) error {
+func (e *expander) loop(at Place, text string, depth int) error {
 	match := loopPattern.FindStringSubmatch(text)
 	if match == nil {
-		return at.Errorf("want ~SEQ(NAME, FIRST, STEP, LAST) or ~LST(NAME, VALUE, …) before the line to repeat")
+		return at.errorf("want ~SEQ(NAME, FIRST, STEP, LAST) or ~LST(NAME, VALUE, …) before the line to repeat")
 	}
 	arguments, err := e.substitute(at, match[2])
 	if err != nil {
@@ -211,7 +204,7 @@ func (e *expander) loop(at importer.Place, text string, depth int) error {
 	rows := listRows(arguments)
 	if match[1] != "LST" {
 		if rows, err = sequenceRows(commaList(arguments), match[1] == "SEQx"); err != nil {
-			return at.Errorf("~%s: %w", match[1], err)
+			return at.errorf("~%s: %w", match[1], err)
 		}
 	}
 	for _, row := range rows[1:] {
@@ -277,7 +270,7 @@ func sequenceRows(arguments []string, isHex bool) ([][]string, error) {
 	return rows, nil
 }
 
-func (e *expander) include(at importer.Place, pattern string) error {
+func (e *expander) include(at Place, pattern string) error {
 	const cost = 100 // in lines
 	isWildcard := strings.ContainsAny(pattern, "*?[{")
 	if e.count += cost; !filepath.IsAbs(pattern) {
@@ -286,23 +279,19 @@ func (e *expander) include(at importer.Place, pattern string) error {
 	paths, err := e.matches(filepath.Clean(pattern))
 	switch {
 	case err != nil:
-		return at.Errorf("include %s: %w", pattern, err)
+		return at.errorf("include %s: %w", pattern, err)
 	case len(paths) == 0 && !isWildcard:
-		return at.Errorf("include %s: no such file; copy it from the node, or remove the line", pattern)
-	case len(paths) == 0 && e.including[0] == DefaultFile:
-		e.Notef(importer.Same, at, "include %s adds nothing, because no file matches", pattern)
+		return at.errorf("include %s: no such file; copy it from the node, or remove the line", pattern)
 	case len(paths) == 0:
-		e.Notef(importer.Todo, at, "include %s adds nothing, because no file on this machine matches; copy those of the node", pattern)
+		e.note(NoMatch, at, pattern)
 	}
 	for _, path := range paths {
-		if e.includers[path] = cmp.Or(e.includers[path], e.including[0]); e.includers[path] != e.including[0] {
-			e.Notef(importer.Todo, at, "%s also includes %s; if the nodes' copies of that differ, give each file its own", e.includers[path], path)
-		}
-		if slices.Contains(e.including, path) || len(e.including) > maxDepth {
-			return at.Errorf("include %s: the file includes itself; remove the circle", path)
+		e.note(Included, at, path)
+		if slices.Contains(e.including, path) || len(e.including) > MaxDepth {
+			return at.errorf("include %s: the file includes itself; remove the circle", path)
 		}
 		if _, err := e.text(path); err != nil {
-			return at.Errorf("include: %w", err)
+			return at.errorf("include: %w", err)
 		}
 		if err := e.file(path); err != nil {
 			return err

@@ -1,0 +1,85 @@
+package migrate
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// keepalivedSources returns the files of all nodes, or none outside of a cluster. The command reads its own node's files itself: it
+// then needs no agent, and sees what the agent's sandbox hides.
+func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sources []keepalived.Source) {
+	ctx, cancel := a.Limited(ctx, cli.CallTimeout)
+	defer cancel()
+	nodes := lists.Map(base.Config.Nodes, func(node config.Node) levels.NodeID { return node.Name })
+	for i, answer := range cli.AskAll(ctx, a, nodes, askForFiles) {
+		source := keepalived.Source{Node: string(answer.Node), Path: keepalived.DefaultFile, Supply: supplyOf(answer)}
+		isOwn, isRunning := answer.Node == base.Config.Local.Node, answer.Err == nil && answer.Value.IsActive()
+		if info, err := os.Stat(keepalived.DefaultFile); isOwn && err == nil && info.Size() > 0 {
+			source.Supply = keepalivedconf.Supply{}
+			source.ID, _ = os.Hostname() // without one, the node's name counts
+			source.ID, _, _ = strings.Cut(source.ID, ".")
+		} else if source.Supply.Config == nil {
+			source.Path = ""
+		}
+		if source.Path == "" && isRunning && source.Supply.Problem == "" {
+			source.Supply.Problem = "keepalived runs there, but not with " + keepalived.DefaultFile
+		}
+		if base.Config.Nodes[i].Eligible || isRunning {
+			sources = append(sources, source)
+		}
+	}
+
+	return sources
+}
+
+func askForFiles(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*migration.Report, error) {
+	request, err := json.Marshal(migration.Request{Action: migration.Peek, Tool: "keepalived", WithFiles: true})
+	if err != nil {
+		return nil, err
+	}
+	var report migration.Report
+
+	return &report, cli.Poll(ctx, "", restartTimeout, func(*cli.Wait) (bool, error) {
+		text, err := agent.Migrate(ctx, node, request)
+		if err == nil {
+			err = json.Unmarshal([]byte(text), &report)
+		}
+
+		return !cli.IsTransient(err), err
+	})
+}
+
+func supplyOf(answer cli.Answer[*migration.Report]) keepalivedconf.Supply {
+	var supply keepalivedconf.Supply
+	err := answer.Err
+	switch {
+	case isTooOldForFiles(answer):
+		err = errors.New("an agent of version 0.4 or earlier supplies no files, so upgrade both that node and this one")
+	case cli.IsAny(err, dbusapi.ErrAccessDenied, dbusapi.ErrInteractionNeeded):
+		err = errors.New("only an administrator gets it, so run this as root")
+	case errors.Is(err, dbusapi.ErrNoAgent):
+		err = errors.New("cssc-agent does not run on this node")
+	case cli.IsAny(err, levels.ErrUnreachable, dbusapi.ErrTimeout, context.DeadlineExceeded):
+		err = errors.New("the node does not answer")
+	case err == nil:
+		supply, err = keepalivedconf.Unpack(answer.Value.Files)
+	}
+	if err != nil {
+		supply.Problem = err.Error()
+	}
+
+	return supply
+}

@@ -134,7 +134,8 @@ print "nothing to change" and exit with 0.
 	The exit status is 1 for an unrendered template, a missing or circular include, unbalanced braces, or more than 4 MiB.
 
 	*--all*
-		Also print what is the same, and the differences that need no attention. JSON always has all findings.
+		Also print what is the same, the differences that need no attention, and each place of a repeated finding.
+		JSON always has all findings.
 
 # CHANGING THE CLUSTER
 

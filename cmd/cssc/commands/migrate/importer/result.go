@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
@@ -96,41 +97,58 @@ func (r Result) Of(kind Kind) []Finding {
 func (r Result) IsComplete() bool { return len(r.Of(Lost)) == 0 }
 
 // Verdict returns one line for each finding, and a last one that counts them.
-func (r Result) Verdict() string { return r.verdict(func(Finding) bool { return true }) }
+func (r Result) Verdict() string {
+	var b strings.Builder
+	for _, kind := range kinds() {
+		for _, finding := range r.Of(kind) {
+			fmt.Fprintf(&b, "%-8s %s\n", kind+":", finding)
+		}
+	}
 
-// Brief is Verdict without the lines that need no attention.
-func (r Result) Brief() string {
-	return r.verdict(func(f Finding) bool { return f.Kind != Same && !f.IsGeneral })
+	return b.String() + r.outcome()
 }
 
-func (r Result) verdict(isShown func(Finding) bool) string {
+// Brief is Verdict without the lines that need no attention. It prints a text once, because most are in the file of each node.
+func (r Result) Brief() string {
 	var (
 		b      strings.Builder
-		counts []string
-		hidden int
+		hidden = len(r.Findings)
 	)
 	for _, kind := range kinds() {
-		findings := r.Of(kind)
-		for _, finding := range findings {
-			if isShown(finding) {
+		shown, repeats := lists.Filter(r.Of(kind), func(f Finding) bool { return f.Kind != Same && !f.IsGeneral }), map[string]int{}
+		for _, finding := range shown {
+			repeats[finding.Text]++
+		}
+		for _, finding := range shown {
+			if count := repeats[finding.Text]; count == 1 {
 				fmt.Fprintf(&b, "%-8s %s\n", kind+":", finding)
-			} else {
-				hidden++
+			} else if count > 1 {
+				fmt.Fprintf(&b, "%-8s %s (in %d places)\n", kind+":", finding, count)
 			}
+			delete(repeats, finding.Text)
 		}
-		if len(findings) > 0 {
-			counts = append(counts, fmt.Sprintf("%d %s", len(findings), kind))
-		}
+		hidden -= len(shown)
 	}
 	if hidden > 0 {
 		fmt.Fprintf(&b, "(%d more, which need no attention: see --all of cssc import)\n", hidden)
+	}
+
+	return b.String() + r.outcome()
+}
+
+func (r Result) outcome() string {
+	var counts []string
+	for _, kind := range kinds() {
+		if count := len(r.Of(kind)); count > 0 {
+			counts = append(counts, fmt.Sprintf("%d %s", count, kind))
+		}
 	}
 	outcome := "translated with losses"
 	if r.IsComplete() {
 		outcome = "translated completely"
 	}
 
-	return b.String() + outcome + ": " + cmp.Or(strings.Join(counts, ", "), "nothing to translate") + "\n"
+	return outcome + ": " + cmp.Or(strings.Join(counts, ", "), "nothing to translate") + "\n"
 }
 
 func compareFindings(a, b Finding) int {

@@ -107,7 +107,7 @@ func (t *translation) effectOf(first use, all []use) (importer.Kind, string) {
 	}
 	switch {
 	case !canMove && reason == "":
-		return importer.Fault, "the preferred node does not track it"
+		return importer.Fault, "the preferred node does not track it, or has priority 255"
 	case !canMove:
 		return importer.Fault, reason
 	case reason != "":

@@ -40,6 +40,9 @@ func TestFilesOfTheAgents(t *testing.T) {
 		"script of each node": {"", []Source{supplied(t, "n1", checked, sh), supplied(t, "n2", checked, "true")}, []string{
 			"fault:   n2:…/bin/chk does not begin with #!", "!fault:   n1:",
 		}},
+		"same fault in both": {"", []Source{supplied(t, "n1", web("state X"), ""), supplied(t, "n2", web("state X"), "")}, []string{
+			"fault:   n1:…takes BACKUP (in 2 places)", "!fault:   n2:",
+		}},
 		"no file":   {"", []Source{first, {Node: "n2"}}, []string{oneIP, "differs: n2 has no file"}},
 		"no answer": {"", []Source{first, off}, []string{oneIP, "todo:    the file of n2 is not compared: it is off", "!has no file"}},
 		"voter":     {voter, []Source{first, supplied(t, "n3", web(), "")}, []string{"n3 only votes", "!lost:"}},
@@ -80,6 +83,7 @@ func TestWordsThatLoseNothing(t *testing.T) {
 		one("name of a virtual MAC", web("use_vmac pub", routes, "track_interface { pub }")+strings.Replace(second(), "/24", "/24 dev pub", 1),
 			`routes = ["10.0.0.0/8 via 192.0.2.9", "172.16.0.0/12 dev eth0"]`, `!"pub"`, "!lost:",
 			"101/24\"\ninterface = \"eth0\"\nmac = \"00:00:5e:00:01:33\""),
+		one("no address", "vrrp_instance a { virtual_router_id 1 }", "todo: …no instance has an address"),
 		one("rule of a virtual MAC", web("use_vmac", "virtual_rules { iif vrrp.51 table 7 }"), "lost: …no rule can select"),
 	})
 }

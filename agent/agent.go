@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -40,6 +41,8 @@ type Ports struct {
 	DialChecker func(ctx context.Context) (net.Conn, error)
 	// Endpoints can be nil.
 	Endpoints Endpoints
+	// Connect tries a TCP port for cssc migrate and cssc drill. It can be nil.
+	Connect func(ctx context.Context, target netip.AddrPort) error
 	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
 	OldTools  oldTools
 	Migration migrationStore

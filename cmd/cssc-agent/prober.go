@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"net"
+	"net/netip"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/units"
@@ -21,4 +23,14 @@ func (p addressProber) Probe(ctx context.Context, request addressunit.ProbeReque
 	}
 
 	return result
+}
+
+// connect opens and closes a TCP connection.
+func connect(ctx context.Context, target netip.AddrPort) error {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", target.String())
+	if err != nil {
+		return err
+	}
+
+	return conn.Close()
 }

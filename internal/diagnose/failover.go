@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -30,6 +31,20 @@ func SurvivesMasterLoss(status *levels.Status) bool {
 	}
 
 	return ShouldSurviveMasterLoss(status) && status.Master != "" && status.Election != ElectionAway && failoverObstacle(status) == ""
+}
+
+// WhyNoFailover says why the cluster would not survive the loss of its master. It is empty if SurvivesMasterLoss.
+func WhyNoFailover(status *levels.Status) string {
+	switch {
+	case SurvivesMasterLoss(status):
+		return ""
+	case status.Master == "" || status.Election == ElectionAway:
+		return string(status.Node) + " knows no master"
+	case status.Pause != nil || !ShouldSurviveMasterLoss(status):
+		return cmp.Or(strings.TrimPrefix(GuaranteeOf(status).Text, oneMaster), "a takeover needs an operator")
+	default:
+		return failoverObstacle(status)
+	}
 }
 
 // failoverProblems reports a cluster that should survive the loss of its master, and would not.

@@ -20,6 +20,10 @@ type Plan struct {
 	Previous string `json:"previous"`
 	// Probes have answered before the move, and must answer after it.
 	Probes []Probe `json:"probes,omitempty"`
+	// NoFailover says why the cluster need not survive the loss of its master after the move, or is empty.
+	NoFailover string `json:"no_failover,omitempty"`
+	// Unfit are the standbys on which a check has failed before the move, such as one that asks for the database's leader.
+	Unfit []levels.NodeID `json:"unfit,omitempty"`
 }
 
 // Address is an address of the new configuration.
@@ -35,6 +39,8 @@ type Probe struct {
 	// OnlyOn is the node that alone has listened on the port. The probe does not count while another node has IP.
 	OnlyOn levels.NodeID `json:"only_on,omitempty"`
 	IP     netip.Addr    `json:"ip,omitzero"`
+	// IsRemote means that a node without the address has reached the port, so one must do so again.
+	IsRemote bool `json:"remote,omitempty"`
 }
 
 // Phase says what an agent does about its old tool.
@@ -83,6 +89,10 @@ const (
 	Peek    Action = "peek"
 	// KeepAlive tells the agent that the command still runs.
 	KeepAlive Action = "keep-alive"
+	// Connect tries the Targets as a client would.
+	Connect Action = "connect"
+	// TestProbe tests the ARP probe of two_node = "available" on the addresses of a Plan, which the old tool has on another node.
+	TestProbe Action = "test-probe"
 	// Expect lets the dry run of an apply accept the addresses of a Plan for a short time, or no longer without one.
 	Expect Action = "expect"
 	// Begin saves the record.
@@ -100,13 +110,18 @@ const (
 	Forget Action = "forget"
 )
 
-// Request is the argument of the D-Bus method Migrate. Only Expect and Begin have a Plan.
+// MaxTargets bounds the connections of one request Connect.
+const MaxTargets = 32
+
+// Request is the argument of the D-Bus method Migrate. Only Expect, TestProbe and Begin have a Plan.
 type Request struct {
 	Action Action `json:"action"`
 	Tool   string `json:"tool"`
 	Plan   *Plan  `json:"plan,omitempty"`
 	// WithFiles asks for Report.Files.
 	WithFiles bool `json:"with_files,omitempty"`
+	// Targets are the ports for Connect.
+	Targets []netip.AddrPort `json:"targets,omitempty"`
 }
 
 // Report is the state of a node after a request.
@@ -123,6 +138,10 @@ type Report struct {
 	// For a tool that runs the services, the unit of a resource is a claim too.
 	HasAddresses bool `json:"has_addresses,omitempty"`
 	Claims       bool `json:"claims,omitempty"`
+	// Reached answers Connect.
+	Reached []netip.AddrPort `json:"reached,omitempty"`
+	// ProbeFlaw answers TestProbe. It is empty if the probe has found the other node.
+	ProbeFlaw string `json:"probe_flaw,omitempty"`
 }
 
 // IsActive reports whether a unit of the old tool runs.

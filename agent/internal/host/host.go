@@ -57,6 +57,8 @@ type Facts struct {
 	Restarting string
 	// TakenPorts describe the services that run here outside their units.
 	TakenPorts []levels.Problem
+	// HasProbeWorked reports that the standby's ARP probe has found the old tool, in a migration that this node is about to apply.
+	HasProbeWorked atomic.Bool
 }
 
 // Operations starts and describes switchovers, shutdowns and the like.

@@ -269,6 +269,9 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 		if err := state.SetAvailable(r.next.IsAvailable()); err != nil {
 			return err
 		}
+		if r.next.IsAvailable() && r.Facts.HasProbeWorked.Load() { // a master that is lost before the first test needs a successor too
+			state.Probe.IsProven = true
+		}
 		if state.Configuration.Generation == 0 && first.Next.Digest != change.Next.Digest && len(active.Main) <= config.MaxSize {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,9 @@ type Ports struct {
 	Files func() []byte
 	// IsVacant reports whether a probe has found that no machine has the addresses.
 	IsVacant func(ctx context.Context, addresses []migration.Address) bool
+	// Prober is the ARP probe of two_node = "available", and Connect tries a TCP port. Either may be nil.
+	Prober  Prober
+	Connect func(ctx context.Context, target netip.AddrPort) error
 }
 
 // Feature is safe for concurrent use.
@@ -104,12 +108,15 @@ func (f *Feature) Migrate(ctx context.Context, node levels.NodeID, text, by stri
 	}
 	node = cmp.Or(node, f.Self())
 	method := f.change
-	if isRead(request.Action) {
+	if isRead(request.Action) && request.Action != migration.TestProbe { // that one takes longer
 		method = f.read
 	}
 	report, err := method.Call(peer.WithRequester(ctx, by, ""), node, request)
 	if err != nil {
 		return "", err
+	}
+	if request.Action == migration.TestProbe && report.ProbeFlaw == "" {
+		f.noteProbeWorks()
 	}
 	data, err := json.Marshal(report)
 
@@ -132,7 +139,9 @@ func (f *Feature) Addresses() (ips []netip.Addr) {
 }
 
 func isRead(action migration.Action) bool {
-	return action == migration.Inspect || action == migration.Peek || action == migration.KeepAlive || action == migration.Expect
+	return slices.Contains([]migration.Action{
+		migration.Inspect, migration.Peek, migration.KeepAlive, migration.Expect, migration.Connect, migration.TestProbe,
+	}, action)
 }
 
 func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration.Request) (report migration.Report, err error) {
@@ -158,6 +167,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	}
 	if request.WithFiles && f.ports.Files != nil {
 		report.Files = f.ports.Files()
+	}
+	if err == nil {
+		err = f.assistProof(ctx, request, &report)
 	}
 
 	return report, err
@@ -200,6 +212,7 @@ func (f *Feature) save(record *migration.Record) (err error) {
 		return fmt.Errorf("save the state of the migration: %w", err)
 	}
 	f.record.Store(record)
+	f.Facts.HasProbeWorked.Store(false)
 	async.Wake(f.saved)
 
 	return nil

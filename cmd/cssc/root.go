@@ -72,7 +72,7 @@ func commandGroups() []struct{ title, commands string } {
 	return []struct{ title, commands string }{
 		{"Set up", "init join token import service address node witness apply config verify keys migrate"},
 		{"Look", "status watch explain log check nodes doctor report version"},
-		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync checkpoint"},
+		{"Operate", "switchover drill lock unlock pause resume shutdown start reboot fence alert insync checkpoint"},
 		{"Repair", "sync sequence failover merge voter"},
 		{"Levels and their runs", "members registrations operations events history plot blame"},
 		{"For packages and programs", "attach detach reload run-callback run-hooks completion help"},

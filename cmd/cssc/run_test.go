@@ -112,6 +112,7 @@ func TestListsAreNeverNull(t *testing.T) {
 		attach.Document{},
 		configure.Document{},
 		migrate.Document{},
+		migrate.DrillDocument{},
 		operate.PlanDocument{},
 		doctor.VerifyDocument{},
 		doctor.Document{Results: []checks.Result{{}}},

@@ -50,7 +50,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		"checkpoint": checkpoint.Document{}, "log": render.LogDocument{}, "pause": pause.Document{}, "resume": pause.ResumeDocument{},
 
 		"status": status.Document{}, "history": cli.Record{}, "transition": history.TransitionDocument{}, "blame": history.BlameDocument{}, "event": cli.Event{}, "result": follow.Result{}, "plan": operate.PlanDocument{},
-		"import": migrate.ImportDocument{}, "migrate": migrate.Document{},
+		"import": migrate.ImportDocument{}, "migrate": migrate.Document{}, "drill": migrate.DrillDocument{},
 		"verify": doctor.VerifyDocument{}, "doctor": doctor.Document{}, "report": report.Document{}, "attach": attach.Document{}, "version": version.Document{},
 		"explain": status.ExplainDocument{}, "keys": levels.KeyView{}, "keyfile": keys.KeyFileDocument{}, "apply": configure.Document{},
 		"config": config.Document{}, "confighistory": levels.ConfigHistory{}, "alert": alert.Document{},

@@ -597,16 +597,39 @@ nodes[].detail                                 string, optional
 join                                           string, optional
 ```
 
+## cssc drill
+
+*result* is _planned_ after *--dry-run*, _passed_, _failed_ or _interrupted_. *master* is the master before the drill. *master_after* is missing unless
+a node is confirmed to serve afterwards. *client* has sent the requests. Once the drill has begun, the document is printed with any exit status.
+
+; schema: drill
+```
+master                                         string
+standby                                        string
+master_after                                   string, optional
+plan[]                                         string
+result                                         string
+client                                         string
+targets[]                                      object
+targets[].url                                  string
+targets[].requests                             number
+targets[].failures                             number
+targets[].longest_gap_ms                       number
+```
+
 ## cssc migrate
 
 *result* is _planned_ after *--dry-run*, _moved_ if cssc has the addresses, _undone_ if the old tool has them again, or _unfinished_.
 Once the first step has begun, the document is also printed if the exit status is not 0.
+*no_failover* says why the cluster would not survive the loss of its master after a move that has succeeded.
 
 ; schema: migrate
 ```
 tool                                           string
 plan[]                                         string
 result                                         string
+no_failover                                    string, optional
+drill                                          object, optional, like drill
 ```
 
 ## cssc config show

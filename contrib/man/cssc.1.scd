@@ -226,17 +226,23 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	address and no pause.
 
 	Unless the ports of the addresses, the master's services and its checks work in time, which *--timeout* can change, the move is undone, and
-	the exit status is 1. After exit status 6, or if the command is killed, run it again on any node.
+	the exit status is 1. The same holds unless the cluster would then survive the loss of its master. That is not required if keepalived ran
+	on one node alone, or if the file of a pair sets _two_node = "hold"_. After exit status 6, or if the command is killed, run it again on any node.
 
 	*--back*
 		Apply the configuration from before the move, or a _FILE_ without addresses, and restore keepalived and the services that ran before.
 
 	*--check* _URL_
 		Require this http, https or tcp URL to answer before and after the move, in place of the ports. An HTTP status must be below 400;
-		certificates are not verified. Can be repeated.
+		certificates are not verified. Can be repeated. Of a URL with a password or a query the nodes save only the port, so name it again if you
+		repeat the command.
+
+	*--drill*
+		End with *cssc drill*, and undo the move if that fails.
 
 	*--accept-losses*
-		Proceed even if the translation loses something, or _FILE_ lacks an address that keepalived has or the service for its _virtual_server_.
+		Proceed even if no node could take over, the translation loses something, or _FILE_ lacks an address that keepalived has or the service
+		for its _virtual_server_.
 
 	*--force*
 		Proceed even if a check fails on the node with the address, another machine has a new address, or *--back* is refused.
@@ -444,6 +450,21 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	*--to* _NODE_
 		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
+
+*cssc drill*
+	Switch over and back, while a client on this node sends 20 requests a second to each open TCP port of the addresses. Print the number of
+	requests and failures, and the longest time without an answer. The client leaves out ports that other nodes do not reach, all beyond 16,
+	and 22 and 3306, whose servers would lock it out. In a cluster with addresses, all live nodes must allow _apply_ in *remote_operations*.
+
+	The drill passes if each master's services, checks and ports work, the ports also from another node, and if a cluster that could fail over
+	still can. It always tries to end on the first master, also after a signal. If it has failed, the exit status is 1 if that node serves again,
+	and otherwise 6.
+
+	*--to* _NODE_
+		Try this node in place of the vice.
+
+	*--check* _URL_
+		Request this URL in place of the ports, as for *cssc migrate*. Can be repeated.
 
 *cssc lock* [_NODE_]
 	Put one node on standby for maintenance: it holds no role, even after a reboot. It still votes, and services without a role keep running. A

@@ -153,7 +153,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Likewise returns the node's entries of *cssc log*, see *cssc-json*(5).
 
 *Migrate(s node, ay request, t flags, out s report)*
-	Performs a step of *cssc migrate* on a node. Both documents are private to that command, and may change.
+	Performs a step of *cssc migrate* or *cssc drill* on a node. Both documents are private to these commands, and may change.
 
 *StartService(s node, s unit, t flags, a{sv} options)*
 	Starts a unit on a node that runs it in its role; flag 1 also restarts it. Returns when the status of that node shows the result, within 10 minutes. Fails with Busy while the node starts or stops units. The restart of a mount or a resource is refused while a service of its level or a later one is not stopped. Options: reason (s).

@@ -59,7 +59,7 @@ func TestPacemakerReturnsNowhereWhileOneNodeHasResources(t *testing.T) {
 		report.Record.IsBack = true
 	}
 	step, _ := c.Next(reports)
-	c.Failed(step)
+	c.Failed(step, nil)
 	if _, outcome := c.Next(reports); step.Action != Drain || outcome != Stuck {
 		t.Errorf("got %v and after its failure the outcome %d, want a drain and %d", step, outcome, Stuck)
 	}

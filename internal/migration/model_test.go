@@ -26,6 +26,7 @@ type modelNode struct {
 // commandState is a Command in a comparable form.
 type commandState struct {
 	isRunning, isBack, isSwitched, isApplied, isVerified, isReverted bool
+	isProven, isPostponed, mustDrill                                 bool
 	skipped                                                          [3]bool
 	node                                                             int
 }
@@ -85,7 +86,10 @@ func (w world) reports() Reports {
 }
 
 func (w world) withCommand(c *Command, node int) world {
-	w.command = commandState{true, c.IsBack, c.isSwitched, c.isApplied, c.isVerified, c.isReverted, [3]bool{}, node}
+	w.command = commandState{
+		true, c.IsBack, c.isSwitched, c.isApplied, c.isVerified, c.isReverted,
+		c.isProven, c.isPostponed, c.MustDrill, [3]bool{}, node,
+	}
 	for i := range w.size {
 		w.command.skipped[i] = slices.Contains(c.skipped, nodeName(i))
 	}
@@ -99,7 +103,7 @@ func (w world) withCommand(c *Command, node int) world {
 func (w world) running() *Command {
 	s := w.command
 	c := &Command{Plan: w.plan(), IsBack: s.isBack, isSwitched: s.isSwitched, isApplied: s.isApplied, isVerified: s.isVerified}
-	c.isReverted = s.isReverted
+	c.isReverted, c.isProven, c.isPostponed, c.MustDrill = s.isReverted, s.isProven, s.isPostponed, s.mustDrill
 	for i := range w.size {
 		if s.skipped[i] {
 			c.skipped = append(c.skipped, nodeName(i))
@@ -152,6 +156,14 @@ func (w *world) perform(step Step) (isOK, hasEnded bool) {
 		isOK = w.any(func(n modelNode) bool { return n.csscHolds }) && !w.any(func(n modelNode) bool { return n.isActive })
 
 		return isOK, isOK || !w.hasQuorum()
+	case Prove:
+		return !w.any(func(n modelNode) bool { return n.isOff }), true
+	case Drill: // the address is vacant, and any node may take it
+		for i := range w.size {
+			w.nodes[i].csscHolds = false
+		}
+
+		return !w.any(func(n modelNode) bool { return n.isOff }), true
 	case Revert:
 		if !w.hasQuorum() {
 			return false, true
@@ -180,10 +192,10 @@ func (w world) commandSteps() (sound, faulty []world) {
 	case hasEnded && isOK:
 		c.Succeeded(step)
 	case hasEnded:
-		c.Failed(step)
+		c.Failed(step, after.reports())
 	}
 	failed, interrupted := w.running(), w.running()
-	failed.Failed(step)
+	failed.Failed(step, w.reports())
 	interrupted.Interrupt()
 	node := w.command.node
 
@@ -234,7 +246,7 @@ func (w world) start(node int, isBack bool) (_ world, isPossible bool) {
 	case isBack || len(w.reports()) < w.size || !w.nodes[1].oldHolds:
 		return w, false
 	default:
-		c = &Command{Plan: w.plan()}
+		c = &Command{Plan: w.plan(), MustDrill: node == 0}
 	}
 
 	return w.withCommand(c, node), true
@@ -291,6 +303,9 @@ func (w world) violation(isQuiet bool) string {
 	switch {
 	case w.any(func(n modelNode) bool { return n.oldHolds }) && w.any(func(n modelNode) bool { return n.csscHolds }):
 		return "both tools have the address"
+	case w.command.isRunning && !w.command.isBack && w.any(func(n modelNode) bool { return n.phase == Done }) &&
+		(!w.command.isProven || w.command.mustDrill):
+		return "the move is closed without its proof"
 	case !isQuiet || w.any(func(n modelNode) bool { return n.isOff }):
 		return ""
 	case w.command.isRunning:

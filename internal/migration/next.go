@@ -8,7 +8,7 @@ import (
 
 // The steps of the command that are no request to one agent.
 const (
-	// Switch makes the holder the master, if it can be.
+	// Switch makes the holder the master, if it can be, and lets the standby of a pair test its ARP probe.
 	Switch Action = "switch"
 	// Abandon always fails. The holder has lost the addresses, and its old tool might take them again beside cssc. With a
 	// node, the old tool has ended there and left an address.
@@ -17,6 +17,10 @@ const (
 	Apply Action = "apply"
 	// Verify waits until the old tool has ended and the service answers.
 	Verify Action = "verify"
+	// Prove waits until the cluster would survive the loss of its master.
+	Prove Action = "prove"
+	// Drill switches over and back.
+	Drill Action = "drill"
 	// Revert applies the previous configuration, and waits until the nodes have removed the addresses. It needs a quorum even if
 	// nothing changes, so afterwards only a silent node with two_node = "available" can have them.
 	Revert Action = "revert"
@@ -38,15 +42,17 @@ const (
 	Undone
 	// Stuck: a step of the way back has failed.
 	Stuck
+	// Postponed: cssc serves, but a lost node has kept the proof from ending. The next command repeats it.
+	Postponed
 )
 
 // Command is the state of one run of cssc migrate. It is lost with the process; the next run begins with Resume.
 type Command struct {
 	Plan *Plan
-	// IsBack means that the command undoes the move.
-	IsBack bool
+	// IsBack means that the command undoes the move. MustDrill is set until the drill that it was asked for has passed.
+	IsBack, MustDrill bool
 
-	isSwitched, isApplied, isVerified, isReverted, isStuck bool
+	isSwitched, isApplied, isVerified, isProven, isPostponed, isReverted, isStuck bool
 	// skipped are the nodes on which a request has failed that the others need not wait for.
 	skipped []levels.NodeID
 }
@@ -66,6 +72,7 @@ func Resume(reports Reports, isApplied bool) *Command {
 	if c.Plan == nil {
 		return nil
 	}
+	c.isProven = c.isVerified
 
 	return c
 }
@@ -81,6 +88,12 @@ func (c *Command) Next(reports Reports) (Step, Outcome) {
 		return c.nextBeforeApply(reports), Unfinished
 	case !c.isVerified:
 		return Step{Action: Verify}, Unfinished
+	case c.isPostponed:
+		return Step{}, Postponed
+	case !c.isProven:
+		return Step{Action: Prove}, Unfinished
+	case c.MustDrill:
+		return Step{Action: Drill}, Unfinished
 	}
 	if node := c.first(reports, func(r *Record) bool { return r.Phase != Done }); node != "" {
 		return Step{Finish, node}, Unfinished
@@ -161,12 +174,18 @@ func (c *Command) Succeeded(step Step) {
 	c.isSwitched = c.isSwitched || step.Action == Switch
 	c.isApplied = c.isApplied || step.Action == Apply
 	c.isVerified = c.isVerified || step.Action == Verify
+	c.isProven = c.isProven || step.Action == Prove
+	c.MustDrill = c.MustDrill && step.Action != Drill
 	c.isReverted = c.isReverted || step.Action == Revert
 }
 
-// Failed records a step that has failed, or whose outcome is unknown.
-func (c *Command) Failed(step Step) {
+// Failed records a step that has failed, or whose outcome is unknown. reports are those after the step.
+//
+// A proof that has lost a node says nothing about the move, and the way back needs that node. So cssc stays, if it still serves.
+func (c *Command) Failed(step Step, reports Reports) {
 	switch {
+	case (step.Action == Prove || step.Action == Drill) && len(c.Pending(reports)) > 0:
+		c.isVerified, c.isPostponed = false, true
 	case step.Action == Revert, step.Action == Drain:
 		c.isStuck = true
 	case c.IsBack, step.Action == Finish:
@@ -176,10 +195,13 @@ func (c *Command) Failed(step Step) {
 	}
 }
 
+// IsProven reports whether the proof has passed, perhaps in an earlier command.
+func (c *Command) IsProven() bool { return c.isProven }
+
 // Interrupt turns back a move that has not reached its Apply. A later one is closer to its end.
 func (c *Command) Interrupt() { c.IsBack = c.IsBack || !c.isApplied }
 
-// Pending returns the nodes whose part is not known to be done after Moved or Undone.
+// Pending returns the nodes whose part is not known to be done at the end.
 func (c *Command) Pending(reports Reports) []levels.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.Plan.Nodes), func(node levels.NodeID) bool {
 		return reports[node] != nil && !slices.Contains(c.skipped, node)

@@ -21,7 +21,7 @@ type Tool struct {
 // Tools lists the only units that an agent stops and disables for a migration.
 func Tools() []Tool {
 	return []Tool{
-		{Name: "keepalived", Units: []string{"keepalived.service"}},
+		{Name: "keepalived", Units: []string{"keepalived.service", "snap.keepalived.daemon.service"}},
 		{
 			Name: "pacemaker", Units: []string{"pacemaker.service", "corosync-qdevice.service", "corosync.service", "sbd.service"},
 			RunsServices: true, Passive: "sbd.service",

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
@@ -21,6 +23,7 @@ const (
 	moveRetryTime = 3 * time.Second
 	moveStable    = 2 * time.Second
 	moveAnswer    = 15 * time.Second
+	moveProof     = 20 * time.Second
 )
 
 const oldToolName = "keepalived"
@@ -37,7 +40,7 @@ type move struct {
 	agreed  levels.ConfigEntry
 }
 
-// migrate waits for an earlier run to end. The option killed is the time after which it gets SIGKILL.
+// migrate waits for an earlier run to end. The option killed is the time after which it gets SIGKILL, and drill is --drill.
 func (s shell) migrate(ctx context.Context) error {
 	for s.move != nil && s.move.isAlive() {
 		if !s.world.sleep(ctx, movePoll) {
@@ -63,7 +66,7 @@ func (s shell) migrate(ctx context.Context) error {
 		case migration.Unfinished:
 		case migration.Moved:
 			return nil
-		case migration.Undone, migration.Stuck:
+		case migration.Undone, migration.Stuck, migration.Postponed:
 			if outcome == migration.Undone && s.step.Has("back") { // the nodes have not moved, which is what it has asked for
 				s.typed = append(s.typed, s.step)
 			}
@@ -73,7 +76,7 @@ func (s shell) migrate(ctx context.Context) error {
 		s.world.judge.noteStep()
 		err := m.perform(step)
 		if s.world.log("%s# migrate: %v: %v", s.process.name, step, err); err != nil {
-			m.command.Failed(step)
+			m.command.Failed(step, m.inspect(m.command.Plan.Nodes))
 		} else {
 			m.command.Succeeded(step)
 		}
@@ -115,7 +118,7 @@ func (m *move) ask(call func(context.Context, shell) error) (err error) {
 
 func (m *move) request(node levels.NodeID, action migration.Action) (report *migration.Report, err error) {
 	request := migration.Request{Action: action, Tool: oldToolName}
-	if action == migration.Begin {
+	if action == migration.Begin || action == migration.TestProbe {
 		request.Plan = m.command.Plan
 	}
 	data, err := json.Marshal(request)
@@ -195,7 +198,7 @@ func (m *move) prepare() error {
 		m.world.find((*machine).hasLease) == nil {
 		return levels.ErrRefused
 	}
-	plan.Holder, m.command = holders[0], &migration.Command{Plan: plan}
+	plan.Holder, m.command = holders[0], &migration.Command{Plan: plan, MustDrill: m.step.Has("drill")}
 	m.clearOthers(now)
 
 	return nil
@@ -216,14 +219,17 @@ func (m *move) clearOthers(now history.Settings) {
 func (m *move) perform(step migration.Step) error {
 	switch step.Action { //nolint:exhaustive // the other actions are requests to an agent
 	case migration.Switch:
-		if holder := m.command.Plan.Holder; !m.world.machine(string(holder)).hasLease() {
-			m.dismissAll()
-			_ = m.ask(func(ctx context.Context, s shell) error { // the move also works without it
-				return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: holder})
-			})
+		plan := m.command.Plan
+		_ = m.switchTo(plan.Holder) // the move also works without it
+		if standby, exists := m.standbyOf(plan.Holder); exists && m.world.judge.initial.Has("available") {
+			_, _ = m.request(standby, migration.TestProbe) // Prove finds a failure
 		}
 
 		return nil
+	case migration.Prove:
+		return m.prove()
+	case migration.Drill:
+		return m.drill()
 	case migration.Abandon:
 		return errNotMoved
 	case migration.Apply:
@@ -294,4 +300,50 @@ func (m *move) verify() error {
 
 		return nil
 	})
+}
+
+func (m *move) switchTo(node levels.NodeID) error {
+	if m.world.machine(string(node)).hasLease() {
+		return nil
+	}
+	m.dismissAll()
+
+	return m.ask(func(ctx context.Context, s shell) error {
+		return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: node})
+	})
+}
+
+func (m *move) standbyOf(master levels.NodeID) (_ levels.NodeID, exists bool) {
+	return lists.Find(m.command.Plan.Nodes, func(node levels.NodeID) bool { return node != master })
+}
+
+// prove asks the master's status. A pair without "available" stands for a file that sets two_node = "hold".
+func (m *move) prove() error {
+	return m.await(moveProof, func() error {
+		master := m.world.find((*machine).hasLease)
+		if master == nil || master.agent() == nil {
+			return errNotMoved
+		}
+		status := master.agent().agent.Status()
+		if status == nil || diagnose.ShouldSurviveMasterLoss(status) && !diagnose.SurvivesMasterLoss(status) {
+			return errNotMoved
+		}
+
+		return nil
+	})
+}
+
+func (m *move) drill() error {
+	master := m.world.find((*machine).hasLease)
+	if master == nil {
+		return errNotMoved
+	}
+	standby, exists := m.standbyOf(master.id())
+	if !exists {
+		return errNotMoved
+	}
+	away := cmp.Or(m.switchTo(standby), m.verify())
+	m.world.judge.noteStep()
+
+	return cmp.Or(away, m.switchTo(master.id()), m.verify())
 }

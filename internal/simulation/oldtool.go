@@ -105,6 +105,11 @@ func (oldToolsPort) Listeners() []netip.AddrPort                   { return nil 
 func (o oldToolsPort) Read(_ context.Context, names []string) ([]migration.Unit, error) {
 	return read(o.p, func() (units []migration.Unit) {
 		for _, name := range names {
+			if name != oldToolName+".service" {
+				units = append(units, migration.Unit{Name: name, IsMissing: true})
+
+				continue
+			}
 			tool := o.p.oldTool
 			units = append(units,
 				migration.Unit{Name: name, IsActive: tool != nil, IsStopping: tool != nil && tool.isStopping, IsEnabled: o.p.etc.startsOldTool})

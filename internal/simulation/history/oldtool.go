@@ -29,7 +29,7 @@ func withOldTool(h History, seed uint64) History {
 	}
 	h.Settings = h.Settings.With("old_tool=yes")
 	h.Steps = slices.DeleteFunc(h.Steps, func(step Step) bool { return strings.Contains(step.String(), "address=") })
-	const killed = " -|-|-|-|killed=20ms|killed=100ms|killed=300ms|killed=1s|killed=3s"
+	const killed = " -|-|-|drill|killed=20ms|killed=100ms|killed=300ms|killed=1s|killed=3s"
 	at, way := 0, ""
 	for range 1 + d.IntN(3) {
 		at += d.IntN((len(h.Steps)-at)/2 + 1)

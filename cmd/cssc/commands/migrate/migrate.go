@@ -1,4 +1,5 @@
-// Package migrate has cssc import and migrate, which move a cluster from keepalived or Pacemaker.
+// Package migrate has cssc import and migrate, which move a cluster from keepalived or Pacemaker, and cssc drill, with which a move
+// can end.
 package migrate
 
 import (
@@ -22,7 +23,7 @@ import (
 
 // Commands returns the commands of this family.
 func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{importCommand(a), migrateCommand(a)}
+	return []*cobra.Command{importCommand(a), migrateCommand(a), drillCommand(a)}
 }
 
 // oldTool is what the command knows of a row of migration.Tools.
@@ -43,9 +44,9 @@ func oldTools() []oldTool {
 }
 
 type migrateFlags struct {
-	isDryRun, isBack, yes, force, acceptsLosses bool
-	reason                                      string
-	checks                                      []string
+	isDryRun, isBack, yes, force, acceptsLosses, drills bool
+	reason                                              string
+	checks                                              []string
 }
 
 // move is one run of cssc migrate.
@@ -65,7 +66,12 @@ type move struct {
 	command *migration.Command
 	// before has the reports from which a new move was planned, unless its losses are accepted.
 	before migration.Reports
-	// failure is why the command has turned back, and stuck why that has failed.
+	// checks are the values of --check.
+	checks []migration.Probe
+	// noFailover is why the cluster would not survive the loss of its master, if that is accepted. drilled is the result of --drill.
+	noFailover string
+	drilled    *DrillDocument
+	// failure is why the command has turned back or is postponed, and stuck why that has failed.
 	failure, stuck error
 }
 
@@ -81,13 +87,16 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 		Short: "Take the addresses over from " + tool.name + ", and disable it on all nodes",
 		Long: "Check all nodes, apply FILE as cssc apply does, and take its addresses over from the running " +
 			tool.name + ". Without FILE, translate the configuration as cssc import does. If the service " +
-			"does not answer afterwards, " + tool.name + " returns. After an interruption, run the command again on " +
-			"any node: it finishes or undoes the move.",
+			"does not answer afterwards, or no other node could take over, " + tool.name + " returns. After an interruption, " +
+			"run the command again on any node: it finishes or undoes the move.",
 		Example: "  cssc migrate " + tool.name + " cluster.toml --dry-run\n  cssc migrate " + tool.name + " --back",
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			m := &move{App: a, tool: tool, flags: flags, facts: facts{Tool: tool.name}}
+			if flags.drills && flags.isBack {
+				return cli.Misuse(cmd, "--drill cannot be combined with --back")
+			}
 			if len(args) > 0 {
 				m.source = args[0]
 				if m.text, err = cli.UntilDone(cmd.Context(), func() ([]byte, error) { return configure.ReadFile(a.In, args[0]) }); err != nil {
@@ -99,8 +108,9 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&flags.isBack, "back", false, "return to "+tool.name+", and to the configuration before the move or FILE")
-	cmd.Flags().StringArrayVar(&flags.checks, "check", nil, "require this `URL` to answer, in place of the open TCP ports; may be repeated")
-	cmd.Flags().BoolVar(&flags.acceptsLosses, "accept-losses", false, "proceed even if a part of the old configuration is lost")
+	addCheckFlag(cmd, &flags.checks)
+	cmd.Flags().BoolVar(&flags.drills, "drill", false, "also switch over and back, and undo the move if that fails")
+	cmd.Flags().BoolVar(&flags.acceptsLosses, "accept-losses", false, "proceed even if failover or a part of the old configuration is lost")
 	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if a check fails, an address is in use, or --back is refused")
 	cli.AddDryRunFlag(cmd, &flags.isDryRun)
 	cli.AddReasonFlag(cmd, &flags.reason)
@@ -119,7 +129,9 @@ func (m *move) run(ctx context.Context) error {
 	document := Document{Tool: m.Tool, Plan: plan, Result: "planned"}
 	switch {
 	case len(plan) == 0:
-		document.Result = "moved"
+		if document.Result = "moved"; m.flags.drills {
+			m.PrintWarning("the move has ended earlier, so there is no drill; run: cssc drill")
+		}
 
 		return m.PrintResult(document, "no changes: cssc has already taken over from %s\n", m.Tool)
 	case m.flags.isDryRun:
@@ -136,13 +148,8 @@ func (m *move) run(ctx context.Context) error {
 
 // prepare sets the command and returns its plan, which is empty if nothing is left to do. It changes nothing.
 func (m *move) prepare(ctx context.Context) (plan []string, err error) {
-	var probes []migration.Probe
-	for _, text := range m.flags.checks {
-		probe, err := parseProbe(text)
-		if err != nil {
-			return nil, err
-		}
-		probes = append(probes, probe)
+	if m.checks, err = parseProbes(m.flags.checks); err != nil {
+		return nil, err
 	}
 	if m.Cluster, err = m.Status(ctx); err != nil {
 		return nil, err
@@ -168,11 +175,11 @@ func (m *move) prepare(ctx context.Context) (plan []string, err error) {
 	case m.flags.isBack:
 		return nil, cli.Fail(cli.Refused, errors.New("no node has a record of a move, so there is nothing to undo"))
 	default:
-		return m.prepareMove(ctx, probes)
+		return m.prepareMove(ctx)
 	}
 }
 
-func (m *move) prepareMove(ctx context.Context, probes []migration.Probe) (lines []string, err error) {
+func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if err := m.tool.review(ctx, m); err != nil {
 		return nil, err
 	}
@@ -193,16 +200,21 @@ func (m *move) prepareMove(ctx context.Context, probes []migration.Probe) (lines
 	if lines, err = reviewApply(plan, m.Reports, applied.Steps, m.flags.force); err != nil {
 		return nil, err
 	}
-	if plan.Previous, plan.Probes = m.agreed.Text, probes; len(probes) == 0 {
+	if plan.Previous, plan.Probes = m.agreed.Text, m.checks; len(m.checks) == 0 {
 		plan.Probes = findProbes(ctx, plan, m.Reports)
 	} else if err := checkAnswers(ctx, plan, m.Reports); err != nil {
 		return nil, cli.Fail(cli.Refused, fmt.Errorf("before the move, %w", err))
 	}
-	if m.command = (&migration.Command{Plan: plan}); !m.flags.acceptsLosses {
+	markRemote(plan.Probes, askPeers(ctx, m.App, plan, m.Reports))
+	proof, err := m.planProof(ctx, plan, applied.Steps)
+	if err != nil {
+		return nil, err
+	}
+	if m.command = (&migration.Command{Plan: plan, MustDrill: m.flags.drills}); !m.flags.acceptsLosses {
 		m.before = m.Reports
 	}
 
-	return append(describe(&m.facts, plan, lines), m.warnings...), ctx.Err()
+	return slices.Concat(describe(&m.facts, plan, lines), proof, m.warnings), ctx.Err()
 }
 
 // prepareResumed plans the rest of an earlier move, or its way back.
@@ -220,10 +232,14 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 			return nil, nil
 		}
 
-		return []string{"an earlier move is unfinished: it is completed if the service answers, and otherwise " + m.Tool + " returns"}, nil
+		if m.command.MustDrill = m.flags.drills && !m.command.IsProven(); len(m.checks) > 0 {
+			plan.Probes = m.checks
+		}
+
+		return []string{"an earlier move is unfinished: it is completed if its proof passes, and otherwise " + m.Tool + " returns"}, nil
 	}
 	if m.command.IsBack = true; !m.flags.isBack {
-		m.failure = errors.New("an earlier command did not finish")
+		m.failure = cli.Fail(cli.Failed, errors.New("an earlier command did not finish"), "to begin anew, repeat the command")
 	}
 	if !m.flags.isBack || m.text == nil {
 		m.text, m.source = []byte(plan.Previous), "the configuration before the move"
@@ -276,4 +292,7 @@ type Document struct {
 	Plan []string `json:"plan"`
 	// Result is "planned", "moved", "undone" or "unfinished".
 	Result string `json:"result"`
+	// NoFailover says why the cluster would not survive the loss of its master after a move that has succeeded.
+	NoFailover string         `json:"no_failover,omitempty"`
+	Drill      *DrillDocument `json:"drill,omitempty"`
 }

@@ -3,7 +3,9 @@ package migrate
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -50,11 +52,19 @@ func checkInstalled(plan *migration.Plan, reports migration.Reports) error {
 // revived returns a warning for each node on which the old tool has returned after a finished move.
 func revived(plan *migration.Plan, reports migration.Reports) (warnings []string) {
 	for _, node := range plan.Nodes {
-		if report := reports[node]; report != nil && (report.IsActive() || report.IsEnabled()) {
+		if reports[node] == nil {
+			continue
+		}
+		if unit, isFound := lists.Find(reports[node].Units, func(u migration.Unit) bool { return u.IsActive || u.IsEnabled }); isFound {
 			warnings = append(warnings, fmt.Sprintf("%s runs or is enabled again on %s; "+
-				"if its configuration still has the addresses, run there: systemctl disable --now %s", plan.Tool, node, shell.Quote(plan.Tool)))
+				"if its configuration still has the addresses, run there: systemctl disable --now %s", plan.Tool, node, unitWord(unit)))
 		}
 	}
 
 	return warnings
+}
+
+// unitWord returns the name of a unit as an operator types it.
+func unitWord(unit migration.Unit) string {
+	return shell.Quote(strings.TrimSuffix(unit.Name, ".service"))
 }

@@ -40,13 +40,13 @@ func refuse(hint, format string, args ...any) error {
 	return cli.Fail(cli.Refused, fmt.Errorf(format, args...), hint)
 }
 
+func planned(address config.Address) migration.Address {
+	return migration.Address{IP: address.IP, Interface: address.Interface, OfVice: address.Target.Group == levels.RoleVice.String()}
+}
+
 // newPlan returns the plan of a move without its probes, or why it cannot begin. All nodes must have a report.
 func newPlan(f *facts) (*migration.Plan, error) {
-	plan := &migration.Plan{Tool: f.Tool, Nodes: listedNodes(f.Cluster)}
-	for _, address := range f.Next.Addresses {
-		plan.Addresses = append(plan.Addresses,
-			migration.Address{IP: address.IP, Interface: address.Interface, OfVice: address.Target.Group == levels.RoleVice.String()})
-	}
+	plan := &migration.Plan{Tool: f.Tool, Nodes: listedNodes(f.Cluster), Addresses: lists.Map(f.Next.Addresses, planned)}
 	for _, service := range f.Next.Services {
 		plan.Services = lists.AppendNew(plan.Services, service.Unit)
 	}

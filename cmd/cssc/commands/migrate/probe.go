@@ -15,6 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -31,15 +33,46 @@ const (
 	firstDynamicPort = 32768
 )
 
-// parseProbe checks the value of --check.
-func parseProbe(text string) (migration.Probe, error) {
-	parsed, err := url.Parse(text)
-	if err != nil || parsed.Hostname() == "" ||
-		parsed.Scheme != "http" && parsed.Scheme != "https" && (parsed.Scheme != "tcp" || parsed.Port() == "") {
-		return migration.Probe{}, cli.Usagef("--check %q: expected http://…, https://… or tcp://HOST:PORT", text)
+func addCheckFlag(cmd *cobra.Command, checks *[]string) {
+	cmd.Flags().StringArrayVar(checks, "check", nil, "require this `URL` to answer, in place of the open TCP ports; may be repeated")
+}
+
+// parseProbes checks the values of --check.
+func parseProbes(texts []string) (probes []migration.Probe, _ error) {
+	for _, text := range texts {
+		parsed, err := url.Parse(text)
+		if err != nil || parsed.Hostname() == "" ||
+			parsed.Scheme != "http" && parsed.Scheme != "https" && (parsed.Scheme != "tcp" || parsed.Port() == "") {
+			return nil, cli.Usagef("--check %q: expected http://…, https://… or tcp://HOST:PORT", text)
+		}
+		probes = append(probes, migration.Probe{URL: text})
 	}
 
-	return migration.Probe{URL: text}, nil
+	return probes, nil
+}
+
+// hostPort returns where a probe connects.
+func hostPort(probe migration.Probe) string {
+	parsed, err := url.Parse(probe.URL)
+	if err != nil {
+		return ""
+	}
+
+	return net.JoinHostPort(parsed.Hostname(), cmp.Or(parsed.Port(), map[string]string{"http": "80", "https": "443"}[parsed.Scheme]))
+}
+
+// withoutSecrets returns the plan that the nodes save. A URL may not answer without its password or query, so only its port is kept.
+func withoutSecrets(plan *migration.Plan) *migration.Plan {
+	saved := *plan
+	saved.Probes = lists.Map(plan.Probes, func(probe migration.Probe) migration.Probe {
+		if publicURL(probe) != probe.URL {
+			probe.URL = "tcp://" + hostPort(probe)
+		}
+
+		return probe
+	})
+
+	return &saved
 }
 
 // findProbes returns the TCP ports that accept a connection on the addresses now.
@@ -84,9 +117,29 @@ func portsOn(report *migration.Report, ip netip.Addr) (ports []uint16) {
 
 // checkAnswers returns why a probe that counts does not answer.
 func checkAnswers(ctx context.Context, plan *migration.Plan, reports migration.Reports) error {
-	return cmp.Or(tryAll(ctx, slices.DeleteFunc(slices.Clone(plan.Probes), func(probe migration.Probe) bool {
-		return probe.OnlyOn != "" && !slices.Contains(holders(plan, reports, probe.IP), probe.OnlyOn)
-	}))...)
+	probes := countedProbes(plan, reports)
+	for i, err := range tryAll(ctx, probes) {
+		if err == nil {
+			continue
+		}
+		target, _ := netip.ParseAddrPort(hostPort(probes[i])) // no node has the zero address
+		if nodes := holders(plan, reports, target.Addr()); len(nodes) == 1 &&
+			!slices.ContainsFunc(reports[nodes[0]].Listeners, func(l netip.AddrPort) bool { return l.Port() == target.Port() }) {
+			return fmt.Errorf("%w; %s has the address, but %w", err, nodes[0], errNoListener)
+		}
+
+		return err
+	}
+
+	return nil
+}
+
+var errNoListener = errors.New("no program listens on that port")
+
+func countedProbes(plan *migration.Plan, reports migration.Reports) []migration.Probe {
+	return lists.Filter(plan.Probes, func(probe migration.Probe) bool {
+		return probe.OnlyOn == "" || slices.Contains(holders(plan, reports, probe.IP), probe.OnlyOn)
+	})
 }
 
 // checkHolders returns an error unless each of the addresses is on one node.

@@ -3,7 +3,6 @@ package migrate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,10 +14,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
-	"github.com/cssc-ha/cssc/cmd/cssc/follow"
-	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/async"
-	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -26,8 +21,6 @@ import (
 )
 
 const (
-	// restartTimeout is how long a request is repeated, because an agent may restart for a new configuration.
-	restartTimeout = 3 * time.Second
 	// answerTimeout bounds the wait for the service after cssc has started it, and returnTimeout that after the old tool has.
 	answerTimeout = 15 * time.Second
 	returnTimeout = time.Minute
@@ -41,20 +34,13 @@ const (
 func (m *move) carryOut(signaled context.Context, document Document) error {
 	signal.Ignore(syscall.SIGPIPE)
 	ctx := context.WithoutCancel(signaled)
-	alive, stop := context.WithCancel(ctx)
+	stop := keepAlive(ctx, m.App, m.command.Plan)
 	defer stop()
-	for _, node := range m.command.Plan.Nodes {
-		go func() {
-			for ; alive.Err() == nil; async.Sleep(alive, migration.KeepAliveInterval) {
-				_ = m.request(alive, node, migration.KeepAlive) // a step finds out that the node is lost
-			}
-		}()
-	}
 	for {
 		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
 		if signaled.Err() != nil && !m.command.IsBack {
 			if m.command.Interrupt(); m.command.IsBack {
-				m.failure = cli.Fail(cli.Interrupted, errors.New("interrupted"))
+				m.failure = cli.Fail(cli.Interrupted, errors.New("interrupted"), "to begin anew, repeat the command")
 			}
 		}
 		step, outcome := m.command.Next(m.Reports)
@@ -64,21 +50,27 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 			return m.conclude(signaled, outcome, document)
 		}
 		if err := m.perform(ctx, step); err != nil {
-			m.noteFailure(step, err)
+			m.noteFailure(ctx, step, err)
 		} else {
 			m.command.Succeeded(step)
 		}
 	}
 }
 
-func (m *move) noteFailure(step migration.Step, err error) {
-	wasBack := m.command.IsBack
-	switch m.command.Failed(step); {
+func (m *move) noteFailure(ctx context.Context, step migration.Step, err error) {
+	wasBack, isProof := m.command.IsBack, step.Action == migration.Prove || step.Action == migration.Drill
+	if isProof {
+		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+	}
+	switch m.command.Failed(step, m.Reports); {
 	case step.Action == migration.Revert, step.Action == migration.Drain:
 		m.stuck = err
 	case m.command.IsBack && !wasBack:
-		m.failure = cli.Fail(cli.Failed, err)
+		_, hints := cli.Classify(err)
+		m.failure = cli.Fail(cli.Failed, joinErrors(m.failure, err), hints...)
 		m.Say("the move has failed; returning to %s", m.Tool)
+	case isProof:
+		m.failure = fmt.Errorf("%s was lost before the move was proven: %w", nodeList(m.command.Pending(m.Reports)), err)
 	default:
 		m.stuck = err
 		m.PrintWarning(err.Error())
@@ -89,6 +81,7 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 	switch step.Action { //nolint:exhaustive // all others are plain requests
 	case migration.Switch:
 		m.switchToHolder(ctx)
+		_, _ = m.testProbe(ctx, m.command.Plan) // the agent passes a success on to the Apply, and Prove finds a failure
 	case migration.Abandon:
 		err = fmt.Errorf("%s has lost the addresses meanwhile", m.command.Plan.Holder)
 		if step.Node != "" {
@@ -108,6 +101,10 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 		if err = m.verify(ctx); err == nil {
 			err = checkKept(m.command.Plan, m.before, m.Reports, m.command.Plan.Holder)
 		}
+	case migration.Prove:
+		err = m.prove(ctx)
+	case migration.Drill:
+		err = m.drill(ctx)
 	case migration.Revert:
 		err = m.revert(ctx)
 	case migration.Retire:
@@ -124,7 +121,7 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 func (m *move) request(ctx context.Context, node levels.NodeID, action migration.Action) error {
 	request := migration.Request{Action: action, Tool: m.Tool}
 	if action == migration.Begin {
-		request.Plan = m.command.Plan
+		request.Plan = withoutSecrets(m.command.Plan)
 	}
 	_, err := m.send(ctx, []levels.NodeID{node}, request)
 
@@ -140,36 +137,8 @@ func (m *move) inspect(ctx context.Context, nodes []levels.NodeID) (migration.Re
 	return m.send(ctx, nodes, migration.Request{Action: migration.Inspect, Tool: m.Tool})
 }
 
-// send returns the reports of the nodes that answer, and the error of one that does not.
 func (m *move) send(ctx context.Context, nodes []levels.NodeID, request migration.Request) (migration.Reports, error) {
-	data, err := json.Marshal(request)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := m.Limited(ctx, cli.OperationTimeout)
-	defer cancel()
-	reports := migration.Reports{}
-	for _, answer := range cli.AskAll(ctx, m.App, nodes,
-		func(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*migration.Report, error) {
-			var report migration.Report
-
-			return &report, cli.Poll(ctx, "", restartTimeout, func(*cli.Wait) (bool, error) {
-				text, err := agent.Migrate(ctx, node, data)
-				if err == nil {
-					err = json.Unmarshal([]byte(text), &report)
-				}
-
-				return !cli.IsTransient(err), err
-			})
-		}) {
-		if answer.Err == nil {
-			reports[answer.Node] = answer.Value
-		} else {
-			err = cmp.Or(err, fmt.Errorf("%s: %w", answer.Node, answer.Err))
-		}
-	}
-
-	return reports, err
+	return send(ctx, m.App, nodes, request)
 }
 
 // switchToHolder spares the address a change of its node. The move also works without that.
@@ -179,9 +148,7 @@ func (m *move) switchToHolder(ctx context.Context) {
 		return
 	}
 	m.Say("making %s the master", holder)
-	if err := m.WithAgent(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
-		return follow.Step(ctx, m.Silent(), agent, dbusapi.OperationRequest{Kind: levels.OperationSwitchover, To: holder, Reason: m.reason()})
-	}); err != nil {
+	if err := switchover(ctx, m.App, holder, m.reason()); err != nil {
 		m.PrintWarning(fmt.Sprintf("%s cannot become the master, so the address changes its node: %v", holder, err))
 	}
 }
@@ -243,60 +210,19 @@ func (m *move) drain(ctx context.Context) error {
 	})
 }
 
-// verify waits until cssc has served alone for stableTime.
-func (m *move) verify(ctx context.Context) error {
-	return m.awaitService(ctx, answerTimeout, stableTime, func() error {
-		for node, report := range m.Reports {
-			if report.IsActive() {
-				return fmt.Errorf("%s still runs on %s", m.Tool, node)
-			}
-		}
-		status, err := cli.Ask(ctx, m.App, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) {
-			own, err := agent.Status(ctx)
-			if err != nil || own.Master == "" {
-				return nil, cmp.Or(err, errors.New("the cluster has no master"))
-			}
-
-			return agent.NodeStatus(ctx, string(own.Master))
-		})
-		if err != nil {
-			return err
-		}
-		switch verdict := diagnose.MasterVerdict(status); {
-		case verdict.Failure != "":
-			return errors.New(verdict.Failure)
-		case verdict.Pending != "":
-			return errors.New("the time ran out while waiting for " + verdict.Pending)
-		default:
-			return nil
-		}
-	})
-}
-
-// awaitService waits until each address is on one node and the probes answer, for a time without a break. It renews the reports.
-func (m *move) awaitService(ctx context.Context, limit, stable time.Duration, check func() error) error {
-	failedAt := time.Now()
-
-	return cli.Poll(ctx, "the service to answer", cmp.Or(m.Timeout, limit), func(*cli.Wait) (bool, error) {
-		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
-		err := cmp.Or(check(), checkHolders(m.command.Plan, m.Reports))
-		if err == nil {
-			err = checkAnswers(ctx, m.command.Plan, m.Reports)
-		}
-		if err != nil {
-			failedAt = time.Now()
-		}
-
-		return err == nil && time.Since(failedAt) >= stable, err
-	})
-}
-
 // conclude reports the outcome. After the way back it waits for the old tool, which takes its time to elect a node.
 func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document Document) error {
-	again, line := "cssc "+m.name(), "cssc has taken over, and "+m.Tool+" is disabled"
+	again, line := m.again(), "cssc has taken over, and "+m.Tool+" is disabled"
 	var problem error
-	if document.Result = "moved"; outcome != migration.Moved {
-		document.Result, again, line = "undone", again+" --back", m.Tool+" serves again"
+	switch document.Drill = m.drilled; outcome { //nolint:exhaustive // the others follow the way back
+	case migration.Moved:
+		if document.Result, document.NoFailover = "moved", m.noFailover; m.noFailover != "" {
+			m.PrintWarning(noFailoverText + m.noFailover)
+		}
+	case migration.Postponed:
+		line = "cssc serves, and " + m.Tool + " is stopped"
+	default:
+		document.Result, again, line = "undone", "cssc "+m.name()+" --back", m.Tool+" serves again"
 		if ctx.Err() != nil {
 			ctx = context.WithoutCancel(ctx) // the signal has caused the way back, or has come during it
 		}
@@ -306,9 +232,11 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 	}
 	switch pending := m.command.Pending(m.Reports); {
 	case outcome == migration.Stuck:
-		document.Result, problem = "unfinished", errors.Join(fmt.Errorf("the way back is unfinished: %w", m.stuck), problem)
+		document.Result, problem = "unfinished", joinErrors(fmt.Errorf("the way back is unfinished: %w", m.stuck), problem)
+	case outcome == migration.Postponed:
+		document.Result, problem = "unfinished", errors.New("the move is unfinished")
 	case len(pending) > 0:
-		document.Result, problem = "unfinished", errors.Join(fmt.Errorf("the last steps are not done on %s", cli.JoinNodes(pending)), problem)
+		document.Result, problem = "unfinished", joinErrors(fmt.Errorf("the last steps are not done on %s", cli.JoinNodes(pending)), problem)
 	}
 	if line != "" {
 		line = m.DoneLine(line) + "\n"
@@ -318,18 +246,31 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 	}
 	switch {
 	case problem != nil && document.Result == "undone":
-		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), errors.Join(m.failure, problem)), "details: journalctl -u "+shell.Quote(m.Tool),
+		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)), "details: journalctl -u "+shell.Quote(m.Tool),
 			"to let cssc serve again, disable and stop "+m.Tool+" on all nodes, and run: cssc config rollback")
 	case problem != nil:
-		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), errors.Join(m.failure, problem)), "details: cssc status",
+		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)), "details: cssc status",
 			"when all nodes answer, run: "+again)
 	case m.failure != nil:
-		code, _ := cli.Classify(m.failure)
+		code, hints := cli.Classify(m.failure)
 
-		return cli.Fail(code, fmt.Errorf("%s: the move was undone: %w", m.name(), m.failure), "to try again: cssc "+m.name())
+		return cli.Fail(code, fmt.Errorf("%s: the move was undone: %w", m.name(), m.failure), hints...)
 	default:
 		return nil
 	}
+}
+
+// again returns the command that continues this move.
+func (m *move) again() string {
+	line := "cssc " + m.name()
+	if m.flags.acceptsLosses {
+		line += " --accept-losses"
+	}
+	if m.command.MustDrill {
+		line += " --drill"
+	}
+
+	return line
 }
 
 func (m *move) checkOldToolServes() error {
@@ -340,4 +281,13 @@ func (m *move) checkOldToolServes() error {
 	}
 
 	return nil
+}
+
+// joinErrors is errors.Join for a message of one line.
+func joinErrors(first, second error) error {
+	if first == nil || second == nil {
+		return cmp.Or(first, second)
+	}
+
+	return fmt.Errorf("%w; %w", first, second)
 }

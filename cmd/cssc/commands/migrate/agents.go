@@ -1,0 +1,99 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/follow"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// restartTimeout is how long a request is repeated, because an agent may restart for a new configuration.
+const restartTimeout = 3 * time.Second
+
+// send returns the reports of the nodes that answer, and the error of one that does not.
+func send(ctx context.Context, a *cli.App, nodes []levels.NodeID, request migration.Request) (migration.Reports, error) {
+	data, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := a.Limited(ctx, cli.OperationTimeout)
+	defer cancel()
+	reports := migration.Reports{}
+	for _, answer := range cli.AskAll(ctx, a, nodes,
+		func(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*migration.Report, error) {
+			var report migration.Report
+
+			return &report, cli.Poll(ctx, "", restartTimeout, func(*cli.Wait) (bool, error) {
+				text, err := agent.Migrate(ctx, node, data)
+				if err == nil {
+					err = json.Unmarshal([]byte(text), &report)
+				}
+
+				return !cli.IsTransient(err), err
+			})
+		}) {
+		if answer.Err == nil {
+			reports[answer.Node] = answer.Value
+		} else {
+			err = cmp.Or(err, fmt.Errorf("%s: %w", answer.Node, answer.Err))
+		}
+	}
+
+	return reports, err
+}
+
+// keepAlive tells the nodes of a plan that the command runs, until stop is called.
+func keepAlive(ctx context.Context, a *cli.App, plan *migration.Plan) (stop func()) {
+	alive, stop := context.WithCancel(ctx)
+	for _, node := range plan.Nodes {
+		go func() {
+			for ; alive.Err() == nil; async.Sleep(alive, migration.KeepAliveInterval) {
+				// A step finds out that the node is lost.
+				_, _ = send(alive, a, []levels.NodeID{node}, migration.Request{Action: migration.KeepAlive, Tool: plan.Tool})
+			}
+		}()
+	}
+
+	return stop
+}
+
+// inspect returns the reports of the nodes of a plan that answer.
+func inspect(ctx context.Context, a *cli.App, plan *migration.Plan) (migration.Reports, error) {
+	return send(ctx, a, plan.Nodes, migration.Request{Action: migration.Inspect, Tool: plan.Tool})
+}
+
+// statusOf returns the status of a node as its own agent reports it.
+func statusOf(ctx context.Context, a *cli.App, node levels.NodeID) (*levels.Status, error) {
+	return cli.Ask(ctx, a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) {
+		return cli.StatusOfNode(ctx, agent, node)
+	})
+}
+
+// masterStatus returns the master's own status.
+func masterStatus(ctx context.Context, a *cli.App) (*levels.Status, error) {
+	own, err := a.Status(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case own.Master == "":
+		return nil, errors.New("the cluster has no master" + cli.Optional(": ", own.Why))
+	default:
+		return statusOf(ctx, a, own.Master)
+	}
+}
+
+// switchover returns when the services work on another node.
+func switchover(ctx context.Context, a *cli.App, to levels.NodeID, reason string) error {
+	return a.WithAgent(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
+		return follow.Step(ctx, a.Silent(), agent, dbusapi.OperationRequest{Kind: levels.OperationSwitchover, To: to, Reason: reason})
+	})
+}

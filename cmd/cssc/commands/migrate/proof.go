@@ -1,0 +1,314 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// failoverTimeout bounds the wait for a standby that can take over, apart from the time that its checks need.
+	failoverTimeout = 20 * time.Second
+	noFailoverText  = "the cluster would not survive the loss of its master: "
+	acceptHint      = "or give up the failover with --accept-losses"
+)
+
+// planProof sets NoFailover and Unfit, and returns the last lines of the plan. It refuses a move whose proof is certain to fail.
+// steps are those of the dry run.
+func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []levels.ConfigStep) (lines []string, _ error) {
+	plan.Unfit = lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
+		return node != plan.Holder && slices.ContainsFunc(steps, func(step levels.ConfigStep) bool {
+			return step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, node)
+		})
+	})
+	if m.flags.drills && countEligible(&m.Next)-len(plan.Unfit) < 2 {
+		return nil, refuse("leave out --drill", "a drill needs a second eligible node whose checks pass")
+	}
+	if plan.NoFailover = m.excuseFailover(plan); plan.NoFailover == "" {
+		var remedies []string
+		if lines, plan.NoFailover, remedies = m.foreseeFailover(ctx, plan); plan.NoFailover != "" && !m.flags.acceptsLosses {
+			return nil, cli.Fail(cli.Refused, errors.New("after the move, no node would take over from a lost master: "+plan.NoFailover),
+				append(remedies, acceptHint)...)
+		}
+	}
+	switch {
+	case plan.NoFailover != "":
+		lines = append(lines, levels.PlanWarning+"the move does not prove a failover: "+plan.NoFailover)
+	case !m.flags.acceptsLosses:
+		lines = append(lines, m.Tool+" also returns unless the cluster would survive the loss of its master")
+	}
+	if m.flags.drills {
+		lines = append(lines, "a drill switches over and back, which interrupts clients twice; "+m.Tool+" returns if it fails")
+	}
+
+	return lines, nil
+}
+
+func countEligible(c *config.Config) int {
+	return lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible })
+}
+
+// isHoldingPair reports whether a configuration has neither a third voter nor another way to take over.
+func isHoldingPair(c *config.Config) bool {
+	const minVoters = 3
+
+	return c.Mastership.TwoNode == config.TwoNodeHold &&
+		lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote }) < minVoters
+}
+
+// excuseFailover says why the lack of a failover would be no loss, or returns "".
+func (m *move) excuseFailover(plan *migration.Plan) string {
+	_, isChosen := tomltext.Scan(string(m.text)).Places["mastership.two_node"]
+	switch {
+	case lists.Count(plan.Nodes, func(node levels.NodeID) bool { return m.Reports[node].IsActive() }) < 2:
+		return fmt.Sprintf("%s runs only on %s, so there has been none", m.Tool, plan.Holder)
+	case isChosen && isHoldingPair(&m.Next):
+		return `the file sets two_node = "hold", so a takeover needs an operator`
+	default:
+		return ""
+	}
+}
+
+// foreseeFailover returns the lines for the plan, or an obstacle to a takeover that is known before the move.
+func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines []string, obstacle string, remedies []string) {
+	witness := []string{
+		"add a witness; on a third machine, run: systemctl enable --now cssc-witness",
+		"then run here: cssc witness add w=ADDRESS, and on that machine the command that this prints",
+		"then repeat the move; a FILE must be imported anew: cssc import " + m.Tool,
+	}
+	switch {
+	case countEligible(&m.Next) < 2:
+		return nil, "only one node is eligible", []string{"set eligible = true for another [[node]]"}
+	case isHoldingPair(&m.Next):
+		return nil, "two nodes need a witness, or two_node in [mastership]", witness
+	}
+	standby, err := m.testProbe(ctx, plan)
+	switch flaw, isFlaw := errors.AsType[probeFlawError](err); {
+	case isFlaw:
+		return nil, fmt.Sprintf("%s does not find the address on %s: %s", standby, plan.Holder, flaw), witness
+	case err != nil: // as with version 0.4
+		lines = []string{fmt.Sprintf("%s%s cannot test its ARP probe before the move", levels.PlanWarning, standby)}
+	case standby != "":
+		lines = []string{fmt.Sprintf("the ARP probe of %s finds the address on %s", standby, plan.Holder)}
+	}
+
+	return lines, "", nil
+}
+
+// probeFlawError is the answer of a standby whose ARP probe does not work.
+type probeFlawError string
+
+func (e probeFlawError) Error() string { return string(e) }
+
+// testProbe lets the standby of a pair with two_node = "available" look for the old tool's addresses. Without a test, standby is empty.
+func (m *move) testProbe(ctx context.Context, plan *migration.Plan) (standby levels.NodeID, _ error) {
+	held := lists.Filter(lists.Map(m.Next.ProbedAddresses(), planned), func(address migration.Address) bool {
+		return slices.Equal(holders(plan, m.Reports, address.IP.Addr()), []levels.NodeID{plan.Holder})
+	})
+	standby, exists := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return node != plan.Holder })
+	if !m.Next.IsAvailable() || !exists || len(held) == 0 {
+		return "", nil
+	}
+	request := migration.Request{Action: migration.TestProbe, Tool: m.Tool, Plan: &migration.Plan{Addresses: held}}
+	reports, err := m.send(ctx, []levels.NodeID{standby}, request)
+	if err == nil && reports[standby].ProbeFlaw != "" {
+		err = probeFlawError(reports[standby].ProbeFlaw)
+	}
+
+	return standby, err
+}
+
+// verify waits until cssc has served alone for stableTime.
+func (m *move) verify(ctx context.Context) error {
+	var first error // what follows it, such as an election, hides the cause
+	err := m.awaitService(ctx, answerTimeout, stableTime, func() error {
+		for node, report := range m.Reports {
+			if report.IsActive() {
+				return fmt.Errorf("%s still runs on %s", m.Tool, node)
+			}
+		}
+		status, err := masterStatus(ctx, m.App)
+		if err == nil {
+			if err = checkMaster(status); cli.HasStatus(err) {
+				first = cmp.Or(first, err)
+			}
+		}
+
+		return err
+	})
+	switch {
+	case err != nil && first != nil:
+		return first
+	case errors.Is(err, errNoListener):
+		return cli.Fail(cli.Failed, err, "list its service as a [[service]] of the master: what "+m.Tool+" has started ends with it",
+			"or name the services that count: --check URL")
+	case err != nil && !cli.HasStatus(err):
+		return cli.Fail(cli.Failed, err, "what cssc has done meanwhile: cssc log")
+	default:
+		return err
+	}
+}
+
+// checkMaster returns why a master's services cannot be used. Only a failure has an exit status.
+func checkMaster(status *levels.Status) error {
+	switch verdict := diagnose.MasterVerdict(status); {
+	case verdict.Failure != "":
+		return cli.Fail(cli.Failed, errors.New(verdict.Failure), append(verdict.Hints, "details: cssc log")...)
+	case verdict.Pending != "":
+		return errors.New("the time ran out while waiting for " + verdict.Pending)
+	default:
+		return nil
+	}
+}
+
+// awaitService renews the reports before each check.
+func (m *move) awaitService(ctx context.Context, limit, stable time.Duration, check func() error) error {
+	return awaitService(ctx, m.App, m.command.Plan, limit, stable, func(reports migration.Reports) error {
+		m.Reports = reports
+
+		return check()
+	})
+}
+
+// awaitService waits until each address is on one node and the probes answer, for a time without a break.
+func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, limit, stable time.Duration, check func(migration.Reports) error,
+) error {
+	failedAt := time.Now()
+
+	return cli.Poll(ctx, "the service to answer", cmp.Or(a.Timeout, limit), func(*cli.Wait) (bool, error) {
+		reports, _ := inspect(ctx, a, plan)
+		err := cmp.Or(check(reports), checkHolders(plan, reports))
+		if err == nil {
+			err = checkAnswers(ctx, plan, reports)
+		}
+		if err != nil {
+			failedAt = time.Now()
+		}
+		if err != nil || time.Since(failedAt) < stable {
+			return false, err
+		}
+		err = checkPeers(ctx, a, plan, reports)
+
+		return err == nil, err
+	})
+}
+
+// prove waits until the cluster would survive the loss of its master. If that is not required, it notes why it would not.
+func (m *move) prove(ctx context.Context) error {
+	plan := m.command.Plan
+	if plan.NoFailover != "" {
+		if err := checkFailover(ctx, m.App, nil); err != nil {
+			m.noFailover = err.Error()
+		}
+
+		return nil
+	}
+	m.Say("proving that another node can take over")
+	switch err := awaitFailover(ctx, m.App, slices.Concat(m.Current.Checks, m.Next.Checks), plan.Unfit); {
+	case err == nil && len(plan.Unfit) > 0:
+		m.Say("a node would take over from a lost master; a check has failed on %s before the move, and does not count", nodeList(plan.Unfit))
+	case err == nil:
+		m.Say("the cluster would survive the loss of its master")
+	case m.flags.acceptsLosses:
+		m.noFailover = err.Error()
+	default:
+		return cli.Fail(cli.Failed, fmt.Errorf("%s%w", noFailoverText, err), "fix that on the node or in the file", acceptHint)
+	}
+
+	return nil
+}
+
+// awaitFailover waits until checkFailover passes. A check that fails on the standby gets the time for its verdict.
+func awaitFailover(ctx context.Context, a *cli.App, checks []config.HealthCheck, unfit []levels.NodeID) error {
+	var slowest time.Duration
+	for _, check := range checks {
+		slowest = max(slowest, time.Duration(check.Fall)*check.Interval)
+	}
+	limit := cmp.Or(a.Timeout, failoverTimeout+min(slowest, returnTimeout))
+
+	return cli.Poll(ctx, "a node that can take over", limit, func(*cli.Wait) (bool, error) {
+		err := checkFailover(ctx, a, unfit)
+
+		return err == nil, err
+	})
+}
+
+// checkFailover returns why the cluster would not survive the loss of its master. The vice must agree with the master, because it knows
+// its own faults first, and alone knows why its probe fails. The checks of the nodes in unfit do not count.
+func checkFailover(ctx context.Context, a *cli.App, unfit []levels.NodeID) error {
+	master, err := masterStatus(ctx, a)
+	if err != nil {
+		return err
+	}
+	why := whyNoFailover(master, unfit)
+	if master.Vice != "" {
+		vice, err := statusOf(ctx, a, master.Vice)
+		if err != nil {
+			return errors.New(cmp.Or(why, err.Error()))
+		}
+		if why = cmp.Or(whyNoFailover(vice, unfit), why); why == "" && !slices.Contains(unfit, vice.Node) {
+			why = undecidedCheck(vice)
+		}
+	}
+	if why != "" {
+		return errors.New(why)
+	}
+
+	return nil
+}
+
+// whyNoFailover adds the faults that make a standby unfit. It removes the failing checks of the nodes in unfit from the status.
+func whyNoFailover(status *levels.Status, unfit []levels.NodeID) string {
+	for i := range status.Nodes {
+		if node := &status.Nodes[i]; slices.Contains(unfit, node.Node) {
+			node.Faults = lists.Filter(node.Faults, func(fault levels.Fault) bool { return fault.Kind != levels.FaultCheck })
+		}
+	}
+	why := diagnose.WhyNoFailover(status)
+	for _, node := range status.Nodes {
+		if why != "" && node.Node != status.Master && node.Alive && node.Eligible && !node.IsFit() {
+			why += fmt.Sprintf("; on %s, %s", node.Node, levels.DescribeFaults(node.Faults))
+		}
+	}
+
+	return why
+}
+
+// undecidedCheck names a check of a standby that has not passed yet. The status counts such a node as fit.
+func undecidedCheck(status *levels.Status) string {
+	for _, check := range status.Checks {
+		if check.State == levels.CheckUnknown && check.Kind != config.CheckPort {
+			return fmt.Sprintf("check %s has not passed on %s%s", check.Name, status.Node, cli.Optional(": ", check.Output))
+		}
+	}
+
+	return ""
+}
+
+// drill runs to its end in spite of a signal, as all steps after the Apply do.
+func (m *move) drill(ctx context.Context) error {
+	d := &drill{App: m.App, checks: m.checks, reason: m.reason()}
+	err := d.prepare(ctx, "")
+	if err == nil {
+		for _, warning := range d.warnings {
+			m.PrintWarning(warning)
+		}
+		m.drilled, err = &d.document, d.run(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("the drill has failed: %w", err)
+	}
+
+	return nil
+}

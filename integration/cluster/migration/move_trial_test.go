@@ -4,6 +4,8 @@ package migration_test
 
 import (
 	"bufio"
+	"io"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -101,7 +103,15 @@ func TestTrialMoveKeepsAnAddressOfAnotherFile(t *testing.T) {
 // interruptAt runs the move on a node, and injects a fault when it prints a text. It reads no further, as a lost terminal does.
 func (s *site) interruptAt(node *lab.Node, text string, fault func(pid string)) {
 	s.T.Helper()
-	command := node.Command(s.T.Context(), 0, "sh", "-c", "echo $$; exec "+migrateLine+" 2>&1")
+	command, _, output := s.startUntil(node, migrateLine, text, fault)
+	_ = output.Close()
+	s.T.Logf("the command has ended with: %v", command.Wait())
+}
+
+// startUntil starts a command, and injects a fault when it prints a text.
+func (s *site) startUntil(node *lab.Node, line, text string, fault func(pid string)) (*exec.Cmd, *bufio.Scanner, io.Closer) {
+	s.T.Helper()
+	command := node.Command(s.T.Context(), 0, "sh", "-c", "echo $$; exec "+line+" 2>&1")
 	output, err := command.StdoutPipe()
 	if err == nil {
 		err = command.Start()
@@ -119,8 +129,8 @@ func (s *site) interruptAt(node *lab.Node, text string, fault func(pid string)) 
 		s.T.Log(lines.Text())
 	}
 	fault(pid)
-	_ = output.Close()
-	s.T.Logf("the command has ended with: %v", command.Wait())
+
+	return command, lines, output
 }
 
 // TestTrialMoveSurvivesASecondFault

@@ -99,6 +99,7 @@ func rules() map[string]rule {
 		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
 		"internal/routing":      {imports: []string{}},
+		"internal/scriptenv":    {imports: []string{}},
 		"internal/textfile":     {imports: []string{}},
 		"internal/tomltext":     {imports: []string{"toml"}},
 		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "units"}},
@@ -201,7 +202,7 @@ func rules() map[string]rule {
 
 		families + "migrate/importer/keepalived": {imports: []string{"agent/config", families + "migrate/importer", "internal/addressunit", "internal/routing", "internal/keepalivedconf"}},
 
-		families + "callback/hooks": {imports: []string{"levels", "agent/config"}},
+		families + "callback/hooks": {imports: []string{"levels", "agent/config", "internal/scriptenv"}},
 		families + "report/bundle":  {imports: []string{}},
 		"cmd/cssc/screen":           {imports: []string{"bubbletea", "x/ansi"}},
 

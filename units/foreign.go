@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
@@ -35,7 +36,8 @@ func (f Foreign) Read(ctx context.Context, units []string) ([]migration.Unit, er
 			}
 		}
 		found[i] = migration.Unit{Name: name, IsActive: !st.down(), IsStopping: st.activeState == "deactivating", IsEnabled: file == "enabled"}
-		found[i].IsMissing = st.loadState != "loaded"
+		isPlaceholder := file == "generated" && slices.Contains(st.wants, names.StandInUnit)
+		found[i].IsMissing = st.loadState != "loaded" || isPlaceholder
 	}
 
 	return found, nil

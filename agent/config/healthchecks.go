@@ -54,7 +54,7 @@ const CheckPort = "port"
 // HealthCheck is one [[check]] entry, or an implicit check of the interface of an [[address]].
 type HealthCheck struct {
 	Name string
-	// Kind is one of CheckHTTP, CheckTCP, CheckPing, CheckLink, CheckPort and CheckCommand.
+	// Kind is one of CheckHTTP, CheckTCP, CheckPing, CheckLink, CheckPort, CheckCommand and CheckStandIn.
 	Kind string
 	// Target is the URL, host:port, host or interface. It is empty for a command, and for an interface that Network implies.
 	Target string `json:",omitempty"`
@@ -66,6 +66,11 @@ type HealthCheck struct {
 	// Command is the program with its arguments, and User the user who runs it.
 	Command []string `json:",omitempty"`
 	User    string   `json:",omitempty"`
+	// Keepalived means that the command runs by keepalived's rules, and IgnoresResult that the check passes however it ends.
+	Keepalived    bool `json:",omitempty"`
+	IgnoresResult bool `json:",omitempty"`
+	// NeedsStandIn means that the command runs only while the stand-in does. [Config.NodeChecks] sets it.
+	NeedsStandIn bool `json:",omitempty"`
 	// Unit is empty for a check of the node.
 	Unit              string `json:",omitempty"`
 	Interval, Timeout time.Duration
@@ -119,6 +124,9 @@ func (c HealthCheck) PublicTarget() string {
 // also has two checks for the interface of each address: of its link, unless a [[check]] of the node names that interface, and of its port.
 func (c Config) NodeChecks() []HealthCheck {
 	checks := slices.DeleteFunc(slices.Clone(c.Checks), func(check HealthCheck) bool { return check.Unit == "" && !c.Levels.Eligible })
+	for i := range checks {
+		checks[i].NeedsStandIn = checks[i].Keepalived && c.HasStandIn()
+	}
 	if !c.Levels.Eligible || c.Levels.Compat.Has(levels.CompatIgnoreLinks) {
 		return checks
 	}
@@ -172,6 +180,8 @@ func defaultCheck(kind string) HealthCheck {
 		check.Fall, check.Rise = 1, 1 // so that a brief loss of the carrier has ended before the master acts on it
 	case CheckCommand:
 		check.User = "nobody"
+	case CheckStandIn:
+		return defaultStandIn()
 	}
 
 	return check
@@ -189,6 +199,7 @@ func (r *reader) healthCheck(t *table) {
 	t.checkUnit(&entry)
 	t.checkWeight(&entry)
 	t.checkResponse(&entry)
+	r.checkScript(t, &entry)
 	t.duration("interval", minCheckInterval, time.Hour, &entry.Interval)
 	t.duration("timeout", minCheckTimeout, time.Hour, &entry.Timeout)
 	t.integer("fall", 1, maxCheckCount, &entry.Fall)
@@ -211,7 +222,7 @@ func (r *reader) healthCheck(t *table) {
 
 // checkKind returns the kind of a [[check]] entry, or "" if it has none.
 func (t *table) checkKind() (kind string) {
-	for _, key := range []string{CheckHTTP, CheckTCP, CheckPing, CheckLink, CheckCommand} {
+	for _, key := range []string{CheckHTTP, CheckTCP, CheckPing, CheckLink, CheckCommand, CheckStandIn} {
 		switch _, present := t.lookup(key); {
 		case present && kind != "":
 			t.problem(key, "this check already has %s; write one [[check]] for each", kind)

@@ -24,6 +24,8 @@ type Hook struct {
 	// Command has the command of each state that has one.
 	Command map[string][]string
 	User    string
+	// Keepalived means that the commands run by keepalived's rules.
+	Keepalived bool `json:",omitempty"`
 	// Node is empty for all eligible nodes.
 	Node levels.NodeID `json:",omitempty"`
 	// Address, if valid, decides instead of the role whether the node is in the state master.
@@ -43,6 +45,7 @@ func (r *reader) hook(t *table) {
 	if t.text("user", &entry.User) && !userPattern.MatchString(entry.User) {
 		t.problem("user", `%q is not the name of a user, like "root"`, entry.User)
 	}
+	t.flag(standInTool, &entry.Keepalived)
 	r.name(t, "node", (*string)(&entry.Node))
 	if t.text("address", &address) {
 		var err error

@@ -26,7 +26,8 @@ const (
 	// killTimeout bounds the wait for killed processes, which may hang in the kernel.
 	killTimeout = 500 * time.Millisecond
 	// commandNice keeps commands that use much CPU time from delaying the agent.
-	commandNice = 5
+	commandNice     = 5
+	commandLanguage = "LANG=C.UTF-8"
 )
 
 var (
@@ -87,10 +88,7 @@ func awaitCommand(ctx context.Context, cmd *exec.Cmd, group *controlGroup) error
 	pid, exited, reaped := cmd.Process.Pid, make(chan struct{}), make(chan error, 1)
 	killed := make(chan struct{})
 	go func() {
-		// Until it is reaped, no other process can get the ID of its process group.
-		for errors.Is(unix.Waitid(unix.P_PID, pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil), unix.EINTR) {
-			continue
-		}
+		awaitExit(pid)
 		close(exited)
 		<-killed
 		reaped <- cmd.Wait()
@@ -118,6 +116,13 @@ func awaitCommand(ctx context.Context, cmd *exec.Cmd, group *controlGroup) error
 	return cause
 }
 
+// awaitExit does not reap the process. Until then, no other process can get the ID of its process group.
+func awaitExit(pid int) {
+	for errors.Is(unix.Waitid(unix.P_PID, pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil), unix.EINTR) {
+		continue
+	}
+}
+
 // readOutput returns the beginning of the output, when that has ended or is too long.
 func readOutput(output io.Reader, abort context.CancelCauseFunc) string {
 	head, _ := io.ReadAll(io.LimitReader(output, keptOutput))
@@ -142,7 +147,7 @@ func prepareCommand(check config.HealthCheck) (*exec.Cmd, error) {
 	return &exec.Cmd{
 		Path: program, Args: check.Command, Dir: "/",
 		Env: []string{
-			"PATH=" + config.CheckPath, "LANG=C.UTF-8", "USER=" + account.Username, "LOGNAME=" + account.Username, "HOME=" + account.HomeDir,
+			"PATH=" + config.CheckPath, commandLanguage, "USER=" + account.Username, "LOGNAME=" + account.Username, "HOME=" + account.HomeDir,
 			"CSSC_CHECK=" + check.Name, "CSSC_UNIT=" + check.Unit,
 		},
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Credential: credentialOf(account)},

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/cssc-ha/cssc/internal/activeconfig"
@@ -18,6 +19,7 @@ import (
 
 const usage = `Usage: cssc-check serve      run the checks that the agent asks for
        cssc-check wait NAME  repeat a check until it passes
+       cssc-check stand-in   be the process that scripts stop in place of keepalived
        cssc-check --version
 
 systemd starts this program, see cssc-check(8).
@@ -30,6 +32,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	switch {
 	case len(args) == 1 && args[0] == "serve":
 		err = serveSocket(ctx, stderr)
+	case len(args) == 1 && args[0] == "stand-in":
+		err = runStandIn(ctx)
 	case len(args) == 2 && args[0] == "wait":
 		loaded, loadErr := activeconfig.Load(names.RunDir, names.ConfigDir)
 		if err = loadErr; err == nil {
@@ -74,10 +78,15 @@ func serveSocket(ctx context.Context, log io.Writer) error {
 	if err != nil {
 		_, _ = fmt.Fprintf(log, "<4>commands get no control groups, so a process that leaves its process group is not killed: %v\n", err)
 	}
-	serve(ctx, listener, &host{
-		groups: confine, portDir: names.PortDir, rateDir: names.AddressRunDir,
+	h := &host{
+		startUnit: func(ctx context.Context, name string) error { return system().StartService(ctx, name) },
+		groups:    confine, portDir: names.PortDir, rateDir: names.AddressRunDir,
 		unit: func(ctx context.Context, name string) (units.Activity, error) { return system().Activity(ctx, name) },
-	})
+	}
+	if confine != nil {
+		h.scripts = &scriptGroups{dir: filepath.Join(filepath.Dir(confine.dir), names.ScriptsUnit), startUnit: h.startUnit}
+	}
+	serve(ctx, listener, h)
 
 	return nil
 }

@@ -31,9 +31,11 @@ const (
 
 // host is what the checks use of the node. It is safe for concurrent use.
 type host struct {
-	// groups is nil if commands get no control groups.
-	groups *controlGroups
-	unit   func(ctx context.Context, name string) (units.Activity, error)
+	// groups and scripts are nil if commands get no control groups.
+	groups    *controlGroups
+	scripts   *scriptGroups
+	startUnit func(ctx context.Context, name string) error
+	unit      func(ctx context.Context, name string) (units.Activity, error)
 	// portDir has the memory of the checks of ports, and rateDir the budgets of the interfaces.
 	portDir, rateDir string
 
@@ -44,9 +46,14 @@ type host struct {
 // repeat runs a check until ctx ends, and reports the result after each attempt. Attempts never overlap.
 func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) {
 	v := verdict.New(order)
-	probe := &prober{check: order.Check, groups: h.groups, authorities: &h.authorities}
+	probe := &prober{check: order.Check, groups: h.groups, scripts: h.scripts, authorities: &h.authorities}
 	defer probe.link.close()
 	for retryDelay := firstRetryDelay; ; {
+		if awaitStandIn(ctx, order, report) {
+			order.State, order.Output, order.Failure = levels.CheckUnknown, "", ""
+			v = verdict.New(order)
+			report(v.Result())
+		}
 		next := h.attempt(ctx, order, probe, v.Result().State)
 		if ctx.Err() != nil {
 			return
@@ -116,9 +123,10 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 
 // prober makes the attempts of one check.
 type prober struct {
-	check  config.HealthCheck
-	groups *controlGroups
-	link   linkWatch
+	check   config.HealthCheck
+	groups  *controlGroups
+	scripts *scriptGroups
+	link    linkWatch
 	// authorities is shared with the other checks.
 	authorities *systemAuthorities
 	// exitStatus and kind are those of the last attempt.
@@ -128,23 +136,7 @@ type prober struct {
 
 // run makes one attempt, and returns why it has failed, or "".
 func (p *prober) run(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, p.check.Timeout)
-	defer cancel()
-	var err error
-	switch p.check.Kind {
-	case config.CheckHTTP:
-		err = checkHTTP(ctx, p.check, p.authorities)
-	case config.CheckTCP:
-		err = checkTCP(ctx, p.check)
-	case config.CheckPing:
-		err = checkPing(ctx, p.check)
-	case config.CheckLink:
-		err = p.link.check(p.check)
-	case config.CheckCommand:
-		err = checkCommand(ctx, p.check, p.groups)
-	default:
-		err = fmt.Errorf("this version of cssc-check knows no check by %s", p.check.Kind)
-	}
+	err := p.test(ctx)
 	if p.exitStatus, p.kind = 0, kindOf(p.check, err); err == nil {
 		return ""
 	}
@@ -153,6 +145,28 @@ func (p *prober) run(ctx context.Context) string {
 	}
 
 	return cmp.Or(plainText(err.Error()), "failed")
+}
+
+func (p *prober) test(ctx context.Context) error {
+	if p.check.Keepalived {
+		return checkScript(ctx, p.check, p.scripts)
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.check.Timeout)
+	defer cancel()
+	switch p.check.Kind {
+	case config.CheckHTTP:
+		return checkHTTP(ctx, p.check, p.authorities)
+	case config.CheckTCP:
+		return checkTCP(ctx, p.check)
+	case config.CheckPing:
+		return checkPing(ctx, p.check)
+	case config.CheckLink:
+		return p.link.check(p.check)
+	case config.CheckCommand:
+		return checkCommand(ctx, p.check, p.groups)
+	default:
+		return fmt.Errorf("this version of cssc-check knows no check by %s", p.check.Kind)
+	}
 }
 
 // kindOf tells an answer from silence.

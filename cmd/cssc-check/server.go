@@ -117,6 +117,8 @@ func serveClient(ctx context.Context, conn net.Conn, h *host) {
 						<-checkCtx.Done()
 					case config.CheckPort:
 						h.watchPort(checkCtx, order, c.set)
+					case config.CheckStandIn:
+						h.watchStandIn(checkCtx, order, c.set)
 					default:
 						h.repeat(checkCtx, order, c.set)
 					}

@@ -51,9 +51,8 @@ func (k kernelLogWriter) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// run writes the units to the first of the three directories that systemd passes, and masks to the second. An invalid
-// configuration is not a failure: without the targets the boot could hang, so they get the default
-// levels.
+// run writes the units to the first of the three directories that systemd passes, masks to the second, and placeholders to the
+// third. An invalid configuration is not a failure: without the targets the boot could hang, so they get the default levels.
 func run(args []string, root string, warn io.Writer) int {
 	if len(args) != 3 {
 		_, _ = fmt.Fprintln(warn, "cssc-generator: want three directories, see systemd.generator(7); this program is started by systemd")
@@ -79,6 +78,11 @@ func run(args []string, root string, warn io.Writer) int {
 	maps.Copy(generated.Files, processes)
 	maps.Copy(generated.Files, units.GenerateResources(resources))
 	maps.Copy(generated.Files, units.GenerateWaits(awaitedChecks(loaded)))
+	var standIn, late map[string]string
+	if loaded.HasStandIn() {
+		standIn, late = units.GenerateStandIn(root)
+		maps.Copy(generated.Files, standIn)
+	}
 	if len(addresses) > 0 && !loaded.ClusterOfOne() {
 		maps.Copy(generated.Files, units.GenerateEarly())
 	}
@@ -88,7 +92,7 @@ func run(args []string, root string, warn io.Writer) int {
 	if usesWatchdog(root, &loaded) {
 		generated.Files[units.GuardDeviceDropIn] = units.GenerateGuardDevice()
 	}
-	err := errors.Join(writeMasks(args[1], append(masks, unneeded...)), writeFiles(args[0], generated.Files))
+	err := errors.Join(writeMasks(args[1], append(masks, unneeded...)), writeFiles(args[0], generated.Files), writeFiles(args[2], late))
 	if err == nil && valid { // last, because it vouches for the others
 		err = write(filepath.Join(args[0], activeconfig.Marker(&loaded)), markerText)
 	}

@@ -10,7 +10,9 @@ cssc-check, cssc-check.service - run the checks of a node
 
 *cssc-check* *wait* _NAME_
 
-cssc-check.service
+*cssc-check* *stand-in*
+
+cssc-check.service, cssc-scripts.service, cssc-keepalived.service
 
 # DESCRIPTION
 
@@ -21,6 +23,26 @@ _checker-failed_; no role moves. systemd kills it after 9 seconds.
 A command runs as its _user_ in /, with nice value 5, an empty standard input, and its own control group of at most 256 tasks. All of them
 are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2 or before Linux 5.14, only its process group
 is killed. The first 240 bytes of a failed command's output are kept.
+
+# SCRIPTS OF KEEPALIVED
+
+A command with _keepalived = true_ has other rules. It runs in cssc-scripts.service, where the processes that it leaves behind last until
+that unit stops. Without cgroup v2 or before Linux 5.14, they end with cssc-check.service.
+
+- Its umask is 077, its nice value is unchanged, and its output is discarded. It also gets systemd's default environment, and the
+  variables in /etc/default/keepalived and /etc/sysconfig/keepalived.
+- At the timeout its process group gets SIGTERM, and SIGKILL when the command has exited or after 2 seconds. The exit status of a command
+  that catches the signal counts.
+- All such commands share the _TasksMax=_ of the unit. While 128 runs of one check have processes left, it fails without a run.
+
+# THE STAND-IN
+
+While a check has _stand_in_, *cssc-generator*(8) keeps keepalived.service from running, and passes its start, stop and restart to
+cssc-keepalived.service. That unit's process is named keepalived and has /run/keepalived.pid. cssc-check.service holds /run/vrrp.pid, so
+the real program exits if a script runs it without a PID file of its own.
+
+The check starts the stand-in once in a boot: after keepalived has stopped, and after multi-user.target or 30 seconds. Until then it is
+_unknown_. It fails when the stand-in has ended or restarted. Commands with _keepalived = true_ run only while the stand-in does.
 
 # THE PORT CHECK
 
@@ -52,6 +74,9 @@ systemd calls these.
 	Repeat a check of the active configuration until it passes once. Fail if the main process of the service exits before that.
 	*cssc-generator*(8) makes this the last _ExecStartPost=_ of the unit of a check with _wait = true_. The command of such a check
 	runs in the control group of that unit.
+
+*stand-in*
+	Be the process of cssc-keepalived.service.
 
 # OPTIONS
 
@@ -89,6 +114,9 @@ A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 
 /run/cssc-check/socket
 	The socket for the agent. Only root can connect.
+
+/run/cssc-stand-in
+	Exists once the stand-in has run in this boot, and is locked while it runs.
 
 /var/lib/cssc/ports
 	The machines that each port check asks, for its next start.

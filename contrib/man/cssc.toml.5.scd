@@ -272,7 +272,7 @@ _[[address]]_ has two implicit checks on every eligible node: of its port, and o
 *cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
 without a fault. After about a minute without a verdict, it counts as not tried.
 
-Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *command*.
+Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *command* and *stand_in*.
 
 *name*
 	Up to 64 letters, digits, '.', '\_' or '-'. Required.
@@ -293,6 +293,17 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 *command*
 	A list of a program and its arguments, or a string for /bin/sh -c; at most 4096 bytes. The check passes with exit status 0. The
 	status shows only the program.
+
+*stand_in*
+	"keepalived". A process of that name replaces keepalived, for scripts that stop it to give up the address. The check fails while
+	that process is stopped, and counts as a service. It takes *interval*, by default "250ms", and *rise*, by default 1. See *cssc-check*(8).
+
+*keepalived*
+	If true, *command* runs by the rules of keepalived, see *cssc-check*(8). Above all, the processes that it starts live on. Not with
+	*unit*. Default: false.
+
+*counts*
+	If false, a check with *keepalived* passes whatever its command returns, and also after the timeout. Default: true.
 
 *unit*
 	The unit that the check belongs to. The check of a unit of a level runs only where and while that unit must run. That of any
@@ -408,7 +419,8 @@ CSSC_STATUS           master, absent nodes and problems now, one on each line
 Commands that a node runs when its own state changes, like the notify scripts of keepalived. Nothing waits for a hook, and its failure is
 only logged, so the next master may start before it has ended. What must not run twice belongs in a _[[service]]_.
 
-cssc-hooks.service runs the hooks one after another, in the order of the files, and its journal has their output. A command that takes
+cssc-hooks.service runs the hooks one after another, in the order of the files, and its journal has their output, up to 1000 lines a
+minute for each command. A command that takes
 more than 10 s keeps running, and the next one starts. A command starts only while the node is in its state, so a state that comes and goes
 during another command is skipped. Processes that a command leaves behind last until the node stops. A new or changed
 entry runs for the present state, on the master once the units of the same change have started. So do all entries after a restart of that
@@ -428,6 +440,10 @@ service.
 
 *user*
 	The user of the commands, from /etc/passwd. Default: "nobody".
+
+*keepalived*
+	If true, the commands get the environment and the umask of a check with that key, and their exit status counts only for _master_.
+	A node whose *stand_in* has been stopped is in the state _stop_ instead of _fault_. Default: false.
 
 *node*
 	The only node that runs the hook. Default: every eligible node.

@@ -32,6 +32,8 @@ type Order struct {
 	Check config.HealthCheck
 	// IsMember means that the unit of the check belongs to a level, so that the agent itself notices its failure.
 	IsMember bool
+	// IsTrial means that the configuration of the check is not active yet.
+	IsTrial bool `json:",omitempty"`
 	// HasPassed means that the check has passed on some node. Its unit then has StartTimeout to pass it, if that exceeds the start period.
 	HasPassed    bool          `json:",omitempty"`
 	StartTimeout time.Duration `json:",omitempty"`

@@ -43,6 +43,7 @@ func additions() []addition {
 		{V04, `security\.remote_operations`, "pause|keys|fence|failover"},
 
 		{v05, `service\.unit`, `cssc-ipvs(\.service)?`},
+		{v05, `check\.(keepalived|counts|stand_in)|hook\.keepalived`, ""},
 		{v05, `compat\.keep_stopped_units`, ""},
 	}
 }

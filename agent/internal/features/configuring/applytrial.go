@@ -198,7 +198,8 @@ func (f *Feature) trialOrders(next *config.Config, named []string, changes []ser
 		}
 		if mustRun && slices.Contains(named, check.Name) {
 			check.Fall, check.Interval, check.StartPeriod = min(check.Fall, maxTrialFall), min(check.Interval, maxTrialInterval), 0
-			request.Orders = append(request.Orders, checkwire.Order{ID: uint64(len(request.Orders)), Check: check, IsMember: isMember})
+			order := checkwire.Order{ID: uint64(len(request.Orders)), Check: check, IsMember: isMember, IsTrial: true}
+			request.Orders = append(request.Orders, order)
 		}
 	}
 

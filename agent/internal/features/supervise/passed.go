@@ -25,14 +25,14 @@ func digestOf(check config.HealthCheck) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// isOfInterface reports whether the check is one of a link or a port, which has no target that an operator could mistype.
-func isOfInterface(check *trackedCheck) bool {
-	return check.order.Check.Kind == config.CheckLink || check.order.Check.Kind == config.CheckPort
+// needsNoRecord reports whether the check has no target that an operator could mistype.
+func needsNoRecord(check *trackedCheck) bool {
+	return slices.Contains([]string{config.CheckLink, config.CheckPort, config.CheckStandIn}, check.order.Check.Kind)
 }
 
 // isRecorded reports whether the cluster state knows that the check has passed, or need not know.
 func (p *checkPart) isRecorded(check *trackedCheck) bool {
-	return isOfInterface(check) || slices.Contains(p.Register.Stored().PassedChecks, check.digest)
+	return needsNoRecord(check) || slices.Contains(p.Register.Stored().PassedChecks, check.digest)
 }
 
 // notePassed lets a check that is newly known to be right begin again, unless it passes: its unit may still have time to start.
@@ -64,6 +64,6 @@ func (p *checkPart) recordPassed(now levels.Instant) {
 	if now < p.recordDeadline() {
 		return
 	}
-	digests := lists.FilterMap(p.tracked, func(c *trackedCheck) (string, bool) { return c.digest, c.order.HasPassed && !isOfInterface(c) })
+	digests := lists.FilterMap(p.tracked, func(c *trackedCheck) (string, bool) { return c.digest, c.order.HasPassed && !needsNoRecord(c) })
 	p.writer.Write(func(next *agreed.State) error { return next.AddPassedChecks(digests) })
 }

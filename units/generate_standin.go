@@ -1,0 +1,58 @@
+package units
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/cssc-ha/cssc/internal/names"
+)
+
+const standInHeader = "# Made by cssc-generator from " + names.ConfigFile + ": a stand-in replaces keepalived, see cssc-check(8).\n"
+
+// standInUnit takes precedence over the installed file of that name, which makes way for keepalived.
+const standInUnit = standInHeader + `[Unit]
+Description=Stand-in for keepalived, which its scripts may stop
+Documentation=man:cssc-check(8)
+PartOf=` + names.KeepalivedUnit + `
+# At shutdown it stops after the agent, so that the node has no fault meanwhile.
+Before=` + names.KeepalivedUnit + " " + names.AgentUnit + `
+StartLimitIntervalSec=0
+CollectMode=inactive-or-failed
+
+[Service]
+Type=notify
+ExecStart=@` + names.ProgramDir + "/" + names.CheckProgram + ` keepalived stand-in
+Environment=GOMAXPROCS=1
+PIDFile=/run/keepalived.pid
+TimeoutStopSec=2s
+OOMScoreAdjust=-900
+`
+
+// standInDropIn lets a start of keepalived reach only the stand-in. Its KillMode= applies to the last stop of the real one, during a move.
+const standInDropIn = standInHeader + `[Unit]
+ConditionPathExists=!/
+Wants=` + names.StandInUnit + `
+StartLimitIntervalSec=0
+
+[Service]
+# A service that a script has started outlasts keepalived.
+KillMode=process
+`
+
+// standInPlaceholder applies once keepalived is uninstalled, because systemd refuses to stop a unit without a file.
+const standInPlaceholder = standInHeader + `[Unit]
+Description=Placeholder for keepalived, which is not installed
+
+[Service]
+ExecStart=/bin/true
+`
+
+// GenerateStandIn renders the files that turn the jobs of keepalived.service into jobs of the stand-in. The keys are paths as in [Generated].
+// late belongs into the directory that installed files override.
+func GenerateStandIn(root string) (files, late map[string]string) {
+	if _, err := os.Stat(filepath.Join(root, "etc/init.d/keepalived")); err != nil { // otherwise another generator writes that file
+		late = map[string]string{names.KeepalivedUnit: standInPlaceholder}
+	}
+
+	return map[string]string{names.StandInUnit: standInUnit, names.KeepalivedUnit + ".d/zz-cssc-stand-in.conf": standInDropIn}, late
+}

@@ -2,6 +2,7 @@ package hooks
 
 import (
 	"fmt"
+	"io"
 	"net/netip"
 	"os"
 	"os/user"
@@ -34,7 +35,8 @@ func observe(hook config.Hook, words string) Observation {
 			"address": func() { seen.Addresses = []netip.Addr{hook.Address} },
 			"link":    failing("link", ""), "minor-link": failing("link", levels.CheckMinor),
 			"command": failing("command", ""), "major-command": failing("command", levels.CheckMajor),
-			"staged": func() { seen.Hash = "next" }, "syncing": func() { s.Syncing = true },
+			"stand-in": failing(config.CheckStandIn, levels.CheckMajor),
+			"staged":   func() { seen.Hash = "next" }, "syncing": func() { s.Syncing = true },
 			"added":    func() { seen.Configured = []config.Address{{IP: added}} },
 			"starting": listed(levels.ServiceStarting), "running": listed(levels.ServiceRunning),
 		}[word]()
@@ -63,6 +65,8 @@ func TestStates(t *testing.T) {
 		{ofAddress, "vice, address, master address, master, address silent, silent", "backup master - backup master fault"},
 		{ofAddress, "master address term2, address silent, master address term3, master address term3", "master - master -"},
 		{ofAddress, "address, address term2, master address term3", "master - -"},
+		{plain, "vice, stand-in, vice", "backup fault backup"},
+		{config.Hook{Command: all, Keepalived: true}, "master, master stand-in, stand-in, major-command, vice", "master - stop fault backup"},
 		{config.Hook{Command: all, Node: "n2"}, "master, end", "- -"},
 		{config.Hook{Command: map[string][]string{"master": {"m"}}}, "master, vice, master", "master - master"},
 	} {
@@ -162,7 +166,7 @@ func TestRun(t *testing.T) {
 		{"no-such-user", []string{"true"}, Patience, "unknown user"},
 	} {
 		call := Call{Hook: config.Hook{User: c.user, Command: map[string][]string{"stop": c.command}}, State: "stop"}
-		if got := fmt.Sprint(call.Run(nil, c.patience, func(error) {})); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(call.Run(io.Discard, c.patience, func(error) {})); !strings.Contains(got, c.want) {
 			t.Errorf("%q: got %s, want %s", c.command, got, c.want)
 		}
 	}

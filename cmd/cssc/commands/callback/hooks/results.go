@@ -47,7 +47,9 @@ func (c Call) IsRetry() bool { return errors.Is(c.result.err, errNotStarted) }
 
 // Finish records a result of Run. That of a call which a later one has replaced has no effect.
 func (c Call) Finish(err error) {
-	if errors.Is(err, errStillRunning) {
+	// keepalived ignores the exit status, and many of its scripts exit with 1 for a state that they do not know. All know master.
+	hasExited := !errors.Is(err, errNotStarted)
+	if errors.Is(err, errStillRunning) || hasExited && c.Hook.Keepalived && c.State != config.HookMaster {
 		err = nil
 	}
 	c.result.err = err

@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/scriptenv"
 )
 
 // Patience is how long a command delays the next one.
@@ -18,16 +21,19 @@ const Patience = 10 * time.Second
 // Run runs a command, and returns when it has ended or after patience. It never kills one, which may be a daemon by design. If it stops
 // waiting, late gets the result in another goroutine.
 func (c Call) Run(output io.Writer, patience time.Duration, late func(error)) error {
-	words := c.Hook.Command[c.State]
-	command, err := start(words, c.Hook.User, output)
-	if errors.Is(err, syscall.ENOEXEC) { // a script without #!
-		command, err = start(append([]string{"/bin/sh", command.Path}, words[1:]...), c.Hook.User, output)
-	}
+	command, copied, err := c.start(output)
 	if err != nil {
 		return fmt.Errorf("%w as %s: %w", errNotStarted, c.Hook.User, err)
 	}
 	done := make(chan error)
-	go func() { done <- command.Wait() }()
+	go func() {
+		err := command.Wait()
+		select {
+		case <-copied:
+		case <-time.After(drainTimeout):
+		}
+		done <- err
+	}()
 	select {
 	case err := <-done:
 		return err
@@ -38,7 +44,30 @@ func (c Call) Run(output io.Writer, patience time.Duration, late func(error)) er
 	}
 }
 
-func start(words []string, name string, output io.Writer) (*exec.Cmd, error) {
+// start returns the running command, and a channel that is closed at the end of its output.
+func (c Call) start(output io.Writer) (*exec.Cmd, <-chan struct{}, error) {
+	from, to, err := os.Pipe()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = to.Close() }()
+	copied := make(chan struct{})
+	go func() {
+		defer close(copied)
+		copyOutput(output, from, c.Hook.Name)
+		_ = from.Close()
+	}()
+	words := c.Hook.Command[c.State]
+	command, err := start(words, c.Hook, to)
+	if errors.Is(err, syscall.ENOEXEC) { // a script without #!
+		command, err = start(append([]string{"/bin/sh", command.Path}, words[1:]...), c.Hook, to)
+	}
+
+	return command, copied, err
+}
+
+func start(words []string, hook config.Hook, output *os.File) (*exec.Cmd, error) {
+	name := hook.User
 	account, err := user.Lookup(name)
 	if err != nil {
 		return nil, err
@@ -47,6 +76,10 @@ func start(words []string, name string, output io.Writer) (*exec.Cmd, error) {
 	command.Dir, command.Stdout, command.Stderr = "/", output, output
 	command.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name,
+	}
+	if hook.Keepalived {
+		command.Env = scriptenv.With(command.Env...)
+		defer syscall.Umask(syscall.Umask(scriptenv.Umask)) // commands start one at a time, and this program creates no file
 	}
 	if account.Uid != strconv.Itoa(os.Geteuid()) {
 		credential, err := credentialOf(account)

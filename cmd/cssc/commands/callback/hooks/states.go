@@ -67,7 +67,7 @@ func (t *Tracker) Step(seen Observation) (due *Call) {
 		if hook.Node != "" && hook.Node != seen.Node {
 			continue
 		}
-		key := fmt.Sprintf("%q", hook)
+		key := fmt.Sprintf("%q %t", []any{hook.Name, hook.Command, hook.User, hook.Node, hook.Address}, hook.Keepalived)
 		last := t.phases[key]
 		now := seen.phaseOf(hook, last)
 		isSame := now.continues(last, hook.Address.IsValid())
@@ -113,6 +113,8 @@ func (o Observation) phaseOf(hook config.Hook, last phase) phase {
 		return last
 	case s.State == levels.StateShuttingDown || s.State.HasLeft() || !s.Qualified:
 		return phase{state: config.HookStop}
+	case hook.Keepalived && slices.ContainsFunc(s.Checks, isStoppedStandIn):
+		return phase{state: config.HookStop}
 	case slices.ContainsFunc(s.Checks, isFault):
 		return phase{state: config.HookFault}
 	default:
@@ -139,6 +141,10 @@ func (o Observation) ownTerm(last phase) levels.Term {
 	default:
 		return 0
 	}
+}
+
+func isStoppedStandIn(check levels.CheckView) bool {
+	return check.Kind == config.CheckStandIn && check.State == levels.CheckFailing
 }
 
 func isFault(check levels.CheckView) bool {

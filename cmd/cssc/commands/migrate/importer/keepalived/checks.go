@@ -36,7 +36,12 @@ func (t *translation) writeChecks() (hasMinor bool) {
 		all := uses[key]
 		first := all[max(0, slices.IndexFunc(all, func(u use) bool { return u.weight == 0 }))]
 		kind, effect := t.effectOf(first, all)
-		if kind == importer.Fault {
+		if kind == importer.Fault && first.probe.mayAct() {
+			if t.writeCheck(first, all, importer.F("counts", false)) {
+				t.Notef(kind, first.Place, "%s can never move the address by its weight: %s; it runs, and its result is ignored", first.probe, effect)
+				t.compareUses(first, all)
+			}
+		} else if kind == importer.Fault {
 			t.Notef(kind, first.Place, "%s can never move the address: %s; it is left out, and no longer runs", first.probe, effect)
 			t.isPortable(first.probe.script)
 		} else if t.writeCheck(first, all) {
@@ -138,7 +143,7 @@ func (m *machine) String() string {
 	return m.File
 }
 
-func (t *translation) writeCheck(u use, all []use) bool {
+func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool {
 	p := u.probe
 	fields := []importer.Field{importer.F("name", t.checkName(p))}
 	if p.kind == linkProbe {
@@ -178,10 +183,15 @@ func (t *translation) writeCheck(u use, all []use) bool {
 	if p.kind == processProbe {
 		t.Notef(importer.Differs, p.Place, "%s is looked for with pgrep once a second; cssc service add would also restart it", p)
 	}
-
-	return t.add(p.Place, p.String(), "check", append(fields, importer.F("command", command),
+	fields = append(fields, importer.F("command", command),
 		importer.F("user", u.instance.machine.userOf(p.script)), importer.F("interval", interval), importer.F("timeout", timeout),
-		importer.F("fall", fall), importer.F("rise", rise), importer.F("minor", u.weight != 0))...)
+		importer.F("fall", fall), importer.F("rise", rise), importer.F("minor", u.weight != 0))
+	if p.mayAct() {
+		fields = append(fields, importer.F("keepalived", true))
+		t.needStandIn(interval + timeout)
+	}
+
+	return t.add(p.Place, p.String(), "check", append(fields, more...)...)
 }
 
 func (t *translation) checkName(p *probe) string {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/keepalivedconf"
@@ -75,6 +76,8 @@ type translation struct {
 	hasMasterAddress bool
 	// entryNames are those of the checks and hooks.
 	entryNames []string
+	// standInRise is 0 if no script may stop keepalived.
+	standInRise time.Duration
 }
 
 func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (importer.Result, error) {
@@ -97,6 +100,7 @@ func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (
 	t.writeRouting()
 	t.writeMastership(t.writeChecks())
 	t.writeHooks()
+	t.writeStandIn()
 	t.writeMail()
 	t.writeBalancer()
 

@@ -182,19 +182,22 @@ func weightExamples() []example {
 		return two(name, probeScript(weight)+web(tracked, first), probeScript(weight)+web(tracked, other), want...)
 	}
 	const never, left = "fault:   n1.conf:8: script chk can never move the address", "![[check]]"
+	const kept = "keepalived = true\ncounts = false"
 	more := "vrrp_script b {\nscript /bin/b\nweight -6\n}\n" + probeScript("weight -6")
 
 	return []example{
 		pair("none", "", "priority 150", "nopreempt", "minor = false", "fall = 1", `user = "root"`, "same:    n1.conf:8: script chk"),
 		pair("negative", "weight -51", "priority 150", "", "minor = true", "same:    n1.conf:8: script chk", "flap_limit = 0"),
 		pair("positive", "weight 2", "priority 101", "", "minor = true", "same:    n1.conf:8: script chk"),
-		pair("tie after a failure", "weight -50", "priority 150", "", never, "n1 at priority 100, which is not below the 100 of n2", left),
-		pair("both at the ceiling", "weight 100", "priority 254", "priority 254", never, left, "!failback"),
-		pair("both at the floor", "weight -200", "priority 2", "priority 1", never, left),
-		pair("nopreempt", "weight -60", "priority 150\nnopreempt", "nopreempt", never, "n2 has nopreempt", left),
+		pair("tie after a failure", "weight -50", "priority 150", "", never, "n1 at priority 100, which is not below the 100 of n2", kept),
+		pair("both at the ceiling", "weight 100", "priority 254", "priority 254", never, kept, "!failback"),
+		pair("both at the floor", "weight -200", "priority 2", "priority 1", never, kept),
+		pair("nopreempt", "weight -60", "priority 150\nnopreempt", "nopreempt", never, "n2 has nopreempt", kept),
 		pair("nopreempt on the first", "weight -60", "priority 150\nnopreempt", "", "minor = true", "differs: n1.conf:8: …n1 has nopreempt"),
+		two("program that only looks", probeScript("script pidof", "weight -1")+web(tracked, "priority 150"),
+			probeScript("script pidof", "weight -1")+web(tracked), "it is left out", left),
 		pair("equal priorities", "weight -1", "", "", "minor = true", "!failback"),
-		pair("owner", "weight -200", "priority 255", "", "priority 255 ignores weights", left),
+		pair("owner", "weight -200", "priority 255", "", "priority 255 ignores weights", kept),
 		pair("reverse", "weight 20 reverse\nfall 3", "priority 110", "", `"! \"$@\"", "not", "/bin/chk", "-q"]`, "rise = 3"),
 		two("only together", more+web("track_script { chk\nb }", "priority 110"), more+web("track_script { chk\nb }"),
 			"minor = true", "its failure alone does not always"),
@@ -245,14 +248,18 @@ func featureExamples() []example {
 		one("independent groups", probeScript()+web(tracked)+second(), "lost: …independent groups"),
 		two("other ID", web(), web("virtual_router_id 9"), "both nodes take the address"),
 		two("notify", web(`notify "/bin/n x" app`, "notify_stop /bin/s"), web(`notify "/bin/n x" app`, "notify_stop /bin/s", "priority 90"),
-			"node = \"n2\"\nuser = \"app\"\n"+`master = ["/bin/n", "x", "INSTANCE", "web", "MASTER", "90"]`, "notify_stop…of all nodes"),
+			"node = \"n2\"\nuser = \"app\"\nkeepalived = true\n"+`master = ["/bin/n", "x", "INSTANCE", "web", "MASTER", "90"]`, "notify_stop…of all nodes"),
 		one("notify without quotes", web("notify_master /bin/n MASTER"), "![[hook]]", "notify_master never runs"),
 		one("mail", mail+web("smtp_alert"), "[[alert]]", `"smtp://[::1]:2525"`, "\"--mail-rcpt\",\n  \"ops@example.org\""),
 		one("no mail", mail+web(), "![[alert]]", "no mail is sent"),
 		one("passwords", probeScript(`script "mysqladmin -phunter2 ping"`)+web(tracked, "authentication { auth_pass hunter2 }",
 			`notify "curl https://u:hunter2@h/"`, "auth_pass hunter2"), "!hunter2", "lost:    n1.conf:1: …password"),
 		one("script that stops keepalived", probeScript()+web(tracked)+"-- bin/chk --\npidof nginx || systemctl stop keepalived\n",
-			"lost:    n1.conf:1: the script stops"),
+			"keepalived = true", "stand_in = \"keepalived\"\ninterval = \"250ms\"\nrise = 12", "!lost:"),
+		one("script that asks systemd", probeScript()+web(tracked)+"-- bin/chk --\nsystemctl -q is-active keepalived && killall keepalived\n",
+			"lost:    n1.conf:1: the script asks systemd"),
+		one("program that only looks", probeScript(`script "killall -0 nginx"`)+web(tracked), "!keepalived = true", "!stand_in"),
+		one("redirection", probeScript(`script "</dev/tcp/127.0.0.1/80"`)+web(tracked), `"-c", "</dev/tcp/127.0.0.1/80"]`, "!lost:"),
 		one("script without #!", probeScript()+web(tracked)+"-- bin/chk --\ntrue\n", "fault:   n1.conf:1: /bin/chk does not begin with #!"),
 		one("script with #!", probeScript()+web(tracked)+"-- bin/chk --\n#!/bin/sh\n", "!fault:"),
 		{"opposite nodes of three", []string{web("priority 150") + second(), web() + second("priority 150"), web() + second()}, []string{

@@ -79,6 +79,9 @@ func (r *reader) command(s *statement) (command, rest []string) {
 
 		return nil, nil
 	}
+	if strings.HasPrefix(command[0], "</") { // the one form that keepalived passes to a shell, as in </dev/tcp/127.0.0.1/80
+		return []string{"/bin/sh", "-c", strings.TrimSpace(command[0] + " " + shell.Quote(command[1:]...))}, words[2:]
+	}
 	if slices.ContainsFunc(command, shellPattern.MatchString) {
 		r.Notef(importer.Fault, s.Place, "keepalived 2 starts no shell, so pipes and redirections are plain arguments, also in the translation")
 	}

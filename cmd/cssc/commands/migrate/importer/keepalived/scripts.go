@@ -25,8 +25,6 @@ var (
 		`(mysql|maria|mongo|sshpass).*\s-p|(redis|valkey|check_http).*\s-a\s|curl.*\s(-[a-zA-Z]*u|--user)\s*\S+:`,
 		`ipmitool.*\s-P|ldap\w+\s(.*\s)?-w|snmp\w*\s(.*\s)?-[cAX]|sqlplus.*\s\w+/\S`,
 	}, "|"))
-	// stopPattern matches a line that stops keepalived, which many scripts do to give up the address.
-	stopPattern = regexp.MustCompile(`(?m)^[^#\n]*((stop|restart|kill|killall)\b[^#\n;|&]*keepalived($|[^/])|keepalived(\.service)?\s+stop)`)
 )
 
 // mailScript sends the event of an alert. Its arguments are the sender, the recipients, and the arguments of curl.
@@ -63,9 +61,9 @@ func (t *translation) isPortable(s script) bool {
 				"add #!/bin/sh, and test the script", s.command[0])
 		}
 	}
-	if stopPattern.MatchString(text) {
-		t.Notef(importer.Lost, s.Place, "the script stops or restarts keepalived, which no longer moves the address; "+
-			"let a [[check]] with minor = false fail instead")
+	if unitStatePattern.MatchString(text) {
+		t.Notef(importer.Lost, s.Place, "the script asks systemd for the state of keepalived.service or signals it, and that unit stays inactive; "+
+			"use pidof keepalived and systemctl stop keepalived")
 	}
 
 	return true
@@ -123,12 +121,13 @@ func (t *translation) writeHooks() {
 func (t *translation) writeHook(h *nodeHook, node string) {
 	fields := []importer.Field{
 		importer.F("name", t.unique(safeName(h.subject+" "+node, ""))), importer.F("node", node), importer.F("address", h.address),
-		importer.F("user", h.user),
+		importer.F("user", h.user), importer.F("keepalived", true),
 	}
 	for n, state := range states() {
 		fields = append(fields, importer.F(state, h.commands[n]))
 	}
 	if t.add(h.at, h.subject, "hook", fields...) {
+		t.needStandIn(0)
 		t.Notef(importer.Same, h.at, "%s runs with the same arguments, as a [[hook]] of %s", h.subject, cmp.Or(node, "all nodes"))
 	}
 }

@@ -1,0 +1,221 @@
+//go:build integration && trials
+
+package migration_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+const (
+	// obeyingScript runs the commands in the file /run/ARGUMENT, and counts its runs. Its status is 0.
+	obeyingScript = "#!/bin/sh\necho \"$@\" >>/run/$1.log\n[ ! -e /run/$1 ] || . /run/$1\nexit 0\n"
+	// realKeepalived prints the number of processes of the real program.
+	realKeepalived = "echo [$(readlink /proc/[0-9]*/exe | grep -c sbin/keepalived)]"
+	moveLine       = "cssc migrate keepalived --yes"
+)
+
+// newScriptedSite lets keepalived serve from n1, with a check that obeys /run/check and a notify script that obeys /run/notify.
+// prepare runs on both servers first. more follows the instance in the file.
+func newScriptedSite(t *testing.T, prepare, settings, more string) *site {
+	t.Helper()
+	s := newSite(t, 2)
+	file := typicalFile{text: "vrrp_script web {\nscript \"/usr/local/bin/obey check\"\n" + settings + "\n}\n" +
+		instance("web", 100, "track_script {\nweb\n}\nnotify \"/usr/local/bin/obey notify\"") + more}
+	for i, node := range s.servers() {
+		node.WriteFile(t, confPath, file.textFor(i))
+		node.WriteScript(t, "/usr/local/bin/obey", obeyingScript)
+		harness.Shell(t, node, prepare+"; systemctl restart keepalived")
+	}
+	s.formCluster()
+	fixture.AwaitPage(t, s.Lab, s.n1)
+
+	return s
+}
+
+// awaitRuns returns when the check of a node has begun further runs.
+func (s *site) awaitRuns(node *lab.Node, count int) {
+	s.T.Helper()
+	harness.Shell(s.T, node, ": >/run/check.log")
+	harness.AwaitSuccess(s.T, node, fmt.Sprintf("[ $(wc -l </run/check.log) -ge %d ]", count))
+}
+
+// holds waits until a node has answered for holdTime.
+func (s *site) holds(event string, nodes ...*lab.Node) {
+	s.T.Helper()
+	s.play(event, typicalFile{steps: "this " + strings.ReplaceAll(harness.Names(nodes), ",", "")})
+}
+
+// TestTrialScriptStartsTheService
+//
+// Goal: nginx that a check has started outlasts keepalived, the check, and the programs of cssc. The scripts see what they saw before.
+// Method: nginx has no unit. Its process ID must stay through each event.
+func TestTrialScriptStartsTheService(t *testing.T) {
+	t.Parallel()
+	const (
+		start = "pidof nginx || /usr/sbin/nginx"
+		view  = `echo $(id -u) $(id -g) $PWD "$PATH" "$LANG" "$REGION" $(nice) $(ulimit -n) $(umask | cut -c3-) $GOMAXPROCS ` +
+			`$(readlink /proc/self/ns/mnt /proc/self/ns/net /proc/$$/fd/0) $(grep -E "^(CapEff|NoNewPrivs|Seccomp):" /proc/self/status) >/run/$1.view`
+		views = "cat /run/check.view /run/notify.view"
+	)
+	s := newScriptedSite(t, "systemctl disable --now nginx; echo 'REGION=\"a b\"' >>/etc/default/keepalived; "+
+		"echo '"+view+"' | tee /run/notify >/run/check; echo '"+start+"' >>/run/check", "interval 1", "")
+	pid := func() string { return strings.TrimSpace(s.n1.Run(t, "cat", "/run/nginx.pid")) }
+	survives := func(event, want string) {
+		t.Helper()
+		s.awaitRuns(s.n1, 3)
+		s.Expect(s.n1, 0, ": "+event+"; ps -o comm= -p "+want, "nginx")
+		fixture.AwaitPage(t, s.Lab, s.n1)
+	}
+	before, seen := pid(), s.n1.Run(t, "sh", "-c", views)
+	wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, moveLine, "cssc has taken over") })
+	if t.Logf("clients have waited for %v", wait); wait >= time.Second {
+		t.Errorf("clients have waited for %v, want less than 1s", wait)
+	}
+	survives("the move", before)
+	harness.Shell(t, s.n1, "rm /run/*.view; systemctl kill -s USR1 --kill-who=main cssc-hooks")
+	harness.AwaitSuccess(t, s.n1, "[ $("+views+" | wc -l) = 2 ]")
+	harness.AwaitOutput(t, s.n1, strings.TrimSpace(seen), "sh", "-c", views)
+
+	// The run that starts nginx reaches its timeout.
+	harness.Shell(t, s.n1, "echo 'pidof nginx || { /usr/sbin/nginx; sleep 600; }' >/run/next; mv /run/next /run/check")
+	s.awaitRuns(s.n1, 1)
+	harness.Shell(t, s.n1, "pkill -KILL nginx")
+	s.awaitRuns(s.n1, 3)
+	started := pid()
+	survives("the timeout", started)
+	for _, event := range []string{
+		"systemctl kill -s KILL cssc-check", "systemctl restart cssc-check", "systemctl restart cssc-agent", "systemctl daemon-reload",
+		`cssc status --wait && cssc config show | sed 's/^timeout = "1s"/timeout = "2s"/' | cssc apply --yes -`,
+	} {
+		harness.Shell(t, s.n1, event)
+		survives("a change", started)
+	}
+	s.Expect(s.n1, 1, "pgrep -fx 'sleep 600'")
+	s.Expect(s.n1, 0, backLine+" --yes", "keepalived serves again")
+	survives("the way back", started)
+}
+
+// TestTrialScriptStopsKeepalived
+//
+// Goal: each way to stop keepalived moves the address until keepalived is started, and the real program never runs again.
+// Method: the check exits with 0, and its weight is too small to move the address. The lab has no killall.
+func TestTrialScriptStopsKeepalived(t *testing.T) {
+	t.Parallel()
+	s := newScriptedSite(t, ":", "interval 1\ntimeout 3\nweight 2", "")
+	stops := func(line string) {
+		t.Helper()
+		s.n1.WriteFile(t, "/run/check", "rm /run/check; "+line)
+		began := time.Now()
+		fixture.AwaitPage(t, s.Lab, s.n2)
+		t.Logf("%s: n2 answers after %v", line, time.Since(began))
+	}
+	returns := func() {
+		t.Helper()
+		s.Expect(s.n1, 0, realKeepalived, `\[0\]`)
+		harness.Shell(t, s.n1, "systemctl start keepalived")
+		fixture.AwaitPage(t, s.Lab, s.n1)
+	}
+	stops("systemctl stop keepalived")
+	returns()
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	s.WatchAddress(harness.SharedAddress)
+	stops("/usr/bin/systemctl stop keepalived.service")
+	s.holds("the stop", s.n2)
+	s.Expect(s.n2, 0, "cssc status; cssc status --check; :", "has stopped keepalived")
+	returns()
+	for _, line := range []string{
+		"service keepalived stop", "/etc/init.d/keepalived stop", "pkill keepalived", "kill $(cat /var/run/keepalived.pid)",
+		"kill -9 $(pidof keepalived)", "pkill keepalived; sleep 1; /usr/sbin/keepalived --vrrp",
+	} {
+		stops(line)
+		harness.AwaitOutput(t, s.n1, "STOP", "tail", "-n1", "/run/notify.log")
+		s.awaitRuns(s.n2, 2)
+		returns()
+	}
+
+	s.n1.WriteFile(t, "/run/check", "systemctl restart keepalived")
+	s.holds("restarts", s.n2)
+	s.Expect(s.n1, 0, realKeepalived+"; rm /run/check", `\[0\]`)
+	fixture.AwaitPage(t, s.Lab, s.n1)
+
+	s.n2.WriteFile(t, "/run/notify", "[ $4 != MASTER ] || { rm /run/notify; pkill keepalived; }")
+	s.n1.WriteFile(t, "/run/check", "rm /run/check; systemctl restart keepalived")
+	harness.AwaitOutput(t, s.n2, "STOP", "tail", "-n1", "/run/notify.log")
+	s.holds("a notify script", s.n1)
+	s.n2.PowerCut(t)
+	s.n2.Boot(t)
+	harness.AwaitSuccess(t, s.n2, "cssc status --check && pidof keepalived")
+	s.CheckAnswers(harness.SharedAddress)
+
+	s.Expect(s.n1, 0, backLine+" --yes", "keepalived serves again")
+	s.awaitKeepalived(true)
+	fixture.AwaitPage(t, s.Lab, s.n1)
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	stops("pkill keepalived")
+}
+
+// TestTrialScriptStopsKeepalivedOnTheVice has a second instance that prefers n2.
+func TestTrialScriptStopsKeepalivedOnTheVice(t *testing.T) {
+	t.Parallel()
+	s := newScriptedSite(t, ":", "interval 1", instance("mail", 101, "priority {100|150}\ntrack_script {\nweb\n}"))
+	s.holds("keepalived", s.n1, s.n2)
+	s.Expect(s.n1, 0, "cssc import keepalived >/srv/cluster.toml; "+migrateLine, "cssc has taken over")
+	s.n2.WriteFile(t, "/run/check", "rm /run/check; pkill keepalived")
+	s.holds("the stop", s.n1, s.n1)
+	harness.Shell(t, s.n2, "systemctl start keepalived")
+	s.holds("the start", s.n1, s.n2)
+}
+
+// TestTrialScriptsThatMisbehave
+//
+// Goal: scripts that hang, fork or flood leave bounded processes and logs, the cause is shown, and clients are served.
+// Method: the check fails on n2, so the address has nowhere better to go. At the end a script stops a keepalived that is uninstalled.
+func TestTrialScriptsThatMisbehave(t *testing.T) {
+	t.Parallel()
+	s := newScriptedSite(t, ":", "interval 1", "")
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	harness.Shell(t, s.n1, `cssc config show | sed 's/^interval = "1s"/interval = "100ms"/' | cssc apply --yes -`)
+	atMost := func(limit int, line string) {
+		t.Helper()
+		s.Expect(s.n1, 0, fmt.Sprintf("n=$(%s); echo $n; [ $n -le %d ]", line, limit))
+	}
+	wait := s.longestWait(harness.SharedAddress, func() {
+		for _, c := range [][2]string{
+			{"trap '' TERM; sleep 600 & sleep 600", "killed after the timeout of 1s"},
+			{"yes", "killed after the timeout of 1s"},
+			{"setsid sleep 600 &", "128 earlier runs have left processes behind"},
+		} {
+			s.n2.WriteFile(t, "/run/check", "exit 1")
+			harness.AwaitOutput(t, s.n2, "exit status 1", "sh", "-c", "cssc check list; :")
+			atMost(2, "pgrep -cfx 'sleep 600|yes'")
+			s.n1.WriteFile(t, "/run/check", c[0])
+			harness.AwaitOutput(t, s.n1, c[1], "sh", "-c", "cssc check list; :")
+			atMost(128, "pgrep -cfx 'sleep 600'")
+			harness.Shell(t, s.n1, "rm /run/check; pkill -fx 'sleep 600' || :")
+			harness.AwaitSuccess(t, s.n1, "cssc check list | grep -w web | grep passing")
+		}
+		s.n1.WriteFile(t, "/run/notify", "yes")
+		harness.Shell(t, s.n1, "systemctl kill -s USR1 --kill-who=main cssc-hooks")
+		for _, message := range []string{"the rest is dropped", "still running after 10s"} {
+			harness.AwaitOutput(t, s.n1, message, "journalctl", "-n5", "-u", "cssc-hooks")
+		}
+	})
+	if wait >= time.Second {
+		t.Errorf("clients have waited for %v, want less than 1s", wait)
+	}
+	atMost(1100, "journalctl -u cssc-hooks -u cssc-check -u cssc-scripts | wc -l")
+	for _, unit := range []string{"cssc-hooks", "cssc-check"} {
+		atMost(64<<10, "ps -o rss= -p "+strings.TrimSpace(harness.MainPIDs(t, s.n1, unit)))
+	}
+	harness.Shell(t, s.n1, "dpkg --purge keepalived; systemctl daemon-reload")
+	s.n1.WriteFile(t, "/run/check", "systemctl stop keepalived")
+	harness.Shell(t, s.n2, "rm /run/check")
+	fixture.AwaitPage(t, s.Lab, s.n2)
+}

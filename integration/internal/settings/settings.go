@@ -291,7 +291,10 @@ func (s Choice) Text(nodes []string) string {
 	}
 	text.WriteString(s.checks())
 	fmt.Fprintf(&text, "[[service]]\n%s", s.Table("service"))
-	fmt.Fprintf(&text, "[[hook]]\n%s", s.Table("hook"))
+	fmt.Fprintf(&text, "[[hook]]\n%s", s.Table("hook", "node"))
+	if node := strings.Trim(s["hook.node"], `"`); slices.Contains(nodes, node) && s["node.eligible"] != node && s["node.vote"] != node {
+		fmt.Fprintf(&text, "node = %q\n", node) // cssc apply refuses any other
+	}
 	fmt.Fprintf(&text, "[[alert]]\n%s", s.Table("alert", "unit"))
 	if unit := s["alert.unit"]; unit != "" {
 		fmt.Fprintf(&text, "[[alert]]\nname = \"unit\"\nunit = %s\n", unit)

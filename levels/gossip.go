@@ -54,7 +54,8 @@ type GossipState struct {
 	Standing Standing
 	// SilentPaths are the networks on which the messages of other nodes do not arrive. Package serfcmm sets it.
 	SilentPaths PackedPaths
-	// Findings encodes the closed ports and lagging cluster states that the node has found, also those of other nodes.
+	// Findings encodes the closed ports and lagging cluster states that the node has found, also those of other nodes, and
+	// then its own failed hooks and routes.
 	Findings string
 	// Membership is zero for a node without a cluster.
 	Membership Membership

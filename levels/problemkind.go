@@ -59,7 +59,7 @@ const (
 	ProblemRoleGivenUp        ProblemKind = "role-given-up"        // a node of version 0.2 has given up the master role for a failed member
 	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
 	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
-	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address or a resource reports a warning, or a job has failed
+	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address, a route or a resource reports a warning, or a job has failed
 	ProblemProbeFailed        ProblemKind = "probe-failed"         // a resource cannot be probed
 	ProblemStartBlocked       ProblemKind = "start-blocked"        // a start waits until a resource has stopped on another node
 	ProblemHolderUnrecorded   ProblemKind = "holder-unrecorded"    // require_stopped is set, and the cluster state does not name the master
@@ -79,6 +79,7 @@ const (
 	ProblemEndpointsFailed    ProblemKind = "endpoints-failed"     // health checks and metrics cannot be served
 	ProblemCheckerFailed      ProblemKind = "checker-failed"       // cssc-check.service does not answer, so the checks are unknown
 	ProblemAlertFailed        ProblemKind = "alert-failed"         // the command or unit of an alert has failed
+	ProblemHookFailed         ProblemKind = "hook-failed"          // the command of a hook for the present state of a node has failed
 	ProblemFenceMiswired      ProblemKind = "fence-miswired"       // a fence device does not switch its node, and is not used
 	ProblemFenceLeftOff       ProblemKind = "fence-left-off"       // a fenced node may be only suspended, so it is not switched on
 	ProblemWatchdogFailed     ProblemKind = "watchdog-failed"      // the guard cannot use the configured hardware watchdog

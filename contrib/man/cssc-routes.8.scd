@@ -50,7 +50,8 @@ the traffic.
 
 # DIAGNOSTICS
 
-*cssc status* shows an entry that cannot be added as the problem _unit-warning_, with the reason.
+*cssc status* on every node shows an entry that cannot be added as the problem _unit-warning_, with the reason. *cssc log* has its beginning
+and its end.
 
 # EXAMPLES
 

@@ -553,6 +553,7 @@ flapping            warning  the master role has moved too often, so the next mo
 guard-stopped       error    cssc-guard.service does not run
 held                error    a run is held and waits for an operator
 holder-unrecorded   warning  require_stopped is set, and the cluster state does not name the master
+hook-failed         warning  the command of a hook for the present state of a node has failed
 inhibited           warning  a process holds a shutdown inhibitor
 insync-stalled      warning  no majority saves a change of an in-sync set, so writes may wait
 keys-differ         warning  another host uses different keys
@@ -619,7 +620,7 @@ unit-detached       warning  a unit of the master belongs to no level of the nod
 unit-masked         warning  a unit is masked
 unit-stopped        warning  a unit was stopped, but not by the agent
 unit-unstartable    error    systemd cannot start a unit because of its file
-unit-warning        warning  an address or a resource reports a warning, or a job has failed
+unit-warning        warning  an address, a route or a resource reports a warning, or a job has failed
 units-outdated      error    the generated units do not match the active configuration
 unknown-node        warning  the node is not in the node table
 unknown-request     warning  the release of the node does not know the request

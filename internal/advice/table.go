@@ -211,6 +211,8 @@ const (
 	LastResort          = "[promote-failed] %s, %d times in a row; until %s it gets a role only if no other node can serve; fix the cause, then run: {cssc unlock}"
 	PromoteFailed       = "[promote-failed] promote to %s failed %s: %s; the cluster gives this node no role %s; fix the cause; to try again at once: \"cssc sequence retry promote\" or \"{cssc unlock}\"\n{cssc sequence retry promote}"
 	AlertFailed         = "[alert-failed] alert %s failed: %v; to find the cause: {journalctl -b -u %[3]s}; to retry it now: {cssc reload}"
+	HookFailed          = "[hook-failed] on %s, %s; to find the cause, run there: {journalctl -b -u cssc-hooks.service}; to run it again: {systemctl reload cssc-hooks.service}"
+	RouteFailed         = "[unit-warning] on %s, cssc-routes.service reports: %s; it tries again every second; to see what it has added, run there: {ip route show table all proto 201}"
 	ConfigRejected      = "[config-rejected] the configuration cannot be read, the node goes on with the one before: %v\n{cssc verify}"
 	Removed             = "[config-not-installed] generation %d of the configuration has removed this node; run here: systemctl disable --now cssc-agent\n{cssc config show}"
 	InstallFailed       = "[config-not-installed] %s; the agent tries again\n{cssc config show}"

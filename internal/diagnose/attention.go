@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,7 +40,12 @@ func Local(status *levels.Status) []levels.Problem {
 	alone.Nodes, alone.Headless, alone.Quorate, alone.Why, alone.Outage = nil, false, true, "", ""
 	alone.Clusters, alone.Replication, alone.Pause = nil, nil, nil
 
-	return Attention(&alone)
+	return slices.DeleteFunc(Attention(&alone), func(p levels.Problem) bool { return IsOfHooksOrRoutes(p) && p.Node != status.Node })
+}
+
+// IsOfHooksOrRoutes reports whether a problem is a failed hook or route. Every node shows those of all nodes.
+func IsOfHooksOrRoutes(p levels.Problem) bool {
+	return p.Kind == levels.ProblemHookFailed || p.Kind == levels.ProblemUnitWarning && p.Unit == names.RoutesUnit
 }
 
 // ownProblems returns the Problems of the status with the kinds that its agent has given them.
@@ -65,16 +71,16 @@ func targetText(targets []levels.Target) string {
 	if len(targets) == 1 {
 		return "level " + targets[0].String()
 	}
-	names := make([]string, 0, most)
+	words := make([]string, 0, most)
 	for _, target := range targets[:min(len(targets), most)] {
-		names = append(names, target.String())
+		words = append(words, target.String())
 	}
-	words := "levels " + strings.Join(names, ", ")
+	text := "levels " + strings.Join(words, ", ")
 	if more := len(targets) - most; more > 0 {
-		words += fmt.Sprintf(" and %d more", more)
+		text += fmt.Sprintf(" and %d more", more)
 	}
 
-	return words
+	return text
 }
 
 func advise(format string, args ...any) levels.Problem {

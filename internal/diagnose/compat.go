@@ -59,14 +59,16 @@ func CompleteOutage(outage levels.Outage, isPing func(name string) bool) levels.
 func PassesLenientCheck(status *levels.Status) bool {
 	added := []levels.ProblemKind{
 		levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped,
-		levels.ProblemPortClosed, levels.ProblemStateLags,
+		levels.ProblemPortClosed, levels.ProblemStateLags, levels.ProblemHookFailed,
 	}
 	hasNewFault := func(node levels.NodeView) bool {
 		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {
 			return f.Kind == levels.FaultCheck || f.Kind == levels.FaultMissing
 		})
 	}
-	counts := func(problem levels.Problem) bool { return failsCheck(problem) && !slices.Contains(added, problem.Kind) }
+	counts := func(problem levels.Problem) bool {
+		return failsCheck(status, problem) && !slices.Contains(added, problem.Kind)
+	}
 
 	return !slices.ContainsFunc(status.Nodes, hasNewFault) && !slices.ContainsFunc(Attention(status), counts)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -168,7 +169,7 @@ func (o *Observer) followChecks() {
 	}
 }
 
-// followProblems records the errors of this node for which there is no other entry.
+// followProblems records the errors of this node for which there is no other entry, and its failed hooks and routes with their end.
 func (o *Observer) followProblems() {
 	status, before := o.seen.Status, o.problems
 	o.problems = nil
@@ -177,15 +178,35 @@ func (o *Observer) followProblems() {
 			levels.ProblemNoMaster, levels.ProblemNoQuorum, levels.ProblemMemberFailed, levels.ProblemServiceDown, levels.ProblemAwaitsStop,
 			levels.ProblemMastershipLost,
 		}, problem.Kind)
-		if problem.Node != status.Node || problem.Severity != levels.SeverityError || isCovered {
+		isDetailed := diagnose.IsOfHooksOrRoutes(problem)
+		if problem.Node != status.Node || problem.Severity != levels.SeverityError && !isDetailed || isCovered {
 			continue
 		}
 		o.problems = append(o.problems, problem)
-		if !slices.ContainsFunc(before, func(old levels.Problem) bool { return old.Kind == problem.Kind && old.Unit == problem.Unit }) {
-			text := string(status.Node) + ": " + advice.Fact(problem.Text)
-			o.add(levels.LogEntry{Kind: levels.LogFailure, Node: status.Node, Unit: problem.Unit, Text: text})
+		isKnown := func(old levels.Problem) bool {
+			return isSameSubject(old, problem) && (!isDetailed || old.Text == problem.Text)
+		}
+		if !slices.ContainsFunc(before, isKnown) {
+			o.add(levels.LogEntry{Kind: levels.LogFailure, Node: status.Node, Unit: problem.Unit, Text: problemText(problem)})
 		}
 	}
+	for _, old := range before {
+		lasts := slices.ContainsFunc(o.problems, func(problem levels.Problem) bool { return isSameSubject(old, problem) })
+		if diagnose.IsOfHooksOrRoutes(old) && !lasts {
+			o.add(levels.LogEntry{Kind: levels.LogRecovery, Node: status.Node, Unit: old.Unit, Text: "ended: " + problemText(old)})
+		}
+	}
+}
+
+func isSameSubject(a, b levels.Problem) bool { return a.Kind == b.Kind && a.Unit == b.Unit }
+
+// problemText returns a problem with its node and without its advice.
+func problemText(problem levels.Problem) string {
+	if diagnose.IsOfHooksOrRoutes(problem) { // the text names the node
+		return advice.Fact(problem.Text)
+	}
+
+	return string(problem.Node) + ": " + advice.Fact(problem.Text)
 }
 
 // followEnd notes when the services have stopped working, and why.

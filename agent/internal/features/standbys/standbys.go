@@ -28,7 +28,7 @@ func Add(h *host.Host) {
 	f := &feature{Host: h}
 	h.Add(host.Hooks{
 		Follow: f.follow, Deadline: f.deadline,
-		Gossip:   func(state *levels.GossipState) { state.Findings = f.watch.Findings() },
+		Gossip:   func(state *levels.GossipState) { state.Findings = f.watch.Findings() + state.Findings },
 		Describe: func(report *host.Report) { report.PortUnconfirmed = f.isUnconfirmed(report.Master) },
 	})
 }

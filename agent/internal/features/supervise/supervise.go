@@ -1,5 +1,5 @@
 // Package supervise watches what runs on this node: it orders the checks, and finds and stops units and resources that run without their
-// role. It also lets other nodes test the ports of the master.
+// role. It also lets other nodes test the ports of the master, and tells them of failed hooks and routes.
 package supervise
 
 import (
@@ -33,6 +33,7 @@ type feature struct {
 	checks    checkPart
 	clients   clientPart
 	listeners listenerPart
+	failures  failurePart
 	probe     peer.Method[probeRequest, probeResponse]
 	// reported are the status texts of addresses and monitors, by unit.
 	reported map[string]string
@@ -47,6 +48,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f.probe = peer.Register(h.Peers, peer.Spec{Name: "probe-resources", Access: peer.Members(), Timeout: probeCallTimeout}, f.handleProbe)
 	f.clients.add(f) // before the checks, which pass its faults on
 	f.listeners.add(f)
+	f.failures.add(f)
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
@@ -61,6 +63,9 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 		if !c.Routing.IsEmpty() {
 			query.Reporters = append(query.Reporters, names.RoutesUnit)
 		}
+		if len(c.Hooks) > 0 {
+			query.Reporters = append(query.Reporters, names.HooksUnit)
+		}
 		query.Reporters = append(query.Reporters, lists.Map(c.Resources, config.Resource.Monitor)...)
 	}
 	query.Reporters = append(query.Reporters, lists.Filter(resync.MemberUnits(f.Units.Members), serviceunit.StartsJobs)...)
@@ -69,6 +74,7 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 	return host.Resync{Apply: func() {
 		if query.Err == nil {
 			f.Problems.ApplyUnstartable(query.Unstartable)
+			f.failures.take(query.Reported)
 			f.reported = query.Reported
 			f.Problems.ApplyReported(withoutHealthyMonitors(query.Reported))
 			f.strays.apply(query, len(f.Queue) > 0 || f.Facts.StopsServices)

@@ -1,0 +1,176 @@
+package supervise
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// The marks in the findings of gossip. No finding of package standby has these letters.
+const (
+	hooksMark  = "H"
+	routesMark = "R"
+)
+
+// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node.
+type failures struct {
+	Hooks  string `json:"hooks,omitempty"`
+	Routes string `json:"routes,omitempty"`
+}
+
+// marks returns a mark for each text, and a digest by which the other nodes notice a change. Gossip may cut off the end.
+func (f failures) marks() (marks string) {
+	if f == (failures{}) {
+		return ""
+	}
+	if f.Hooks != "" {
+		marks += hooksMark
+	}
+	if f.Routes != "" {
+		marks += routesMark
+	}
+	digest := fnv.New32a()
+	_, _ = digest.Write([]byte(f.Hooks + "\n" + f.Routes)) // cannot fail
+
+	return fmt.Sprintf("%s%08x", marks, digest.Sum32())
+}
+
+// marksIn returns the marks, which end the findings of a node.
+func marksIn(findings string) string {
+	if at := strings.IndexAny(findings, hooksMark+routesMark); at >= 0 {
+		return findings[at:]
+	}
+
+	return ""
+}
+
+// unexplained returns what the marks alone tell.
+func unexplained(marks string) (f failures) {
+	if strings.Contains(marks, hooksMark) {
+		f.Hooks = "a hook has failed"
+	}
+	if strings.Contains(marks, routesMark) {
+		f.Routes = "cannot add a route or rule"
+	}
+
+	return f
+}
+
+// peerFailures is what this node knows of another one.
+type peerFailures struct {
+	failures
+
+	marks string
+	// askAt is the time of the next request for the texts, or timers.Never.
+	askAt levels.Instant
+}
+
+// failurePart shows the failed hooks and routes of all nodes. Gossip has no room for the texts, so a node asks for them. They are no
+// hold, because they bar no role, and earlier releases hand none to a node with a problem that they do not know.
+type failurePart struct {
+	*feature
+
+	own    failures
+	others map[levels.NodeID]*peerFailures
+	// version is that of the gossip from which others was made.
+	version uint64
+	ask     peer.Method[struct{}, failures]
+}
+
+func (p *failurePart) add(f *feature) {
+	p.feature = f
+	p.ask = peer.Register(f.Peers, peer.Spec{Name: "failures", Access: peer.Members(), Timeout: peer.RequestTimeout}, p.handleAsk)
+	f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Describe: p.describe, Gossip: p.gossip})
+}
+
+// take moves the texts of the two services out of those that units have reported.
+func (p *failurePart) take(reported map[string]string) {
+	p.own = failures{Hooks: peer.Clean(reported[names.HooksUnit]), Routes: peer.Clean(reported[names.RoutesUnit])}
+	delete(reported, names.HooksUnit)
+	delete(reported, names.RoutesUnit)
+}
+
+func (p *failurePart) gossip(state *levels.GossipState) { state.Findings += p.own.marks() }
+
+func (p *failurePart) handleAsk(ctx context.Context, _ levels.NodeID, _ struct{}) (failures, error) {
+	return tasks.Query(ctx, p.Tasks, func(reply chan<- failures) { reply <- p.own })
+}
+
+func (p *failurePart) deadline() levels.Instant {
+	at := timers.Never
+	for _, other := range p.others {
+		at = min(at, other.askAt)
+	}
+
+	return at
+}
+
+func (p *failurePart) follow(now levels.Instant) {
+	if version := p.Roster.GossipVersion(); version != p.version {
+		p.version = version
+		p.readGossip()
+	}
+	for node, other := range p.others {
+		if now >= other.askAt {
+			p.fetch(node, other)
+		}
+	}
+}
+
+func (p *failurePart) readGossip() {
+	before := p.others
+	p.others = map[levels.NodeID]*peerFailures{}
+	for _, state := range p.GossipStates() {
+		switch marks, known := marksIn(state.Findings), before[state.Node]; {
+		case marks == "" || !state.Alive || state.Node == p.Self():
+		case known != nil && known.marks == marks:
+			p.others[state.Node] = known
+		default:
+			p.others[state.Node] = &peerFailures{failures: unexplained(marks), marks: marks}
+		}
+	}
+}
+
+// fetch asks a node for its texts. An answer that does not fit the marks is newer than the gossip, or follows a restart of that agent.
+func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
+	other.askAt = timers.Never
+	p.Tasks.Run(peer.RequestTimeout, func(ctx context.Context) tasks.Result {
+		answer, err := p.ask.Call(ctx, node, struct{}{})
+
+		return func() {
+			if err != nil || !strings.HasPrefix(answer.marks(), other.marks) {
+				other.askAt = p.Clock().Add(resync.ProblemInterval)
+
+				return
+			}
+			other.failures = failures{Hooks: peer.Clean(answer.Hooks), Routes: peer.Clean(answer.Routes)}
+		}
+	})
+}
+
+func (p *failurePart) describe(report *host.Report) {
+	p.own.put(report.Found, p.Self())
+	for node, other := range p.others {
+		other.put(report.Found, node)
+	}
+}
+
+func (f failures) put(found *problems.Registry, node levels.NodeID) {
+	if f.Hooks != "" {
+		found.Put("hooks on "+string(node), problems.Of(advice.HookFailed, node, f.Hooks).WithNode(node).WithUnit(names.HooksUnit))
+	}
+	if f.Routes != "" {
+		found.Put("routes on "+string(node), problems.Of(advice.RouteFailed, node, f.Routes).WithNode(node).WithUnit(names.RoutesUnit))
+	}
+}

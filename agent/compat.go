@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -144,6 +145,10 @@ func (oldFiles) CompatMark() string                                       { retu
 func (oldFiles) SetCompatMark(string) error                               { return nil }
 
 func (oldFiles) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
+	return nil, nil
+}
+
+func (oldFiles) MissingNames(context.Context, config.Config) ([]needs.Missing, error) {
 	return nil, nil
 }
 

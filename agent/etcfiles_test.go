@@ -10,6 +10,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -68,6 +70,13 @@ func (etcFiles) MissingAddresses(context.Context, config.Config) []string { retu
 
 func (etcFiles) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
 	return nil, nil
+}
+
+// MissingNames lacks the programs below /missing/NODE.
+func (etcFiles) MissingNames(_ context.Context, c config.Config) ([]needs.Missing, error) {
+	return lists.FilterMap(needs.Of(&c, c.Levels.Node), func(need needs.Need) (needs.Missing, bool) {
+		return needs.Missing{Need: need, Reason: "it is missing"}, strings.HasPrefix(need.Text, "/missing/"+string(c.Levels.Node))
+	}), nil
 }
 
 func (f etcFiles) KeptEdits() []string {

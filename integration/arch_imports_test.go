@@ -67,7 +67,7 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
-		"internal/compatfiles", "internal/migration", "internal/outdated", "internal/port", "internal/witness", "x/sys",
+		"internal/compatfiles", "internal/migration", "internal/needs", "internal/outdated", "internal/port", "internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
@@ -84,7 +84,7 @@ func rules() map[string]rule {
 		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
 		"internal/mastership/...": {std: pure, imports: []string{"levels", "serfcmm/election"}},
 
-		"internal/port":         {imports: []string{"levels", "serfcmm/election", "agent/config", "agent/store", "internal/compatfiles", "internal/serviceunit"}},
+		"internal/port":         {imports: []string{"levels", "serfcmm/election", "agent/config", "agent/store", "internal/compatfiles", "internal/needs", "internal/serviceunit"}},
 		"internal/port/busport": {imports: []string{"levels"}},
 
 		"internal/keepalivedconf": {imports: []string{"internal/textfile"}},
@@ -102,7 +102,8 @@ func rules() map[string]rule {
 		"internal/scriptenv":    {imports: []string{}},
 		"internal/textfile":     {imports: []string{}},
 		"internal/tomltext":     {imports: []string{"toml"}},
-		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "units"}},
+		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "internal/needs", "internal/routing", "levels", "units", "x/sys"}},
+		"internal/needs":        {imports: []string{"levels", "agent/config", "internal/routing"}},
 		"internal/fence":        {imports: []string{"levels", "agent/config"}},
 		"internal/token":        {imports: []string{"serfcmm/keyring"}},
 		"internal/watchdog":     {imports: []string{"levels", "internal/atomicfile", "x/sys"}},
@@ -116,7 +117,7 @@ func rules() map[string]rule {
 		},
 		"internal/alert":      {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
 		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/serviceunit", "internal/takeover"}},
-		"internal/eventlog":   {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels"}},
+		"internal/eventlog":   {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels", "internal/diagnose"}},
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/takeover":   {std: pure, imports: []string{"levels", "serfcmm/election", "internal/mastership"}},
 		"internal/ifaddr":     {imports: []string{}},
@@ -194,7 +195,7 @@ func rules() map[string]rule {
 		}},
 		"cmd/cssc/setup": {imports: []string{
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
-			"internal/activeconfig", "internal/atomicfile", "internal/compatfiles", "internal/diagnose", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
+			"internal/activeconfig", "internal/atomicfile", "internal/compatfiles", "internal/diagnose", "internal/needs", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
 		}},
 		families + "migrate/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
 

@@ -12,7 +12,8 @@ type ApplyRequest struct {
 	DryRun bool
 	// Base, unless nil, is the generation for which the plan was made. The request is refused if the cluster has another one.
 	Base *uint64
-	// Force accepts a new or changed check that fails on a node without a fault, and a removal that leaves the master without a successor.
+	// Force accepts a new name that a node lacks, a new or changed check that fails on a node without a fault, and a removal that leaves
+	// the master without a successor.
 	Force bool
 }
 

@@ -403,6 +403,8 @@ func (a Address) InterfaceOf(all []Interface) (string, error) {
 }
 
 // VerifyAddresses returns a problem for each address that a node with these interfaces cannot take.
+//
+// Deprecated: cssc verify no longer uses it. Call [Address.InterfaceOf].
 func VerifyAddresses(c Config, all []Interface) []Problem {
 	var problems []Problem
 	for _, a := range c.Addresses {

@@ -56,10 +56,12 @@ func (c HealthCheck) Account() (*user.User, error) {
 		return &user.User{Username: c.User, Uid: "65534", Gid: "65534", HomeDir: "/"}, nil
 	}
 
-	return nil, fmt.Errorf("user %s is not in /etc/passwd; create it on this node, or correct the user of the check", c.User)
+	return nil, fmt.Errorf("user %s is not in /etc/passwd; create it on this node, or correct the key user", c.User)
 }
 
 // VerifyChecks returns a problem for each check that cannot pass on this node, which has these interfaces. It runs no check.
+//
+// Deprecated: cssc verify checks the names of all entries in another way. Call [HealthCheck.Program] and [HealthCheck.Account].
 func VerifyChecks(c Config, all []Interface) []Problem {
 	var problems []Problem
 	add := func(check HealthCheck, err error) {

@@ -43,6 +43,8 @@ func run(ctx context.Context, args []string, out, complaints io.Writer) int {
 		act = downgrade
 	case "outdated":
 		act = func(ctx context.Context, _ settings, _ io.Writer) error { return printOutdated(ctx, out) }
+	case "names":
+		act = func(ctx context.Context, _ settings, _ io.Writer) error { return printMissingNames(ctx, os.Stdin, out) }
 	}
 	if err := act(ctx, s, complaints); err != nil {
 		if !errors.Is(err, errLogged) {

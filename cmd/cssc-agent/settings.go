@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"slices"
 
 	older "github.com/cssc-ha/cssc/internal/downgrade"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -35,6 +36,7 @@ func parse(args []string, usage io.Writer) (settings, error) {
 		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]                      run the sequences of this node\n"+
 			"       cssc-agent [flags] leave                call the shutdown callbacks while systemd stops the node\n"+
 			"       cssc-agent [flags] outdated             tell the agent which services run a replaced program\n"+
+			"       cssc-agent [flags] names                tell the agent which names of a configuration are missing here\n"+
 			"       cssc-agent [flags] check RELEASE        name what an earlier release, such as 0.3, cannot run here\n"+
 			"       cssc-agent [flags] downgrade [RELEASE]  check, and prepare this node for that release (0.2)\n\nFlags:\n")
 		flags.SetOutput(usage)
@@ -45,7 +47,7 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	}
 	switch rest := flags.Args(); {
 	case len(rest) == 0:
-	case len(rest) == 1 && (rest[0] == "leave" || rest[0] == "outdated" || rest[0] == "downgrade"):
+	case len(rest) == 1 && slices.Contains([]string{"leave", "outdated", "names", "downgrade"}, rest[0]):
 		s.command, s.release = rest[0], older.V02
 	case len(rest) == 2 && (rest[0] == "check" || rest[0] == "downgrade"):
 		s.command = rest[0]

@@ -123,7 +123,7 @@ func kernelRoute(r routing.Route) (route *netlink.Route, err error) {
 		}
 		route.LinkIndex = link.Attrs().Index
 	}
-	route.Table, err = tableNumber("/", r.Table)
+	route.Table, err = routing.TableNumber("/", r.Table)
 
 	return route, err
 }
@@ -138,7 +138,7 @@ func kernelRule(r routing.Rule) (rule *netlink.Rule, err error) {
 	if r.Mask != 0 {
 		rule.Mark, rule.Mask = r.Mark, &r.Mask
 	}
-	rule.Table, err = tableNumber("/", r.Table)
+	rule.Table, err = routing.TableNumber("/", r.Table)
 
 	return rule, err
 }

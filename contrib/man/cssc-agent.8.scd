@@ -13,6 +13,8 @@ the services of a cluster
 
 *cssc-agent* *outdated*
 
+*cssc-agent* *names*
+
 *cssc-agent* *check* _RELEASE_
 
 *cssc-agent* *downgrade* [_RELEASE_]
@@ -129,6 +131,9 @@ _packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an instal
 
 *outdated*
 	For the agent, which runs it to find services with a replaced program. *cssc status* and *cssc doctor* show the result.
+
+*names*
+	For the agent, which runs it during *cssc apply* to find the names that this node lacks. The format of the input is internal.
 
 *check* _RELEASE_
 	Name everything that an earlier release, such as 0.3, cannot run on this node, and exit with 1 if there is anything: settings,

@@ -270,12 +270,13 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	- if the configuration has changed since the plan was made;
 	- without a majority, or if a reachable node cannot write /etc/cssc;
+	- if an eligible node lacks a name that the change adds, see *NAMES* in *cssc.toml*(5);
 	- if it takes the vote of a running node, and no majority of the remaining voters is reachable;
 	- if _FILE_ names a keyring with other keys, or exceeds the *LIMITS* in *cssc.toml*(5).
 
 	*--force*
-		Apply a _[[check]]_ that fails its trial, and an _[[address]]_ that is in use. With a master, also remove a running voter that the others
-		need for a majority.
+		Apply a name that a node lacks, a _[[check]]_ that fails its trial, and an _[[address]]_ that is in use. With a master, also remove a
+		running voter that the others need for a majority.
 
 	*--base* _GENERATION_
 		Refuse unless this is still the agreed generation. A script passes the one that it has read.
@@ -301,7 +302,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc verify* [_FILE_|_DIR_]
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
-	on this node. Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
+	on this node. Warn of each program, user, interface and other name that this node lacks.
+	Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
 	nest, and that the units of the levels can be started and stopped in order and only with their role.
 
 *cssc import pacemaker* [_FILE_]
@@ -352,7 +354,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
 		of this node that was stopped outside the agent, no quorum, an unreachable or unfit node, a configuration that differs or is not loaded,
-		or any other problem of this node except an outdated program. A cluster that should take over by itself also fails while it would not
+		a failed hook or route of the master, or any other problem of this node except an outdated program and the hook of a standby.
+		A cluster that should take over by itself also fails while it would not
 		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count, nor does a split that is over.
 
 	*--wait*
@@ -399,7 +402,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot
 	- *versions*: systemd, cssc, and the agents of all nodes
-	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; the keys of _[compat]_ in force, as a pass
+	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; this node has what they name;
+	  the keys of _[compat]_ in force, as a pass
 	  that is always shown; the keyring's permissions
 	- *nodes*, *voters*, *quorum*: unreachable nodes; the number of voters; the effect of losing each node now
 	- *fitness*: services that are down; unfit nodes, and what their recovery does next

@@ -416,8 +416,8 @@ CSSC_STATUS           master, absent nodes and problems now, one on each line
 
 # [[hook]]
 
-Commands that a node runs when its own state changes, like the notify scripts of keepalived. Nothing waits for a hook, and its failure is
-only logged, so the next master may start before it has ended. What must not run twice belongs in a _[[service]]_.
+Commands that a node runs when its own state changes, like the notify scripts of keepalived. Nothing waits for a hook, and its failure
+moves no role, so the next master may start before it has ended. What must not run twice belongs in a _[[service]]_.
 
 cssc-hooks.service runs the hooks one after another, in the order of the files, and its journal has their output, up to 1000 lines a
 minute for each command. A command that takes
@@ -425,6 +425,10 @@ more than 10 s keeps running, and the next one starts. A command starts only whi
 during another command is skipped. Processes that a command leaves behind last until the node stops. A new or changed
 entry runs for the present state, on the master once the units of the same change have started. So do all entries after a restart of that
 service.
+
+A failed command is the problem _hook-failed_, which every node shows until the command succeeds, the state ends or the entry changes. A
+command that cannot start, as for a missing program, is tried again every second. One that has run may have done a part of its work, so only
+*systemctl reload cssc-hooks.service* repeats it.
 
 *name*
 	The name of the hook. Required.
@@ -751,6 +755,18 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 
 *log_level*
 	_debug_, _info_, _warn_ or _error_. Default: _info_.
+
+# NAMES
+
+Each node looks for the names that it would use: the programs and users of checks, hooks and alerts, and whether that user may run the
+program; the *node* of a hook; the *unit* of an alert; the *link* and *ca_file* of a check; and the interfaces and tables of _[routing]_. Of a
+string for *sh -c*, only an absolute path at its beginning counts. A voting-only node uses only the alerts.
+
+*cssc apply* and *cssc migrate* refuse a new name that a reachable eligible node lacks, and warn of any other. Use *--force* for one that
+comes with the role, such as the interface of a tunnel. *cssc verify*, *cssc doctor* and *cssc join* warn of those that this node lacks. None of
+these keeps an agent from loading a file.
+
+*--force* does not apply to the interface of an address, the unit of a service, a resource or fence agent, or a secrets file.
 
 # LIMITS
 

@@ -185,6 +185,7 @@ const (
 	StepNotProbed    levels.ConfigStepKind = "not-probed:"
 	StepKeepsRunning levels.ConfigStepKind = "keeps-running"
 	StepStartsAtBoot levels.ConfigStepKind = "starts-at-boot"
+	StepMissingName  levels.ConfigStepKind = "missing-name"
 )
 
 // EditNotice follows the name of a node in the line of a plan that announces FileKeepEdit.

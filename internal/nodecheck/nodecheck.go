@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -68,8 +69,9 @@ func checkAddresses(c config.Config, handedOver []netip.Addr) error {
 	for i := range all {
 		all[i].Addresses = slices.DeleteFunc(all[i].Addresses, func(ip netip.Prefix) bool { return slices.Contains(handedOver, ip.Addr()) })
 	}
-	if problems := config.VerifyAddresses(c, all); len(problems) > 0 {
-		return &config.InvalidError{Problems: problems}
+	required := lists.Filter(needs.Of(&c, c.Levels.Node), needs.Need.IsRequired)
+	if missing := (Machine{Interfaces: all}).Missing(&c, required); len(missing) > 0 {
+		return &config.InvalidError{Problems: lists.Map(missing, needs.Missing.Problem)}
 	}
 
 	return nil

@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
+	"github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -60,6 +61,8 @@ type ConfigFiles interface {
 	Restrict(member fs.FileMode) error
 	// MissingAddresses returns the addresses of this node that the machine does not have.
 	MissingAddresses(ctx context.Context, c config.Config) []string
+	// MissingNames returns the needs of a configuration that this machine does not meet.
+	MissingNames(ctx context.Context, c config.Config) ([]needs.Missing, error)
 	// ValidateResources lets the resource agents check this node. changed names the resources that differ from the active ones.
 	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
 	// WriteCompat, CompatMark and SetCompatMark are those of package compatfiles.

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
+	nodeneeds "github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -98,6 +99,10 @@ func (filesPort) Restrict(fs.FileMode) error                               { ret
 func (filesPort) MissingAddresses(context.Context, config.Config) []string { return nil }
 
 func (filesPort) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
+	return nil, nil
+}
+
+func (filesPort) MissingNames(context.Context, config.Config) ([]nodeneeds.Missing, error) {
 	return nil, nil
 }
 

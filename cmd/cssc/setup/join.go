@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/token"
@@ -126,8 +127,20 @@ func (e *enrollment) run(ctx context.Context, address string) (document JoinDocu
 	for _, missing := range nodecheck.MissingAddresses(ctx, e.config) {
 		e.App.PrintWarning(fmt.Sprintf("this machine does not have its address %s, so it is not on that network; details: cssc doctor", missing))
 	}
+	e.warnOfMissingNames(ctx)
 
 	return document, nil
+}
+
+// warnOfMissingNames refuses nothing, because the cluster has the file already.
+func (e *enrollment) warnOfMissingNames(ctx context.Context) {
+	missing, err := nodecheck.MissingNames(ctx, &e.config)
+	if err != nil {
+		e.App.PrintWarning("the names in the configuration were not checked: " + err.Error() + "; run: cssc verify")
+	}
+	for _, one := range slices.DeleteFunc(missing, needs.Missing.IsRequired) {
+		e.App.PrintWarning(one.Problem().String())
+	}
 }
 
 // prepare fetches and checks all that the join needs, and changes nothing.

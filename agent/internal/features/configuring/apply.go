@@ -132,7 +132,7 @@ type applyRun struct {
 	running []levels.NodeID
 	// checks are the answers of the members.
 	checks []checkResponse
-	// trial are the lines of the plan about the changed [[check]] entries and the new addresses.
+	// trial are the lines of the plan about missing names, the changed [[check]] entries and the new addresses.
 	trial []levels.ConfigStep
 }
 
@@ -170,12 +170,16 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	if err := r.checkMembers(ctx); err != nil {
 		return result, err
 	}
+	named, err := r.reviewNames()
+	if err != nil {
+		return result, err
+	}
 	tried, err := r.tryChecks(ctx)
 	if err != nil {
 		return result, err
 	}
 	probed, err := r.probeAddresses(ctx)
-	if r.trial = append(tried, probed...); err != nil {
+	if r.trial = slices.Concat(named, tried, probed); err != nil {
 		return result, err
 	}
 	if result.Steps = r.plan(); r.asked.DryRun || len(result.Steps) == 0 {

@@ -33,6 +33,8 @@ type checkResponse struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Services are the effects of the changed [[service]] entries.
 	Services []serviceEffect `json:"services,omitempty"`
+	// Names is nil in the answer of version 0.4 and earlier.
+	Names *namesAnswer `json:"names,omitempty"`
 }
 
 // logCheck records the check of a text, which runs the resource and fence agents that it names for their metadata.
@@ -68,6 +70,7 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 	}
 	ofAddresses := lists.FilterMap(p.next.Warnings, func(w config.Problem) (string, bool) { return w.Text, w.Key == "address" })
 	answer.Warnings = append(serviceWarnings(f.Config(), &p.next), ofAddresses...)
+	answer.Names = f.findNames(ctx, &p.next)
 
 	return answer, nil
 }

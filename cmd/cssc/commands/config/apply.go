@@ -10,7 +10,8 @@ import (
 )
 
 // forcedChecks is what --force overrides for a whole text.
-const forcedChecks = "a new or changed check fails, a new address is in use, or a removal leaves the master without a successor"
+const forcedChecks = "a node lacks a new program, user, interface or table, a new or changed check fails, a new address is in use, " +
+	"or a removal leaves the master without a successor"
 
 func applyCommand(a *cli.App) *cobra.Command {
 	var (

@@ -92,6 +92,7 @@ func configFacts(ctx context.Context, facts *checks.Facts) {
 	if err != nil {
 		return
 	}
+	facts.MissingNames = lists.Map(nameFindings(ctx, loaded), func(found finding) string { return found.line })
 	facts.Links = checks.FactOf(linkFacts(&loaded))
 	if path := loaded.Mastership.Watchdog; path != "" {
 		facts.Watchdog = checks.WatchdogDevice{

@@ -18,6 +18,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/needs"
+	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -52,7 +54,7 @@ func (a verifier) verifyCommand() *cobra.Command {
 		Long: "Check that the agent can load the configuration and the keyring, that the time limits nest " +
 			"(levels < shutdown < cssc-leave.service < logind), and that the units of the levels can be " +
 			"started and stopped in order. The default is " + names.ConfigDir + ". With a FILE, only that file and " +
-			"the agents of its resources and fence devices are checked.",
+			"what it names on this node are checked: programs, users, interfaces, tables and agents.",
 		Example: "  cssc verify\n  cssc verify ./cssc.toml",
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
@@ -112,8 +114,10 @@ func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding,
 		findings = append(findings, notChecked("configuration", "secrets files that only root may read: run as root"))
 	}
 	if own {
-		findings = slices.Concat(findings, addressFindings(loaded), healthCheckFindings(loaded), keyringFindings(loaded.Security.Keyring),
+		findings = slices.Concat(findings, nameFindings(ctx, loaded), bindFindings(loaded), keyringFindings(loaded.Security.Keyring),
 			a.graph(units.LevelRangesOf(loaded.Levels)))
+	} else { // the old tool or a cluster on another network may have the addresses
+		findings = append(findings, slices.DeleteFunc(nameFindings(ctx, loaded), func(f finding) bool { return f.Key == "address" })...)
 	}
 
 	return findings, loaded.Files, nil
@@ -123,30 +127,22 @@ func listedUnits(loaded config.Config) units.Listed {
 	return units.Listed(activeconfig.Services(&loaded))
 }
 
-// healthCheckFindings reports what the checks need and this node lacks.
-func healthCheckFindings(loaded config.Config) []finding {
-	if len(loaded.Checks) == 0 {
-		return nil
-	}
-	all, err := config.Interfaces()
+// nameFindings reports the names in the configuration that this node lacks. The agent starts without them.
+func nameFindings(ctx context.Context, loaded config.Config) []finding {
+	missing, err := cli.UntilDone(ctx, func() ([]needs.Missing, error) { return nodecheck.MissingNames(ctx, &loaded) })
 	if err != nil {
-		return []finding{notChecked("configuration", "the checks: "+err.Error())}
+		return []finding{notChecked("configuration", "the names in the configuration: "+err.Error())}
 	}
 
-	return problemFindings("warning", "configuration", config.VerifyChecks(loaded, all))
+	return problemFindings("warning", "configuration", lists.Map(missing, needs.Missing.Problem))
 }
 
-// addressFindings checks that this node can take the addresses, and that its services can bind them. The agent starts without them.
-func addressFindings(loaded config.Config) []finding {
+// bindFindings checks that the services of this node can bind the addresses.
+func bindFindings(loaded config.Config) []finding {
 	if len(loaded.Addresses) == 0 {
 		return nil
 	}
-	all, err := config.Interfaces()
-	if err != nil {
-		return []finding{notChecked("configuration", "the addresses of the master: "+err.Error())}
-	}
-
-	problems := config.VerifyAddresses(loaded, all)
+	var problems []config.Problem
 	addresses := lists.Map(loaded.Addresses, func(a config.Address) units.Address {
 		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
 	})

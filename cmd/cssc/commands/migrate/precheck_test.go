@@ -41,3 +41,12 @@ func TestPlanIsReviewedByKind(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingNameRefusesAMoveUnlessForced(t *testing.T) {
+	steps := []levels.ConfigStep{{Kind: agreed.StepMissingName, Nodes: []levels.NodeID{"n2"}, Text: "hook h cannot work on n2"}}
+	for _, isForced := range []bool{false, true} {
+		if lines, err := reviewApply(&migration.Plan{Holder: "n1"}, nil, steps, isForced); (err == nil) != isForced || isForced && len(lines) != 1 {
+			t.Errorf("forced %t: got %q, %v", isForced, lines, err)
+		}
+	}
+}

@@ -26,7 +26,7 @@ func configuration(f Facts) []Result {
 	if !f.Config.ok() {
 		return []Result{skip("the configuration", f.Config.Why)}
 	}
-	var results []Result
+	results := lists.Map(f.MissingNames, func(text string) Result { return warn(text, "correct it, then run: cssc verify") })
 	for _, problem := range f.Config.Value.Warnings {
 		if problem.Key != votersKey {
 			results = append(results, warn(problem.String(), "details: cssc verify"))

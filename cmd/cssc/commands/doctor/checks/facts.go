@@ -42,6 +42,8 @@ type Facts struct {
 	// Config is the configuration on disk. ConfigProblems lists its errors.
 	Config         Fact[config.Config]
 	ConfigProblems []string
+	// MissingNames describe the programs, users, interfaces and other names of the configuration that this node lacks.
+	MissingNames []string
 	// ResourceProblems keep resources from starting on this node. ResourceWarnings include unprotected disks.
 	ResourceProblems, ResourceWarnings []string
 	// DryRunDenied reports that the user may not request operations. It is unknown if the dry run has failed.

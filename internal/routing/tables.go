@@ -1,4 +1,4 @@
-package main
+package routing
 
 import (
 	"fmt"
@@ -6,14 +6,13 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
-// tableNumber returns the number of a routing table, which may be named in the files of iproute2 below root.
-func tableNumber(root, name string) (int, error) {
+// TableNumber returns the number of a routing table, which may be named in the files of iproute2 below root.
+func TableNumber(root, name string) (int, error) {
 	builtIn := map[string]int{
-		"": unix.RT_TABLE_MAIN, "main": unix.RT_TABLE_MAIN, "default": unix.RT_TABLE_DEFAULT, "local": unix.RT_TABLE_LOCAL,
+		"": syscall.RT_TABLE_MAIN, "main": syscall.RT_TABLE_MAIN, "default": syscall.RT_TABLE_DEFAULT, "local": syscall.RT_TABLE_LOCAL,
 	}
 	if number, isKnown := builtIn[name]; isKnown {
 		return number, nil

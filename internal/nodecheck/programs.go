@@ -1,0 +1,66 @@
+package nodecheck
+
+import (
+	"fmt"
+	"os"
+	"os/user"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
+)
+
+func findUser(name string) (*user.User, error) { return config.HealthCheck{User: name}.Account() }
+
+// findSystemUser accepts any name on a machine with a directory of users, such as LDAP, which a program without cgo cannot ask.
+func findSystemUser(name string) error {
+	text, _ := os.ReadFile("/etc/nsswitch.conf") // without it there are only the files
+	isDirectory := func(source string) bool { return !slices.Contains([]string{"files", "systemd", "compat"}, source) }
+	for line := range strings.Lines(string(text)) {
+		line, _, _ = strings.Cut(line, "#")
+		if sources, found := strings.CutPrefix(line, "passwd:"); found && slices.ContainsFunc(strings.Fields(sources), isDirectory) {
+			return nil
+		}
+	}
+	_, err := findUser(name)
+
+	return err
+}
+
+// findProgram also tests whether the user may run the program, if this process is root's. A missing user is a finding of its own.
+func findProgram(program, runAs string) error {
+	path, err := config.HealthCheck{Command: []string{program}}.Program()
+	if err != nil {
+		return err
+	}
+	if account, err := findUser(runAs); err == nil && os.Geteuid() == 0 && !mayRun(account, path) {
+		return fmt.Errorf("user %s may not run %s; change the mode of the file or its directories, or set the key user", runAs, path)
+	}
+
+	return nil
+}
+
+// mayRun asks the kernel, which knows of access lists and of mounts with noexec.
+func mayRun(account *user.User, path string) bool {
+	number := func(text string) int {
+		id, _ := strconv.Atoi(text) // package user has parsed it
+
+		return id
+	}
+	groups, _ := account.GroupIds() // as for a check, the user then has fewer rights
+	answer := make(chan error)
+	go func() {
+		runtime.LockOSThread() // never undone, so that the thread ends with its changed identity
+		if unix.Setgroups(lists.Map(groups, number)) == nil && unix.Setfsgid(number(account.Gid)) == nil {
+			_ = unix.Setfsuid(number(account.Uid)) // if it fails, the answer is that for root
+		}
+		answer <- unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS)
+	}()
+
+	return <-answer == nil
+}

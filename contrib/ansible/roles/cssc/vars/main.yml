@@ -1,5 +1,5 @@
 cssc_text: >-
-  {{ lookup('ansible.builtin.template', cssc_config, convert_data=false) if cssc_config.endswith('.j2')
+  {{ lookup('ansible.builtin.template', cssc_config) if cssc_config.endswith('.j2')
      else lookup('ansible.builtin.file', cssc_config, rstrip=false) }}
 cssc_dry_run: "{{ '--dry-run' if ansible_check_mode else '' }}"
 

@@ -17,7 +17,8 @@ const (
 )
 
 var (
-	commandPattern = regexp.MustCompile(`(?:^|[\s{])(?:(?:startup_|shutdown_|\w*fifo_)?script|notify\w*|misc_path|quorum_up|quorum_down)\s+(.+)`)
+	commandPattern = regexp.MustCompile(
+		`(?:^|[\s{])(?:(?:startup_|shutdown_|\w*fifo_)?script|notify\w*|misc_path|quorum_up|quorum_down)\s+(.+)`)
 	wordPattern    = regexp.MustCompile(`[^\s"';&|}]+`)
 	shellPattern   = regexp.MustCompile(`^(ba|da|k|z)?sh$`)
 )

@@ -53,11 +53,13 @@ func TestLinesHaveIncludesAndNoPassword(t *testing.T) {
 func TestOnlyScriptsAreSupplied(t *testing.T) {
 	t.Parallel()
 	supply, dir := collect(t, map[string]string{
-		"main": "vrrp_script a { script \"DIR/check --key DIR/key\" }\nnotify \"/bin/bash DIR/sourced\"\nnotify_stop \"timeout 3 DIR/wrapped\"\n" +
-			"notify_fault DIR/program\nnotify_backup DIR/pipe\nnotify_master DIR/missing\nrouter_id DIR/other",
+		"main": "vrrp_script a { script \"DIR/check --key DIR/key\" }\nnotify \"/bin/bash DIR/sourced\"\n" +
+			"notify_stop \"timeout 3 DIR/wrapped\"\nnotify_fault DIR/program\n" +
+			"notify_backup DIR/pipe\nnotify_master DIR/missing\nrouter_id DIR/other",
 		"check": "true", "key": "secret", "sourced": "true", "wrapped": "#!/bin/sh", "program": "\x7fELF\x00", "other": "#!/bin/sh",
 	})
-	if got, want := slices.Sorted(maps.Keys(supply.Config.Scripts)), []string{dir + "/check", dir + "/sourced", dir + "/wrapped"}; !slices.Equal(got, want) {
+	want := []string{dir + "/check", dir + "/sourced", dir + "/wrapped"}
+	if got := slices.Sorted(maps.Keys(supply.Config.Scripts)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -68,7 +70,9 @@ func TestSupplyNamesItsProblem(t *testing.T) {
 	for range 20_000 {
 		large.WriteString(rand.Text() + "\n")
 	}
-	for want, text := range map[string]string{"gone: no such file": "include gone", "too large": large.String(), "includes itself": "include main"} {
+	for want, text := range map[string]string{
+		"gone: no such file": "include gone", "too large": large.String(), "includes itself": "include main",
+	} {
 		if supply, _ := collect(t, map[string]string{"main": text}); supply.Config != nil || !strings.Contains(supply.Problem, want) {
 			t.Errorf("got the problem %q, want %q", supply.Problem, want)
 		}

@@ -82,7 +82,7 @@ func TestTrialMoveIsRefused(t *testing.T) {
 	s.awaitKeepalived(true)
 }
 
-// TestTrialMoveKeepsAnAddressOfAnotherFile gives keepalived an instance that only the other node's file shows, and then no file.
+// TestTrialMoveKeepsAnAddressOfAnotherFile gives keepalived an instance that only the other node's file shows, and then hides that.
 func TestTrialMoveKeepsAnAddressOfAnotherFile(t *testing.T) {
 	t.Parallel()
 	s := newServingSite(t, 2, "all", "")
@@ -90,7 +90,8 @@ func TestTrialMoveKeepsAnAddressOfAnotherFile(t *testing.T) {
 	harness.Shell(t, s.n1, "cat /srv/more.conf >>"+confPath+"; systemctl restart keepalived")
 	harness.AwaitOutput(t, s.n1, "192.0.2.102", "ip", "address")
 	s.Expect(s.n2, 4, migrateLine, "keepalived has the address 192.0.2.102, which the file lacks")
-	harness.Shell(t, s.n1, "sed -i '/^vrrp_instance more/,$d' "+confPath)
+	s.n1.WriteFile(t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp --use-file /srv/real.conf\n")
+	harness.Shell(t, s.n1, "cp "+confPath+" /srv/real.conf; sed -i '/^vrrp_instance more/,$d' "+confPath)
 	s.Expect(s.n2, 1, migrateLine, "the move was undone: 192.0.2.102 has left n1 with keepalived")
 	harness.AwaitOutput(t, s.n1, "192.0.2.102", "ip", "address")
 

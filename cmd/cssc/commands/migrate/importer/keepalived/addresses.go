@@ -36,7 +36,7 @@ func (t *translation) writeAddresses() {
 	}
 	if len(seen) == 0 {
 		t.Notef(importer.Todo, t.routers[0].Place,
-			"no instance has an address, so cssc migrate has nothing to take over; stop and disable keepalived on all nodes, then run: cssc apply FILE")
+			"no instance has an address for cssc migrate to take over; stop and disable keepalived on all nodes, then run: cssc apply FILE")
 	}
 	if len(seen) > movedAtOnce && len(t.routers) > 0 && t.base.Config.Limits.ARPRate == 0 {
 		t.writeARPRate(t.routers[0].Place, len(seen))

@@ -255,7 +255,7 @@ func (t *translation) compareOrder() {
 func (t *translation) reorder(kind importer.Kind, better, worse *instance) {
 	order := lists.Map(t.machines, func(m *machine) string { return m.name })
 	if t.OrderNodes(order) {
-		t.Notef(importer.Same, better.at("priority"), "the [[node]] entries are now in the order of the priorities: %s", strings.Join(order, ", "))
+		t.Notef(importer.Same, better.at("priority"), "the nodes are now in the order of the priorities: %s", strings.Join(order, ", "))
 
 		return
 	}

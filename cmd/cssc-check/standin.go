@@ -16,7 +16,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/verdict"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -168,15 +170,18 @@ func (h *host) startStandIn(ctx context.Context, awaitsBoot bool) string {
 	if boot, err := h.unit(ctx, "multi-user.target"); awaitsBoot && (err != nil || boot.ActiveState != "active") {
 		return "waiting for the end of the boot"
 	}
-	old, err := h.unit(ctx, names.KeepalivedUnit)
-	if err == nil && old.ActiveState != "inactive" && old.ActiveState != "failed" {
-		return "keepalived itself still runs; outside of cssc migrate, run: systemctl disable --now keepalived"
+	tool, _ := migration.FindTool("keepalived")
+	for _, unit := range tool.Units {
+		if old, err := h.unit(ctx, unit); err != nil {
+			return plainText(err.Error())
+		} else if old.ActiveState != "inactive" && old.ActiveState != "failed" {
+			return "keepalived itself still runs; outside of cssc migrate, run: systemctl disable --now " + shell.Quote(unit)
+		}
 	}
-	if err == nil && readStandIn(standInFile).startedAt.IsZero() {
-		err = h.startUnit(ctx, names.StandInUnit)
-	}
-	if err != nil {
-		return plainText("cannot start " + names.StandInUnit + ": " + err.Error())
+	if readStandIn(standInFile).startedAt.IsZero() { // it may have started and been stopped meanwhile
+		if err := h.startUnit(ctx, names.StandInUnit); err != nil {
+			return plainText("cannot start " + names.StandInUnit + ": " + err.Error())
+		}
 	}
 
 	return "waiting for " + names.StandInUnit

@@ -108,7 +108,7 @@ func TestTrialScriptStartsTheService(t *testing.T) {
 // Method: the check exits with 0, and its weight is too small to move the address. The lab has no killall.
 func TestTrialScriptStopsKeepalived(t *testing.T) {
 	t.Parallel()
-	s := newScriptedSite(t, ":", "interval 1\ntimeout 3\nweight 2", "")
+	s := newScriptedSite(t, ":", "interval 1\ntimeout 10\nweight 2", "")
 	stops := func(line string) {
 		t.Helper()
 		s.n1.WriteFile(t, "/run/check", "rm /run/check; "+line)

@@ -251,3 +251,22 @@ func TestStoppedServiceCannotStart(t *testing.T) {
 		}
 	}
 }
+
+func TestStandInReplacesKeepalived(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{"": false, "[[check]]\nname = 'k'\nstand_in = 'keepalived'\n": true} {
+		root, out, late := t.TempDir(), t.TempDir(), t.TempDir()
+		if err := write(filepath.Join(root, "etc/cssc/cssc.toml"), text); err != nil {
+			t.Fatal(err)
+		}
+		var warn bytes.Buffer
+		if code := run([]string{out, "", late}, root, &warn); code != 0 {
+			t.Fatalf("exit %d, %s", code, warn.String())
+		}
+		for _, path := range []string{out + "/cssc-keepalived.service", out + "/keepalived.service.d", late + "/keepalived.service"} {
+			if _, err := os.Stat(path); (err == nil) != want {
+				t.Errorf("%q: got %v, want %s to exist: %v", text, err, path, want)
+			}
+		}
+	}
+}

@@ -89,3 +89,18 @@ func TestSlowCommandFailsLater(t *testing.T) {
 		t.Errorf("got the failures %q", tracker.Failures())
 	}
 }
+
+func TestStatusOfANotifyScriptCountsOnlyForMaster(t *testing.T) {
+	t.Parallel()
+	hook := config.Hook{Name: "h", Keepalived: true, Command: map[string][]string{"master": {"m"}, "backup": {"b"}}}
+	for _, c := range []struct {
+		seen     string
+		err      error
+		isFailed bool
+	}{{"master", errors.New("exit status 1"), true}, {"vice", errors.New("exit status 1"), false}, {"vice", errNotStarted, true}} {
+		var tracker Tracker
+		if tracker.Step(observe(hook, c.seen)).Finish(c.err); (tracker.Failures() != "") != c.isFailed {
+			t.Errorf("%s, %v: got %q, want a failure: %v", c.seen, c.err, tracker.Failures(), c.isFailed)
+		}
+	}
+}

@@ -184,7 +184,7 @@ func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 	}
 
 	harness.Shell(t, n1, "crm_resource --wait")
-	migrate(0, "cssc has taken over", "/var/tmp/whole.toml")
+	migrate(0, "another node has reached it on both masters", "/var/tmp/whole.toml", "--drill")
 	requireNginxOn(t, l, n2)
 	requireOneManager(t, false, n1, n2)
 }

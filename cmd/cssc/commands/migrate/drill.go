@@ -326,7 +326,7 @@ func (d *drill) failure(ctx context.Context, cause error) error {
 	doc := &d.document
 	_, hints := cli.Classify(cause)
 	if errors.Is(cause, errNoListener) {
-		hints = append(hints, "start that program on both nodes, or as a [[service]]; if the port does not count, name those that do: --check URL")
+		hints = append(hints, "start that program on both nodes, or as a [[service]]", "or name the services that count: --check URL")
 	}
 	if status, err := d.Status(ctx); err == nil {
 		lost := lists.Filter(d.plan.Nodes, func(node levels.NodeID) bool { return diagnose.IsSilent(diagnose.FindNode(status.Nodes, node)) })

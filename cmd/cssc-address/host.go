@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -171,6 +172,12 @@ func (s *systemHost) findLink() (netlink.Link, []ifaddr.Entry, error) {
 		return nil, nil, err
 	}
 	name, err := s.address.InterfaceOf(all)
+	isOnNode := slices.ContainsFunc(all, func(one config.Interface) bool {
+		return slices.ContainsFunc(one.Addresses, func(ip netip.Prefix) bool { return ip.Addr() == s.address.IP.Addr() && !ip.IsSingleIP() })
+	})
+	if err != nil && isOnNode { // a probe must not take that for a lost link
+		err = &inUseError{err}
+	}
 	if err != nil {
 		return nil, nil, err
 	}

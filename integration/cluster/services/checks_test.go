@@ -157,7 +157,7 @@ func TestBadChecksCostNoLease(t *testing.T) {
 	master.WriteScript(t, "/usr/local/bin/only-here", "#!/bin/sh\n")
 	master.WriteFile(t, "/etc/next.toml", base+"[[check]]\nname = 'missing'\ncommand = ['only-here']\n")
 	out, code, _ := master.Exec("cssc", "apply", "/etc/next.toml")
-	if want := "check missing fails on " + vice.Name + ": command only-here is not found"; code == 0 || !strings.Contains(out, want) {
+	if want := "check missing cannot work on " + vice.Name + ": command only-here is not found"; code == 0 || !strings.Contains(out, want) {
 		t.Fatalf("apply: got status %d and\n%s\nwant a refusal with %q", code, out, want)
 	}
 	if strings.Contains(vice.ReadFile(t, "/etc/cssc/cssc.toml"), "only-here") {

@@ -288,7 +288,7 @@ func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
 // noteSwitchover records a switchover that begins.
 func (m *Machine) noteSwitchover(ev OperationRequested) {
 	if m.noteAnswer(); m.state.Recovery != nil {
-		m.state.Recovery.Yielded = !isRecoveryRequest(ev.By)
+		m.state.Recovery.Yielded = !isRecoveryRequest(ev.By) && ev.By != ByAgentStop
 	}
 	if ev.By == ByFailedMember {
 		m.noteMove(m.now)

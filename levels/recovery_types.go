@@ -21,6 +21,10 @@ const (
 	ByFailback     = "failback"
 )
 
+// ByAgentStop is the requester of the switchover that precedes a stop of the agent. Unlike an operator, it chooses no master, so
+// the role may return.
+const ByAgentStop = "systemd"
+
 // RecoveryConfig holds the settings of the recovery.
 type RecoveryConfig struct {
 	// MoveLimit is how often this node may hand over for a fault within MoveWindow; 0 = no limit.

@@ -53,7 +53,7 @@ func (r *Restart) beginHandover() {
 		isStop, err := r.hasStopJob(ctx)
 		if isStop {
 			err = r.ports.Start(ctx, levels.OperationRequested{
-				Kind: levels.OperationSwitchover, By: "systemd", Reason: names.AgentUnit + " is stopped",
+				Kind: levels.OperationSwitchover, By: levels.ByAgentStop, Reason: names.AgentUnit + " is stopped",
 			})
 		}
 

@@ -8,12 +8,12 @@ import (
 
 // The steps of the command that are no request to one agent.
 const (
-	// Switch makes the holder the master, if it can be, and lets the standby of a pair test its ARP probe.
+	// Switch makes the holder the master, if it can be.
 	Switch Action = "switch"
 	// Abandon always fails. The holder has lost the addresses, and its old tool might take them again beside cssc. With a
 	// node, the old tool has ended there and left an address.
 	Abandon Action = "abandon"
-	// Apply applies the new configuration.
+	// Apply applies the new configuration, after the standby of a pair has tested its ARP probe.
 	Apply Action = "apply"
 	// Verify waits until the old tool has ended and the service answers.
 	Verify Action = "verify"

@@ -92,6 +92,8 @@ func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines
 		return nil, "only one node is eligible", []string{"set eligible = true for another [[node]]"}
 	case isHoldingPair(&m.Next):
 		return nil, "two nodes need a witness, or two_node in [mastership]", witness
+	case m.probesVirtualMAC():
+		return []string{"with a virtual MAC, the ARP probe can only be tested during the move"}, "", nil
 	}
 	standby, err := m.testProbe(ctx, plan)
 	switch flaw, isFlaw := errors.AsType[probeFlawError](err); {
@@ -104,6 +106,11 @@ func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines
 	}
 
 	return lines, "", nil
+}
+
+// probesVirtualMAC reports whether the probe must wait for the end of the standby's keepalived, whose interface has the master's MAC too.
+func (m *move) probesVirtualMAC() bool {
+	return m.Next.IsAvailable() && slices.ContainsFunc(m.Next.ProbedAddresses(), func(a config.Address) bool { return a.MAC != "" })
 }
 
 // probeFlawError is the answer of a standby whose ARP probe does not work.

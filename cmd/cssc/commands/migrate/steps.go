@@ -81,7 +81,9 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 	switch step.Action { //nolint:exhaustive // all others are plain requests
 	case migration.Switch:
 		m.switchToHolder(ctx)
-		_, _ = m.testProbe(ctx, m.command.Plan) // the agent passes a success on to the Apply, and Prove finds a failure
+		if m.command.Plan.RunsServices() { // the addresses are gone before the Apply
+			m.recordProbe(ctx)
+		}
 	case migration.Abandon:
 		err = fmt.Errorf("%s has lost the addresses meanwhile", m.command.Plan.Holder)
 		if step.Node != "" {
@@ -94,6 +96,7 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 		err = m.request(ctx, step.Node, step.Action)
 	case migration.Apply:
 		if err = checkKept(m.command.Plan, m.before, m.Reports, m.command.Plan.Nodes...); err == nil {
+			m.recordProbe(ctx)
 			m.Say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
 			err = m.applyText(ctx, m.text, &m.agreed.Generation)
 		}
@@ -140,6 +143,10 @@ func (m *move) inspect(ctx context.Context, nodes []levels.NodeID) (migration.Re
 func (m *move) send(ctx context.Context, nodes []levels.NodeID, request migration.Request) (migration.Reports, error) {
 	return send(ctx, m.App, nodes, request)
 }
+
+// recordProbe repeats the test of the probe while the old tool has the addresses. The agent passes a success on to the Apply, and
+// Prove finds a failure.
+func (m *move) recordProbe(ctx context.Context) { _, _ = m.testProbe(ctx, m.command.Plan) }
 
 // switchToHolder spares the address a change of its node. The move also works without that.
 func (m *move) switchToHolder(ctx context.Context) {

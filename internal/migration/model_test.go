@@ -35,7 +35,9 @@ type world struct { //nolint:recvcheck // a state is a value; only perform chang
 	size  int
 	nodes [3]modelNode
 	// isAgreed means that the agreed configuration lists the address.
-	isAgreed     bool
+	isAgreed bool
+	// wasProven means that a proof has passed, perhaps that of an earlier command.
+	wasProven    bool
 	command      commandState
 	faults, runs int
 }
@@ -157,7 +159,10 @@ func (w *world) perform(step Step) (isOK, hasEnded bool) {
 
 		return isOK, isOK || !w.hasQuorum()
 	case Prove:
-		return !w.any(func(n modelNode) bool { return n.isOff }), true
+		isOK = !w.any(func(n modelNode) bool { return n.isOff })
+		w.wasProven = w.wasProven || isOK
+
+		return isOK, true
 	case Drill: // the address is vacant, and any node may take it
 		for i := range w.size {
 			w.nodes[i].csscHolds = false
@@ -303,8 +308,7 @@ func (w world) violation(isQuiet bool) string {
 	switch {
 	case w.any(func(n modelNode) bool { return n.oldHolds }) && w.any(func(n modelNode) bool { return n.csscHolds }):
 		return "both tools have the address"
-	case w.command.isRunning && !w.command.isBack && w.any(func(n modelNode) bool { return n.phase == Done }) &&
-		(!w.command.isProven || w.command.mustDrill):
+	case w.any(func(n modelNode) bool { return n.phase == Done }) && !w.wasProven:
 		return "the move is closed without its proof"
 	case !isQuiet || w.any(func(n modelNode) bool { return n.isOff }):
 		return ""

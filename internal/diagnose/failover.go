@@ -41,7 +41,7 @@ func WhyNoFailover(status *levels.Status) string {
 	case status.Master == "" || status.Election == ElectionAway:
 		return string(status.Node) + " knows no master"
 	case status.Pause != nil || !ShouldSurviveMasterLoss(status):
-		return cmp.Or(strings.TrimPrefix(GuaranteeOf(status).Text, oneMaster), "a takeover needs an operator")
+		return cmp.Or(GuaranteeOf(status).Text, "a takeover needs an operator")
 	default:
 		return failoverObstacle(status)
 	}

@@ -2,12 +2,10 @@ package diagnose
 
 import "github.com/cssc-ha/cssc/levels"
 
-const oneMaster = "one master at most; "
-
 // GuaranteeOf returns the guarantee of a status with all its nodes. It is zero if this node cannot tell.
 func GuaranteeOf(status *levels.Status) levels.Guarantee {
 	one := func(kind levels.GuaranteeKind, text string) levels.Guarantee {
-		return levels.Guarantee{Kind: kind, Text: oneMaster + text}
+		return levels.Guarantee{Kind: kind, Text: "one master at most; " + text}
 	}
 	eligible := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Eligible && !n.Unlisted })
 	s, self := status.Succession, FindNode(status.Nodes, status.Node)

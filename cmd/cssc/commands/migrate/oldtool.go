@@ -57,14 +57,10 @@ func revived(plan *migration.Plan, reports migration.Reports) (warnings []string
 		}
 		if unit, isFound := lists.Find(reports[node].Units, func(u migration.Unit) bool { return u.IsActive || u.IsEnabled }); isFound {
 			warnings = append(warnings, fmt.Sprintf("%s runs or is enabled again on %s; "+
-				"if its configuration still has the addresses, run there: systemctl disable --now %s", plan.Tool, node, unitWord(unit)))
+				"if its configuration still has the addresses, run there: systemctl disable --now %s", plan.Tool, node,
+				shell.Quote(strings.TrimSuffix(unit.Name, ".service"))))
 		}
 	}
 
 	return warnings
-}
-
-// unitWord returns the name of a unit as an operator types it.
-func unitWord(unit migration.Unit) string {
-	return shell.Quote(strings.TrimSuffix(unit.Name, ".service"))
 }

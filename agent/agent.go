@@ -48,6 +48,8 @@ type Ports struct {
 	Migration migrationStore
 	// OldFiles returns the configuration of keepalived for cssc import. It can be nil.
 	OldFiles func() []byte
+	// OldProcesses can be nil. Then no migration notices an old tool in a container.
+	OldProcesses oldProcesses
 	// Alerts can be nil. Then no alert runs.
 	Alerts alertRunner
 	// Programs can be nil. Then no outdated program is reported.

@@ -197,6 +197,9 @@ type oldTools = migrating.Units
 // programWatch finds the services that run a replaced program.
 type programWatch = programs.Port
 
+// oldProcesses is implemented by units.Foreign.
+type oldProcesses = migrating.Processes
+
 // migrationStore is implemented by store.Store.
 type migrationStore = migrating.Store
 

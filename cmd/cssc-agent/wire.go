@@ -189,7 +189,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
-			OldTools: units.Foreign{System: n.system}, Migration: state, Connect: connect,
+			OldTools: units.Foreign{System: n.system}, OldProcesses: units.Foreign{System: n.system}, Migration: state, Connect: connect,
 			OldFiles: func() []byte { return keepalivedconf.Collect(keepalivedconf.DefaultFile).Pack() },
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},

@@ -245,7 +245,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		for its _virtual_server_.
 
 	*--force*
-		Proceed even if a check fails on the node with the address, another machine has a new address, or *--back* is refused.
+		Proceed even if a check fails on the node with the address, another machine has a new address, keepalived runs
+		outside its unit, or *--back* is refused.
 
 *cssc migrate pacemaker* [_FILE_]
 	The same for Pacemaker, on one of its nodes; _from-pacemaker.md_ has the steps and the refusals. Pacemaker gets 3 minutes on each node to

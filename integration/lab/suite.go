@@ -61,8 +61,9 @@ const (
 
 	WithNginxSSH Extra = "with-nginx-ssh" // with sudo and Python, as a host for Ansible
 
-	WithNginxKeepalived Extra = "with-nginx-keepalived" // a cluster to migrate from
-	WithNginxPacemaker  Extra = "with-nginx-pacemaker"  // another one
+	WithNginxKeepalived  Extra = "with-nginx-keepalived"  // a cluster to migrate from
+	WithNginxPacemaker   Extra = "with-nginx-pacemaker"   // another one
+	WithKeepalivedPodman Extra = "with-keepalived-podman" // the first, with Podman
 
 	WithRivals Extra = "with-rivals" // only on Trixie: the services, tools and cluster managers of the comparison
 
@@ -115,6 +116,8 @@ func (e Extra) debianPackages() []string {
 		return []string{"nginx", "openssh-server", "sudo", "python3-apt"}
 	case WithNginxKeepalived:
 		return []string{"nginx", "keepalived", "curl"}
+	case WithKeepalivedPodman:
+		return append(WithNginxKeepalived.debianPackages(), "podman", "crun")
 	case WithNginxPacemaker:
 		return []string{"nginx", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
 	case WithDRBD, WithDRBDMariaDB, WithDRBDNFS, WithDRBDFencing, WithDRBDPacemaker:

@@ -131,6 +131,8 @@ type Report struct {
 	Files []byte `json:"files,omitempty"`
 	// Units are those of the old tool.
 	Units []Unit `json:"units"`
+	// Outside is set only by Inspect, before a move.
+	Outside []Process `json:"outside,omitempty"`
 	// IPs are the addresses on the node's interfaces, and Listeners its TCP sockets.
 	IPs       []netip.Addr     `json:"ips"`
 	Listeners []netip.AddrPort `json:"listeners,omitempty"`

@@ -16,12 +16,14 @@ type Tool struct {
 	RunsServices bool
 	// Passive is one of Units that refuses jobs, and starts and stops with another one while it is enabled.
 	Passive string
+	// Program is the name of the tool's processes, if it is often run outside of Units.
+	Program string
 }
 
 // Tools lists the only units that an agent stops and disables for a migration.
 func Tools() []Tool {
 	return []Tool{
-		{Name: "keepalived", Units: []string{"keepalived.service", "snap.keepalived.daemon.service"}},
+		{Name: "keepalived", Units: []string{"keepalived.service", "snap.keepalived.daemon.service"}, Program: "keepalived"},
 		{
 			Name: "pacemaker", Units: []string{"pacemaker.service", "corosync-qdevice.service", "corosync.service", "sbd.service"},
 			RunsServices: true, Passive: "sbd.service",

@@ -33,6 +33,11 @@ type Units interface {
 	Listeners() []netip.AddrPort
 }
 
+// Processes finds the processes of a program. It is implemented by units.Foreign.
+type Processes interface {
+	Processes(ctx context.Context, program string) ([]migration.Process, error)
+}
+
 // Store keeps the record. It is implemented by store.Store, which documents the methods.
 type Store interface {
 	LoadMigration(record any) bool
@@ -45,6 +50,8 @@ type Ports struct {
 	Store Store
 	// Files returns migration.Report.Files. It may be nil.
 	Files func() []byte
+	// Processes can be nil.
+	Processes Processes
 	// IsVacant reports whether a probe has found that no machine has the addresses.
 	IsVacant func(ctx context.Context, addresses []migration.Address) bool
 	// Prober is the ARP probe of two_node = "available", and Connect tries a TCP port. Either may be nil.
@@ -164,6 +171,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	}
 	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
 		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
+		if err == nil {
+			report.Outside, err = f.findOutside(ctx, tool, &report)
+		}
 	}
 	if request.WithFiles && f.ports.Files != nil {
 		report.Files = f.ports.Files()

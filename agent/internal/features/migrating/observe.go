@@ -29,3 +29,14 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 
 	return report, err
 }
+
+// findOutside returns the processes of the old tool that a move would leave running. Those beside its own unit, or beside the cluster's
+// addresses, are taken to have another purpose.
+func (f *Feature) findOutside(ctx context.Context, tool migration.Tool, report *migration.Report) ([]migration.Process, error) {
+	isBeforeMove := report.Record == nil && !report.HasAddresses
+	if f.ports.Processes == nil || tool.Program == "" || !isBeforeMove || report.IsActive() {
+		return nil, nil
+	}
+
+	return f.ports.Processes.Processes(ctx, tool.Program)
+}

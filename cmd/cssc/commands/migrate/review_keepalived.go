@@ -47,6 +47,9 @@ func reviewKeepalivedBack(ctx context.Context, m *move) error {
 
 // reviewKeepalived translates the keepalived.conf of all nodes, also with FILE: the translation shows what that must not lack.
 func reviewKeepalived(ctx context.Context, m *move) error {
+	if err := m.refuseOutside(ctx); err != nil {
+		return err
+	}
 	result, err := translate(ctx, m.App, func(base importer.Base) (importer.Result, error) {
 		sources := keepalivedSources(ctx, m.App, base)
 		if err := m.reviewSources(sources); err != nil {

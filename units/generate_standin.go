@@ -21,6 +21,8 @@ CollectMode=inactive-or-failed
 
 [Service]
 Type=notify
+# keepalived reports a dead real server only once. After a stop, it has to begin anew to find the fault that caused it.
+ExecStartPre=-sh -c '! test -e ` + names.RunDir + `-stand-in || systemctl --no-block try-restart ` + names.IPVSUnit + `'
 ExecStart=@` + names.ProgramDir + "/" + names.CheckProgram + ` keepalived stand-in
 Environment=GOMAXPROCS=1
 PIDFile=/run/keepalived.pid

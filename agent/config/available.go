@@ -14,6 +14,17 @@ const maxProbedAddresses = 3
 // IsAvailable reports whether two_node = "available" is set.
 func (c Config) IsAvailable() bool { return c.Mastership.TwoNode == TwoNodeAvailable }
 
+// statelessAgents are the servers and network settings of resource-agents that own no data, so that a second instance damages none.
+const statelessAgents = "apache nginx haproxy pound varnish Squid ldirectord mysql-proxy MailTo Delay Dummy " +
+	"IPaddr IPaddr2 IPv6addr IPsrcaddr Route SendArp portblock iface-bridge iface-macvlan iface-vlan"
+
+// MayHoldData reports whether two instances of the resource could damage data or let them diverge. That is true of every unknown agent.
+func (r Resource) MayHoldData() bool {
+	name, isStandard := strings.CutPrefix(r.Agent, "ocf:heartbeat:")
+
+	return r.Agent != "ocf:pacemaker:Dummy" && (!isStandard || !slices.Contains(strings.Fields(statelessAgents), name))
+}
+
 // ProbedAddresses returns the master's addresses whose answers prevent a takeover. The first one of each network goes before the others.
 // No probe can reach an address on the loopback interface.
 func (c Config) ProbedAddresses() []Address {
@@ -42,16 +53,18 @@ func (r *reader) checkAvailable() {
 	}
 	const instead = `; for data, set two_node = "hold" and add a witness, or set two_node = "fence"`
 	mount := slices.IndexFunc(c.Services, func(s Service) bool { return s.Role() != RoleAll && strings.HasSuffix(s.Unit, ".mount") })
+	data := slices.IndexFunc(c.Resources, Resource.MayHoldData)
 	switch {
 	case len(c.Nodes) > 2, slices.ContainsFunc(c.Nodes, func(node Node) bool { return !node.Vote || !node.Eligible }):
 		refuse(`is for two nodes that vote and are eligible; for a third one or a witness, set two_node = "hold"`)
-	case len(c.Resources) > 0:
-		refuse("allows two masters in a split network, so it cannot protect the resource %s"+instead, c.Resources[0].Name)
+	case data >= 0:
+		refuse("allows two masters in a split network, but the resource %s (%s) may hold data"+instead,
+			c.Resources[data].Name, c.Resources[data].Agent)
 	case mount >= 0:
 		refuse("allows two masters in a split network, so it cannot protect %s"+instead, c.Services[mount].Unit)
 	case c.Mastership.RequireStopped:
 		refuse("allows two masters in a split network, which require_stopped forbids" + instead)
-	case len(c.ProbedAddresses()) == 0 && (len(c.Services) > 0 || len(c.Addresses) > 0):
+	case len(c.ProbedAddresses()) == 0 && len(c.Services)+len(c.Resources)+len(c.Addresses) > 0:
 		refuse(advice.NoAddressToProbe)
 	}
 }

@@ -13,14 +13,20 @@ const (
 
 func TestAvailableRefusesWhatTwoMastersWouldDamage(t *testing.T) {
 	served := available + availableAddress
+	resource := func(agent string) string { return "[[resource]]\nname = 'a'\nagent = 'ocf:" + agent + "'\n" }
 	for text, want := range map[string]string{
-		available:                                      "<nil>",
-		served + "[[service]]\nunit = \"web\"\n":       "<nil>",
-		available + "[[service]]\nunit = \"web\"\n":    "needs an address of the master",
-		served + "role = \"vice\"\n":                   "needs an address of the master",
-		served + "interface = \"lo\"\n":                "needs an address of the master",
-		served + "[[service]]\nunit = \"srv.mount\"\n": "cannot protect srv.mount",
-		served + "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Dummy\"\n":   "cannot protect the resource fs",
+		available:                                                                   "<nil>",
+		served + "[[service]]\nunit = \"web\"\n":                                    "<nil>",
+		available + "[[service]]\nunit = \"web\"\n":                                 "needs an address of the master",
+		served + "role = \"vice\"\n":                                                "needs an address of the master",
+		served + "interface = \"lo\"\n":                                             "needs an address of the master",
+		served + "[[service]]\nunit = \"srv.mount\"\n":                              "cannot protect srv.mount",
+		served + resource("heartbeat:nginx"):                                        "<nil>",
+		available + resource("heartbeat:nginx"):                                     "needs an address of the master",
+		served + resource("heartbeat:Filesystem"):                                   "the resource a (ocf:heartbeat:Filesystem) may hold data",
+		served + resource("heartbeat:mysql"):                                        "may hold data",
+		served + resource("heartbeat:anything"):                                     "may hold data",
+		served + resource("local:nginx"):                                            "may hold data",
 		available + "require_stopped = true\n" + availableAddress:                   "which require_stopped forbids",
 		served + "[[node]]\nname = \"n3\"\naddress = \"192.0.2.3\"\nvote = false\n": "is for two nodes",
 	} {

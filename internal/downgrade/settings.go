@@ -76,6 +76,9 @@ func Settings(dir string, release Release) []string {
 			found = append(found, fmt.Sprintf("%s:%d: %s", name, 1+strings.Count(text[:offset], "\n"), refused[offset]))
 		}
 	}
+	if release.lacks(v05) && loaded.IsAvailable() && len(loaded.Resources) > 0 {
+		found = append(found, `two_node = "available" allows no [[resource]]; replace each by a [[service]], or set "hold" and add a witness`)
+	}
 	keys, _ := os.ReadFile(loaded.Security.Keyring) // no release starts with a keyring that cannot be read
 	if text, _ := textfile.Editable(keys); release.lacks(V04) && text != string(keys) {
 		found = append(found, loaded.Security.Keyring+`: save it as UTF-8 without a byte-order mark, with "\n" at the end of each line`)

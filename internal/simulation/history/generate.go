@@ -215,7 +215,10 @@ func (d dice) settings() Settings {
 	}
 	if d.chance(12) { // few of the other settings fit it
 		s = s.With("available=yes", "nodes=n1,n2", "address=yes", "blind="+d.pick("|||||||yes"),
-			"two_node=", "witness=", "no_vote=", "resource=", "db=", "require_stopped=")
+			"two_node=", "witness=", "no_vote=", "db=", "require_stopped=")
+		if s.Has("resource") {
+			s = s.With("resource=stateless")
+		}
 	}
 
 	return s

@@ -212,7 +212,11 @@ func (d *document) addServices() {
 	if d.settings["vice_address"] == "fallback" {
 		d.add("fallback = true")
 	}
-	d.addSet("resource", "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = true")
+	if d.settings["resource"] == "stateless" {
+		d.add("[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:nginx\"")
+	} else {
+		d.addSet("resource", "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = true")
+	}
 	d.addSet("web_check", "[[check]]\nname = \"web\"\nunit = \"web.service\"\nhttp = \"http://localhost/\"")
 	if d.settings.Has("web_check") {
 		d.addSet("start_period", `start_period = "$"`)

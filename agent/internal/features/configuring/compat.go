@@ -89,3 +89,9 @@ func knowsNoWitness(version, own string) bool {
 
 	return version != "" && version != own && (!strings.Contains(version, ".") || major == 0 && minor < 4)
 }
+
+// refusesEveryResource recognizes the answer of version 0.4 to a resource without data in an available pair. Its advice to add a witness
+// would mislead.
+func refusesEveryResource(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "so it cannot protect the resource ")
+}

@@ -3,11 +3,13 @@
 package pages_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
@@ -16,35 +18,12 @@ import (
 
 const pacemakerPage = "docs/from-pacemaker.md"
 
-// corosyncText is what "pcs cluster setup" writes for two nodes, and settings for a container.
-const corosyncText = `totem {
-  version: 2
-  cluster_name: web
-  transport: knet
-}
-system {
-  allow_knet_handle_fallback: yes
-  sched_rr: no
-}
-nodelist {
-  node {
-    ring0_addr: 192.0.2.1
-    name: n1
-    nodeid: 1
-  }
-  node {
-    ring0_addr: 192.0.2.2
-    name: n2
-    nodeid: 2
-  }
-}
-quorum {
-  provider: corosync_votequorum
-  two_node: 1
-}
-logging {
-  to_syslog: yes
-}
+// fileServerGroup has a bind mount in the place of NFS, which a container cannot mount. The client's page is on that file system.
+const fileServerGroup = `
+pcs resource create pages ocf:heartbeat:Filesystem device=/lab/web directory=/var/www/html fstype=none options=bind \
+    op monitor interval=20s --group web
+pcs resource create server systemd:nginx op monitor interval=10s --group web
+pcs resource create address ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 --group web
 `
 
 // sbdText has the dependencies of SBD's unit. The real daemon would reset the machine of the lab.
@@ -75,33 +54,35 @@ ExecStartPre=/bin/sh -c 'echo start >>/lab/runs'
 ExecStopPost=/bin/sh -c 'echo stop >>/lab/runs'
 `
 
-// bootPacemaker lets Debian's Pacemaker run the page's group after a further command. A bind mount
-// replaces NFS, which a container cannot mount. The client's page is on that file system.
-func bootPacemaker(t *testing.T, command string) (l *lab.Lab, n1, n2 *lab.Node) {
+// bootPacemaker lets Debian's Pacemaker run what the commands configure.
+func bootPacemaker(t *testing.T, commands string) (l *lab.Lab, n1, n2 *lab.Node) {
 	t.Helper()
 	l, n1, n2 = bootOldCluster(t, lab.WithNginxPacemaker)
 	if err := os.Mkdir(filepath.Join(l.Shared(), "web"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	n1.WriteFile(t, "/lab/web/index.html", "Hello from the file server\n")
+	n1.WriteFile(t, "/lab/web/index.html", "Hello from nginx\n")
+	n1.WriteFile(t, "/lab/runs", "")
 	for _, node := range []*lab.Node{n1, n2} {
 		harness.Shell(t, node, "systemctl disable --now nginx; systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*")
-		node.WriteFile(t, "/etc/corosync/corosync.conf", corosyncText)
+		node.WriteFile(t, "/etc/corosync/corosync.conf", lab.CorosyncPair(3*time.Second))
 		node.WriteFile(t, "/etc/systemd/system/sbd.service", sbdText)
 		node.WriteFile(t, "/etc/systemd/system/nginx.service.d/runs.conf", witnessText)
 		node.WriteFile(t, "/usr/sbin/fence_record", fenceText)
+		if !strings.Contains(commands, fileServerGroup) {
+			node.WriteFile(t, "/var/www/html/index.html", "Hello from nginx\n")
+		}
 	}
 	for _, node := range []*lab.Node{n1, n2} {
 		harness.Shell(t, node, "chmod +x /usr/sbin/fence_record; systemctl enable sbd corosync pacemaker; systemctl start pacemaker")
 	}
 	harness.AwaitOutput(t, n1, "Online: [ n1 n2 ]", "crm_mon", "-1")
-	bindMount := []string{"nas:/export/web", "/lab/web", "fstype=nfs", "fstype=none options=bind"}
-	harness.Shell(t, n1, command+"\n"+strings.NewReplacer(bindMount...).Replace(manual.Block(t, pacemakerPage, "sh"))+"\ncrm_resource --wait")
+	harness.Shell(t, n1, commands+"\ncrm_resource --wait")
 
 	return l, n1, n2
 }
 
-// requireOneManager requires that the units of Pacemaker are all in one state, that one node has the mount, that nginx has never run
+// requireOneManager requires that the units of Pacemaker are all in one state, that at most one node has the mount, that nginx has never run
 // twice, and that no node was fenced.
 func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
 	t.Helper()
@@ -116,8 +97,8 @@ func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
 		}
 		mounts += node.Run(t, "sh", "-c", "findmnt -no TARGET /var/www/html; true")
 	}
-	if count := strings.Count(mounts, "/var/www/html"); count != 1 {
-		t.Errorf("the file system is mounted %d times, want once", count)
+	if count := strings.Count(mounts, "/var/www/html"); count > 1 {
+		t.Errorf("the file system is mounted %d times, want at most once", count)
 	}
 	if runs := nodes[0].ReadFile(t, "/lab/runs"); strings.Contains(runs, strings.Repeat("start\n", 2)) {
 		t.Errorf("nginx has run twice:\n%s", runs)
@@ -125,28 +106,61 @@ func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
 	harness.Shell(t, nodes[0], "! test -e /lab/fenced")
 }
 
+// prepareWithWitness makes the page's cluster, and adds a witness.
+func prepareWithWitness(t *testing.T, l *lab.Lab, reader *manual.Reader) {
+	t.Helper()
+	reader.TypeUntil("Move the group")
+	manual.OpenSection(t, l, "docs/witness.md", "Set it up").TypeRest()
+	harness.AwaitOutput(t, l.Nodes()[0], "quorum 3 of 3", "cssc", "status", "--wait")
+}
+
 // TestTrialComingFromPacemaker
 //
-// Goal: the page moves a running Pacemaker group to cssc and back, and nothing runs on two nodes.
-// Method: between move and return, the master loses its power and comes back.
+// Goal: the page moves a running Pacemaker cluster to cssc and back, and nothing runs on two nodes.
+// Method: between move and return, the master loses its power and comes back. The page's pair also runs with nginx as a clone, and a
+// group with a file system gets a witness.
 func TestTrialComingFromPacemaker(t *testing.T) {
 	t.Parallel()
-	l, n1, n2 := bootPacemaker(t, "pcs property set stonith-enabled=false")
-	reader := manual.Open(t, l, pacemakerPage)
-	reader.TypeUntil("Go back")
-	requireNginxOn(t, l, n1)
-	requireOneManager(t, false, n1, n2)
+	group := manual.Block(t, pacemakerPage, "sh")
+	clone := strings.NewReplacer("10s --group web", "10s clone", "--group web", "broadcast=192.0.2.255").Replace(group) +
+		"pcs constraint colocation add address with server-clone"
+	for name, commands := range map[string]string{
+		"group": group, "clone": clone, "storage": "pcs property set stonith-enabled=false" + fileServerGroup,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, n1, n2 := bootPacemaker(t, commands)
+			reader := manual.Open(t, l, pacemakerPage)
+			if name == "storage" {
+				reader = manual.Open(t, l, pacemakerPage, "quorum 2 of 2 · can fail over", "quorum 3 of 3")
+				prepareWithWitness(t, l, reader)
+			}
+			reader.TypeUntil("Go back")
+			requireNginxOn(t, l, n1)
+			requireOneManager(t, false, n1, n2)
+			failOver(t, l, n1, n2)
+			requireOneManager(t, false, n1, n2)
+			reader.TypeRest()
+			requireOneManager(t, true, n1, n2)
+		})
+	}
+}
 
-	n2.WriteFile(t, "/lab/runs", "") // a power cut records no stop
-	n1.PowerCut(t)
-	harness.AwaitOutput(t, n2, "master=n2 master_ready=yes", "cssc", "status")
-	n1.Boot(t)
-	n1.Run(t, "cssc", "status", "--wait")
-	requireNginxOn(t, l, n2)
-	requireOneManager(t, false, n1, n2)
+// failOver cuts the master's power until the other node serves a client.
+func failOver(t *testing.T, l *lab.Lab, master, vice *lab.Node) {
+	t.Helper()
+	vice.WriteFile(t, "/lab/runs", "") // a power cut records no stop
+	master.PowerCut(t)
+	lab.Eventually(t, harness.SettleLimit, "the page after a power cut", func() error {
+		if body, ok := l.Get(t.Context(), "http://"+harness.SharedAddress+"/"); !ok || !strings.Contains(body, "Hello from nginx") {
+			return fmt.Errorf("the page is %q", body)
+		}
 
-	reader.TypeRest()
-	requireOneManager(t, true, n1, n2)
+		return nil
+	})
+	master.Boot(t)
+	master.Run(t, "cssc", "status", "--wait")
+	requireNginxOn(t, l, vice)
 }
 
 // TestTrialPacemakerReturnsAfterFailedMove
@@ -155,10 +169,10 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 // Method: the group runs on n2, which is not the master. The first file lacks nginx, and the second is the whole translation.
 func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 	t.Parallel()
-	l, n1, n2 := bootPacemaker(t, "pcs stonith create power fence_record pcmk_host_list=n1,n2 password=hunter2 --force")
+	l, n1, n2 := bootPacemaker(t, "pcs stonith create power fence_record pcmk_host_list=n1,n2 password=hunter2 --force"+fileServerGroup)
 	reader := manual.Open(t, l, pacemakerPage)
 	harness.Shell(t, n1, "pcs constraint location web prefers n2; crm_resource --wait")
-	reader.TypeUntil("Translate the CIB")
+	prepareWithWitness(t, l, reader)
 	requireNginxOn(t, l, n2)
 	migrate := func(wantCode int, want string, args ...string) {
 		t.Helper()

@@ -77,6 +77,8 @@ func translatePacemaker(ctx context.Context, a *cli.App, files []string, secrets
 		if len(files) > 0 {
 			path, advice = files[0], ""
 		} else if live, err := exec.CommandContext(ctx, "cibadmin", "--query", "--scope", "configuration").Output(); err == nil {
+			options.Promoted, options.Master = observeRoles(ctx, a)
+
 			return pacemaker.Translate("CIB", bytes.NewReader(live), options)
 		}
 		file, err := os.Open(path)
@@ -87,6 +89,20 @@ func translatePacemaker(ctx context.Context, a *cli.App, files []string, secrets
 
 		return pacemaker.Translate(path, file, options)
 	})
+}
+
+// observeRoles returns the promoted primitives with their nodes, and the master of cssc. The verdict says what is missing.
+func observeRoles(ctx context.Context, a *cli.App) (promoted map[string]string, master string) {
+	if status, err := pacemakerStatus(ctx, a); err == nil {
+		promoted = promotedNodes(status)
+	}
+	if len(promoted) > 0 {
+		if status, err := a.Status(ctx); err == nil {
+			master = string(status.Master)
+		}
+	}
+
+	return promoted, master
 }
 
 // pacemakerStatus returns the XML of crm_mon, whose option has changed with Pacemaker 2.0.3.

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/pacemaker"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -77,6 +79,36 @@ func checkPacemakerTag(tag string, values map[string]string, nodes []levels.Node
 	}
 }
 
+// promotedNodes reads the XML of crm_mon, and returns the node of each primitive that is promoted on exactly one.
+func promotedNodes(status []byte) map[string]string {
+	type instance struct {
+		ID    string `xml:"id,attr"`
+		Role  string `xml:"role,attr"`
+		Nodes []struct {
+			Name string `xml:"name,attr"`
+		} `xml:"node"`
+	}
+	var document struct {
+		Instances []instance `xml:"resources>clone>resource"`
+	}
+	if xml.Unmarshal(status, &document) != nil {
+		return nil
+	}
+	promoted, counts := map[string]string{}, map[string]int{}
+	for _, one := range document.Instances {
+		id, _, _ := strings.Cut(one.ID, ":") // the number of the instance
+		for _, node := range one.Nodes {
+			if one.Role == "Promoted" || one.Role == "Master" {
+				promoted[id] = node.Name
+				counts[id]++
+			}
+		}
+	}
+	maps.DeleteFunc(promoted, func(id, _ string) bool { return counts[id] > 1 })
+
+	return promoted
+}
+
 // reviewPacemaker translates the live CIB, also with FILE: the translation has the addresses that FILE must not lack.
 func reviewPacemaker(ctx context.Context, m *move) error {
 	status, err := pacemakerStatus(ctx, m.App)
@@ -97,5 +129,9 @@ func reviewPacemaker(ctx context.Context, m *move) error {
 		return nil
 	}
 
-	return m.useTranslation(result, "the CIB")
+	if err = m.useTranslation(result, "the CIB"); err != nil && pacemaker.HasCommands(result) {
+		return refuse("type the numbered commands of: cssc import pacemaker", "this command moves no replicated data")
+	}
+
+	return err
 }

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -31,5 +32,17 @@ func TestPacemakerMustBeAbleToStopEverything(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("with %s: got %v, want %q", c.to, err, c.want)
 		}
+	}
+}
+
+func TestOnlyASinglePromotedInstanceNamesItsNode(t *testing.T) {
+	t.Parallel()
+	const status = `<pacemaker-result><resources>
+<clone><resource id="a" role="Unpromoted"><node name="n1"/></resource><resource id="a" role="Promoted"><node name="n2"/></resource></clone>
+<clone><resource id="b:0" role="Master"><node name="n1"/></resource><resource id="b:1" role="Stopped"/></clone>
+<clone><resource id="c" role="Promoted"><node name="n1"/></resource><resource id="c" role="Promoted"><node name="n2"/></resource></clone>
+</resources></pacemaker-result>`
+	if got, want := promotedNodes([]byte(status)), map[string]string{"a": "n2", "b": "n1"}; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -33,6 +33,8 @@ func (t *translation) readProperties(cib *element) string {
 		}
 		t.isSymmetric = !isFalse(pairs.take("symmetric-cluster"))
 		t.isFencingOn = !isFalse(pairs.take("fencing-enabled", "stonith-enabled"))
+		t.hasACLs = isTrue(pairs.peek("enable-acl"))
+		t.hasUtilization = cmp.Or(pairs.peek("placement-strategy"), "default") != "default"
 		t.fencingTimeout = pairs.take("fencing-timeout", "stonith-timeout")
 		t.defaultTimeout = pairs.take("default-action-timeout")
 		t.defaults.stickiness = score(pairs.take("default-resource-stickiness"))
@@ -61,7 +63,7 @@ func explainProperty(name, value string) (importer.Kind, string) {
 	case isAmong(name, "have-watchdog fencing-watchdog-timeout maintenance-mode stop-all-resources enable-acl shutdown-lock") &&
 		isFalse(value),
 		name == "no-quorum-policy" && value == "stop", name == "placement-strategy" && value == "default",
-		name == "node-health-strategy" && value == "none", name == "start-failure-is-fatal" && isTrue(value):
+		name == "node-health-strategy" && value == "none", isAmong(name, "start-failure-is-fatal is-managed-default") && isTrue(value):
 		return importer.Same, "cssc always behaves so"
 	case name == "no-quorum-policy":
 		return importer.Differs, "of three voters or more, a master without the majority stops its services; of two, it continues"
@@ -75,7 +77,8 @@ func explainProperty(name, value string) (importer.Kind, string) {
 		"fencing-max-attempts fence-reaction fencing-reaction join-finalization-timeout join-integration-timeout load-threshold "+
 		"migration-limit node-action-limit node-pending-timeout pe-error-series-max pe-input-series-max pe-warn-series-max "+
 		"priority-fencing-delay shutdown-escalation startup-fencing stop-orphan-actions stop-orphan-resources stop-removed-resources "+
-		"cancel-removed-actions remove-after-stop transition-delay"), strings.HasPrefix(name, "crmd-"):
+		"cancel-removed-actions remove-after-stop transition-delay enable-startup-probes default-resource-failure-stickiness"),
+		strings.HasPrefix(name, "crmd-"):
 		return importer.Usual, "this tunes Pacemaker itself, and cssc needs no such setting"
 	case name == "placement-strategy":
 		return importer.Lost, "the master runs everything, so each node needs the capacity for that"
@@ -142,7 +145,8 @@ func explainNodeAttribute(name, value string) (importer.Kind, string) {
 // preferredNodes returns the nodes in the order of their scores for the master's primitives, and those scores.
 func (t *translation) preferredNodes() (order []string, scores map[string]int) {
 	scores = map[string]int{}
-	for _, p := range t.running(roleMaster) {
+	adopted := lists.Filter(t.primitives, func(p *primitive) bool { return p.isAdopted })
+	for _, p := range slices.Concat(t.running(roleMaster), adopted) {
 		for _, node := range t.nodes {
 			if scores[node] = addScores(scores[node], p.scores[node]); !t.mayRun(p, node) {
 				scores[node] = -infinity
@@ -248,15 +252,20 @@ func (t *translation) writeMastership(cib *element) {
 func (t *translation) writeTwoNode(cib *element, running []*primitive) {
 	hasAddress := slices.ContainsFunc(running, func(p *primitive) bool { return p.kind == kindAddress })
 	// What is left out, such as a replicated database, may have data too.
-	isStateless := !slices.ContainsFunc(t.primitives, func(p *primitive) bool { return p.kind == kindResource || p.isPromotable })
+	data := slices.IndexFunc(t.primitives, (*primitive).mayHoldData)
 	switch {
 	case t.isFullyFenced:
 		if t.set(cib, "mastership", importer.F("two_node", config.TwoNodeFence)) {
 			t.notef(importer.Usual, cib, `two_node = "fence": only the vice fences, so the nodes never race`)
 		}
-	case !t.isFencingOn && hasAddress && isStateless && t.builder.Set("mastership", importer.F("two_node", config.TwoNodeAvailable)) == nil:
+	case !t.isFencingOn && hasAddress && data < 0 && t.builder.Set("mastership", importer.F("two_node", config.TwoNodeAvailable)) == nil:
 		t.notef(importer.Differs, cib, `two_node = "available": as under Pacemaker without fencing, a split network can have two masters, `+
 			"but only while the master's address does not answer; if the services have data, add a witness instead")
+	case t.isAdopting:
+		t.needsWitness = true
+	case len(running) > 0 && data >= 0:
+		t.notef(importer.Lost, cib, "%.80s may hold data, so of two nodes without fence devices, none takes over by itself; "+
+			"add a witness: cssc witness add", t.primitives[data].id)
 	case len(running) > 0:
 		t.notef(importer.Lost, cib, "of two nodes without fence devices, none takes over by itself; add a witness: cssc witness add")
 	}

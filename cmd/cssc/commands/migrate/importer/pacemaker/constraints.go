@@ -176,7 +176,7 @@ func (p *primitive) colocate(other *primitive, role string, weight int) {
 		p.avoids, other.avoids = lists.AppendNew(p.avoids, other), lists.AppendNew(other.avoids, p)
 	case (p.clone == nil || p.isPromotable) && (other.clone == nil || isPromoted):
 		p.join(other)
-	case weight == infinity && p.kind == kindService && !p.isPromotable && (!other.isPromotable || isPromoted):
+	case weight == infinity && (p.kind == kindService || p.kind == kindResource) && !p.isPromotable && (!other.isPromotable || isPromoted):
 		p.hosts = lists.AppendNew(p.hosts, other)
 	}
 	if weight == infinity {
@@ -209,7 +209,7 @@ func (t *translation) reportConstraints() {
 			ids = append(ids, reference.get("id"))
 		}
 		hasOmitted := func(id string) bool {
-			return slices.ContainsFunc(t.byID[id], func(p *primitive) bool { return p.isOmitted })
+			return slices.ContainsFunc(t.byID[id], func(p *primitive) bool { return p.isOmitted && !p.isAdopted })
 		}
 		if i := slices.IndexFunc(ids, hasOmitted); i >= 0 && note.kind != importer.Lost {
 			note.kind, note.text = importer.Differs, "does not apply to what is left out of "+ids[i]

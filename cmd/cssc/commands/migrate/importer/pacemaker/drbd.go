@@ -1,8 +1,9 @@
 package pacemaker
 
 import (
-	"cmp"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/coreos/go-systemd/v22/unit"
@@ -13,18 +14,28 @@ import (
 	"github.com/cssc-ha/cssc/internal/shell"
 )
 
+const drbdProgram = "cssc-drbd"
+
+// drbdNamePattern has the names that cssc-drbd takes.
+var drbdNamePattern = regexp.MustCompile(`^[A-Za-z0-9][\w-]{0,31}$`)
+
 func (p *primitive) isDRBD() bool { return p.class == "ocf" && p.name == "drbd" }
 
 func (p *primitive) isOnDRBD() bool {
 	return p.name == "Filesystem" && strings.HasPrefix(p.parameters.peek("device"), "/dev/drbd")
 }
 
-// recognizeDRBD leaves each DRBD resource, and each file system on one, to cssc-drbd. What needs them is translated only after that has
-// adopted them, so that no service starts without its data.
+// recognizeDRBD leaves each DRBD resource, and the file system on it, to cssc-drbd.
 func (t *translation) recognizeDRBD() {
-	for _, mount := range t.primitives {
-		if mount.isOnDRBD() {
-			t.recognizeMount(mount, mount.device())
+	mounts := lists.Filter(t.primitives, (*primitive).isOnDRBD)
+	for _, mount := range mounts {
+		switch device := mount.device(); {
+		case device == nil:
+			t.omitf(importer.Lost, mount, "it is on a DRBD device, and the constraints do not tell of which resource; name the device as "+
+				"/dev/drbd/by-res/RESOURCE/0, or see adopt in cssc-drbd(8)")
+		case mount.isOmitted || device.isOmitted: // a finding has the reason
+		case lists.Count(mounts, func(other *primitive) bool { return other.device() == device }) == 1:
+			t.recognizeMount(mount, device)
 		}
 	}
 	for _, p := range t.primitives {
@@ -35,30 +46,53 @@ func (t *translation) recognizeDRBD() {
 }
 
 func (t *translation) recognizeMount(mount, device *primitive) {
-	directory := path.Clean(mount.parameters.peek("directory"))
-	switch {
-	case device == nil:
-		t.omitf(importer.Lost, mount, "it is on a DRBD device, and no constraint names its resource; see adopt in cssc-drbd(8)")
-	case len(config.ServicesOf(t.Base.Config.Services, unit.UnitNamePathEscape(directory)+".mount")) > 0:
-		for _, p := range []*primitive{device, mount} {
-			p.isAdopted = true
-			t.omitf(importer.Differs, p, "this cluster already mounts that file system, as cssc-drbd does")
-		}
-	default:
-		name := cmp.Or(device.parameters.peek("drbd_resource"), "RESOURCE")
-		command := []string{"cssc-drbd", "adopt", name, "--mount", directory}
-		if mount.parameters.peek("options") != "" {
-			command = append(command, "--options", "OPTIONS")
-		}
-		t.omitf(importer.Lost, device, "cssc-drbd can adopt it; stop and disable Pacemaker, and run on both nodes: %s; "+
-			"then, first on the master: %s; then import again", shell.Quote("drbdadm", "up", name), shell.Quote(command...))
-		t.omitf(importer.Lost, mount, "it is on %.80q, which cssc-drbd has not adopted yet", device.id)
+	directory, options := path.Clean(mount.parameters.peek("directory")), mount.parameters.peek("options")
+	if len(config.ServicesOf(t.Base.Config.Services, unit.UnitNamePathEscape(directory)+".mount")) > 0 {
+		t.markAdopted(drbdProgram, device, mount)
+
+		return
 	}
+	name := device.parameters.peek("drbd_resource")
+	a := &adoption{
+		clone: device, program: drbdProgram, servers: t.serversOf(device),
+		needs: "DRBD 8.4, and for " + shell.Quote(name) + " one volume, protocol C, a single primary and a .res file of its own",
+	}
+	a.steps = func(primary string, standbys []string) adoptionSteps {
+		adopt := func(node, peer string) command {
+			words := []string{drbdProgram, "adopt", name, "--mount", directory, "--peer", t.ownName(peer)}
+			if options != "" {
+				words = append(words, "--options", options)
+			}
+
+			return command{node, shell.Quote(words...)}
+		}
+
+		return adoptionSteps{adopt: []command{adopt(primary, standbys[0]), adopt(standbys[0], primary)}}
+	}
+	var obstacle string
+	switch {
+	case len(a.servers) > 2:
+		obstacle = "a disk has two copies, but the CIB allows it on " + strings.Join(a.servers, ", ") + "; ban it from the other nodes"
+	case !drbdNamePattern.MatchString(name) || !path.IsAbs(directory):
+		obstacle = "want a drbd_resource of up to 32 letters, digits, - and _, and an absolute directory"
+	case mount.clone != nil:
+		obstacle = "only the master mounts a replicated disk"
+	case isSecret("options", options):
+		obstacle = "the mount options contain a secret"
+	}
+	t.offer(a, obstacle, mount)
 }
 
-// device returns the DRBD resource that a file system needs, or nil.
+// device returns the DRBD resource beneath a file system, or nil if that is not certain. A guess could mount the wrong disk.
 func (p *primitive) device() *primitive {
-	found, _ := lists.Find(p.prerequisites(), (*primitive).isDRBD)
+	candidates := lists.Filter(p.prerequisites(), (*primitive).isDRBD)
+	if rest, isNamed := strings.CutPrefix(p.parameters.peek("device"), "/dev/drbd/by-res/"); isNamed {
+		name, _, _ := strings.Cut(rest, "/")
+		candidates = slices.DeleteFunc(candidates, func(c *primitive) bool { return c.parameters.peek("drbd_resource") != name })
+	}
+	if len(candidates) != 1 {
+		return nil
+	}
 
-	return found
+	return candidates[0]
 }

@@ -111,7 +111,7 @@ func (t *translation) writeService(p *primitive, times operations) {
 func (t *translation) writeTimeout(p *primitive, unit string, times operations) {
 	limit := max(times.start, times.stop)
 	if limit <= levelTimeout {
-		if limit > 0 && p.kind == kindService {
+		if limit > 0 && limit != levelTimeout && p.kind == kindService {
 			t.notef(importer.Differs, p.element, "%s has %s to start or stop, instead of %s", unit, levelTimeout, limit)
 		}
 
@@ -188,8 +188,11 @@ func (t *translation) secretsPath(p *primitive, secrets map[string]string) strin
 }
 
 func (t *translation) writeSecrets(p *primitive, secrets map[string]string) {
+	t.hasSecrets = t.hasSecrets || len(secrets) > 0
 	switch path, keys := t.secretsPath(p, secrets), strings.Join(slices.Sorted(maps.Keys(secrets)), ", "); {
 	case path == "":
+	case t.SecretsDir == "" && t.isAdopting:
+		t.notef(importer.Same, p.element, "%.200s of %.80s is secret; the commands write it to %s", keys, p.id, path)
 	case t.SecretsDir == "":
 		t.notef(importer.Lost, p.element, "%.200s of %.80s is secret, and is not copied; import again with --secrets %s", keys, p.id, SecretsDir)
 	default:
@@ -264,13 +267,19 @@ func (t *translation) findNetwork(address netip.Addr, device string) (name strin
 
 func explainAddress(name, value string) (importer.Kind, string) {
 	switch {
-	case strings.HasPrefix(name, "arp_"), isAmong(name, "send_arp_opts run_arping nodad flush_routes"):
+	case strings.HasPrefix(strings.ToLower(name), "arp_"), isAmong(name, "send_arp_opts run_arping nodad flush_routes"):
 		return importer.Usual, "cssc probes for the address and announces it by itself, see cssc-address(8)"
 	case strings.HasPrefix(name, "lvs_") && isTrue(value):
 		return importer.Lost, insteadOfIPVS
-	case isAmong(name, "lvs_support lvs_ipv6_addrlabel unique_clone_address noprefixroute") && isFalse(value):
+	case isAmong(name, "lvs_support lvs_ipv6_addrlabel noprefixroute") && isFalse(value), value == "":
 		return importer.Same, "cssc always behaves so"
-	case isAmong(name, "clusterip_hash mac"):
+	case name == "preferred_lft" && value == "forever":
+		return importer.Same, "cssc always behaves so"
+	case name == "broadcast":
+		return importer.Differs, "it is not copied; broadcasts to the last address of the network still arrive"
+	case name == "lvs_ipv6_addrlabel_value":
+		return importer.Same, "the agent uses this only with lvs_ipv6_addrlabel"
+	case isAmong(name, "clusterip_hash mac unique_clone_address"):
 		return importer.Same, "the agent uses this only in a clone"
 	default:
 		return "", ""

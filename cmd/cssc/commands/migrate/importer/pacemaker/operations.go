@@ -46,7 +46,9 @@ func (t *translation) readOperations(p *primitive) operations {
 				times.stop = timeout
 			default:
 				times.monitor, times.interval = timeout, interval
-				times.depth = score(t.settings(op, "instance_attributes").take("OCF_CHECK_LEVEL"))
+				parameters := t.settings(op, "instance_attributes")
+				times.depth = score(parameters.take("OCF_CHECK_LEVEL"))
+				t.explain(parameters, explainOperation)
 			}
 			t.explain(pairs, explainOperation)
 		}
@@ -82,6 +84,8 @@ func explainOperation(name, value string) (importer.Kind, string) {
 		return importer.Differs, "a failure moves the role or restarts the unit, and only a stop that fails leads to fencing"
 	case name == "role" && value == "Started", name == "start-delay" && isAmong(value, "0 0s"):
 		return importer.Same, "cssc always behaves so"
+	case name == "depth":
+		return importer.Same, "agents read only OCF_CHECK_LEVEL"
 	case isAmong(name, "start-delay interval-origin record-pending requires"):
 		return importer.Usual, "cssc runs an action as soon as it is due"
 	default:

@@ -82,6 +82,7 @@ func (t *translation) assignRoles() {
 			t.omitf(importer.Lost, p, "only the master may use a shared disk; give it a cssc cluster of its own")
 		}
 	}
+	t.placeClonedAgents()
 	t.omitDependents()
 }
 
@@ -97,6 +98,30 @@ func (t *translation) confineClones() {
 				p.role, hasChanged = roleMaster, true
 				p.join(p.hosts[i])
 			}
+		}
+	}
+}
+
+// placeClonedAgents gives the master the clones of servers that clients reach at its address, because a [[resource]] runs on one node.
+// Any other clone, such as a route, is needed where it would no longer run.
+func (t *translation) placeClonedAgents() {
+	hasAddress := func(role string) bool {
+		return slices.ContainsFunc(t.running(role), func(p *primitive) bool { return p.kind == kindAddress })
+	}
+	for _, p := range t.running(roleAll) {
+		isNeededElsewhere := hasAddress(roleVice) || slices.ContainsFunc(t.primitives, func(other *primitive) bool {
+			isCloneOfUnit := other.role == roleAll && other.kind == kindService
+
+			return (other.role == roleVice || isCloneOfUnit) && slices.Contains(other.needs, p)
+		})
+		switch {
+		case p.kind != kindResource:
+		case isNeededElsewhere || !hasAddress(roleMaster) || !isAmong(p.name, "apache nginx haproxy pound varnish Squid Dummy"):
+			t.omitf(importer.Lost, p, "%s", insteadOfClone)
+		default:
+			p.role = roleMaster
+			t.notef(importer.Differs, p.element, "the clone %.80s runs only on the master, and starts there at a takeover; if clients also use "+
+				`the nodes' own addresses, replace it by a [[service]] with role = "all"`, p.id)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/lists"
 )
@@ -22,11 +23,11 @@ const (
 const (
 	insteadOfSBD = "SBD is not supported; set watchdog and require_stopped in [mastership], which takes three voters, or add a [[fence]] entry"
 
-	insteadOfRemote     = "cssc has no remote or guest nodes; add the machine with cssc node add, or run its services outside the cluster"
-	insteadOfPostgreSQL = "cssc promotes no agents; the package cssc-postgresql replicates and promotes PostgreSQL, see cssc-postgresql(8)"
-	insteadOfPromotion  = "cssc promotes no agents; run the server with role all, promote it by a unit of the master, and use cssc insync"
-	insteadOfIPVS       = "cssc does not program IPVS; run keepalived with only its virtual_server blocks, or HAProxy, as a [[service]]"
-	insteadOfDLM        = "DLM and cluster file systems need Corosync; mount ext4 or XFS on the master alone, with require_stopped"
+	insteadOfRemote    = "cssc has no remote or guest nodes; add the machine with cssc node add, or run its services outside the cluster"
+	insteadOfPromotion = "cssc promotes no agents; run the server with role all, promote it by a unit of the master, and use cssc insync"
+	insteadOfClone     = `an OCF resource runs on one node; use a systemd unit in a [[service]] with role = "all"`
+	insteadOfIPVS      = "cssc does not program IPVS; run keepalived with only its virtual_server blocks, or HAProxy, as a [[service]]"
+	insteadOfDLM       = "DLM and cluster file systems need Corosync; mount ext4 or XFS on the master alone, with require_stopped"
 )
 
 // kind says which entry a primitive becomes.
@@ -60,7 +61,7 @@ type primitive struct {
 	role                   string
 	// isOmitted means that a finding has said why there is no entry.
 	isOmitted bool
-	// isAdopted means that cssc-drbd provides it at level 0 instead.
+	// isAdopted means that cssc-drbd or cssc-postgresql provides it at level 0 instead.
 	isAdopted bool
 	// after start before this one. It cannot run without those in needs.
 	after, needs []*primitive
@@ -169,6 +170,10 @@ func explainMeta(name, value string) (importer.Kind, string) {
 		return importer.Differs, "the first failure moves the role to a fitter node; flap_limit and flap_window limit that"
 	case isAmong(name, "is-managed maintenance"):
 		return importer.Differs, "cssc starts and manages it; to suspend that for the whole cluster, run: cssc pause"
+	case isAmong(name, "resource-failure-stickiness restart-type"):
+		return importer.Usual, "the first failure moves the role to a fitter node, or restarts the unit"
+	case name == "description":
+		return importer.Same, "it has no effect, and is not copied"
 	case isAmong(name, "interleave ordered collocated priority requires multiple-active record-pending"):
 		return importer.Differs, "cssc starts the entries of a node by level, and stops what runs without its role"
 	case isAmong(name, "clone-max clone-min"):
@@ -221,10 +226,8 @@ func (t *translation) readPrimitive(e *element, from inherited) *primitive {
 // obstacle says why cssc cannot run the primitive and what to do instead, or returns "".
 func (p *primitive) obstacle() string {
 	switch hasRule := func(e *element) bool { return e.name == "instance_attributes" && e.contains("rule") }; {
-	case p.isDRBD():
-		return "" // see recognizeDRBD
-	case p.isPromotable && isAmong(p.name, "pgsql pgsqlms"):
-		return insteadOfPostgreSQL
+	case p.isDRBD(), p.isPostgreSQL():
+		return "" // see recognizeAdoptions
 	case p.isPromotable:
 		return insteadOfPromotion
 	case !isAmong(p.class, "ocf systemd service lsb stonith"):
@@ -240,8 +243,8 @@ func (p *primitive) obstacle() string {
 		return "this agent works only with Pacemaker; judge a node by a [[check]], and report by an [[alert]]"
 	case p.clone != nil && p.kind == kindAddress:
 		return "an address is on one node; put a load balancer such as HAProxy behind it"
-	case p.clone != nil && p.kind == kindResource:
-		return `an OCF resource runs on one node; use a systemd unit in a [[service]] with role = "all"`
+	case p.clone != nil && p.kind == kindResource && p.mayHoldData():
+		return insteadOfClone
 	default:
 		return ""
 	}
@@ -260,6 +263,11 @@ func (t *translation) running(role string) []*primitive {
 	return slices.DeleteFunc(slices.Clone(t.primitives), func(p *primitive) bool {
 		return p.isOmitted || p.role != role || p.kind == kindCheck || p.kind == kindFence
 	})
+}
+
+// mayHoldData reports whether two masters could damage the primitive's data. As in the configuration, a unit counts as stateless.
+func (p *primitive) mayHoldData() bool {
+	return p.isPromotable || p.kind == kindResource && config.Resource{Agent: p.agent}.MayHoldData()
 }
 
 // mayShareDisk reports whether two nodes could write to the primitive's storage.

@@ -2,10 +2,11 @@
 //
 // The primitives that run together become the master's services, and their order becomes levels. A primitive that cssc cannot run
 // is left out with all that depends on it, so that no service starts without its storage. The tree records which elements and
-// attributes were read, and the verdict reports every other one as lost. No finding quotes the value of a parameter.
+// attributes were read, and the verdict reports every other one as lost. No finding quotes a secret.
 package pacemaker
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"maps"
@@ -27,6 +28,9 @@ type Options struct {
 	SecretsDir string
 	// Interfaces are those of this machine. They complete an address without a prefix length.
 	Interfaces []config.Interface
+	// Promoted has the node of each promoted primitive, and Master is this cluster's master. Both are empty unless they were observed.
+	Promoted map[string]string
+	Master   string
 }
 
 // translation is the state of one call of Translate.
@@ -52,15 +56,42 @@ type translation struct {
 	hasFenceDevices bool
 	// isFullyFenced means that each node which can be master has a fence device.
 	isFullyFenced bool
+	// hasACLs and hasUtilization mean that Pacemaker reads those elements.
+	hasACLs, hasUtilization bool
+
+	// adoptions are the replicated resources that commands can move.
+	adoptions []*adoption
+	// isAdopting translates the CIB as it will be after those commands. needsWitness and hasSecrets are what they must provide for.
+	isAdopting, needsWitness, hasSecrets bool
+	// cluster is the name of a new cluster.
+	cluster string
 }
 
 // Translate reads a CIB, for which file is the name in messages.
 func Translate(file string, input io.Reader, options Options) (importer.Result, error) {
-	root, err := parse(file, input)
+	var text bytes.Buffer
+	now := &translation{Options: options, file: file}
+	result, err := now.run(io.TeeReader(input, &text))
+	if err != nil || len(now.adoptions) == 0 {
+		return result, err
+	}
+	// The verdict is about the end of the move, so that no loss appears only when the service is down. The text is for the present.
+	later := &translation{Options: options, file: file, isAdopting: true}
+	final, err := later.run(&text)
 	if err != nil {
 		return importer.Result{}, err
 	}
-	t := &translation{Options: options, file: file, builder: importer.NewBuilder(options.Base), byID: map[string][]*primitive{}}
+	result.Findings, result.Secrets = final.Findings, final.Secrets
+
+	return result, nil
+}
+
+func (t *translation) run(input io.Reader) (importer.Result, error) {
+	root, err := parse(t.file, input)
+	if err != nil {
+		return importer.Result{}, err
+	}
+	t.builder, t.byID = importer.NewBuilder(t.Base), map[string][]*primitive{}
 	cib := root
 	if root.name == "cib" {
 		sections := root.each("configuration")
@@ -70,20 +101,21 @@ func Translate(file string, input io.Reader, options Options) (importer.Result, 
 		cib = sections[0]
 		t.readBookkeeping(root)
 	}
-	name := t.readProperties(cib)
+	t.cluster = t.readProperties(cib)
 	t.readNodes(cib)
 	if err := t.readResources(cib); err != nil {
 		return importer.Result{}, err
 	}
 	t.readConstraints(cib)
-	t.recognizeDRBD()
+	t.recognizeAdoptions()
 	t.assignRoles()
-	t.writeNodes(cib, name)
+	t.writeNodes(cib, t.cluster)
 	t.writePrimitives()
 	t.writeFences(cib)
 	t.writeMastership(cib)
 	t.reportConstraints()
 	t.reportUnread(root, "")
+	t.reportCommands()
 	result, err := t.builder.Result()
 	if err != nil {
 		return result, t.place(cib).Errorf("%w", err)
@@ -167,6 +199,8 @@ func (t *translation) reportUnread(e *element, owner string) {
 		switch {
 		case child.isRead:
 			t.reportUnread(child, owner)
+		case child.name == "acls" && !t.hasACLs, child.name == "utilization" && !t.hasUtilization:
+			t.notef(importer.Same, child, "<%s> has no effect without the cluster option that turns it on", child.name)
 		case child.name == "nvpair":
 			t.notef(importer.Lost, child, "%.80s of %.80s has no counterpart", child.get("name"), owner)
 		case len(child.children) > 0 || slices.ContainsFunc(child.attributes, func(a attribute) bool { return a.name != "id" }):

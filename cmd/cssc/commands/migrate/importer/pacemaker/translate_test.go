@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -219,8 +218,12 @@ func TestLossesSayWhatToDoInstead(t *testing.T) {
 			[]string{"require_stopped = true", "SBD is not supported", "needs an operator"},
 		},
 		{"a ping without a rule", cib(primitive("p", "ocf:pacemaker:ping", "host_list=a"), "", ""), []string{"fault: ", "![[check]]\n"}},
+		{
+			"harmless words", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "broadcast=192.0.2.255", "preferred_lft=forever",
+				"unique_clone_address=true", "network_namespace="), "", `<acls><acl_role id="r"/></acls>`), []string{"translated completely"},
+		},
 		{"unknown parts", cib(strings.Replace(unit("a"), ">", ` color="red">`+pairs("meta_attributes", "mood=good"), 1), "<rsc_new rsc='a'/>",
-			`<acls><acl_role id="r"/></acls>`), []string{
+			`<acls><acl_role id="r"/></acls><crm_config>`+pairs("cluster_property_set", "enable-acl=true")+"</crm_config>"), []string{
 			"lost:    cib.xml:2: the attribute color of a", "lost:    cib.xml:2: mood of a",
 			"lost:    cib.xml:3: <rsc_new>", "lost:    cib.xml:4: <acls>",
 		}},
@@ -288,19 +291,9 @@ func TestPasswordsWithinValues(t *testing.T) {
 
 func TestTranslationExtendsTheCluster(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	const own = "[local]\nnode = 'n1'\n[security]\ninsecure = true\n" +
-		"[[node]]\nname = 'n1'\naddress = '192.0.2.1'\n[[node]]\nname = 'n2'\naddress = '192.0.2.2'\n"
-	if err := os.WriteFile(filepath.Join(dir, "cssc.toml"), []byte(own), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	base, err := importer.ReadBase(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
 	interfaces := []config.Interface{{Name: "lan", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/25")}}}
 	noFencing := "<crm_config>" + pairs("cluster_property_set", "stonith-enabled=false") + "</crm_config>"
-	check(t, pacemaker.Options{Base: base, Interfaces: interfaces}, []example{
+	check(t, pacemaker.Options{Base: pairBase(t, ""), Interfaces: interfaces}, []example{
 		{
 			"the network of this machine", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9"), "", noFencing),
 			[]string{"address = '192.0.2.2'", "192.0.2.9/25", `two_node = "available"`, "cssc node add n3=ADDRESS"},
@@ -310,5 +303,34 @@ func TestTranslationExtendsTheCluster(t *testing.T) {
 			[]string{"192.0.2.9/32\"\ninterface = \"lan\"", "!available", "cssc witness add"},
 		},
 		{"a ban", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n2" score="-INFINITY"/>`, ""), []string{"keeps the services off n2"}},
+	})
+}
+
+// pair returns a CIB of two nodes without fencing.
+func pair(resources, constraints string) string {
+	return strings.Replace(cib(resources, constraints, "<crm_config>"+pairs("cluster_property_set", "stonith-enabled=false")+"</crm_config>"),
+		`<node id="3" uname="n3"/>`, "", 1)
+}
+
+func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
+	t.Parallel()
+	ip, nginx := address("ip", "192.0.2.9"), primitive("web", "ocf:heartbeat:nginx")
+	moves := []string{`agent = "ocf:heartbeat:nginx"`, `two_node = "available"`, "!\nrole =", "translated completely"}
+	check(t, pacemaker.Options{}, []example{
+		{"a group", pair(wrap("group", "g", ip, nginx), ""), moves},
+		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), append([]string{"the clone web runs only on the master"}, moves...)},
+		{
+			"an address that follows a clone", pair(ip+wrap("clone", "c", nginx),
+				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`), moves,
+		},
+		{"a clone that follows an address", pair(ip+wrap("clone", "c", nginx), `<rsc_colocation id="x" rsc="c" with-rsc="ip" score="INFINITY"/>`), moves},
+		{
+			"a clone behind two addresses", pair(ip+address("ip2", "192.0.2.8")+wrap("clone", "c", nginx),
+				`<rsc_colocation id="x" rsc="ip2" with-rsc="ip" score="-INFINITY"/>`), []string{"runs on one node", "![[resource]]\n"},
+		},
+		{"a route of all nodes", pair(ip+wrap("clone", "c", primitive("r", "ocf:heartbeat:Route")), ""), []string{"runs on one node"}},
+		{"a database", pair(wrap("group", "g", ip, primitive("db", "ocf:heartbeat:mysql")), ""), []string{"db may hold data", "!two_node"}},
+		{"an unknown agent", pair(wrap("group", "g", ip, primitive("app", "ocf:local:nginx")), ""), []string{"app may hold data", "!two_node"}},
+		{"a cloned database", pair(ip+wrap("clone", "c", primitive("db", "ocf:heartbeat:mysql")), ""), []string{"!two_node", "![[resource]]\n"}},
 	})
 }

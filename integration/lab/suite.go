@@ -65,6 +65,8 @@ const (
 	WithNginxPacemaker   Extra = "with-nginx-pacemaker"   // another one
 	WithKeepalivedPodman Extra = "with-keepalived-podman" // the first, with Podman
 
+	WithPostgreSQLPacemaker Extra = "with-postgresql-pacemaker" // with the agents pgsql and pgsqlms
+
 	WithRivals Extra = "with-rivals" // only on Trixie: the services, tools and cluster managers of the comparison
 
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
@@ -98,6 +100,8 @@ func (e Extra) debianPackages() []string {
 		return []string{"postgresql", "pgbackrest"}
 	case WithTwoPostgreSQLs:
 		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
+	case WithPostgreSQLPacemaker:
+		return []string{"postgresql", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "resource-agents-paf", "psmisc"}
 	case WithPatroni:
 		return []string{"postgresql", "patroni", "python3-etcd", "etcd-server"}
 	case WithAgents:

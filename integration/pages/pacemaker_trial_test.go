@@ -117,8 +117,8 @@ func prepareWithWitness(t *testing.T, l *lab.Lab, reader *manual.Reader) {
 // TestTrialComingFromPacemaker
 //
 // Goal: the page moves a running Pacemaker cluster to cssc and back, and nothing runs on two nodes.
-// Method: between move and return, the master loses its power and comes back. The page's pair also runs with nginx as a clone, and a
-// group with a file system gets a witness.
+// Method: between move and return, the master loses its power and comes back. The page's pair also runs with nginx as a clone, where
+// n2 has version 0.4 at first. A group with a file system gets a witness.
 func TestTrialComingFromPacemaker(t *testing.T) {
 	t.Parallel()
 	group := manual.Block(t, pacemakerPage, "sh")
@@ -131,7 +131,10 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 			t.Parallel()
 			l, n1, n2 := bootPacemaker(t, commands)
 			reader := manual.Open(t, l, pacemakerPage)
-			if name == "storage" {
+			switch name {
+			case "clone":
+				refuseOldRelease(t, reader, n1, n2)
+			case "storage":
 				reader = manual.Open(t, l, pacemakerPage, "quorum 2 of 2 · can fail over", "quorum 3 of 3")
 				prepareWithWitness(t, l, reader)
 			}
@@ -144,6 +147,26 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 			requireOneManager(t, true, n1, n2)
 		})
 	}
+}
+
+// refuseOldRelease makes the page's cluster with a node of version 0.4, which must prevent the move until it is upgraded.
+func refuseOldRelease(t *testing.T, reader *manual.Reader, n1, n2 *lab.Node) {
+	t.Helper()
+	old, err := lab.CommitTree(lab.FourthRelease)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n2.InstallFrom(t, old)
+	n2.Run(t, "systemctl", "daemon-reload")
+	reader.TypeUntil("Move the group")
+	output, code, err := n1.Exec("sh", "-c", "cssc migrate pacemaker --yes 2>&1")
+	if err != nil || code == 0 || !strings.Contains(strings.Join(strings.Fields(output), " "), "n2 runs version 0.4") {
+		t.Fatalf("got the exit status %d, the error %v and\n%s\nwant a refusal that names the version", code, err, output)
+	}
+	requireOneManager(t, true, n1, n2)
+	n2.Install(t)
+	harness.Shell(t, n2, "systemctl daemon-reload; systemctl restart cssc-agent; cssc status --wait")
+	n1.Run(t, "cssc", "status", "--wait")
 }
 
 // failOver cuts the master's power until the other node serves a client.

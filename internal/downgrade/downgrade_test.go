@@ -59,6 +59,15 @@ func TestEarlierReleasesCannotStopAService(t *testing.T) {
 	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": service}), V03))
 }
 
+func TestEarlierReleasesAllowNoResourceInAnAvailablePair(t *testing.T) {
+	t.Parallel()
+	const pair = "[local]\nnode = 'n1'\n[security]\ninsecure = true\n[mastership]\ntwo_node = 'available'\n" +
+		"[[node]]\nname = 'n1'\naddress = '192.0.2.1'\n[[node]]\nname = 'n2'\naddress = '192.0.2.2'\n[[address]]\nip = '192.0.2.100/24'\n"
+	dir := directory(t, map[string]string{"cssc.toml": pair + "[[resource]]\nname = 'web'\nagent = 'ocf:heartbeat:nginx'\n"})
+	requireFindings(t, dir, Settings(dir, V04), `two_node = "available" allows no [[resource]]`)
+	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": pair}), V04))
+}
+
 func TestWindowsLineEndsInAString(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"cssc.toml": "[[check]]\r\nname = \"a\"\r\ncommand = \"\"\"\r\ntrue\r\ntrue\"\"\"\r\n"}

@@ -26,12 +26,15 @@ const oldDisk = `resource data {
 `
 
 const oldCIB = `<configuration>
-<crm_config><cluster_property_set id="options"><nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<crm_config>
+  <cluster_property_set id="options"><nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set>
+</crm_config>
 <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>
 <resources>
 <clone id="disks">
   <meta_attributes id="meta">
-    <nvpair id="promotable" name="promotable" value="true"/><nvpair id="notify" name="notify" value="true"/><nvpair id="max" name="clone-max" value="2"/>
+    <nvpair id="promotable" name="promotable" value="true"/><nvpair id="notify" name="notify" value="true"/>
+    <nvpair id="max" name="clone-max" value="2"/>
   </meta_attributes>
   <primitive id="disk" class="ocf" provider="linbit" type="drbd">
     <instance_attributes id="disk-options"><nvpair id="name" name="drbd_resource" value="data"/></instance_attributes>

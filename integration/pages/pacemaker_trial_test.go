@@ -82,8 +82,8 @@ func bootPacemaker(t *testing.T, commands string) (l *lab.Lab, n1, n2 *lab.Node)
 	return l, n1, n2
 }
 
-// requireOneManager requires that the units of Pacemaker are all in one state, that at most one node has the mount, that nginx has never run
-// twice, and that no node was fenced.
+// requireOneManager requires that the units of Pacemaker are all in one state, that at most one node has the mount, that nginx has
+// never run twice, and that no node was fenced.
 func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
 	t.Helper()
 	want, mounts := strings.Repeat("inactive\ndisabled\n", 3), ""

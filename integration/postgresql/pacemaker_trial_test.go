@@ -16,11 +16,15 @@ import (
 
 // pacemakerDatabase takes the agent and its parameters. The constraints are those of both agents' guides.
 const pacemakerDatabase = `<configuration>
-<crm_config><cluster_property_set id="options"><nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<crm_config>
+  <cluster_property_set id="options"><nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set>
+</crm_config>
 <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>
 <resources>
 <clone id="shop-clone">
-  <meta_attributes id="meta"><nvpair id="promotable" name="promotable" value="true"/><nvpair id="notify" name="notify" value="true"/></meta_attributes>
+  <meta_attributes id="meta">
+    <nvpair id="promotable" name="promotable" value="true"/><nvpair id="notify" name="notify" value="true"/>
+  </meta_attributes>
   <primitive id="shop" class="ocf" provider="heartbeat" type="%s">
     <instance_attributes id="parameters">%s</instance_attributes>
     <operations>
@@ -29,7 +33,9 @@ const pacemakerDatabase = `<configuration>
   </primitive>
 </clone>
 <primitive id="address" class="ocf" provider="heartbeat" type="IPaddr2">
-  <instance_attributes id="network"><nvpair id="ip" name="ip" value="192.0.2.100"/><nvpair id="mask" name="cidr_netmask" value="24"/></instance_attributes>
+  <instance_attributes id="network">
+    <nvpair id="ip" name="ip" value="192.0.2.100"/><nvpair id="mask" name="cidr_netmask" value="24"/>
+  </instance_attributes>
 </primitive>
 </resources>
 <constraints>
@@ -116,9 +122,9 @@ func bootPacemakerDatabase(t *testing.T, agent, parameters string) (l *lab.Lab, 
 		name, value, _ := strings.Cut(parameter, "=")
 		fmt.Fprintf(&pairs, `<nvpair id="%s" name="%[1]s" value="%s"/>`, name, value)
 	}
-	n1.WriteFile(t, "/root/cib.xml", fmt.Sprintf(pacemakerDatabase, agent, &pairs))
+	n1.WriteFile(t, "/run/cib.xml", fmt.Sprintf(pacemakerDatabase, agent, &pairs))
 	harness.AwaitOutput(t, n1, "Online: [ n1 n2 ]", "crm_mon", "-1")
-	n1.Run(t, "cibadmin", "--replace", "--scope", "configuration", "--xml-file", "/root/cib.xml")
+	n1.Run(t, "cibadmin", "--replace", "--scope", "configuration", "--xml-file", "/run/cib.xml")
 	harness.AwaitOutput(t, n2, "streaming", "su", "-", "postgres", "-c", "psql -Atc 'select state from pg_stat_replication'")
 
 	return l, n1, n2

@@ -125,7 +125,8 @@ func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err err
 	case peer.IsUnknownRequest(err):
 		err = fmt.Errorf(advice.TooOldForFile, levels.ErrRefused, node)
 	case refusesEveryResource(err):
-		err = fmt.Errorf(`%w: %s runs version 0.4, which allows no resource with two_node = "available"; upgrade it first`, levels.ErrRefused, node)
+		err = fmt.Errorf(`%w: %s runs version 0.4, which allows no resource with two_node = "available"; upgrade it first`,
+			levels.ErrRefused, node)
 	case err == nil && len(differing) > 0:
 		err = fmt.Errorf("%w: %s would have another %s: make conf.d and compat.toml in /etc/cssc the same there",
 			levels.ErrRefused, node, strings.Join(differing, ", "))

@@ -132,7 +132,8 @@ func (t *translation) reportCommands() {
 	} else {
 		primary = somePrimary
 		t.builder.Notef(importer.Todo, nowhere, "%s is the node on which crm_mon shows %.80s as promoted, and %s each other one of %s; "+
-			"to get their names, import without FILE while Pacemaker runs", somePrimary, first.clone.id, someStandby, strings.Join(first.servers, ", "))
+			"to get their names, import without FILE while Pacemaker runs",
+			somePrimary, first.clone.id, someStandby, strings.Join(first.servers, ", "))
 	}
 	for _, a := range t.adoptions {
 		t.builder.Notef(importer.Todo, nowhere, "install %s on %s; it needs %s", a.program, strings.Join(a.servers, ", "), a.needs)

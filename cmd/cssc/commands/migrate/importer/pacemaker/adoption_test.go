@@ -75,7 +75,9 @@ n2# cssc status
 		t.Errorf("got\n%s\nwant no service before the adoption", result.Text)
 	}
 	check(t, pacemaker.Options{Base: pairBase(t, "[[service]]\nunit = 'srv-data.mount'\nlevel = 0\n")}, []example{
-		{"after", text, []string{"db.service", "nfsserver", "level = 1", `!agent = "ocf:heartbeat:Filesystem"`, "!cssc-drbd adopt", "!available"}},
+		{"after", text, []string{
+			"db.service", "nfsserver", "level = 1", `!agent = "ocf:heartbeat:Filesystem"`, "!cssc-drbd adopt", "!available",
+		}},
 	})
 }
 

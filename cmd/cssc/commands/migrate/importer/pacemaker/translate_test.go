@@ -323,7 +323,10 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 			"an address that follows a clone", pair(ip+wrap("clone", "c", nginx),
 				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`), moves,
 		},
-		{"a clone that follows an address", pair(ip+wrap("clone", "c", nginx), `<rsc_colocation id="x" rsc="c" with-rsc="ip" score="INFINITY"/>`), moves},
+		{
+			"a clone that follows an address",
+			pair(ip+wrap("clone", "c", nginx), `<rsc_colocation id="x" rsc="c" with-rsc="ip" score="INFINITY"/>`), moves,
+		},
 		{
 			"a clone behind two addresses", pair(ip+address("ip2", "192.0.2.8")+wrap("clone", "c", nginx),
 				`<rsc_colocation id="x" rsc="ip2" with-rsc="ip" score="-INFINITY"/>`), []string{"runs on one node", "![[resource]]\n"},

@@ -211,9 +211,12 @@ func (t *translation) compareUses(first use, all []use) {
 		switch {
 		case !slices.Equal(a.command, b.command) || u.isReverse != first.isReverse:
 			t.Notef(importer.Lost, b.Place, "%s: all nodes run the command of %s; move the difference into the script", b, a.Place)
-		case (u.weight == 0) != (first.weight == 0), a.interval != b.interval, a.timeout != b.timeout, a.fall != b.fall, a.rise != b.rise,
-			a.user != b.user:
+		case (u.weight == 0) != (first.weight == 0), a.interval != b.interval, a.timeout != b.timeout, a.fall != b.fall, a.rise != b.rise:
 			t.Notef(importer.Differs, u.Place, "%s gets the settings of %s", b, first.Place)
+		}
+		m := u.instance.machine
+		if now, before := first.instance.machine.userOf(a.script), m.userOf(b.script); now != before && b.kind == scriptProbe {
+			t.Notef(importer.Differs, b.Place, "%s runs as %.64s on all nodes, and no longer as %.64s on %s", b, now, before, m)
 		}
 	}
 	for _, i := range first.router.all {

@@ -77,7 +77,8 @@ type translation struct {
 	// entryNames are those of the checks and hooks.
 	entryNames []string
 	// standInRise is 0 if no script may stop keepalived.
-	standInRise time.Duration
+	standInRise        time.Duration
+	mentionsKeepalived bool
 }
 
 func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (importer.Result, error) {

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
@@ -17,13 +18,20 @@ const (
 
 // unitStatePattern matches what the stand-in cannot imitate: keepalived.service stays inactive, and has no process.
 var unitStatePattern = regexp.MustCompile(
-	`(?m)^[^#\n]*(systemctl\s[^#\n;|&]*\b(is-active|status|kill)\s[^#\n;|&]*keepalived($|[^/])|keepalived(\.service)?\s+status)`)
+	`(?m)^[^#\n]*(systemctl\s[^#\n;|&]*\b(is-active|status|kill|reload)\s[^#\n;|&]*keepalived($|[^/])|` +
+		`keepalived(\.service)?\s+(status|reload))`)
+
+// mentionPattern matches a line that names keepalived, and not only its directory. It decides only how prominent a finding is.
+var mentionPattern = regexp.MustCompile(`(?m)^[^#\n]*\bkeepalived($|[^/])`)
 
 // mayAct reports whether a probe may start or stop something. Only a few common programs are known not to.
 func (p *probe) mayAct() bool {
 	command := p.command
 	if p.kind != scriptProbe {
 		return false
+	}
+	if slices.ContainsFunc(command, func(word string) bool { return strings.Contains(word, "keepalived") }) {
+		return true // it may look for the process
 	}
 	switch filepath.Base(command[0]) {
 	case "curl", "wget", "nc", "ping", "pgrep", "pidof", "test", "true", "false":
@@ -51,9 +59,13 @@ func (t *translation) writeStandIn() {
 	if t.standInRise == 0 {
 		return
 	}
-	at := t.machines[0].Place
+	at, kind := t.machines[0].Place, importer.Usual
+	if t.mentionsKeepalived {
+		kind = importer.Differs
+	}
 	if t.add(at, "the process that scripts may stop", "check", importer.F("name", t.unique("keepalived")), importer.F("stand_in", "keepalived"),
 		importer.F("interval", standInInterval), importer.F("rise", min(int(t.standInRise/standInInterval), 100))) {
-		t.Notef(importer.Same, at, "a script that stops keepalived stops a stand-in, and the node gives up the addresses until that is started")
+		t.Notef(kind, at, "a node whose script has stopped keepalived gives up the addresses, but takes them if no fitter node is left; "+
+			"a script that must prevent that can run: cssc lock NODE")
 	}
 }

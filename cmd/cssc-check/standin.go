@@ -26,6 +26,7 @@ import (
 const (
 	// standInFile exists once the stand-in has run in this boot, and is locked while it runs.
 	standInFile = names.RunDir + "-stand-in"
+	masterFile  = names.RunDir + "/role/master"
 	// mainPIDFile and vrrpPIDFile are keepalived's. It exits at once if a process has either of them.
 	mainPIDFile = "/run/keepalived.pid"
 	vrrpPIDFile = "/run/vrrp.pid"
@@ -187,11 +188,12 @@ func (h *host) startStandIn(ctx context.Context, awaitsBoot bool) string {
 	return "waiting for " + names.StandInUnit
 }
 
-// awaitStandIn lets a script run only while the stand-in does, as under keepalived. It reports whether the script had to wait.
+// awaitStandIn lets a script run only while the stand-in does, as under keepalived, or on a master that has no successor and may
+// need it to start its service. It reports whether the script had to wait.
 func awaitStandIn(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) (hasWaited bool) {
 	for order.Check.NeedsStandIn && !order.IsTrial {
 		state := readStandIn(standInFile)
-		if state.isRunning {
+		if _, err := os.Stat(masterFile); state.isRunning || err == nil && !state.startedAt.IsZero() {
 			break
 		}
 		result := checkwire.Result{ID: order.ID, State: levels.CheckIdle, Output: "keepalived is stopped"}

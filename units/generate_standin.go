@@ -30,15 +30,11 @@ TimeoutStopSec=2s
 OOMScoreAdjust=-900
 `
 
-// standInDropIn lets a start of keepalived reach only the stand-in. Its KillMode= applies to the last stop of the real one, during a move.
+// standInDropIn lets a start of keepalived reach only the stand-in.
 const standInDropIn = standInHeader + `[Unit]
 ConditionPathExists=!/
 Wants=` + names.StandInUnit + `
 StartLimitIntervalSec=0
-
-[Service]
-# A service that a script has started outlasts keepalived.
-KillMode=process
 `
 
 // standInPlaceholder applies once keepalived is uninstalled, because systemd refuses to stop a unit without a file.
@@ -52,9 +48,17 @@ ExecStart=/bin/true
 // GenerateStandIn renders the files that turn the jobs of keepalived.service into jobs of the stand-in. The keys are paths as in [Generated].
 // late belongs into the directory that installed files override.
 func GenerateStandIn(root string) (files, late map[string]string) {
-	if _, err := os.Stat(filepath.Join(root, "etc/init.d/keepalived")); err != nil { // otherwise another generator writes that file
+	// Another generator writes that file for an init script, unless the removal of its package has left it without the right to execute.
+	if info, err := os.Stat(filepath.Join(root, "etc/init.d/keepalived")); err != nil || info.Mode()&0o100 == 0 {
 		late = map[string]string{names.KeepalivedUnit: standInPlaceholder}
 	}
 
 	return map[string]string{names.StandInUnit: standInUnit, names.KeepalivedUnit + ".d/zz-cssc-stand-in.conf": standInDropIn}, late
+}
+
+// GenerateKeptServices renders a drop-in by which a service that a script has started outlasts the stop of keepalived.
+func GenerateKeptServices() map[string]string {
+	const text = "# Made by cssc-generator for the move from keepalived.\n[Service]\nKillMode=process\n"
+
+	return map[string]string{names.KeepalivedUnit + ".d/zz-cssc-move.conf": text}
 }

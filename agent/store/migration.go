@@ -8,9 +8,10 @@ import (
 	"path/filepath"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
-func (s *Store) migrationPath() string { return filepath.Join(s.stateDir, "migration.json") }
+func (s *Store) migrationPath() string { return filepath.Join(s.stateDir, names.MigrationName) }
 
 // LoadMigration decodes the record of cssc migrate, and reports whether there is one. It keeps an unreadable one under another name.
 func (s *Store) LoadMigration(record any) bool {

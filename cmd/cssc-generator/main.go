@@ -78,6 +78,9 @@ func run(args []string, root string, warn io.Writer) int {
 	maps.Copy(generated.Files, processes)
 	maps.Copy(generated.Files, units.GenerateResources(resources))
 	maps.Copy(generated.Files, units.GenerateWaits(awaitedChecks(loaded)))
+	if _, err := os.Stat(filepath.Join(root, names.StateDir, names.MigrationName)); err == nil || loaded.HasStandIn() {
+		maps.Copy(generated.Files, units.GenerateKeptServices())
+	}
 	var standIn, late map[string]string
 	if loaded.HasStandIn() {
 		standIn, late = units.GenerateStandIn(root)

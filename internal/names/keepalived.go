@@ -1,5 +1,8 @@
 package names
 
+// MigrationName is the file in StateDir that exists from the beginning of a move until it is undone.
+const MigrationName = "migration.json"
+
 // What the scripts of keepalived find after a move.
 const (
 	KeepalivedUnit = "keepalived.service"

@@ -74,11 +74,13 @@ func TestTrialScriptStartsTheService(t *testing.T) {
 		fixture.AwaitPage(t, s.Lab, s.n1)
 	}
 	before, seen := pid(), s.n1.Run(t, "sh", "-c", views)
+	onStandby := strings.TrimSpace(s.n2.Run(t, "cat", "/run/nginx.pid"))
 	wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, moveLine, "cssc has taken over") })
 	if t.Logf("clients have waited for %v", wait); wait >= time.Second {
 		t.Errorf("clients have waited for %v, want less than 1s", wait)
 	}
 	survives("the move", before)
+	s.Expect(s.n2, 0, "ps -o comm= -p "+onStandby, "nginx")
 	harness.Shell(t, s.n1, "rm /run/*.view; systemctl kill -s USR1 --kill-who=main cssc-hooks")
 	harness.AwaitSuccess(t, s.n1, "[ $("+views+" | wc -l) = 2 ]")
 	harness.AwaitOutput(t, s.n1, strings.TrimSpace(seen), "sh", "-c", views)
@@ -108,7 +110,7 @@ func TestTrialScriptStartsTheService(t *testing.T) {
 // Method: the check exits with 0, and its weight is too small to move the address. The lab has no killall.
 func TestTrialScriptStopsKeepalived(t *testing.T) {
 	t.Parallel()
-	s := newScriptedSite(t, ":", "interval 1\ntimeout 10\nweight 2", "")
+	s := newScriptedSite(t, ":", "interval 1\ntimeout 20\nweight 2", "")
 	stops := func(line string) {
 		t.Helper()
 		s.n1.WriteFile(t, "/run/check", "rm /run/check; "+line)
@@ -214,8 +216,10 @@ func TestTrialScriptsThatMisbehave(t *testing.T) {
 	for _, unit := range []string{"cssc-hooks", "cssc-check"} {
 		atMost(64<<10, "ps -o rss= -p "+strings.TrimSpace(harness.MainPIDs(t, s.n1, unit)))
 	}
-	harness.Shell(t, s.n1, "dpkg --purge keepalived; systemctl daemon-reload")
+	harness.Shell(t, s.n1, "dpkg --remove keepalived; systemctl daemon-reload; systemctl start keepalived; pidof keepalived")
 	s.n1.WriteFile(t, "/run/check", "systemctl stop keepalived")
+	harness.AwaitSuccess(t, s.n1, "! pidof keepalived")
+	s.awaitRuns(s.n1, 2) // n2 is no fitter, so n1 is still the master
 	harness.Shell(t, s.n2, "rm /run/check")
 	fixture.AwaitPage(t, s.Lab, s.n2)
 }

@@ -86,8 +86,11 @@ func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migratio
 		return err
 	}
 	record.Running = lists.FilterMap(services, func(u migration.Unit) (string, bool) { return u.Name, u.IsActive && !tool.RunsServices })
+	if err := f.save(&record); err != nil || tool.RunsServices {
+		return err
+	}
 
-	return f.save(&record)
+	return f.ports.Units.Reload(ctx) // cssc-generator finds the record, and lets the services of the old tool's scripts outlast its stop
 }
 
 func (f *Feature) disable(ctx context.Context, tool migration.Tool) error {

@@ -75,7 +75,7 @@ func (afterMove) start(s *site) {
 	s.formCluster()
 	s.t.Logf("the move:\n%s", s.servers[0].Run(s.t, "sh", "-c", "cssc migrate keepalived --yes 2>&1"))
 	for _, node := range s.servers {
-		node.Run(s.t, "sh", "-c", "! pidof keepalived")
+		node.Run(s.t, "sh", "-c", "! systemctl is-active keepalived") // a process of that name may be the stand-in
 	}
 }
 

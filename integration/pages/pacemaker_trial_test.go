@@ -111,7 +111,7 @@ func prepareWithWitness(t *testing.T, l *lab.Lab, reader *manual.Reader) {
 	t.Helper()
 	reader.TypeUntil("Move the group")
 	manual.OpenSection(t, l, "docs/witness.md", "Set it up").TypeRest()
-	harness.AwaitOutput(t, l.Nodes()[0], "quorum 3 of 3", "cssc", "status", "--wait")
+	harness.AwaitOutput(t, l.Nodes()[0], "voters_heard=3", "cssc", "status", "--wait")
 }
 
 // TestTrialComingFromPacemaker

@@ -41,7 +41,7 @@ func (k *kernel) release(all []request) (err error) {
 	for i := range held {
 		r := &held[i]
 		isKept := func(one ifaddr.Entry) bool {
-			return one.Addr() == r.IP.Addr() && (one.Link != r.Link || !r.isOwn(one, true, entries))
+			return one.Addr() == r.IP.Addr() && (one.Link != r.Link || !r.isOwn(one))
 		}
 		if k.resetsConnections && !slices.ContainsFunc(entries, isKept) {
 			reset = append(reset, r.IP.Addr())

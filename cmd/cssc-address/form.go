@@ -52,9 +52,9 @@ func formOf(ip netip.Prefix, link int, all []ifaddr.Entry) form {
 func single(ip netip.Addr) netip.Prefix { return netip.PrefixFrom(ip, ip.BitLen()) }
 
 // isOwn reports whether an entry of the address is one of this program. systemd-networkd 252 clears the lifetime when it reconfigures the
-// interface, so on an interface that has held the address, the form is enough.
-func (r *request) isOwn(one ifaddr.Entry, isHeld bool, all []ifaddr.Entry) bool {
-	return one.IsLeased || isHeld && (one.IsSingleIP() || one.Prefix == formOf(r.IP, one.Link, all).entry)
+// interface, so the record in the request counts too.
+func (r *request) isOwn(one ifaddr.Entry) bool {
+	return one.IsLeased || one.Link == r.Link && (one.IsSingleIP() || r.HasPrefix && one.Prefix == r.IP)
 }
 
 // lacksPrimary reports whether another address comes first in the network, and no entry has the prefix yet. The kernel takes the source of

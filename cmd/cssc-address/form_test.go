@@ -52,20 +52,22 @@ func TestFormDependsOnTheNodesOwnAddresses(t *testing.T) {
 
 // TestEntryOfAnotherProgramIsNotTakenOver
 //
-// Goal: an entry without a lifetime counts as this program's only where it has held the address, and only in a form that it would use.
+// Goal: an entry without a lifetime counts as this program's only where the request has recorded it.
 func TestEntryOfAnotherProgramIsNotTakenOver(t *testing.T) {
 	t.Parallel()
-	r := request{IP: netip.MustParsePrefix("192.0.2.100/24")}
-	for node, want := range map[string][2]bool{ // without and with a record of the interface
-		"+192.0.2.100/24 192.0.2.1/24": {true, true},
-		"192.0.2.100/32 192.0.2.1/24":  {false, true},
-		"192.0.2.100/24 192.0.2.1/24":  {false, false},
-		"192.0.2.100/24":               {false, true},
-		"192.0.2.100/25":               {false, false},
+	ip := netip.MustParsePrefix("192.0.2.100/24")
+	records := [3]request{{IP: ip}, {IP: ip, Link: testLink}, {IP: ip, Link: testLink, HasPrefix: true}}
+	for entry, want := range map[string][3]bool{
+		"+192.0.2.100/24": {true, true, true},
+		"192.0.2.100/32":  {false, true, true},
+		"192.0.2.100/24":  {false, false, true},
+		"@192.0.2.100/24": {false, false, false},
+		"192.0.2.100/25":  {false, false, false},
 	} {
-		all := entriesOf(node)
-		if got := [2]bool{r.isOwn(all[0], false, all), r.isOwn(all[0], true, all)}; got != want {
-			t.Errorf("%s: got %v, want %v", node, got, want)
+		for i := range records {
+			if got := records[i].isOwn(entriesOf(entry)[0]); got != want[i] {
+				t.Errorf("%s with %+v: got %v", entry, records[i], got)
+			}
 		}
 	}
 }

@@ -37,8 +37,8 @@ type systemHost struct {
 	isEnding func() bool
 	// wokeAt is the time at which the last wait was due. Addresses that begin together share their first view of the kernel, too.
 	wokeAt int64
-	// link is the interface of the address, or 0 if it must be found again. heldOn is the one to which the address was added, or 0.
-	link, heldOn int
+	// link is the interface of the address, or 0 if it must be found again. request.Link is the one to which it was added, or 0.
+	link int
 	// parent is link as of the last inspect. With a virtual MAC, the address is on macvlan, which is nil until set has found it.
 	parent  *netlink.LinkAttrs
 	mac     net.HardwareAddr
@@ -75,7 +75,7 @@ func (k *kernel) withHost(
 	r.Record, unit.instance = cmp.Or(r.Record, recordOf(r.Role)), cmp.Or(unit.instance, r.IP.Addr().String())
 	s := &systemHost{
 		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, sockets: sockets, sleeper: sleeper,
-		request: r, end: cancel, link: r.Link, heldOn: r.Link, isEnding: sleeper.isCanceled,
+		request: r, end: cancel, link: r.Link, isEnding: sleeper.isCanceled,
 	}
 	if s.mac, _ = net.ParseMAC(r.MAC); s.mac != nil {
 		s.link = 0 // the request has recorded the macvlan
@@ -143,7 +143,7 @@ func (s *systemHost) inspect() (addressState, error) {
 	for _, one := range all {
 		switch {
 		case one.Addr() != ip:
-		case one.Link == device && s.request.isOwn(one, s.heldOn == device, all):
+		case one.Link == device && s.request.isOwn(one):
 			state.present = true
 		default:
 			err := fmt.Errorf("something else has set it on this node as %s; remove it there, or take another address", one.Prefix)
@@ -196,7 +196,7 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 		}
 		device = s.macvlan.Index
 	}
-	if s.heldOn != device && s.file.File != nil {
+	if s.request.Link != device && s.file.File != nil {
 		record := unitRequest{request: request{Link: device}}
 		if s.instance != ip.String() {
 			record = unitRequest{Links: map[netip.Addr]int{ip: device}}
@@ -229,11 +229,14 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 			return err
 		}
 	}
+	if err := s.recordPrefix(len(others) > 0 || !f.entry.IsSingleIP()); err != nil {
+		return err
+	}
 	err := s.kernel.set(f, device, s.request.Label, lifetime)
 	if err != nil {
 		return fmt.Errorf("add the address: %w", err)
 	}
-	s.heldOn = device
+	s.request.Link = device
 	for _, other := range others {
 		err = errors.Join(err, s.kernel.removeEntry(other, device))
 	}
@@ -244,9 +247,21 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	return err
 }
 
+// recordPrefix tells a stop command, and the next holder, whether an entry with the prefix may be one of this program.
+func (s *systemHost) recordPrefix(hasPrefix bool) error {
+	if hasPrefix != s.request.HasPrefix && s.file.File != nil {
+		if err := s.file.add(unitRequest{Prefixed: map[netip.Addr]bool{s.address.IP.Addr(): hasPrefix}}); err != nil {
+			return fmt.Errorf("record the prefix: %w", err)
+		}
+	}
+	s.request.HasPrefix = hasPrefix
+
+	return nil
+}
+
 func (s *systemHost) remove() (err error) {
 	held := s.request
-	held.Link, s.heldOn = s.heldOn, 0
+	s.request.Link = 0
 	switch ip := s.address.IP.Addr(); {
 	case s.isEnding() && held.Link != 0 && s.file.File != nil && s.file.isLockedByStop(): // it resets the connections first
 		return nil

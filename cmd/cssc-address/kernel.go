@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -43,6 +44,8 @@ type kernel struct {
 	addresses []ifaddr.Entry
 	links     map[int]netlink.Link
 	indexes   map[string]int
+	// prefixed has the entries with a prefix that this process has set, and when.
+	prefixed map[ifaddr.Entry]int64
 	// listed is cached since listedAt.
 	listedAt int64
 	listed   []config.Interface
@@ -54,7 +57,9 @@ func openKernel() (*kernel, error) {
 		return nil, fmt.Errorf("open a netlink socket: %w", err)
 	}
 
-	return &kernel{socket: socket, packets: socketTable{sockets: map[socketKey]*sharedSocket{}}}, nil
+	return &kernel{
+		socket: socket, prefixed: map[ifaddr.Entry]int64{}, packets: socketTable{sockets: map[socketKey]*sharedSocket{}},
+	}, nil
 }
 
 // clockReading is a time of the lease clock, read just after at.
@@ -93,6 +98,10 @@ func (k *kernel) entries(since int64) ([]ifaddr.Entry, error) {
 		all, err := k.listAddresses()
 		if err != nil {
 			return nil, fmt.Errorf("list the addresses of this node: %w", err)
+		}
+		maps.DeleteFunc(k.prefixed, func(_ ifaddr.Entry, at int64) bool { return now-at > int64(lifetime) })
+		for i, one := range all { // one whose lifetime was cleared must not pass for an address of the node, and make the others yield
+			all[i].IsLeased = one.IsLeased || k.prefixed[one] != 0
 		}
 		k.readAt, k.addresses, k.links, k.indexes = now, all, map[int]netlink.Link{}, map[string]int{}
 	}
@@ -163,6 +172,9 @@ func (k *kernel) set(f form, link int, label string, lifetime time.Duration) err
 	}
 	if !f.entry.IsSingleIP() {
 		parts = append(parts, numberAttribute(unix.IFA_RT_PRIORITY, routeMetric))
+		k.mu.Lock()
+		k.prefixed[ifaddr.Entry{Prefix: f.entry, Link: link}] = k.now()
+		k.mu.Unlock()
 	}
 
 	return k.change(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE, parts...)
@@ -185,15 +197,13 @@ func (k *kernel) promoteSecondaries(link int) error {
 // remove removes an address in either form, even if another program has cleared its lifetime. all may be older than the last renewal.
 func (k *kernel) remove(r *request, all []ifaddr.Entry) error {
 	err := k.removeEntry(single(r.IP.Addr()), r.Link)
-	isForeign := func(one ifaddr.Entry) bool {
-		return one.Link == r.Link && one.Prefix == r.IP && !r.isOwn(one, true, all)
+	isPrefixed := func(one ifaddr.Entry) bool {
+		return one.Link == r.Link && one.Prefix == r.IP && one.IsLeased && !one.IsSingleIP()
 	}
-	if r.IP.IsSingleIP() || r.IP.Addr().Is6() || slices.ContainsFunc(all, isForeign) {
+	if !r.HasPrefix && !slices.ContainsFunc(all, isPrefixed) {
 		return err
 	}
-	if slices.ContainsFunc(all, func(one ifaddr.Entry) bool { return one.Link == r.Link && one.Prefix == r.IP }) {
-		_ = k.promoteSecondaries(r.Link) // sysctl may have reset it, and the address must go in any case
-	}
+	_ = k.promoteSecondaries(r.Link) // sysctl may have reset it, and the address must go in any case
 
 	return errors.Join(err, k.removeEntry(r.IP, r.Link))
 }

@@ -47,6 +47,8 @@ type request struct {
 	Fallback bool `json:",omitempty"`
 	// Link is the index of the interface, recorded before the address is added to it.
 	Link int `json:",omitempty"`
+	// HasPrefix is true from before the address gets its prefix there until that entry is removed. The file has it in Prefixed.
+	HasPrefix bool `json:"-"`
 }
 
 // unitRequest is the request of a unit. Its file is a series of JSON objects, so that a field can be changed with one write.
@@ -56,6 +58,8 @@ type unitRequest struct {
 
 	Members []addressunit.Member `json:",omitzero"`
 	Links   map[netip.Addr]int   `json:",omitempty"`
+	// Prefixed has HasPrefix of each address.
+	Prefixed map[netip.Addr]bool `json:",omitempty"`
 	// IsInUse reports that clients may use some of the members. One that cannot be added must not end the others then.
 	IsInUse bool `json:",omitempty"`
 
@@ -71,12 +75,16 @@ type unitRequest struct {
 // addresses returns a request for each address of the unit.
 func (r *unitRequest) addresses() []request {
 	if r.IP.IsValid() {
-		return []request{r.request}
+		only := r.request
+		only.HasPrefix = r.Prefixed[r.IP.Addr()]
+
+		return []request{only}
 	}
 	all := make([]request, len(r.Members))
 	for i, m := range r.Members {
 		all[i] = r.request
 		all[i].IP, all[i].Interface, all[i].Label, all[i].MAC, all[i].Link = m.IP, m.Interface, m.Label, m.MAC, r.Links[m.IP.Addr()]
+		all[i].HasPrefix = r.Prefixed[m.IP.Addr()]
 	}
 
 	return all
@@ -212,7 +220,7 @@ func reload(ctx context.Context, dir, instance string, members []addressunit.Mem
 		err = file.add(unitRequest{Members: kept, IsInUse: true})
 		_ = awaitHolder(ctx, dir, reloadPrefix+instance) // a holder that does not answer renews nothing
 		latest, _ := file.read()
-		r.Links = latest.Links
+		r.Links, r.Prefixed = latest.Links, latest.Prefixed
 		dropped := slices.DeleteFunc(r.addresses(), func(one request) bool { return slices.Contains(kept, one.member()) })
 		err = errors.Join(err, remove(lastHeld(dir, instance, dropped)))
 	}

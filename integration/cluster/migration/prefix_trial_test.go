@@ -107,6 +107,14 @@ func TestTrialAddressActsLikeKeepaliveds(t *testing.T) {
 	s.Expect(s.n1, 0, "cssc verify")
 	harness.Shell(t, s.n2, "echo 1 >/proc/sys/net/ipv4/conf/default/arp_filter") // keepalived does not answer with that
 
+	t.Log("they keep their order if their lifetimes are cleared, and leave even if that happens while their holder hangs")
+	const clearLifetimes = "printf 'address change 203.0.113.%s/29 dev host0\\n' 5 2 3 4 | ip -batch -"
+	harness.Shell(t, s.n1, clearLifetimes)
+	harness.AwaitSuccess(t, s.n1, "! ip -o address | grep '203.0.113.*valid_lft forever'")
+	awaitServing(s.n1)
+	s.n1.Signal(t, "cssc-address.service", "STOP")
+	harness.Shell(t, s.n1, clearLifetimes)
+
 	t.Log("the virtual MAC leaves although its macvlan has another address")
 	harness.Shell(t, s.n1, "ip address add 169.254.7.7/16 dev $(cd /sys/class/net; echo cssc*)")
 	s.Expect(s.n1, 0, "cssc switchover --yes")

@@ -5,6 +5,7 @@ package needs
 import (
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -155,6 +156,9 @@ func (l *list) command(words []string, userKind Kind, user string) {
 	}
 	l.add(userKind, user)
 	l.addName(Name{Kind: Program, Text: words[0], RunAs: user})
+	if len(words) > 1 && slices.Contains([]string{"sh", "bash", "python3", "perl"}, path.Base(words[0])) && path.IsAbs(words[1]) {
+		l.add(File, words[1])
+	}
 	if len(words) == 3 && words[0] == "/bin/sh" && words[1] == "-c" {
 		if match := leadingPath.FindStringSubmatch(words[2]); match != nil {
 			l.addName(Name{Kind: Program, Text: match[1], RunAs: user})

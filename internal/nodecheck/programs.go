@@ -1,7 +1,9 @@
 package nodecheck
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/user"
 	"runtime"
@@ -40,6 +42,27 @@ func findProgram(program, runAs string) error {
 	}
 	if account, err := findUser(runAs); err == nil && os.Geteuid() == 0 && !mayRun(account, path) {
 		return fmt.Errorf("user %s may not run %s; change the mode of the file or its directories, or set the key user", runAs, path)
+	}
+
+	return findInterpreter(path)
+}
+
+// findInterpreter tests the first line of a script. The kernel takes a carriage return for a part of the name.
+func findInterpreter(script string) error {
+	file, err := os.Open(script)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	head := make([]byte, 256)
+	length, _ := file.Read(head) // an empty file has no interpreter
+	line, _, _ := strings.Cut(string(head[:length]), "\n")
+	words := strings.FieldsFunc(strings.TrimPrefix(line, "#!"), func(c rune) bool { return c == ' ' || c == '\t' })
+	if !strings.HasPrefix(line, "#!") || len(words) == 0 {
+		return nil
+	}
+	if _, err := os.Stat(words[0]); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the interpreter %q of %s does not exist; install it, or correct the first line and its ending", words[0], script)
 	}
 
 	return nil

@@ -116,6 +116,11 @@ func TestTrialDrill(t *testing.T) {
 	})
 	fixture.AwaitPage(t, s.Lab, s.n1)
 
+	harness.Shell(t, s.n1, `touch /etc/key; cssc config show >/srv/hook.toml
+printf '[[hook]]\nname = "provider"\nmaster = "test -e /etc/key"\n' >>/srv/hook.toml; cssc apply /srv/hook.toml --yes`)
+	s.Expect(s.n1, 1, "cssc drill --timeout 8s", "n2 has not served: .*hook provider failed for master.*n1 serves again")
+	harness.Shell(t, s.n2, "touch /etc/key")
+
 	mac := strings.TrimSpace(s.n2.Run(t, "cat", "/sys/class/net/host0/address"))
 	s.dropOnBridge("ether daddr " + mac + " ip daddr " + harness.SharedAddress) // a client on n2 does not notice that
 	s.Expect(s.n2, 1, "cssc drill --timeout 8s", "n2 has the address, but n1 cannot connect to 192.0.2.100:80; n1 serves again")

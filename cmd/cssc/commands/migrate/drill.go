@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -53,8 +54,10 @@ type drill struct {
 	plan *migration.Plan
 	// hasFailover reports whether the cluster would have survived the loss of its master before the drill.
 	hasFailover bool
-	warnings    []string
-	document    DrillDocument
+	// ignoresHooks is set if one had failed on the master before the drill.
+	ignoresHooks bool
+	warnings     []string
+	document     DrillDocument
 }
 
 func drillCommand(a *cli.App) *cobra.Command {
@@ -129,6 +132,9 @@ func (d *drill) prepare(ctx context.Context, to levels.NodeID) error {
 	why := diagnose.WhyNoFailover(status)
 	if d.hasFailover = why == ""; !d.hasFailover {
 		d.warnings = append(d.warnings, "a node that fails during the drill may not be replaced: "+why)
+	}
+	if err := checkHooks(status); err != nil {
+		d.ignoresHooks, d.warnings = true, append(d.warnings, "hooks do not count, because one fails already: "+err.Error())
 	}
 	if len(d.plan.Probes) == 0 {
 		d.warnings = append(d.warnings, "the client has no port to try, so only cssc's checks judge the drill; see --check")
@@ -261,9 +267,23 @@ func (d *drill) awaitMaster(ctx context.Context, node levels.NodeID) error {
 		if node != "" && status.Node != node {
 			return fmt.Errorf("%s has become the master in place of %s", status.Node, node)
 		}
+		if err := checkMaster(status); err != nil || d.ignoresHooks {
+			return err
+		}
 
-		return checkMaster(status)
+		return checkHooks(status)
 	})
+}
+
+// checkHooks returns a failed hook of the master. It may have had to bring a provider's address, which no node needs to reach the service.
+func checkHooks(status *levels.Status) error {
+	for _, problem := range diagnose.Attention(status) {
+		if problem.Kind == levels.ProblemHookFailed && problem.Node == status.Master {
+			return errors.New(advice.Fact(problem.Text))
+		}
+	}
+
+	return nil
 }
 
 // switchBack waits out an election and a refusal, such as that of a replica which has yet to catch up. It gives up early on a lost node.

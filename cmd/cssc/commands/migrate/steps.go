@@ -37,7 +37,10 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 	stop := keepAlive(ctx, m.App, m.command.Plan)
 	defer stop()
 	for {
-		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		answered := len(m.Reports)
+		if m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes); len(m.Reports) < answered { // one late answer must not undo the move
+			m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		}
 		if signaled.Err() != nil && !m.command.IsBack {
 			if m.command.Interrupt(); m.command.IsBack {
 				m.failure = cli.Fail(cli.Interrupted, errors.New("interrupted"), "to begin anew, repeat the command")

@@ -36,8 +36,12 @@ func ParseRoute(text string) (r Route, err error) {
 	p := newParser(text)
 	p.keyword("to")
 	r.Type = strings.TrimPrefix(p.keyword("unicast", "blackhole", "unreachable", "prohibit"), "unicast")
-	if len(p.words) > 0 && !slices.Contains(p.words, "to") && !slices.Contains([]string{"src", "via", "dev"}, p.words[0]) {
-		p.words = slices.Insert(p.words, 0, "to")
+	at := 0
+	if len(p.words) > 2 && p.words[0] == "src" { // keepalived's manual puts it before the destination
+		at = 2
+	}
+	if len(p.words) > 0 && !slices.Contains(p.words, "to") && !slices.Contains([]string{"src", "via", "dev"}, p.words[at]) {
+		p.words = slices.Insert(p.words, at, "to")
 	}
 	if i := slices.Index(p.words, "onlink"); i >= 0 {
 		r.IsOnLink, p.words = true, slices.Delete(p.words, i, i+1)

@@ -14,6 +14,7 @@ func TestRoutes(t *testing.T) {
 	for text, want := range map[string]routing.Route{
 		"198.51.100.0/24 via 192.0.2.254":                {To: network, Via: gateway},
 		"src 192.0.2.254 to 198.51.100.7/24 dev eth0":    {To: network, Source: gateway, Device: "eth0"},
+		"src 192.0.2.254 198.51.100.7/24 dev eth0":       {To: network, Source: gateway, Device: "eth0"},
 		"blackhole 198.51.100.0/24 metric 0x10":          {To: network, Type: "blackhole", Metric: 16},
 		"default gw 192.0.2.254 onlink dev e table isp1": {To: netip.MustParsePrefix("0.0.0.0/0"), Via: gateway, Device: "e", Table: "isp1", IsOnLink: true},
 		"default via fe80::1 dev e":                      {To: netip.MustParsePrefix("::/0"), Via: netip.MustParseAddr("fe80::1"), Device: "e"},

@@ -43,6 +43,8 @@ type Ports struct {
 	Endpoints Endpoints
 	// Connect tries a TCP port for cssc migrate and cssc drill. It can be nil.
 	Connect func(ctx context.Context, target netip.AddrPort) error
+	// RunsHook tells cssc drill whether the command of a hook runs. It can be nil.
+	RunsHook func() bool
 	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
 	OldTools  oldTools
 	Migration migrationStore

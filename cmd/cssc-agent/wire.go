@@ -190,6 +190,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
 			OldTools: units.Foreign{System: n.system}, OldProcesses: units.Foreign{System: n.system}, Migration: state, Connect: connect,
+			RunsHook: runsHook,
 			OldFiles: func() []byte { return keepalivedconf.Collect(keepalivedconf.DefaultFile).Pack() },
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
@@ -258,3 +259,9 @@ func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 
 // backend passes the agent to its servers, which must exist before it.
 type backend struct{ *agent.Agent }
+
+func runsHook() bool {
+	marks, _ := os.ReadDir(names.HooksRunDir) // without the service there is no directory
+
+	return len(marks) > 0
+}

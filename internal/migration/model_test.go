@@ -90,7 +90,9 @@ func (w world) reports() Reports {
 func (w world) withCommand(c *Command, node int) world {
 	w.command = commandState{
 		true, c.IsBack, c.isSwitched, c.isApplied, c.isVerified, c.isReverted,
-		c.isProven, c.isPostponed, c.MustDrill, [3]bool{}, node,
+		c.isProven, c.isPostponed, c.MustDrill,
+		[3]bool{},
+		node,
 	}
 	for i := range w.size {
 		w.command.skipped[i] = slices.Contains(c.skipped, nodeName(i))

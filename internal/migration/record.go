@@ -126,7 +126,9 @@ type Request struct {
 
 // Report is the state of a node after a request.
 type Report struct {
-	Record *Record `json:"record,omitempty"`
+	// RunsHook means that the command of a hook has not ended.
+	RunsHook bool    `json:"runs_hook,omitempty"`
+	Record   *Record `json:"record,omitempty"`
 	// Files is a packed keepalivedconf.Supply. Its scripts may contain passwords.
 	Files []byte `json:"files,omitempty"`
 	// Units are those of the old tool.

@@ -119,3 +119,6 @@ const (
 
 // LostConfigSuffix and a digest follow ConfigName in the copy of a file whose acknowledged change the cluster has lost.
 const LostConfigSuffix = ".lost-"
+
+// HooksRunDir has a file for each command of a hook that runs.
+const HooksRunDir = RunDir + "-hooks"

@@ -43,7 +43,7 @@ func TestTrialMoveOfARoutedAddressNeedsAWitness(t *testing.T) {
 		"cssc witness add w=ADDRESS")
 	s.Expect(s.n2, 0, migrateLine+" --dry-run --accept-losses", "warning: the move does not prove a failover: n1 does not find")
 
-	witness := s.Lab.Node(t, lab.NodeConfig{})
+	witness := s.Node(t, lab.NodeConfig{})
 	witness.Install(t)
 	witness.Boot(t)
 	harness.Shell(t, witness, "systemctl enable --now cssc-witness")
@@ -111,15 +111,16 @@ func TestTrialDrill(t *testing.T) {
 		t.Errorf("got %v and\n%s\nwant a drill that has passed, with one target", err, output)
 	}
 
-	s.requireInterrupted(s.n1, "cssc drill", "switching over", 130, "interrupted; n1 is the master again", func(pid string) {
+	s.requireInterrupted(s.n1, "cssc drill", "switching over", ending{130, "interrupted; n1 is the master again"}, func(pid string) {
 		harness.Shell(t, s.n1, "kill -INT "+pid)
 	})
 	fixture.AwaitPage(t, s.Lab, s.n1)
 
 	harness.Shell(t, s.n1, `touch /etc/key; cssc config show >/srv/hook.toml
-printf '[[hook]]\nname = "provider"\nmaster = "test -e /etc/key"\n' >>/srv/hook.toml; cssc apply /srv/hook.toml --yes`)
-	s.Expect(s.n1, 1, "cssc drill --timeout 8s", "n2 has not served: .*hook provider failed for master.*n1 serves again")
-	harness.Shell(t, s.n2, "touch /etc/key")
+printf '[[hook]]\nname = "provider"\nmaster = "sleep 4; test -e /etc/key"\n' >>/srv/hook.toml; cssc apply /srv/hook.toml --yes`)
+	harness.AwaitSuccess(t, s.n1, "journalctl -u cssc-hooks | grep 'provider: master' && ! pgrep -x sleep")
+	s.Expect(s.n1, 1, "cssc drill --timeout 10s", "n2 has not served: .*hook provider failed for master.*n1 serves again")
+	harness.Shell(t, s.n1, "cssc config rollback --yes")
 
 	mac := strings.TrimSpace(s.n2.Run(t, "cat", "/sys/class/net/host0/address"))
 	s.dropOnBridge("ether daddr " + mac + " ip daddr " + harness.SharedAddress) // a client on n2 does not notice that
@@ -127,8 +128,14 @@ printf '[[hook]]\nname = "provider"\nmaster = "test -e /etc/key"\n' >>/srv/hook.
 	fixture.AwaitPage(t, s.Lab, s.n1)
 }
 
-// requireInterrupted runs a command, injects a fault when it prints a text, and judges its end. A code of -1 stands for its own loss.
-func (s *site) requireInterrupted(node *lab.Node, line, text string, wantCode int, want string, fault func(pid string)) {
+// ending is the exit status of a command, and a text in its output. A code of -1 stands for the loss of its node.
+type ending struct {
+	code int
+	text string
+}
+
+// requireInterrupted runs a command, injects a fault when it prints a text, and judges its end.
+func (s *site) requireInterrupted(node *lab.Node, line, text string, want ending, fault func(pid string)) {
 	s.T.Helper()
 	command, lines, _ := s.startUntil(node, line, text, fault)
 	var rest strings.Builder
@@ -136,8 +143,8 @@ func (s *site) requireInterrupted(node *lab.Node, line, text string, wantCode in
 		rest.WriteString(lines.Text() + "\n")
 	}
 	err := command.Wait()
-	if s.T.Log(rest.String()); wantCode >= 0 && (command.ProcessState.ExitCode() != wantCode || !strings.Contains(rest.String(), want)) {
-		s.T.Errorf("%s has ended with %v, want the status %d and %q", line, err, wantCode, want)
+	if s.T.Log(rest.String()); want.code >= 0 && (command.ProcessState.ExitCode() != want.code || !strings.Contains(rest.String(), want.text)) {
+		s.T.Errorf("%s has ended with %v, want the status %d and %q", line, err, want.code, want.text)
 	}
 }
 
@@ -159,7 +166,7 @@ func TestTrialNodeIsLostDuringTheProof(t *testing.T) {
 			s := newServingSite(t, 2, "all", "")
 			nodes := map[string]*lab.Node{"n1": s.n1, "n2": s.n2}
 			lost, code := nodes[c.lost], map[bool]int{true: -1, false: 6}[c.lost == c.runsOn]
-			s.requireInterrupted(nodes[c.runsOn], migrateLine+" --drill", c.at, code, c.lost+" was lost before the move was proven", func(string) {
+			s.requireInterrupted(nodes[c.runsOn], migrateLine+" --drill", c.at, ending{code, c.lost + " was lost before the move was proven"}, func(string) {
 				if c.at == "taking over" {
 					harness.Shell(t, s.n2, "timeout 30 sh -c 'while systemctl -q is-active keepalived; do sleep 0.01; done'")
 				}

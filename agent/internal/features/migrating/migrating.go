@@ -52,6 +52,8 @@ type Ports struct {
 	Files func() []byte
 	// Processes can be nil.
 	Processes Processes
+	// RunsHook returns migration.Report.RunsHook. It may be nil.
+	RunsHook func() bool
 	// IsVacant reports whether a probe has found that no machine has the addresses.
 	IsVacant func(ctx context.Context, addresses []migration.Address) bool
 	// Prober is the ARP probe of two_node = "available", and Connect tries a TCP port. Either may be nil.
@@ -171,6 +173,7 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	}
 	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
 		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
+		report.RunsHook = f.ports.RunsHook != nil && f.ports.RunsHook()
 		if err == nil {
 			report.Outside, err = f.findOutside(ctx, tool, &report)
 		}

@@ -54,7 +54,7 @@ type drill struct {
 	plan *migration.Plan
 	// hasFailover reports whether the cluster would have survived the loss of its master before the drill.
 	hasFailover bool
-	// ignoresHooks is set if one had failed on the master before the drill.
+	// ignoresHooks is set if one failed or ran on the master before the drill.
 	ignoresHooks bool
 	warnings     []string
 	document     DrillDocument
@@ -133,9 +133,6 @@ func (d *drill) prepare(ctx context.Context, to levels.NodeID) error {
 	if d.hasFailover = why == ""; !d.hasFailover {
 		d.warnings = append(d.warnings, "a node that fails during the drill may not be replaced: "+why)
 	}
-	if err := checkHooks(status); err != nil {
-		d.ignoresHooks, d.warnings = true, append(d.warnings, "hooks do not count, because one fails already: "+err.Error())
-	}
 	if len(d.plan.Probes) == 0 {
 		d.warnings = append(d.warnings, "the client has no port to try, so only cssc's checks judge the drill; see --check")
 	} else {
@@ -194,6 +191,9 @@ func (d *drill) findTargets(ctx context.Context, status *levels.Status) error {
 	})
 	if err := checkAnswers(ctx, d.plan, reports); err != nil {
 		return cli.Fail(cli.Refused, fmt.Errorf("before the drill, %w", err))
+	}
+	if err := checkHooks(status, reports); err != nil {
+		d.ignoresHooks, d.warnings = true, append(d.warnings, "the drill does not wait for hooks or judge them: "+err.Error())
 	}
 	if len(d.checks) == 0 {
 		d.plan.Probes = lists.FilterMap(findProbes(ctx, d.plan, reports), func(probe migration.Probe) (migration.Probe, bool) {
@@ -259,7 +259,12 @@ func (d *drill) run(signaled context.Context) error {
 
 // awaitMaster waits until a node serves as master, or any for "".
 func (d *drill) awaitMaster(ctx context.Context, node levels.NodeID) error {
-	return awaitService(ctx, d.App, d.plan, answerTimeout, stableTime, func(migration.Reports) error {
+	limit := answerTimeout
+	if len(d.config.Hooks) > 0 {
+		limit = returnTimeout
+	}
+
+	return awaitService(ctx, d.App, d.plan, patience{limit, stableTime}, func(reports migration.Reports) error {
 		status, err := masterStatus(ctx, d.App)
 		if err != nil {
 			return err
@@ -271,12 +276,16 @@ func (d *drill) awaitMaster(ctx context.Context, node levels.NodeID) error {
 			return err
 		}
 
-		return checkHooks(status)
+		return checkHooks(status, reports)
 	})
 }
 
-// checkHooks returns a failed hook of the master. It may have had to bring a provider's address, which no node needs to reach the service.
-func checkHooks(status *levels.Status) error {
+// checkHooks returns a hook that has failed on the master, or still runs there. It may bring a provider's address, which no node needs to
+// reach the service. If it ended after the next switchover, it would take that address from the master.
+func checkHooks(status *levels.Status, reports migration.Reports) error {
+	if report := reports[status.Master]; report != nil && report.RunsHook {
+		return fmt.Errorf("a hook still runs on %s", status.Master)
+	}
 	for _, problem := range diagnose.Attention(status) {
 		if problem.Kind == levels.ProblemHookFailed && problem.Node == status.Master {
 			return errors.New(advice.Fact(problem.Text))

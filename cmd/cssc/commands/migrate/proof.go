@@ -181,19 +181,21 @@ func checkMaster(status *levels.Status) error {
 
 // awaitService renews the reports before each check.
 func (m *move) awaitService(ctx context.Context, limit, stable time.Duration, check func() error) error {
-	return awaitService(ctx, m.App, m.command.Plan, limit, stable, func(reports migration.Reports) error {
+	return awaitService(ctx, m.App, m.command.Plan, patience{limit, stable}, func(reports migration.Reports) error {
 		m.Reports = reports
 
 		return check()
 	})
 }
 
-// awaitService waits until each address is on one node and the probes answer, for a time without a break.
-func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, limit, stable time.Duration, check func(migration.Reports) error,
-) error {
+// patience bounds a wait, and says how long the service must answer without a break.
+type patience struct{ limit, stable time.Duration }
+
+// awaitService waits until each address is on one node and the probes answer.
+func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, p patience, check func(migration.Reports) error) error {
 	failedAt := time.Now()
 
-	return cli.Poll(ctx, "the service to answer", cmp.Or(a.Timeout, limit), func(*cli.Wait) (bool, error) {
+	return cli.Poll(ctx, "the service to answer", cmp.Or(a.Timeout, p.limit), func(*cli.Wait) (bool, error) {
 		reports, _ := inspect(ctx, a, plan)
 		err := cmp.Or(check(reports), checkHolders(plan, reports))
 		if err == nil {
@@ -202,7 +204,7 @@ func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, limit, 
 		if err != nil {
 			failedAt = time.Now()
 		}
-		if err != nil || time.Since(failedAt) < stable {
+		if err != nil || time.Since(failedAt) < p.stable {
 			return false, err
 		}
 		err = checkPeers(ctx, a, plan, reports)

@@ -7,11 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
+	"path/filepath"
 	"strconv"
 	"syscall"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/scriptenv"
 )
 
@@ -25,9 +27,12 @@ func (c Call) Run(output io.Writer, patience time.Duration, late func(error)) er
 	if err != nil {
 		return fmt.Errorf("%w as %s: %w", errNotStarted, c.Hook.User, err)
 	}
+	mark := filepath.Join(names.HooksRunDir, strconv.Itoa(command.Process.Pid))
+	_ = os.WriteFile(mark, nil, 0o600) // outside the service there is no directory, and no drill asks
 	done := make(chan error)
 	go func() {
 		err := command.Wait()
+		_ = os.Remove(mark)
 		select {
 		case <-copied:
 		case <-time.After(drainTimeout):
@@ -79,7 +84,7 @@ func start(words []string, hook config.Hook, output *os.File) (*exec.Cmd, error)
 	}
 	if hook.Keepalived {
 		command.Env = scriptenv.With(command.Env...)
-		defer syscall.Umask(syscall.Umask(scriptenv.Umask)) // commands start one at a time, and this program creates no file
+		defer syscall.Umask(syscall.Umask(scriptenv.Umask)) // commands start one at a time, and no other goroutine creates a file
 	}
 	if account.Uid != strconv.Itoa(os.Geteuid()) {
 		credential, err := credentialOf(account)

@@ -83,7 +83,8 @@ func GenerateAddresses(addresses []Address) map[string]string {
 			role, ofMaster.Group = "vice-or-master", levels.RoleMaster.String()
 			wanted[TargetUnit(ofMaster)] += "Wants=" + a.Unit + "\n"
 		}
-		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role) + primariesVariable(byUnit[a.Unit], addresses)
+		variables := addressVariables(byUnit[a.Unit], role) + primariesVariable(byUnit[a.Unit], addresses)
+		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + variables
 		wanted[names.AgentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
 		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
 	}

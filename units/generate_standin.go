@@ -45,8 +45,8 @@ Description=Placeholder for keepalived, which is not installed
 ExecStart=/bin/true
 `
 
-// GenerateStandIn renders the files that turn the jobs of keepalived.service into jobs of the stand-in. The keys are paths as in [Generated].
-// late belongs into the directory that installed files override.
+// GenerateStandIn renders the files that turn the jobs of keepalived.service into jobs of the stand-in. The keys are paths as in
+// [Generated]. late belongs into the directory that installed files override.
 func GenerateStandIn(root string) (files, late map[string]string) {
 	// Another generator writes that file for an init script, unless the removal of its package has left it without the right to execute.
 	if info, err := os.Stat(filepath.Join(root, "etc/init.d/keepalived")); err != nil || info.Mode()&0o100 == 0 {

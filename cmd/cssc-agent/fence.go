@@ -27,7 +27,7 @@ func (f fenceUnits) Run(ctx context.Context, request fence.Request) fence.Result
 	ctx, cancel := context.WithTimeout(ctx, device.Timeout+fenceUnitTime)
 	defer cancel()
 	unit := names.FencePrefix + fmt.Sprintf("%s-%d-%s.service", device.Node, device.Number, rand.Text()[:8])
-	result, err := askProgram[fence.Result](ctx, f.system, names.ResourceProgram, "fence", request, units.Transient{
+	result, err := askProgram[fence.Result](ctx, f.system, [2]string{names.ResourceProgram, "fence"}, request, units.Transient{
 		Unit: unit, Description: fmt.Sprintf("Fence device %s: %s", device.Name(), request.Action), Timeout: device.Timeout + fenceUnitTime,
 		RunDir: f.runDir, HasNoSyslog: true, // agents write their passwords there, past the redaction
 	})

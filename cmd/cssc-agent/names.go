@@ -37,7 +37,7 @@ func (f configFiles) MissingNames(ctx context.Context, c config.Config) ([]needs
 	ctx, cancel := context.WithTimeout(ctx, namesTimeout)
 	defer cancel()
 
-	return askProgram[[]needs.Missing](ctx, f.system, "cssc-agent", "names", c, units.Transient{
+	return askProgram[[]needs.Missing](ctx, f.system, [2]string{"cssc-agent", "names"}, c, units.Transient{
 		Unit: names.ValidatePrefix + rand.Text()[:8] + ".service", Description: "Check of names for cssc apply", Timeout: namesTimeout,
 		RunDir: f.runDir,
 	})

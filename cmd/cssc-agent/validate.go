@@ -37,20 +37,19 @@ func validationTime(ctx context.Context, changed int) time.Duration {
 func (f configFiles) ValidateResources(ctx context.Context, c config.Config, changed []string) ([]config.Problem, error) {
 	unit, limit := names.ValidatePrefix+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
 	request := resource.Validation{Config: c, Changed: changed, Timeout: limit}
-	return askProgram[[]config.Problem](ctx, f.system, names.ResourceProgram, "validate", request, units.Transient{
+	return askProgram[[]config.Problem](ctx, f.system, [2]string{names.ResourceProgram, "validate"}, request, units.Transient{
 		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout, RunDir: f.runDir,
 	})
 }
 
 // askProgram runs a command of a program of cssc as the service, sends it the request, and returns its answer. Both are JSON.
-func askProgram[T any](ctx context.Context, system *units.System, program, command string, request any, service units.Transient,
-) (T, error) {
+func askProgram[T any](ctx context.Context, system *units.System, command [2]string, request any, service units.Transient) (T, error) {
 	var answer, none T
 	self, err := os.Executable()
 	if err != nil {
 		return none, err
 	}
-	service.Command = []string{filepath.Join(filepath.Dir(self), program), command}
+	service.Command = []string{filepath.Join(filepath.Dir(self), command[0]), command[1]}
 	conn, err := system.StartTransient(ctx, service)
 	if err != nil {
 		return none, err

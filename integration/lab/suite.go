@@ -84,7 +84,7 @@ const (
 )
 
 // debianPackages returns the packages of the extra.
-func (e Extra) debianPackages() []string {
+func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}

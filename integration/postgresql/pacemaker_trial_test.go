@@ -104,7 +104,7 @@ func bootPacemakerDatabase(t *testing.T, agent, parameters string) (l *lab.Lab, 
 		node.WriteFile(t, "/etc/corosync/corosync.conf", lab.CorosyncPair(10*time.Second))
 		harness.Shell(t, node, "systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*; systemctl start pacemaker\n"+
 			"systemctl disable postgresql; systemctl stop postgresql@15-main; cd "+debianConfig+"\n"+
-			`printf 'host shop shop 192.0.2.0/24 scram-sha-256\nhost replication postgres 192.0.2.0/24 trust\n' >>pg_hba.conf`+"\n"+
+			`printf 'host all shop 192.0.2.0/24 scram-sha-256\nhost replication postgres 192.0.2.0/24 trust\n' >>pg_hba.conf`+"\n"+
 			`printf "listen_addresses = '*'\nwal_keep_size = '64MB'\n" >>postgresql.conf`)
 		if agent == "pgsqlms" {
 			harness.Shell(t, node, `echo "primary_conninfo = 'host=192.0.2.100 application_name=$(hostname)'" >>`+debianConfig+"/postgresql.conf")

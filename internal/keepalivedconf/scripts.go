@@ -19,8 +19,8 @@ const (
 var (
 	commandPattern = regexp.MustCompile(
 		`(?:^|[\s{])(?:(?:startup_|shutdown_|\w*fifo_)?script|notify\w*|misc_path|quorum_up|quorum_down)\s+(.+)`)
-	wordPattern    = regexp.MustCompile(`[^\s"';&|}]+`)
-	shellPattern   = regexp.MustCompile(`^(ba|da|k|z)?sh$`)
+	wordPattern  = regexp.MustCompile(`[^\s"';&|}]+`)
+	shellPattern = regexp.MustCompile(`^(ba|da|k|z)?sh$`)
 )
 
 // Script is a text file that a command line runs.

@@ -58,7 +58,7 @@ func TestTrialMoveFromAContainer(t *testing.T) {
 	if t.Log(output); code != 4 || !strings.Contains(output, "on n1 as the Podman container") || !strings.Contains(output, "vip.service") {
 		t.Fatalf("status %d, %v; want a refusal that names the container and the unit", code, err)
 	}
-	wait := s.longestWait(harness.SharedAddress, func() {
+	wait := s.longestWait(func() {
 		for _, step := range regexp.MustCompile(`(?m)^hint: on (n\d): (.*)$`).FindAllStringSubmatch(output, -1) {
 			s.Expect(map[string]*lab.Node{"n1": s.n1, "n2": s.n2}[step[1]], 0, "cd /root; "+step[2])
 		}

@@ -155,7 +155,7 @@ func TestTrialTranslationsActLikeKeepalived(t *testing.T) {
 
 			s.formCluster()
 			s.Expect(s.n1, 0, "cssc import keepalived >/srv/cluster.toml")
-			wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, migrateLine) })
+			wait := s.longestWait(func() { s.Expect(s.n1, 0, migrateLine) })
 			if t.Logf("clients have waited for %v", wait); t.Failed() {
 				return
 			}

@@ -30,7 +30,7 @@ func TestTrialMoveAndReturn(t *testing.T) {
 			s := newServingSite(t, c.size, c.role, c.extra)
 			harness.Shell(t, s.n1, "systemctl disable keepalived")
 			s.Expect(s.n1, 0, migrateLine+" --dry-run", "n2 becomes the master", "tcp://192.0.2.100:80")
-			wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, migrateLine, "cssc has taken over") })
+			wait := s.longestWait(func() { s.Expect(s.n1, 0, migrateLine, "cssc has taken over") })
 			if t.Logf("clients have waited for %v", wait); wait >= time.Second {
 				t.Errorf("clients have waited for %v, want less than 1s", wait)
 			}
@@ -43,7 +43,7 @@ func TestTrialMoveAndReturn(t *testing.T) {
 			s.n2.Boot(t)
 			s.n2.Run(t, "cssc", "status", "--wait")
 
-			wait = s.longestWait(harness.SharedAddress, func() { s.Expect(s.n2, 0, backLine, "keepalived serves again") })
+			wait = s.longestWait(func() { s.Expect(s.n2, 0, backLine, "keepalived serves again") })
 			t.Logf("on the way back, clients have waited for %v", wait)
 			fixture.AwaitPage(t, s.Lab, s.n2)
 			const state = "echo $(systemctl is-enabled keepalived; systemctl is-active keepalived nginx; ls /var/lib/cssc | grep migration)"

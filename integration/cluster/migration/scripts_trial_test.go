@@ -75,7 +75,7 @@ func TestTrialScriptStartsTheService(t *testing.T) {
 	}
 	before, seen := pid(), s.n1.Run(t, "sh", "-c", views)
 	onStandby := strings.TrimSpace(s.n2.Run(t, "cat", "/run/nginx.pid"))
-	wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, moveLine, "cssc has taken over") })
+	wait := s.longestWait(func() { s.Expect(s.n1, 0, moveLine, "cssc has taken over") })
 	if t.Logf("clients have waited for %v", wait); wait >= time.Second {
 		t.Errorf("clients have waited for %v, want less than 1s", wait)
 	}
@@ -188,7 +188,7 @@ func TestTrialScriptsThatMisbehave(t *testing.T) {
 		t.Helper()
 		s.Expect(s.n1, 0, fmt.Sprintf("n=$(%s); echo $n; [ $n -le %d ]", line, limit))
 	}
-	wait := s.longestWait(harness.SharedAddress, func() {
+	wait := s.longestWait(func() {
 		for _, c := range [][2]string{
 			{"trap '' TERM; sleep 600 & sleep 600", "killed after the timeout of 1s"},
 			{"yes", "killed after the timeout of 1s"},

@@ -95,8 +95,9 @@ func (s *site) awaitKeepalived(isBack bool) {
 }
 
 // longestWait returns the longest time between two answers to a client while do runs.
-func (s *site) longestWait(address string, do func()) time.Duration {
+func (s *site) longestWait(do func()) time.Duration {
 	s.T.Helper()
+	const address = harness.SharedAddress
 	client := s.StartWebClient(s.T.Context(), s.T, "http://"+address+"/", 20*time.Millisecond)
 	defer client.Stop()
 	control := s.StartWebClient(s.T.Context(), s.T, "http://"+s.n1.Address+"/", 100*time.Millisecond) // shows a busy machine

@@ -224,19 +224,7 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 		return nil, cli.Fail(cli.Refused, fmt.Errorf("this cluster has moved from %s", plan.Tool))
 	}
 	if !m.flags.isBack && !m.command.IsBack {
-		if _, outcome := m.command.Next(m.Reports); outcome == migration.Moved && len(m.command.Pending(m.Reports)) == 0 {
-			for _, warning := range revived(plan, m.Reports) {
-				m.PrintWarning(warning)
-			}
-
-			return nil, nil
-		}
-
-		if m.command.MustDrill = m.flags.drills && !m.command.IsProven(); len(m.checks) > 0 {
-			plan.Probes = m.checks
-		}
-
-		return []string{"an earlier move is unfinished: it is completed if its proof passes, and otherwise " + m.Tool + " returns"}, nil
+		return m.prepareRest(plan), nil
 	}
 	if m.command.IsBack = true; !m.flags.isBack {
 		m.failure = cli.Fail(cli.Failed, errors.New("an earlier command did not finish"), "to begin anew, repeat the command")
@@ -259,6 +247,22 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 	}
 
 	return append([]string{"the move is undone"}, describeBack(plan, m.Reports, applied)...), nil
+}
+
+// prepareRest returns nil if the move is complete.
+func (m *move) prepareRest(plan *migration.Plan) []string {
+	if _, outcome := m.command.Next(m.Reports); outcome == migration.Moved && len(m.command.Pending(m.Reports)) == 0 {
+		for _, warning := range revived(plan, m.Reports) {
+			m.PrintWarning(warning)
+		}
+
+		return nil
+	}
+	if m.command.MustDrill = m.flags.drills && !m.command.IsProven(); len(m.checks) > 0 {
+		plan.Probes = m.checks
+	}
+
+	return []string{"an earlier move is unfinished: it is completed if its proof passes, and otherwise " + m.Tool + " returns"}
 }
 
 // checkWayBack refuses to remove the addresses if the old tool would not take them.

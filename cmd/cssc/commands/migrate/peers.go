@@ -42,7 +42,7 @@ func askPeers(ctx context.Context, a *cli.App, plan *migration.Plan, reports mig
 	}
 	tries := map[string]peerTry{}
 	for _, found := range async.MapParallel(plan.Nodes, len(plan.Nodes), func(node levels.NodeID) map[string]peerTry {
-		return askPeer(ctx, a, plan.Tool, node, reports[node], targets)
+		return askPeer(ctx, a, node, reports[node], targets)
 	}) {
 		for url, try := range found {
 			if !tries[url].isReached {
@@ -54,9 +54,9 @@ func askPeers(ctx context.Context, a *cli.App, plan *migration.Plan, reports mig
 	return tries
 }
 
-func askPeer(ctx context.Context, a *cli.App, tool string, node levels.NodeID, report *migration.Report, targets map[string]netip.AddrPort,
+func askPeer(ctx context.Context, a *cli.App, node levels.NodeID, report *migration.Report, targets map[string]netip.AddrPort,
 ) map[string]peerTry {
-	request := migration.Request{Action: migration.Connect, Tool: tool}
+	request := migration.Request{Action: migration.Connect, Tool: migration.Tools()[0].Name} // the agents connect for any tool
 	for _, target := range targets {
 		if report != nil && !slices.Contains(report.IPs, target.Addr()) {
 			request.Targets = lists.AppendNew(request.Targets, target)

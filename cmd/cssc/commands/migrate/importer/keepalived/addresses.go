@@ -164,6 +164,16 @@ func (t *translation) writeRouting() {
 		func(text string) (any, error) { return routing.ParseRule(text) })
 }
 
+// routingWords returns a route or a rule in the words of [routing].
+func (t *translation) routingWords(key string, m *machine, s *statement) []string {
+	words := slices.DeleteFunc(slices.Clone(s.words), func(word string) bool { return word == "no_track" })
+	if key == "routes" {
+		return t.routeWithoutVMAC(m, s.Place, words)
+	}
+
+	return words
+}
+
 func (t *translation) writeRoutes(key string, of func(*instance) []*statement, parse func(string) (any, error)) {
 	var (
 		texts  []string
@@ -173,10 +183,7 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 	for _, r := range t.routers {
 		for _, i := range r.all {
 			for _, s := range of(i) {
-				words := slices.DeleteFunc(slices.Clone(s.words), func(word string) bool { return word == "no_track" })
-				if key == "routes" {
-					words = t.routeWithoutVMAC(i.machine, s.Place, words)
-				}
+				words := t.routingWords(key, i.machine, s)
 				text := strings.Join(words, " ")
 				switch entry, err := parse(text); {
 				case err != nil:

@@ -36,14 +36,8 @@ func (t *translation) writeChecks() (hasMinor bool) {
 		all := uses[key]
 		first := all[max(0, slices.IndexFunc(all, func(u use) bool { return u.weight == 0 }))]
 		kind, effect := t.effectOf(first, all)
-		if kind == importer.Fault && first.probe.mayAct() {
-			if t.writeCheck(first, all, importer.F("counts", false)) {
-				t.Notef(kind, first.Place, "%s can never move the address by its weight: %s; it runs, and its result is ignored", first.probe, effect)
-				t.compareUses(first, all)
-			}
-		} else if kind == importer.Fault {
-			t.Notef(kind, first.Place, "%s can never move the address: %s; it is left out, and no longer runs", first.probe, effect)
-			t.isPortable(first.probe.script)
+		if kind == importer.Fault {
+			t.writeIneffective(first, all, effect)
 		} else if t.writeCheck(first, all) {
 			t.Notef(kind, first.Place, "%s: %s", first.probe, effect)
 			t.compareUses(first, all)
@@ -58,6 +52,18 @@ func (t *translation) writeChecks() (hasMinor bool) {
 	}
 
 	return len(penalties) > 0
+}
+
+// writeIneffective keeps a probe that cannot move the address only if it may do something else.
+func (t *translation) writeIneffective(first use, all []use, why string) {
+	if !first.probe.mayAct() {
+		t.Notef(importer.Fault, first.Place, "%s can never move the address: %s; it is left out, and no longer runs", first.probe, why)
+		t.isPortable(first.probe.script)
+	} else if t.writeCheck(first, all, importer.F("counts", false)) {
+		t.Notef(importer.Fault, first.Place, "%s can never move the address by its weight: %s; it runs, and its result is ignored",
+			first.probe, why)
+		t.compareUses(first, all)
+	}
 }
 
 // tracksOf adds the instance's own interface to its tracks if no address is on it. cssc checks those of addresses by itself.

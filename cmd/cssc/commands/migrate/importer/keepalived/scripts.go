@@ -15,17 +15,15 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 )
 
-var (
-	// passwordPattern matches the usual ways to give a password on a command line.
-	passwordPattern = regexp.MustCompile(strings.Join([]string{
-		`(?i:(pass(w(or)?d)?|pwd|secret|token|api[_-]?key|[?&]key|_auth)\s*=)`,
-		`(?i:\s--?([a-z]+-)*(pass(word|wd)?|secret|token|api-?key)\s)`,
-		`(?i:(authorization|cookie|-token|-key):)`,
-		`://[^/\s]*:[^/\s]*@|hooks\.slack\.com/|/api/webhooks/|/bot\d+:`,
-		`(mysql|maria|mongo|sshpass).*\s-p|(redis|valkey|check_http).*\s-a\s|curl.*\s(-[a-zA-Z]*u|--user)\s*\S+:`,
-		`ipmitool.*\s-P|ldap\w+\s(.*\s)?-w|snmp\w*\s(.*\s)?-[cAX]|sqlplus.*\s\w+/\S`,
-	}, "|"))
-)
+// passwordPattern matches the usual ways to give a password on a command line.
+var passwordPattern = regexp.MustCompile(strings.Join([]string{
+	`(?i:(pass(w(or)?d)?|pwd|secret|token|api[_-]?key|[?&]key|_auth)\s*=)`,
+	`(?i:\s--?([a-z]+-)*(pass(word|wd)?|secret|token|api-?key)\s)`,
+	`(?i:(authorization|cookie|-token|-key):)`,
+	`://[^/\s]*:[^/\s]*@|hooks\.slack\.com/|/api/webhooks/|/bot\d+:`,
+	`(mysql|maria|mongo|sshpass).*\s-p|(redis|valkey|check_http).*\s-a\s|curl.*\s(-[a-zA-Z]*u|--user)\s*\S+:`,
+	`ipmitool.*\s-P|ldap\w+\s(.*\s)?-w|snmp\w*\s(.*\s)?-[cAX]|sqlplus.*\s\w+/\S`,
+}, "|"))
 
 // mailScript sends the event of an alert. Its arguments are the sender, the recipients, and the arguments of curl.
 const mailScript = `from=$1 to=$2; shift 2; printf 'From: %s\nTo: %s\nSubject: [%s] %s\n\n%s\n\n%s\n' "$from" "$to" ` +

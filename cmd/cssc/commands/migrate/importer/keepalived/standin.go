@@ -63,8 +63,9 @@ func (t *translation) writeStandIn() {
 	if t.mentionsKeepalived {
 		kind = importer.Differs
 	}
-	if t.add(at, "the process that scripts may stop", "check", importer.F("name", t.unique("keepalived")), importer.F("stand_in", "keepalived"),
-		importer.F("interval", standInInterval), importer.F("rise", min(int(t.standInRise/standInInterval), 100))) {
+	if t.add(at, "the process that scripts may stop", "check", importer.F("name", t.unique("keepalived")),
+		importer.F("stand_in", "keepalived"), importer.F("interval", standInInterval),
+		importer.F("rise", min(int(t.standInRise/standInInterval), 100))) {
 		t.Notef(kind, at, "a node whose script has stopped keepalived gives up the addresses, but takes them if no fitter node is left; "+
 			"a script that must prevent that can run: cssc lock NODE")
 	}

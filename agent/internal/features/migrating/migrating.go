@@ -162,6 +162,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 		f.heardAt.Store(new(time.Now()))
 		f.commandAt.Store(new(time.Now()))
 	}
+	if request.Action == migration.KeepAlive { // a report would wait for a reload of systemd, and delay the next one
+		return report, nil
+	}
 	if request.Action == migration.Expect {
 		f.expected.Store(&expectation{request.Plan, time.Now().Add(expectTimeout)})
 	}

@@ -245,11 +245,11 @@ func TestAddressThatCannotBeTaken(t *testing.T) {
 			}
 			n.Run(t, "ip", "address", "replace", harness.NextAddress+"/32", "dev", "host0") // without a lifetime it would outlive the lease
 			harness.AwaitOutput(n.T, n.Node, harness.NextAddress, "sh", "-c", "ip -o address show dev host0 | grep -v forever")
-			startNetworkd(n)
+			startNetworkd(n) // version 252 may fail, and drop the node's own address; this one then gets its prefix
 			for _, command := range []string{"reload", "reconfigure host0"} {
 				n.Run(t, "sh", "-c", "networkctl "+command)
 				harness.AwaitOutput(n.T, n.Node, "routable", "networkctl", "--no-legend", "list", "host0")
-				harness.AwaitOutput(n.T, n.Node, harness.NextAddress+"/32", "ip", "-br", "address")
+				harness.AwaitOutput(n.T, n.Node, harness.NextAddress+"/", "ip", "-br", "address")
 			}
 			takes := network.Command(t.Context(), "ip", "address", "add", harness.NextAddress+"/32", "dev", "br0")
 			if output, err := takes.CombinedOutput(); err != nil {
@@ -257,7 +257,7 @@ func TestAddressThatCannotBeTaken(t *testing.T) {
 			}
 			harness.AwaitOutput(n.T, n.Node, "another machine, 02:00:00:00:00:fe, uses it, too", "cssc", "status")
 			harness.AwaitOutput(n.T, n.Node, "uses it, too", "journalctl", "-q", "-u", "cssc-address@"+harness.NextAddress)
-			harness.AwaitOutput(n.T, n.Node, harness.NextAddress+"/32", "ip", "-br", "address")
+			harness.AwaitOutput(n.T, n.Node, harness.NextAddress+"/", "ip", "-br", "address")
 			checkBareInterface(n, network)
 		})
 	}

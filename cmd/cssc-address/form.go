@@ -18,6 +18,9 @@ const (
 	loopbackIndex = 1
 	// primaryTimeout bounds the wait for the first address of a network. The ARP rate delays that one by 2 s at most.
 	primaryTimeout = 3 * time.Second
+	// returnTimeout bounds the wait for an address of the node, which a network manager removes and adds when it reconfigures the
+	// interface. A change of form in between would make that address a secondary, and adds events while the manager is at work.
+	returnTimeout = 10 * time.Second
 )
 
 // form is how an address is added.

@@ -46,6 +46,8 @@ type systemHost struct {
 	// entries are those of the node at the last inspect. absentAt is when that last missed the address.
 	entries  []ifaddr.Entry
 	absentAt int64
+	// singleUntil is how long the address stays without a prefix after the node's own address in the network was last seen.
+	singleUntil int64
 	// near is the socket on the interface, or nil. It stays open, so that it receives the claims of other machines.
 	near *neighbors
 }
@@ -212,7 +214,10 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 // setOn adds or renews the address in the form that it needs now, and then removes it in any other.
 func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	f := formOf(s.address.IP, device, s.entries)
-	if s.now() < s.absentAt+int64(primaryTimeout) && s.request.lacksPrimary(device, s.entries) {
+	if f.entry.IsSingleIP() {
+		s.singleUntil = s.now() + int64(returnTimeout)
+	}
+	if s.now() < s.singleUntil || s.now() < s.absentAt+int64(primaryTimeout) && s.request.lacksPrimary(device, s.entries) {
 		f.entry = single(f.entry.Addr())
 	}
 	var others []netip.Prefix

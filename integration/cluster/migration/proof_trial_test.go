@@ -119,7 +119,7 @@ func TestTrialDrill(t *testing.T) {
 	harness.Shell(t, s.n1, `touch /etc/key; cssc config show >/srv/hook.toml
 printf '[[hook]]\nname = "provider"\nmaster = "sleep 4; test -e /etc/key"\n' >>/srv/hook.toml; cssc apply /srv/hook.toml --yes`)
 	harness.AwaitSuccess(t, s.n1, "journalctl -u cssc-hooks | grep 'provider: master' && ! pgrep -x sleep")
-	s.Expect(s.n1, 1, "cssc drill --timeout 10s", "n2 has not served: .*hook provider failed for master.*n1 serves again")
+	s.Expect(s.n1, 1, "timeout -s KILL 45 cssc drill", "n2 has not served: .*hook provider failed for master.*n1 serves again")
 	harness.Shell(t, s.n1, "cssc config rollback --yes")
 
 	mac := strings.TrimSpace(s.n2.Run(t, "cat", "/sys/class/net/host0/address"))

@@ -280,6 +280,11 @@ func (d *drill) awaitMaster(ctx context.Context, node levels.NodeID) error {
 	})
 }
 
+// failedHookError ends a wait at once: such a hook is not repeated, and clients may lack the address meanwhile.
+type failedHookError string
+
+func (e failedHookError) Error() string { return string(e) }
+
 // checkHooks returns a hook that has failed on the master, or still runs there. It may bring a provider's address, which no node needs to
 // reach the service. If it ended after the next switchover, it would take that address from the master.
 func checkHooks(status *levels.Status, reports migration.Reports) error {
@@ -288,7 +293,7 @@ func checkHooks(status *levels.Status, reports migration.Reports) error {
 	}
 	for _, problem := range diagnose.Attention(status) {
 		if problem.Kind == levels.ProblemHookFailed && problem.Node == status.Master {
-			return errors.New(advice.Fact(problem.Text))
+			return failedHookError(advice.Fact(problem.Text))
 		}
 	}
 

@@ -198,6 +198,9 @@ func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, p patie
 	return cli.Poll(ctx, "the service to answer", cmp.Or(a.Timeout, p.limit), func(*cli.Wait) (bool, error) {
 		reports, _ := inspect(ctx, a, plan)
 		err := cmp.Or(check(reports), checkHolders(plan, reports))
+		if _, isFinal := errors.AsType[failedHookError](err); isFinal {
+			return true, err
+		}
 		if err == nil {
 			err = checkAnswers(ctx, plan, reports)
 		}

@@ -263,11 +263,13 @@ func TestAddressThatCannotBeTaken(t *testing.T) {
 	}
 }
 
-// startNetworkd lets systemd-networkd manage the interface, with the address that the node has.
+// startNetworkd lets systemd-networkd manage the interface, with the address that the node has. Version 252 often fails with ERANGE, or
+// hangs, if it finds that address there at its start.
 func startNetworkd(n *harness.Node) {
 	n.T.Helper()
 	n.WriteFile(n.T, "/etc/systemd/network/10-host0.network", "[Match]\nName=host0\n[Network]\nAddress="+n.Address+"/24\n")
 	n.Run(n.T, "sh", "-c", "rm /etc/systemd/system/systemd-networkd.service /etc/systemd/system/systemd-networkd.socket; "+
-		"systemctl daemon-reload; systemctl start systemd-networkd.service")
+		"systemctl daemon-reload; ip address delete "+n.Address+"/24 dev host0; systemctl start systemd-networkd.service")
+	harness.AwaitOutput(n.T, n.Node, n.Address+"/24", "ip", "-br", "address")
 	harness.AwaitOutput(n.T, n.Node, "routable", "networkctl", "--no-legend", "list", "host0")
 }

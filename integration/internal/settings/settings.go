@@ -180,6 +180,8 @@ func hookValues() map[string]string {
 		"hook.user":    `|"root"`,
 		"hook.node":    `|"n1"`,
 		"hook.address": `|"198.51.100.100"`,
+
+		"hook.keepalived": `|true`,
 	}
 }
 
@@ -229,15 +231,20 @@ func checkValues() map[string]string {
 		"check.host":     `|"localhost"`,
 		"check.ca_file":  `|"` + TLSCertificate + `"`,
 		"check.insecure": `|true`,
+
+		"check.keepalived": `|true`,
+		"check.counts":     `|false`,
+		"check.stand_in":   `|"keepalived"`,
 	}
 }
 
-// checks returns one check with a command, and one more for each key that is set and does not apply to a command.
+// checks returns one check with a command, and one more for each key that is set and does not apply to that check.
 func (s Choice) checks() string {
 	const https, insecure = "http = " + tlsURL + "\n", "insecure = true\n"
+	const script = "command = \"true\"\n"
 	others := map[string]string{
 		"http": insecure, "tcp": "", "ping": "", "link": "", "status": https + insecure, "body": https + insecure, "ca_file": https, "insecure": https,
-		"host": https + insecure,
+		"host": https + insecure, "keepalived": script, "counts": script + "keepalived = true\n", "stand_in": "",
 	}
 	keys := slices.Sorted(maps.Keys(others))
 	var text strings.Builder

@@ -3,7 +3,6 @@ package units
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
@@ -48,20 +47,17 @@ func addressVariables(all []Address, role string) string {
 	return fmt.Sprintf("Environment=\"ADDRESSES=%s\" ROLE=%s\n", strings.Join(words, " "), role)
 }
 
-// primariesVariable returns the line that names the addresses which must get their prefix before those of a unit, or "".
-func primariesVariable(ofUnit, all []Address) string {
-	var primaries []string
-	for _, a := range ofUnit {
+// primaries returns the text of [addressunit.PrimariesFile].
+func primaries(all []Address) string {
+	var text strings.Builder
+	for _, a := range all {
 		first, _ := lists.Find(all, func(other Address) bool { return other.Target == a.Target && other.IP.Masked() == a.IP.Masked() })
-		if first != a && a.IP.Addr().Is4() && !slices.Contains(primaries, first.IP.String()) {
-			primaries = append(primaries, first.IP.String())
+		if first != a && a.IP.Addr().Is4() {
+			_, _ = fmt.Fprintln(&text, a.IP, first.IP)
 		}
 	}
-	if primaries == nil {
-		return ""
-	}
 
-	return "Environment=" + addressunit.PrimariesVariable + "=" + strings.Join(primaries, ",") + "\n"
+	return text.String()
 }
 
 // GenerateAddresses renders the settings of the units of the addresses, and what makes them members of
@@ -83,13 +79,15 @@ func GenerateAddresses(addresses []Address) map[string]string {
 			role, ofMaster.Group = "vice-or-master", levels.RoleMaster.String()
 			wanted[TargetUnit(ofMaster)] += "Wants=" + a.Unit + "\n"
 		}
-		variables := addressVariables(byUnit[a.Unit], role) + primariesVariable(byUnit[a.Unit], addresses)
-		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + variables
+		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role)
 		wanted[names.AgentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
 		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
 	}
 	for unit, lines := range wanted {
 		out[unit+".d/"+addressDropIn] = head + "[Unit]\n" + lines
+	}
+	if text := primaries(addresses); text != "" {
+		out[addressunit.PrimariesFile] = head + text
 	}
 
 	return out

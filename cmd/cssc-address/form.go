@@ -60,15 +60,27 @@ func (r *request) isOwn(one ifaddr.Entry) bool {
 	return one.IsLeased || one.Link == r.Link && (one.IsSingleIP() || r.HasPrefix && one.Prefix == r.IP)
 }
 
-// lacksPrimary reports whether another address comes first in the network, and no entry has the prefix yet. The kernel takes the source of
-// packets from the first one that gets it.
-func (r *request) lacksPrimary(link int, all []ifaddr.Entry) bool {
-	isInNetwork := func(other netip.Prefix) bool { return other.Masked() == r.IP.Masked() }
-	for word := range strings.SplitSeq(r.Primaries, ",") {
-		if primary, err := netip.ParsePrefix(word); err == nil && primary != r.IP && isInNetwork(primary) {
-			return !slices.ContainsFunc(all, func(one ifaddr.Entry) bool { return one.Link == link && isInNetwork(one.Prefix) })
-		}
-	}
+// primaryOf returns the address that comes before this one in its network, or the zero value. text is that of addressunit.PrimariesFile.
+func primaryOf(ip netip.Prefix, text string) netip.Prefix {
+	_, rest, _ := strings.Cut(text, "\n"+ip.String()+" ")
+	word, _, _ := strings.Cut(rest, "\n")
+	primary, _ := netip.ParsePrefix(word)
 
-	return false
+	return primary
+}
+
+// lacksNetwork reports whether no entry of the interface has the prefix of the address yet.
+func lacksNetwork(ip netip.Prefix, link int, all []ifaddr.Entry) bool {
+	return !slices.ContainsFunc(all, func(one ifaddr.Entry) bool { return one.Link == link && one.Masked() == ip.Masked() })
+}
+
+// precedes reports whether the interface has both entries, in this order. The kernel takes the source of packets from the first entry of
+// a network, and appends a new one. So an address that precedes its primary one drops its prefix for one renewal.
+func precedes(ip, other netip.Prefix, link int, all []ifaddr.Entry) bool {
+	indexOf := func(entry netip.Prefix) int {
+		return slices.IndexFunc(all, func(one ifaddr.Entry) bool { return one.Link == link && one.Prefix == entry })
+	}
+	at := indexOf(ip)
+
+	return at >= 0 && at < indexOf(other)
 }

@@ -72,21 +72,31 @@ func TestEntryOfAnotherProgramIsNotTakenOver(t *testing.T) {
 	}
 }
 
-func TestLaterAddressWaitsForThePrimary(t *testing.T) {
+func TestPrimaryIsReadFromTheGeneratedFile(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		ip, node string
-		want     bool
-	}{
-		{"203.0.113.2/29", "+203.0.113.2/32 @203.0.113.4/29", true},
-		{"203.0.113.2/29", "+203.0.113.3/29", false},
-		{"203.0.113.2/29", "+203.0.113.2/29", false},
-		{"203.0.113.3/29", "", false},
-		{"203.0.113.9/29", "", false},
+	const text = "# A comment.\n13.0.113.2/29 13.0.113.1/29\n3.0.113.2/29 3.0.113.5/29\n"
+	for ip, want := range map[string]string{"3.0.113.2/29": "3.0.113.5/29", "3.0.113.5/29": "invalid Prefix", "3.0.113.2/2": "invalid Prefix"} {
+		if got := primaryOf(netip.MustParsePrefix(ip), text); got.String() != want {
+			t.Errorf("%s: got %s, want %s", ip, got, want)
+		}
+	}
+}
+
+func TestLaterAddressWaitsForThePrimaryAndYieldsToIt(t *testing.T) {
+	t.Parallel()
+	ip, primary := netip.MustParsePrefix("203.0.113.2/29"), netip.MustParsePrefix("203.0.113.5/29")
+	for node, want := range map[string]struct{ waits, yields bool }{
+		"+203.0.113.2/32 @203.0.113.5/29": {waits: true},
+		"+203.0.113.2/29":                 {},
+		"+203.0.113.5/29 +203.0.113.2/29": {},
+		"+203.0.113.2/29 +203.0.113.5/29": {yields: true},
+		"+203.0.113.2/32 +203.0.113.5/29": {},
+		"+203.0.113.2/29 +203.0.113.5/32": {},
+		"+203.0.113.2/29 @203.0.113.5/29": {},
 	} {
-		r := request{IP: netip.MustParsePrefix(c.ip), Primaries: "192.0.2.100/24,203.0.113.3/29"}
-		if got := r.lacksPrimary(testLink, entriesOf(c.node)); got != c.want {
-			t.Errorf("%s beside %q: got %v", c.ip, c.node, got)
+		all := entriesOf(node)
+		if waits, yields := lacksNetwork(ip, testLink, all), precedes(ip, primary, testLink, all); waits != want.waits || yields != want.yields {
+			t.Errorf("%s: got %v and %v, want %+v", node, waits, yields, want)
 		}
 	}
 }

@@ -211,15 +211,27 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 	return s.setOn(device, lifetime)
 }
 
-// setOn adds or renews the address in the form that it needs now, and then removes it in any other.
-func (s *systemHost) setOn(device int, lifetime time.Duration) error {
-	f := formOf(s.address.IP, device, s.entries)
+// formOn returns the form that the address needs now.
+func (s *systemHost) formOn(device int) form {
+	ip := s.address.IP
+	f := formOf(ip, device, s.entries)
 	if f.entry.IsSingleIP() {
 		s.singleUntil = s.now() + int64(returnTimeout)
+
+		return f
 	}
-	if s.now() < s.singleUntil || s.now() < s.absentAt+int64(primaryTimeout) && s.request.lacksPrimary(device, s.entries) {
-		f.entry = single(f.entry.Addr())
+	primary := primaryOf(ip, s.kernel.primaries())
+	awaitsPrimary := primary.IsValid() && s.now() < s.absentAt+int64(primaryTimeout) && lacksNetwork(ip, device, s.entries)
+	if s.now() < s.singleUntil || awaitsPrimary || precedes(ip, primary, device, s.entries) {
+		f.entry = single(ip.Addr())
 	}
+
+	return f
+}
+
+// setOn adds or renews the address in the form that it needs now, and then removes it in any other.
+func (s *systemHost) setOn(device int, lifetime time.Duration) error {
+	f := s.formOn(device)
 	var others []netip.Prefix
 	isNew := true
 	for _, one := range s.entries {

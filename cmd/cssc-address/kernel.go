@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
@@ -46,6 +48,9 @@ type kernel struct {
 	indexes   map[string]int
 	// prefixed has the entries with a prefix that this process has set, and when.
 	prefixed map[ifaddr.Entry]int64
+	// order is the text of addressunit.PrimariesFile, cached since orderAt.
+	orderAt int64
+	order   string
 	// listed is cached since listedAt.
 	listedAt int64
 	listed   []config.Interface
@@ -121,6 +126,18 @@ func (k *kernel) view(index int, since int64) (link netlink.Link, all []ifaddr.E
 	}
 
 	return k.links[index], all, err
+}
+
+// primaries returns the text of addressunit.PrimariesFile, read once for each view.
+func (k *kernel) primaries() string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.orderAt != k.readAt {
+		text, _ := os.ReadFile("/run/systemd/generator/" + addressunit.PrimariesFile) // while it is missing, no address yields
+		k.orderAt, k.order = k.readAt, string(text)
+	}
+
+	return k.order
 }
 
 // indexOf returns the index of an interface as of the last view, or 0.

@@ -41,7 +41,7 @@ type command struct {
 
 // run executes one command line and returns the exit status.
 func run(ctx context.Context, args []string, out, errOut io.Writer) int {
-	c := command{request: request{Primaries: os.Getenv(addressunit.PrimariesVariable)}}
+	var c command
 	flags := flag.NewFlagSet("cssc-address", flag.ContinueOnError)
 	flags.StringVar(&c.Role, "role", "master", "role that has the address: master, vice or "+fallbackRole)
 	flags.StringVar(&c.Record, "record", "", "file with the lease record (default: that of the role)")

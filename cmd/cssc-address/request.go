@@ -39,8 +39,6 @@ type request struct {
 	Role                  string       `json:",omitempty"`
 	Record                string       `json:",omitempty"`
 	Force                 bool         `json:",omitempty"`
-	// Primaries is the value of addressunit.PrimariesVariable.
-	Primaries string `json:",omitempty"`
 	// Rate limits the packets per second on the interface, unless it is 0.
 	Rate int `json:",omitempty"`
 	// Fallback means that the other node with an active unit may have the lease of the vice.

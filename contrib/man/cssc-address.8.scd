@@ -69,7 +69,8 @@ If the interface has an address of its own in the network, that one stays the so
 length 32, and acts as a secondary address would. So does one on lo.
 
 Any other IPv4 address has its prefix, and a route with metric 4096. The first one of a network in *cssc.toml*(5) is the source for that
-network, also for masquerading. The program sets promote_secondaries on the interface, so that the others outlast it.
+network, also for masquerading. The program sets promote_secondaries on the interface, so that the others outlast it. When it
+returns, it is the source again within a second.
 
 An IPv6 address has prefix length 128, and such a route if the interface lacks its network. It is deprecated, and so no preferred source, if it
 is written with /128 or if the node has an address of its own in the network.
@@ -170,9 +171,8 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
 	Set by systemd.
 
-*CSSC_ARP_RATE*, *CSSC_LABEL*, *CSSC_MAC*, *CSSC_CONNECTIONS*, *CSSC_PRIMARIES*
-	Set by *cssc-generator*(8): the defaults of these options, whether a stop is to _reset_ or _keep_ the TCP connections, and the addresses
-	that come first in their networks.
+*CSSC_ARP_RATE*, *CSSC_LABEL*, *CSSC_MAC*, *CSSC_CONNECTIONS*
+	Set by *cssc-generator*(8): the defaults of these options, and whether a stop is to _reset_ or _keep_ the TCP connections.
 
 # FILES
 
@@ -181,6 +181,9 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 
 /run/cssc-address
 	The state of the service, and the request file of each active unit.
+
+/run/systemd/generator/cssc-address.primaries
+	The addresses that come first in their networks, written by *cssc-generator*(8).
 
 # DIAGNOSTICS
 

@@ -25,8 +25,9 @@ const (
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
 	RateVariable = "CSSC_ARP_RATE"
-	// PrimariesVariable lists, with commas, the first IPv4 address of each network in which the unit has a later one.
-	PrimariesVariable = "CSSC_PRIMARIES"
+	// PrimariesFile is in the output of cssc-generator. Each line has an IPv4 address, and the first one of its network and target. A variable
+	// of the unit would keep an old order, and two addresses could then yield to each other without end.
+	PrimariesFile = "cssc-address.primaries"
 	// LabelVariable is the label of a unit's only address.
 	LabelVariable = "CSSC_LABEL"
 	// MACVariable is its virtual MAC.

@@ -121,6 +121,13 @@ func TestTrialAddressActsLikeKeepaliveds(t *testing.T) {
 	awaitServing(s.n2)
 	s.Expect(s.n1, 0, "ip -br link show type macvlan; ip -br address | grep -c 203.0.113; :", `\A0\s*\z`)
 
+	t.Log("the first address of a network is its source again after a deletion, and the others stay")
+	harness.Shell(t, s.n2, "ip route add 203.0.113.128/25 via 203.0.113.1 src 203.0.113.2")
+	harness.Shell(t, s.n2, "ip address delete 203.0.113.5/29 dev host0")
+	awaitServing(s.n2)
+	harness.AwaitSuccess(t, s.n2, "! ip -o address | grep '203.0.113../32'")
+	harness.Shell(t, s.n2, "ip route delete 203.0.113.128/25") // it would have gone with its source
+
 	t.Log("the others outlast the first address of their network, and all yield to one of the node")
 	monitor := "ip -o monitor address >/run/monitor"
 	s.n2.Run(t, "systemd-run", "--quiet", "--property=Type=exec", "sh", "-c", monitor)

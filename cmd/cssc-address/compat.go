@@ -7,12 +7,60 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
+
+// dropPrefixes gives all addresses the length 32, and waits until they have it. A version before 0.5 takes an entry with a prefix for
+// that of another program, and adds its own only when that one has expired.
+func dropPrefixes() error {
+	err := os.WriteFile(addressunit.NoPrefixMarker, nil, 0o644)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil // no address has been started
+	}
+	if err != nil {
+		return err
+	}
+	retries := time.NewTicker(retryInterval)
+	defer retries.Stop()
+	for range holderTimeout / retryInterval {
+		all, err := ifaddr.List()
+		if err == nil && !slices.ContainsFunc(all, hasLeasedPrefix) {
+			return nil
+		}
+		<-retries.C
+	}
+
+	return errors.Join(errors.New("an address keeps its prefix, because an outdated process renews it; see: cssc status"),
+		os.Remove(addressunit.NoPrefixMarker))
+}
+
+func hasLeasedPrefix(one ifaddr.Entry) bool {
+	return one.IsLeased && one.Addr().Is4() && !one.IsSingleIP()
+}
+
+// isDowngrading reports whether dropPrefixes has run.
+func isDowngrading() bool {
+	_, err := os.Stat(addressunit.NoPrefixMarker)
+
+	return err == nil
+}
+
+// removeOldRoute is called before an address that is in use gets its prefix. Versions before 0.5 give each address a route to its network,
+// and that of a later address would keep it the source.
+func (k *kernel) removeOldRoute(ip netip.Prefix, link int) {
+	if primaryOf(ip, k.primaries()).IsValid() {
+		_ = k.change(unix.RTM_DELROUTE, 0, routeMessage(ip, link)...) // it rarely exists
+	}
+}
 
 // detachAll gives each address of the node a process of its own and stops the holder, as version 0.2 needs it. No unit restarts,
 // because that would remove the address and restart the units that require it.

@@ -221,6 +221,9 @@ func (s *systemHost) formOn(device int) form {
 		return f
 	}
 	primary := primaryOf(ip, s.kernel.primaries())
+	if isDowngrading() {
+		return form{entry: single(ip.Addr()), needsRoute: !primary.IsValid()}
+	}
 	awaitsPrimary := primary.IsValid() && s.now() < s.absentAt+int64(primaryTimeout) && lacksNetwork(ip, device, s.entries)
 	if s.now() < s.singleUntil || awaitsPrimary || precedes(ip, primary, device, s.entries) {
 		f.entry = single(ip.Addr())
@@ -248,6 +251,9 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	}
 	if err := s.recordPrefix(len(others) > 0 || !f.entry.IsSingleIP()); err != nil {
 		return err
+	}
+	if len(others) > 0 && isNew && !f.entry.IsSingleIP() {
+		s.kernel.removeOldRoute(f.entry, device)
 	}
 	err := s.kernel.set(f, device, s.request.Label, lifetime)
 	if err != nil {

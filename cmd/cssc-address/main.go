@@ -35,8 +35,8 @@ type command struct {
 	list    string
 	members []addressunit.Member
 
-	serve, start, reload, stop, probe, detach, early bool
-	readyFD                                          int
+	serve, start, reload, stop, probe, detach, dropPrefixes, early bool
+	readyFD                                                        int
 }
 
 // run executes one command line and returns the exit status.
@@ -57,6 +57,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.BoolVar(&c.stop, "stop", false, "withdraw the request and remove the address")
 	flags.BoolVar(&c.probe, "probe", false, "find out whether the address is in use, and change nothing")
 	flags.BoolVar(&c.detach, "detach", false, "give each address a process of its own, before a downgrade to version 0.2")
+	flags.BoolVar(&c.dropPrefixes, "drop-prefixes", false, "give all IPv4 addresses the length 32, before a downgrade")
 	flags.IntVar(&c.readyFD, "ready-fd", 0, "file descriptor that receives a line when the address is added")
 	flags.BoolVar(&c.early, "early", false, "deprecated: wait for SIGTERM")
 	if status, isDone := program.Parse(flags, args, out, errOut); isDone {
@@ -97,11 +98,13 @@ func (c *command) check(args []string) error {
 	if c.Role == fallbackRole {
 		c.Role, c.Fallback = "vice", true
 	}
-	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.reload, c.stop, c.probe, c.detach}, func(isSet bool) bool { return !isSet })
+	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.reload, c.stop, c.probe, c.detach, c.dropPrefixes},
+		func(isSet bool) bool { return !isSet })
 	switch {
-	case len(modes) > 1, c.serve && len(args) > 0:
-		return errors.New("want only one of --serve, --start, --reload, --stop, --probe and --detach, and no address with --serve")
-	case c.serve, c.early, c.detach && len(args) == 0:
+	case len(modes) > 1, (c.serve || c.dropPrefixes) && len(args) > 0:
+		return errors.New("want only one of --serve, --start, --reload, --stop, --probe, --detach and --drop-prefixes, " +
+			"and no address with the first or the last")
+	case c.serve, c.early, c.dropPrefixes, c.detach && len(args) == 0:
 		return nil
 	case c.Rate != 0 && (c.Rate < addressunit.MinARPRate || c.Rate > addressunit.MaxARPRate):
 		return fmt.Errorf("want a rate of %d to %d, or 0 for no limit, got %d", addressunit.MinARPRate, addressunit.MaxARPRate, c.Rate)
@@ -159,6 +162,8 @@ func (c *command) execute(ctx context.Context) error {
 		return detach(ctx, addressunit.RunDir, c.IP.Addr(), spawnMain)
 	case c.detach:
 		return detachAll(ctx)
+	case c.dropPrefixes:
+		return dropPrefixes()
 	}
 	k, err := openKernel()
 	if err != nil {

@@ -33,7 +33,7 @@ func serveLocked(ctx context.Context, s settings, complaints io.Writer) error {
 		defer func() { _ = lock.Close() }()
 	}
 	_ = os.Remove(marker) // it was meant for an earlier process
-	cancelDetach(s)
+	cancelPreparation(s)
 	if err := serve(ctx, s, complaints); err != nil {
 		return err
 	}
@@ -52,10 +52,13 @@ func downgrade(ctx context.Context, s settings, out io.Writer) error {
 	if err := check(ctx, s, out); err != nil {
 		return err
 	}
+	if err := prepareAddresses(ctx, s, "--drop-prefixes"); err != nil {
+		return err
+	}
 	if s.release == older.V02 {
 		return prepareFor02(ctx, s, out)
 	}
-	_, _ = fmt.Fprintf(out, "Version %s can run this node, and needs no preparation. Install it now.\n", s.release)
+	_, _ = fmt.Fprintf(out, "Version %s can run this node. Install it now, or cancel: systemctl restart cssc-agent\n", s.release)
 
 	return nil
 }

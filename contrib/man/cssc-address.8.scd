@@ -22,6 +22,8 @@ cssc-address.service
 
 *cssc-address* *--detach* [_IP_]
 
+*cssc-address* *--drop-prefixes*
+
 *cssc-address* *--probe* [*--interface* _NAME_] _IP/LENGTH_
 
 # DESCRIPTION
@@ -95,7 +97,7 @@ cssc-address-early.service is deprecated, and does nothing.
 
 # OPTIONS
 
-Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the program keeps one address itself until SIGTERM.
+Without *--serve*, *--start*, *--reload*, *--stop*, *--probe*, *--detach* or *--drop-prefixes*, the program keeps one address itself until SIGTERM.
 
 *--arp-rate* _NUMBER_
 	The packets per second on the interface, for all addresses together, or 0 for no limit. Default: _arp_rate_ in a unit, otherwise that key's
@@ -104,6 +106,10 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 *--detach*
 	Give each address a process of its own, without an interruption, and stop cssc-address.service. That lasts until the agent has restarted
 	and systemd has reloaded. *cssc-agent downgrade* runs this, and each unit with its _IP_.
+
+*--drop-prefixes*
+	Give all IPv4 addresses the prefix length 32 of versions before 0.5, without an interruption. That lasts until the agent restarts.
+	*cssc-agent downgrade* runs this, and so does apt before it installs such a version.
 
 *--early*
 	Deprecated. Do nothing until SIGTERM.

@@ -21,6 +21,8 @@ const (
 	RunDir = names.AddressRunDir
 	// DetachMarker makes cssc-generator give every address a process of its own. The agent removes it when it starts.
 	DetachMarker = RunDir + "/detached"
+	// NoPrefixMarker makes cssc-address give no address its prefix, as versions before 0.5 need it. The agent removes it when it starts.
+	NoPrefixMarker = RunDir + "/no-prefix"
 	// ConnectionsVariable is "reset" or "keep": what the stop of a unit does to the TCP connections to its address.
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.

@@ -3,11 +3,13 @@
 package addresses_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/integration/internal/fixture"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
@@ -108,7 +110,15 @@ func replaceTree(t *testing.T, node *lab.Node, from, to string) {
 	}
 }
 
-// installOnAll changes the version as the packages do, the master first. Its addresses must stay, and no unit may fail.
+// changeVersion does what the packages do.
+func changeVersion(t *testing.T, node *lab.Node, from, to string) {
+	t.Helper()
+	replaceTree(t, node, from, to)
+	node.Run(t, "sh", "-ec", "systemctl daemon-reload; if test -e /usr/lib/systemd/system/"+holderUnit+"; then systemctl try-restart "+
+		holderUnit+"; fi; systemctl try-restart "+harness.GuardUnit+"; systemctl restart "+harness.AgentUnit)
+}
+
+// installOnAll changes the version, the master first. Its addresses must stay, and no unit may fail.
 func (u *addressUpgrade) installOnAll(from, to string, prepare func(*lab.Node)) {
 	t := u.T
 	t.Helper()
@@ -120,9 +130,7 @@ func (u *addressUpgrade) installOnAll(from, to string, prepare func(*lab.Node)) 
 		if prepare != nil {
 			prepare(node)
 		}
-		replaceTree(t, node, from, to)
-		node.Run(t, "sh", "-ec", "systemctl daemon-reload; if test -e /usr/lib/systemd/system/"+holderUnit+"; then systemctl try-restart "+
-			holderUnit+"; fi; systemctl try-restart "+harness.GuardUnit+"; systemctl restart "+harness.AgentUnit)
+		changeVersion(t, node, from, to)
 	}
 	for _, changes.Address = range u.addresses { // together these outlast the holder's watchdog
 		changes.RequireKept("during the change of the version")
@@ -156,6 +164,75 @@ func (u *addressUpgrade) awaitAddressesOn(master *lab.Node) {
 
 			return nil
 		})
+	}
+}
+
+// TestTrialPrefixSurvivesDowngradeAndUpgrade
+//
+// Goal: addresses in a network that the interface otherwise lacks stay while the cluster goes back to 0.4, which knows only /32, and
+// while it is upgraded again. Afterwards the first one is the source again.
+// Method: a client keeps asking both addresses. Each is the source of a route, which the kernel removes if the address is ever missing.
+func TestTrialPrefixSurvivesDowngradeAndUpgrade(t *testing.T) {
+	const first, second = "203.0.113.5", "203.0.113.2"
+	const secondRouteFirst = "ip route delete 203.0.113.0/29 src " + first + " || :" // 0.4 adds them in any order, and appends this one again
+	released, err := lab.CommitTree(lab.FourthRelease)
+	if err != nil {
+		t.Fatal(err)
+	}
+	current, err := lab.InstallTree()
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := newEchoCluster(t, "[[address]]\ninterface = 'host0'\nips = ['"+first+"/29', '"+second+"/29']\n")
+	onClient(a, "ip address add 203.0.113.1/29 dev br0")
+	for _, way := range []struct{ from, to, prepare, length, sources string }{
+		{current, released, "cssc-agent downgrade 0.4", "/32", "203.0.113.1"},
+		{released, current, secondRouteFirst, "/29", "203.0.113.1 198.51.100.7"},
+	} {
+		before := a.WaitStable()
+		stopFirst, stopSecond := keepAsking(a, first), keepAsking(a, second)
+		harness.Shell(t, before.Master, "ip route replace 198.51.100.0/24 via 203.0.113.1; for ip in "+first+" "+second+
+			"; do ip route replace 198.18.0.${ip##*.} dev host0 src $ip; done")
+		for _, node := range a.MasterFirst(before) {
+			harness.Shell(t, node, way.prepare)
+			changeVersion(t, node, way.from, way.to)
+		}
+		harness.AwaitSuccess(t, before.Master, "test $(ip -o address | grep -c '203.0.113.."+way.length+"') = 2")
+		harness.AwaitSuccess(t, before.Master, "for to in "+way.sources+"; do ip route get $to | grep 'src "+first+"' || exit; done")
+		if after := a.WaitStable(); after.Term != before.Term {
+			t.Errorf("the term has changed from %v to %v", before.Term, after.Term)
+		}
+		a.Expect(before.Master, 0, "ip route", `^198.18.0.5 `, `^198.18.0.2 `, `^198.51.100.0/24 `)
+		stopFirst()
+		stopSecond()
+		a.Expect(before.Master, 0, "cssc switchover --yes")
+		a.Expect(before.Master, 1, "{ ip address; ip route; } | grep -e 'inet 203.0.113' -e '^203.0.113'")
+	}
+	awaitEcho(a, first)
+}
+
+// keepAsking sends a request every 10 ms on one connection, until stop is called. All must be answered.
+func keepAsking(a *fixture.AddressCluster, ip string) (stop func()) {
+	a.T.Helper()
+	conn, ended := awaitEcho(a, ip), make(chan error, 1)
+	ctx, cancel := context.WithCancel(a.T.Context())
+	var longest time.Duration
+	go func() {
+		var err error
+		for ticks := time.Tick(10 * time.Millisecond); err == nil && ctx.Err() == nil; <-ticks {
+			begin := time.Now()
+			err = echo(conn)
+			longest = max(longest, time.Since(begin))
+		}
+		ended <- err
+	}()
+
+	return func() {
+		cancel()
+		if err := <-ended; err != nil {
+			a.T.Errorf("a request to %s: %v", ip, err)
+		}
+		a.T.Logf("the longest request to %s took %v", ip, longest)
 	}
 }
 

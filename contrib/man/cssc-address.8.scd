@@ -68,7 +68,8 @@ address, and announcements have the router flag if it forwards packets.
 ## Prefix and source
 
 If the interface has an address of its own in the network, that one stays the source of outgoing connections. The virtual IP then has prefix
-length 32, and acts as a secondary address would. So does one on lo.
+length 32, and acts as a secondary address would. So does one on lo. Unlike with *ip address add*, it is no source even if its prefix is
+longer than that of the node's address.
 
 Any other IPv4 address has its prefix, and a route with metric 4096. The first one of a network in *cssc.toml*(5) is the source for that
 network, also for masquerading. The program sets promote_secondaries on the interface, so that the others outlast it. When it

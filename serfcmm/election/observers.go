@@ -81,9 +81,10 @@ func (m *Machine) selectObservers() func(Node) bool {
 	}
 }
 
-// missedUpdate reports whether an alive observer has not answered the last message to all.
+// missedUpdate reports whether an alive observer has not answered the last message to all. The answer to an earlier
+// renewal does not count, although it may arrive later.
 func (m *Machine) missedUpdate(id NodeID) bool {
 	isAnswerDue := m.updateSentAt != 0 && m.now > m.updateSentAt
 
-	return isAnswerDue && m.peers[id].lastMessageAt < m.updateSentAt && m.alive(id, 3*m.config.Lease)
+	return isAnswerDue && m.answers[id].from < m.updateSentAt && m.alive(id, 3*m.config.Lease)
 }

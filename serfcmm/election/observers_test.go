@@ -129,7 +129,7 @@ func (o *observerSet) countUninformed(news Progress) (count int) {
 // Goal: a new level is sent to all nodes at once, and many levels in quick succession are combined. Nodes
 // that have not answered get it again with the next renewal.
 // Method: 300 observers; single levels at different times, ten levels within a millisecond, and two
-// observers without replies. a millisecond; two observers that do not answer for a while.
+// observers that do not answer for a while, except for a late answer to an earlier renewal.
 func TestProgressIsSentToAllObserversAtOnce(t *testing.T) {
 	t.Parallel()
 	const observers = 300
@@ -168,7 +168,12 @@ func TestProgressIsSentToAllObserversAtOnce(t *testing.T) {
 	rest(now.Add(3 * time.Second))
 	a.deaf["m7"], a.deaf["m300"] = true, true
 	news.Reached++
+	earlier := m.rounds[len(m.rounds)-1].round
+	now = now.Add(time.Millisecond)
 	a.step(now, ProgressChanged{Progress: news})
+	m.Step(now, Received{Message: Formed{m.config, 5, "n1"}.Message(Message{
+		Kind: KindPromise, From: "m7", To: "n1", Term: 5, Round: earlier, Hash: "h",
+	})})
 	delete(a.deaf, "m7")
 	now = now.Add(m.config.RenewEvery)
 	a.step(now, Ticked{})

@@ -82,7 +82,7 @@ func TestApplyNamesTheSlowNode(t *testing.T) {
 		c.network.mu.Lock()
 		c.network.withoutJobs = "n2"
 		c.network.mu.Unlock()
-		if _, err = c.apply("n1", fileWithServices(256)); err == nil || !strings.Contains(err.Error(), "n2 has not finished within the 8s") {
+		if _, err = c.apply("n1", fileWithServices(256)); err == nil || !strings.Contains(err.Error(), "n2 has not finished within 8s") {
 			t.Errorf("with an older node: %v", err)
 		}
 		c.applyAs("n1", fileWithServices(100), levels.ApplyRequest{})

@@ -119,9 +119,9 @@ func runJob[A any](ctx context.Context, c *Client, node levels.NodeID, request [
 		}
 		switch answer, err := DecodeResponse[A](node, data); {
 		case errors.Is(err, errPending):
-		case err != nil && time.Since(begin) >= ResponseTimeout:
-			return none, fmt.Errorf("%w: %s has not finished within the %s that its older release allows; "+
-				"upgrade it, or apply the change in smaller steps (%s)", levels.ErrTryAgain, node, ResponseTimeout, err.Error())
+		case err != nil && !isSlow && time.Since(begin) >= ResponseTimeout:
+			return none, fmt.Errorf("%w: %s has not finished within %s; look at its load; if it runs version 0.3, which allows no more, "+
+				"upgrade it or apply the change in smaller steps (%s)", levels.ErrTryAgain, node, ResponseTimeout, err.Error())
 		default:
 			return answer, err
 		}

@@ -98,7 +98,8 @@ func judgeNames(nodes []levels.NodeID, answers []namesAnswer, force bool) (steps
 		}
 	}
 	if len(refusals) > 0 {
-		return nil, fmt.Errorf("%w: %w; only if it comes with the role or later, use --force", levels.ErrRefused, firstOf(refusals))
+		return nil, fmt.Errorf("%w: %w; correct the name or add what is missing, and use --force only if that comes with the role or later",
+			levels.ErrRefused, firstOf(refusals))
 	}
 
 	return steps, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -49,7 +50,9 @@ func ServiceVerdict(status *levels.Status, counts func(subject string) bool) (ve
 			verdict = next
 		}
 	}
-	for _, service := range status.Services {
+	hasFailed := func(service levels.ServiceView) bool { return service.State == levels.ServiceFailed }
+	// A failure comes first, because it stops the other services of its role.
+	for _, service := range append(lists.Filter(status.Services, hasFailed), slices.DeleteFunc(slices.Clone(status.Services), hasFailed)...) {
 		ip, _, _ := strings.Cut(service.Name, "/")
 		if !service.Wanted || service.Optional || !counts(service.Unit) && !counts(ip) {
 			continue

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -21,5 +22,17 @@ func TestFailedUnitOfInitFailsNoSwitchoverAfterAnUpgrade(t *testing.T) {
 		if got := MasterVerdict(status); (got.Failure != "") != c.fails || got.Pending != "" {
 			t.Errorf("a unit of %s with %v: got %+v, want a failure: %t", c.group, c.compat, got, c.fails)
 		}
+	}
+}
+
+func TestVerdictNamesTheFailureBeforeWhatItHasStopped(t *testing.T) {
+	t.Parallel()
+	status := &levels.Status{View: levels.View{Node: "n1", Role: levels.RoleMaster}}
+	status.Services = []levels.ServiceView{
+		{Name: "192.0.2.100/24", Unit: "address.service", Wanted: true, State: levels.ServiceStopped},
+		{Name: "web.service", Unit: "web.service", Wanted: true, State: levels.ServiceFailed},
+	}
+	if got := MasterVerdict(status); !slices.Equal(got.Hints, []string{JournalHint("n1", "web.service")}) {
+		t.Errorf("got %+v, want the journal of web.service", got)
 	}
 }

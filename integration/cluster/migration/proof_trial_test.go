@@ -122,6 +122,11 @@ printf '[[hook]]\nname = "provider"\nmaster = "sleep 4; test -e /etc/key"\n' >>/
 	s.Expect(s.n1, 1, "timeout -s KILL 45 cssc drill", "n2 has not served: .*hook provider failed for master.*n1 serves again")
 	harness.Shell(t, s.n1, "cssc config rollback --yes")
 
+	harness.Shell(t, s.n2, "cssc lock n2")
+	s.Expect(s.n1, 4, "cssc drill --to n2", "no switchover to n2 is possible: it is locked", "cssc explain n2")
+	harness.Shell(t, s.n2, "cssc unlock n2")
+	harness.AwaitOutput(t, s.n1, "master=n1 master_ready=yes vice=n2", "cssc", "status")
+
 	mac := strings.TrimSpace(s.n2.Run(t, "cat", "/sys/class/net/host0/address"))
 	s.dropOnBridge("ether daddr " + mac + " ip daddr " + harness.SharedAddress) // a client on n2 does not notice that
 	s.Expect(s.n2, 1, "cssc drill --timeout 8s", "n2 has the address, but n1 cannot connect to 192.0.2.100:80; n1 serves again")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -162,7 +163,13 @@ func (d *drill) checkRoles(ctx context.Context, status *levels.Status) error {
 	}
 
 	return d.WithAgent(ctx, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) error {
-		_, err := agent.PlanOperation(ctx, dbusapi.OperationRequest{Kind: levels.OperationSwitchover, To: d.document.Standby})
+		obstacles, err := agent.ListObstacles(ctx, dbusapi.OperationRequest{Kind: levels.OperationSwitchover, To: d.document.Standby})
+		if len(obstacles) > 0 { // their advice may name an option of cssc switchover
+			facts := lists.Map(obstacles, func(obstacle levels.Problem) string { return advice.Fact(obstacle.Text) })
+
+			return refuse("details: "+fmt.Sprintf(advice.ExplainNode, d.document.Standby), "no switchover to %s is possible: %s",
+				d.document.Standby, strings.Join(facts, "; "))
+		}
 
 		return err
 	})

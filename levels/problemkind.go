@@ -52,6 +52,7 @@ const (
 	ProblemNoWitness     ProblemKind = "no-witness"     // a node does not reach the witness, although another one does
 
 	ProblemUnitUnstartable ProblemKind = "unit-unstartable" // systemd cannot start a unit because of its file
+	ProblemStandInStopped  ProblemKind = "stand-in-stopped" // a script or an operator has stopped the stand-in for keepalived
 )
 
 // Problems of the units, the configuration and the host of a node.
@@ -128,7 +129,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
-		ProblemAwaitsStop, ProblemNotListed,
+		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped,
 	}, k) {
 		return SeverityError
 	}

@@ -26,7 +26,8 @@ import (
 const (
 	// standInFile exists once the stand-in has run in this boot, and is locked while it runs.
 	standInFile = names.RunDir + "-stand-in"
-	masterFile  = names.RunDir + "/role/master"
+	// keepalivedProgram is where the packages install it.
+	keepalivedProgram = "/usr/sbin/keepalived"
 	// mainPIDFile and vrrpPIDFile are keepalived's. It exits at once if a process has either of them.
 	mainPIDFile = "/run/keepalived.pid"
 	vrrpPIDFile = "/run/vrrp.pid"
@@ -133,8 +134,14 @@ func (h *host) watchStandIn(ctx context.Context, order checkwire.Order, report f
 	if held, err := holdPIDFile(vrrpPIDFile, 0o644); err == nil {
 		defer releasePIDFile(held, vrrpPIDFile)
 	}
-	v := verdict.New(order)
+	v, wasInstalled := verdict.New(order), false
 	for last := (standInState{}); ctx.Err() == nil; async.Sleep(ctx, order.Check.Interval) {
+		// The removal of its package stops keepalived too. A script that meant its stop repeats it before the check passes.
+		if _, err := os.Stat(keepalivedProgram); err == nil {
+			wasInstalled = true
+		} else if wasInstalled {
+			wasInstalled = h.restoreStandIn(ctx) != nil
+		}
 		now := readStandIn(standInFile)
 		v.Step(verdict.Attempt{At: time.Now(), Failure: now.failureAfter(last)})
 		result := v.Result()
@@ -143,6 +150,13 @@ func (h *host) watchStandIn(ctx context.Context, order checkwire.Order, report f
 		}
 		report(result)
 	}
+}
+
+func (h *host) restoreStandIn(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, unitQueryTimeout)
+	defer cancel()
+
+	return h.startUnit(ctx, names.StandInUnit)
 }
 
 // releasePIDFile removes the file, unless a changed check has replaced it.
@@ -188,12 +202,11 @@ func (h *host) startStandIn(ctx context.Context, awaitsBoot bool) string {
 	return "waiting for " + names.StandInUnit
 }
 
-// awaitStandIn lets a script run only while the stand-in does, as under keepalived, or on a master that has no successor and may
-// need it to start its service. It reports whether the script had to wait.
+// awaitStandIn lets a script run only while the stand-in does, as under keepalived. It reports whether the script had to wait.
 func awaitStandIn(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) (hasWaited bool) {
 	for order.Check.NeedsStandIn && !order.IsTrial {
 		state := readStandIn(standInFile)
-		if _, err := os.Stat(masterFile); state.isRunning || err == nil && !state.startedAt.IsZero() {
+		if state.isRunning {
 			break
 		}
 		result := checkwire.Result{ID: order.ID, State: levels.CheckIdle, Output: "keepalived is stopped"}

@@ -296,7 +296,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 
 *stand_in*
 	"keepalived". A process of that name replaces keepalived, for scripts that stop it to give up the address. The check fails while
-	that process is stopped, and counts as a service. It takes *interval*, by default "250ms", and *rise*, by default 1. See *cssc-check*(8).
+	that process is stopped, and the node then takes no role. It takes *interval*, by default "250ms", and *rise*, by default 1. See *cssc-check*(8).
 
 *keepalived*
 	If true, *command* runs by the rules of keepalived, see *cssc-check*(8). Above all, the processes that it starts live on. Not with

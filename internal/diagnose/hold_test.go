@@ -49,7 +49,7 @@ func TestNoReasonPromisesAHeldTakeover(t *testing.T) {
 	}
 	for _, kind := range []levels.ProblemKind{
 		levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated, levels.ProblemConfigNotInstalled,
-		levels.ProblemHeld, levels.ProblemPromoteFailed,
+		levels.ProblemHeld, levels.ProblemPromoteFailed, levels.ProblemStandInStopped,
 	} {
 		holds[kind] = func(s *levels.Status) { s.Nodes[1].Problem = levels.NewProblem(kind, "cause") }
 	}

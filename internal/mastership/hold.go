@@ -91,7 +91,7 @@ func (holds Holds) StartDelay() string {
 func BarsTakeover(kind levels.ProblemKind) bool {
 	return slices.Contains([]levels.ProblemKind{
 		levels.ProblemLeftoverUnits, levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated,
-		levels.ProblemConfigNotInstalled, levels.ProblemHeld, levels.ProblemPromoteFailed,
+		levels.ProblemConfigNotInstalled, levels.ProblemHeld, levels.ProblemPromoteFailed, levels.ProblemStandInStopped,
 	}, kind)
 }
 
@@ -100,7 +100,7 @@ func (holds Holds) Reason() (reason levels.Problem) {
 	kinds := []levels.ProblemKind{
 		levels.ProblemLeftoverUnits, levels.ProblemAwaitsStop, levels.ProblemCannotVote, levels.ProblemGuardStopped,
 		levels.ProblemUnitsOutdated, levels.ProblemConfigNotInstalled, levels.ProblemHeld, levels.ProblemPromoteFailed,
-		levels.ProblemStrayUnits, levels.ProblemMemberFailed, levels.ProblemDiskSlow,
+		levels.ProblemStandInStopped, levels.ProblemStrayUnits, levels.ProblemMemberFailed, levels.ProblemDiskSlow,
 	}
 	best := 0
 	for i := range holds {

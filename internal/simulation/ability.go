@@ -36,6 +36,9 @@ func (m *machine) servesUnsaved() bool {
 	return m.has(faultDiskReadOnly) && !m.has(faultDiskSlow) && m.trustsProbe()
 }
 
+// isKeptOut reports whether a script has stopped the stand-in for keepalived.
+func (m *machine) isKeptOut() bool { return m.has(faultStandInStopped) && m.settings().Has("stand_in") }
+
 // isLossy reports whether the machine loses more datagrams than repetition makes up for.
 func (m *machine) isLossy() bool { return m.faults[fault{kind: faultLossy}] > 10 }
 
@@ -150,7 +153,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
 		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() ||
-		m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() || m.knowsItsRemoval() {
+		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.lacksAdapter() || m.knowsItsRemoval() {
 		return false
 	}
 	if own.Has("address") && m.findsStranger(history.MasterAddress) && !m.system.holds(history.MasterAddress) {

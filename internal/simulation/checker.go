@@ -205,6 +205,8 @@ func (k *check) passes(s *system, u *unit) bool {
 		return !s.findsInUse(k.Check.Name)
 	case k.Check.Kind == config.CheckLink:
 		return s.hasCarrier(k.port())
+	case k.Check.Kind == config.CheckStandIn:
+		return !s.has(faultStandInStopped) || s.world.plant == plantBlindStandIn
 	default:
 		return k.Check.Name != "space" || !s.has(faultCheckFails)
 	}

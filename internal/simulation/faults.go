@@ -12,30 +12,31 @@ import (
 
 // The faults that last until their repair. Each has the name of the step that causes it.
 const (
-	faultAgentStopped  = "stop-agent"
-	faultDiskReadOnly  = "disk-readonly"
-	faultDiskSlow      = "disk-slow"
-	faultIsolated      = "isolate"    // no packet of the cluster arrives or leaves
-	faultCut           = "cut"        // packets to one node get lost
-	faultLossy         = "lossy"      // some datagrams get lost
-	faultPortClosed    = "close-port" // a firewall drops incoming TCP
-	faultBroken        = "break"      // a unit cannot start; it continues if it runs
-	faultMissing       = "missing"    // a unit has no file
-	faultBusy          = "busy"       // a service computes, and answers nobody meanwhile
-	faultBackendDown   = "backend-down"
-	faultErrors        = "errors"      // a service fails its check with status 500, and serves its other pages
-	faultSlowStart     = "slow-start"  // a unit is activating for long
-	faultSlowListen    = "slow-listen" // a unit is active long before it answers
-	faultSlowStop      = "slow-stop"   // a unit outlasts SIGTERM
-	faultSlowSave      = "slow-save"   // a unit writes its data after SIGTERM
-	faultStuck         = "stuck"       // a unit outlasts SIGKILL, or the stop of a resource fails
-	faultCheckFails    = "check-fails" // the check of the node fails, without an effect on clients
-	faultReplicaLags   = "replica-lags"
-	faultBoardFails    = "board-fails"
-	faultBoardSlow     = "board-slow"
-	faultWatchdogFails = "watchdog-fails"
-	faultAlertFails    = "alert-fails"
-	faultPlanted       = "planted" // like break, but no step causes it, so no known failure names it
+	faultAgentStopped   = "stop-agent"
+	faultDiskReadOnly   = "disk-readonly"
+	faultDiskSlow       = "disk-slow"
+	faultIsolated       = "isolate"    // no packet of the cluster arrives or leaves
+	faultCut            = "cut"        // packets to one node get lost
+	faultLossy          = "lossy"      // some datagrams get lost
+	faultPortClosed     = "close-port" // a firewall drops incoming TCP
+	faultBroken         = "break"      // a unit cannot start; it continues if it runs
+	faultMissing        = "missing"    // a unit has no file
+	faultBusy           = "busy"       // a service computes, and answers nobody meanwhile
+	faultBackendDown    = "backend-down"
+	faultErrors         = "errors"      // a service fails its check with status 500, and serves its other pages
+	faultSlowStart      = "slow-start"  // a unit is activating for long
+	faultSlowListen     = "slow-listen" // a unit is active long before it answers
+	faultSlowStop       = "slow-stop"   // a unit outlasts SIGTERM
+	faultSlowSave       = "slow-save"   // a unit writes its data after SIGTERM
+	faultStuck          = "stuck"       // a unit outlasts SIGKILL, or the stop of a resource fails
+	faultCheckFails     = "check-fails" // the check of the node fails, without an effect on clients
+	faultStandInStopped = "stop-keepalived"
+	faultReplicaLags    = "replica-lags"
+	faultBoardFails     = "board-fails"
+	faultBoardSlow      = "board-slow"
+	faultWatchdogFails  = "watchdog-fails"
+	faultAlertFails     = "alert-fails"
+	faultPlanted        = "planted" // like break, but no step causes it, so no known failure names it
 )
 
 // fault is a fault of a machine. of is the unit, the interface or the other node that it concerns, if any.

@@ -36,6 +36,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantForgottenKeys, InvariantServed, witnessed + "\n+1s power-cut n6 for=25s\n+3s keys-rotate n1\n+60s power-cut master"},
 		{plantTrustedCopy, InvariantNothingLost, witnessed + missedWrites + "age=16s"},
 		{plantNoMark, InvariantNothingLost, witnessed + missedWrites + "age=100s snapshot"},
+		{plantBlindStandIn, InvariantObeyed, "settings nodes=n1,n2,n3 stand_in=yes\n+1s stop-keepalived all\n+20s power-cut n1"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

@@ -26,7 +26,7 @@ const (
 	InvariantPaused      Invariant = "paused"       // a paused cluster stops, starts and moves nothing
 	InvariantLeftAlone   Invariant = "left-alone"   // nothing is stopped or powered off without a fault or a command
 	InvariantInOrder     Invariant = "in-order"     // levels start in order and stop in reverse
-	InvariantObeyed      Invariant = "obeyed"       // no checkpoint is saved for an old term, and no true statement is refused
+	InvariantObeyed      Invariant = "obeyed"       // an old term saves no checkpoint; true statements and stops of keepalived count
 	InvariantRecovers    Invariant = "recovers"     // the cluster is whole at the end of the last phase
 	InvariantNoCrash     Invariant = "no-crash"     // no agent exits with an error
 )

@@ -28,6 +28,10 @@ func (j *judge) noteStart(u *unit) {
 	if !u.isOfMaster {
 		return
 	}
+	if m.isKeptOut() && j.world.now()-j.node(m).events["had:"+faultStandInStopped] > j.calmTime() &&
+		!j.world.operator.mayBePaused() && !u.isRestarting {
+		j.fail(InvariantObeyed, "stopped-stand-in", m, "starts %s although a script has stopped keepalived", u.name)
+	}
 	j.checkExclusion()
 	for i := range j.nodes {
 		j.nodes[i].mayBeHolder = i == m.index || m.settings()["nodes"] == m.name // a cluster of one records no holder

@@ -72,6 +72,7 @@ func meetings() map[string]meeting {
 		"master lost during a command":           lost(isBusy),
 		"master lost while a copy lags":          lost(both(with("db"), has(faultReplicaLags))),
 		"master lost while a board fails":        lost(both(with("two_node"), has(faultBoardFails))),
+		"master lost beside a stopped stand-in":  lost(has(faultStandInStopped)),
 		"master lost beside a witness":           lost(with("cssc_witness")),
 		"agent lost during a command":            {agentFault, isBusy},
 		"change with a node away":                {stateChange, (*world).lacksNode},

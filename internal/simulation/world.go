@@ -47,6 +47,7 @@ type plant string
 
 const (
 	plantNone            plant = ""
+	plantBlindStandIn    plant = "the check of the stand-in always passes"
 	plantIdleGuard       plant = "the guard does nothing"
 	plantLyingBoard      plant = "a board confirms a power-off without doing it"
 	plantRefusedPowerOff plant = "a board that answers refuses each power-off"

@@ -175,6 +175,35 @@ func TestTrialScriptStopsKeepalivedOnTheVice(t *testing.T) {
 	s.holds("the start", s.n1, s.n2)
 }
 
+// TestTrialScriptsStopKeepalivedEverywhere
+//
+// Goal: as under keepalived, even the last node gives the address up, until keepalived is started on any node. A pause keeps it.
+// Method: the agent and the checker of the stopped standby restart in between.
+func TestTrialScriptsStopKeepalivedEverywhere(t *testing.T) {
+	t.Parallel()
+	const (
+		stop         = "systemctl stop keepalived"
+		lacksAddress = "! ip -o address | grep -F " + harness.SharedAddress + "/"
+	)
+	s := newScriptedSite(t, ":", "interval 1", "")
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	s.WatchAddress(harness.SharedAddress)
+	harness.Shell(t, s.n2, stop)
+	harness.AwaitOutput(t, s.n1, "its keepalived was stopped", "sh", "-c", "cssc status; :")
+	harness.Shell(t, s.n2, "systemctl kill -s KILL cssc-check; systemctl restart cssc-agent")
+	s.Expect(s.n1, 0, "cssc pause && "+stop)
+	s.holds("the stop in a pause", s.n1)
+	harness.Shell(t, s.n1, "cssc resume --yes")
+	harness.AwaitSuccess(t, s.n1, lacksAddress)
+	for _, node := range s.servers() {
+		harness.AwaitOutput(t, node, "systemctl start keepalived", "sh", "-c", "cssc status | grep -A99 'no master'; :")
+		harness.Shell(t, node, lacksAddress)
+	}
+	harness.Shell(t, s.n2, "systemctl start keepalived")
+	fixture.AwaitPage(t, s.Lab, s.n2)
+	s.CheckAnswers(harness.SharedAddress)
+}
+
 // TestTrialScriptsThatMisbehave
 //
 // Goal: scripts that hang, fork or flood leave bounded processes and logs, the cause is shown, and clients are served.
@@ -216,10 +245,11 @@ func TestTrialScriptsThatMisbehave(t *testing.T) {
 	for _, unit := range []string{"cssc-hooks", "cssc-check"} {
 		atMost(64<<10, "ps -o rss= -p "+strings.TrimSpace(harness.MainPIDs(t, s.n1, unit)))
 	}
-	harness.Shell(t, s.n1, "dpkg --remove keepalived; systemctl daemon-reload; systemctl start keepalived; pidof keepalived")
+	harness.Shell(t, s.n1, "dpkg --remove keepalived; systemctl daemon-reload")
+	harness.AwaitSuccess(t, s.n1, "pidof keepalived && cssc check list | grep -w keepalived | grep passing")
+	fixture.AwaitPage(t, s.Lab, s.n1)
 	s.n1.WriteFile(t, "/run/check", "systemctl stop keepalived")
-	harness.AwaitSuccess(t, s.n1, "! pidof keepalived")
-	s.awaitRuns(s.n1, 2) // n2 is no fitter, so n1 is still the master
+	harness.AwaitSuccess(t, s.n1, "! pidof keepalived && ! ip -o address | grep -F "+harness.SharedAddress+"/")
 	harness.Shell(t, s.n2, "rm /run/check")
 	fixture.AwaitPage(t, s.Lab, s.n2)
 }

@@ -160,7 +160,7 @@ func Remedies() []string {
 
 // Kinds returns the names of all kinds of steps that seeds draw.
 func Kinds() []string {
-	names := []string{"settle", "restore", "migrate", "no-adapter", "stop-unit", "slow-save"}
+	names := []string{"settle", "restore", "migrate", "no-adapter", "stop-unit", "slow-save", "stop-keepalived"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds()) {
 		if !slices.Contains(names, k.name) {
 			names = append(names, k.name)
@@ -203,7 +203,7 @@ func Generate(seed uint64) History {
 		}
 	}
 
-	return withNetworks(withOldTool(withWitness(withEpisodes(h, seed), seed), seed), seed)
+	return withStandIn(withNetworks(withOldTool(withWitness(withEpisodes(h, seed), seed), seed), seed), seed)
 }
 
 func (d dice) settings() Settings {

@@ -41,3 +41,18 @@ func withOldTool(h History, seed uint64) History {
 
 	return h
 }
+
+// withStandIn gives some clusters a stand-in for keepalived, and scripts that stop it. It has dice of its own.
+func withStandIn(h History, seed uint64) History {
+	d := dice{Rand: rand.New(rand.NewPCG(seed, 7)), focus: "none"}
+	if !d.chance(8) {
+		return h
+	}
+	h.Settings = h.Settings.With("stand_in=yes")
+	for range 1 + d.IntN(2) {
+		stop := d.step(kind{name: "stop-keepalived", pattern: anyNode + "|all" + lasting}, h.Settings)
+		h.Steps = slices.Insert(h.Steps, d.IntN(len(h.Steps)+1), stop)
+	}
+
+	return h
+}

@@ -229,6 +229,7 @@ func (d *document) addServices() {
 	case "minor":
 		d.add("minor = true\nunit = \"web.service\"")
 	}
+	d.addSet("stand_in", "[[check]]\nname = \"keepalived\"\nstand_in = \"keepalived\"")
 	d.addSet("ping", "[[check]]\nname = \"gateway\"\nping = \""+Gateway+"\"")
 	d.addSet("routing", "[routing]\nroutes = [\"default via "+Gateway+"\"]")
 }

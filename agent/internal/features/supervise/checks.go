@@ -45,6 +45,8 @@ type checkPart struct {
 	observed   []levels.CheckView
 	isObserved bool
 	writer     *register.Keeper
+
+	isStandInStopped bool
 }
 
 // trackedCheck is a check of the active configuration.
@@ -83,6 +85,7 @@ func (p *checkPart) follow(now levels.Instant) {
 		p.ordered = ids
 		p.sendRequest()
 	}
+	p.noteStandIn()
 	p.publish(now)
 	p.recordPassed(now)
 }

@@ -77,8 +77,7 @@ type translation struct {
 	// entryNames are those of the checks and hooks.
 	entryNames []string
 	// standInRise is 0 if no script may stop keepalived.
-	standInRise        time.Duration
-	mentionsKeepalived bool
+	standInRise time.Duration
 }
 
 func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (importer.Result, error) {

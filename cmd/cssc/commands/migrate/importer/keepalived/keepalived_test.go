@@ -255,7 +255,7 @@ func featureExamples() []example {
 		one("passwords", probeScript(`script "mysqladmin -phunter2 ping"`)+web(tracked, "authentication { auth_pass hunter2 }",
 			`notify "curl https://u:hunter2@h/"`, "auth_pass hunter2"), "!hunter2", "lost:    n1.conf:1: …password"),
 		one("script that stops keepalived", probeScript()+web(tracked)+"-- bin/chk --\npidof nginx || systemctl stop keepalived\n",
-			"keepalived = true", "stand_in = \"keepalived\"\ninterval = \"250ms\"\nrise = 12", "!lost:", "if no fitter node is left"),
+			"keepalived = true", "stand_in = \"keepalived\"\ninterval = \"250ms\"\nrise = 12", "!lost:"),
 		one("script that asks systemd", probeScript()+web(tracked)+"-- bin/chk --\nsystemctl -q is-active keepalived && killall keepalived\n",
 			"lost:    n1.conf:1: the script asks systemd"),
 		one("program that only looks", probeScript(`script "killall -0 nginx"`)+web(tracked), "!keepalived = true", "!stand_in"),

@@ -59,7 +59,6 @@ func (t *translation) isPortable(s script) bool {
 				"add #!/bin/sh, and test the script", s.command[0])
 		}
 	}
-	t.mentionsKeepalived = t.mentionsKeepalived || mentionPattern.MatchString(text)
 	if unitStatePattern.MatchString(text) {
 		t.Notef(importer.Lost, s.Place, "the script asks systemd for the state of keepalived.service, or signals or reloads it; "+
 			"that unit stays inactive, so use pidof keepalived and systemctl stop keepalived")

@@ -21,9 +21,6 @@ var unitStatePattern = regexp.MustCompile(
 	`(?m)^[^#\n]*(systemctl\s[^#\n;|&]*\b(is-active|status|kill|reload)\s[^#\n;|&]*keepalived($|[^/])|` +
 		`keepalived(\.service)?\s+(status|reload))`)
 
-// mentionPattern matches a line that names keepalived, and not only its directory. It decides only how prominent a finding is.
-var mentionPattern = regexp.MustCompile(`(?m)^[^#\n]*\bkeepalived($|[^/])`)
-
 // mayAct reports whether a probe may start or stop something. Only a few common programs are known not to.
 func (p *probe) mayAct() bool {
 	command := p.command
@@ -59,14 +56,7 @@ func (t *translation) writeStandIn() {
 	if t.standInRise == 0 {
 		return
 	}
-	at, kind := t.machines[0].Place, importer.Usual
-	if t.mentionsKeepalived {
-		kind = importer.Differs
-	}
-	if t.add(at, "the process that scripts may stop", "check", importer.F("name", t.unique("keepalived")),
+	t.add(t.machines[0].Place, "the process that scripts may stop", "check", importer.F("name", t.unique("keepalived")),
 		importer.F("stand_in", "keepalived"), importer.F("interval", standInInterval),
-		importer.F("rise", min(int(t.standInRise/standInInterval), 100))) {
-		t.Notef(kind, at, "a node whose script has stopped keepalived gives up the addresses, but takes them if no fitter node is left; "+
-			"a script that must prevent that can run: cssc lock NODE")
-	}
+		importer.F("rise", min(int(t.standInRise/standInInterval), 100)))
 }

@@ -1,0 +1,35 @@
+package supervise
+
+import (
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// noteStandIn follows the check of the stand-in for keepalived. A checker that fails does not end a stop.
+func (p *checkPart) noteStandIn() {
+	wasStopped := p.isStandInStopped
+	p.isStandInStopped = false
+	for _, check := range p.tracked {
+		if state := check.result.State; check.order.Check.Kind == config.CheckStandIn {
+			p.isStandInStopped = state == levels.CheckFailing || wasStopped && state != levels.CheckPassing
+		}
+	}
+}
+
+// holdForStandIn keeps a node out even if no other one is left, as a stopped keepalived would: its script may know that the data are stale.
+// A pause leaves it its role.
+func (p *checkPart) holdForStandIn() (hold mastership.Hold) {
+	if !p.isStandInStopped {
+		return hold
+	}
+	hold.Blocks = mastership.Stand | mastership.Promote
+	hold.Problem = levels.NewProblem(levels.ProblemStandInStopped, levels.TakesNoRole+"its keepalived was stopped")
+	if p.Election.Machine.IsPaused() {
+		hold.Keeps = mastership.KeepsMasterOrVice
+	} else {
+		hold.Blocks |= mastership.Serve
+	}
+
+	return hold
+}

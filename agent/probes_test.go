@@ -140,3 +140,24 @@ func TestSkipProbesLeavesResourcesAlone(t *testing.T) {
 		}
 	})
 }
+
+// TestResourceOfAllNodesIsNoStray checks that no node stops its instance, or waits for another node's.
+func TestResourceOfAllNodesIsNoStray(t *testing.T) {
+	t.Parallel()
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		time.Sleep(2 * resync.IdleInterval)
+		for id, w := range c.nodes {
+			w.withStrays(func(s *strayResources) {
+				if len(s.evicted) > 0 {
+					c.t.Errorf("%s has stopped %q", id, s.evicted)
+				}
+			})
+		}
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.config.Resources = []config.Resource{{Name: "web", Target: levels.Target{Group: levels.Init.String()}}}
+			w.withStrays(func(s *strayResources) { s.running, s.isStuck = []string{"web"}, true })
+		}
+	})
+}

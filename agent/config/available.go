@@ -53,7 +53,7 @@ func (r *reader) checkAvailable() {
 	}
 	const instead = `; for data, set two_node = "hold" and add a witness, or set two_node = "fence"`
 	mount := slices.IndexFunc(c.Services, func(s Service) bool { return s.Role() != RoleAll && strings.HasSuffix(s.Unit, ".mount") })
-	data := slices.IndexFunc(c.Resources, Resource.MayHoldData)
+	data := slices.IndexFunc(c.Resources, func(r Resource) bool { return !r.IsOfAllNodes() && r.MayHoldData() })
 	switch {
 	case len(c.Nodes) > 2, slices.ContainsFunc(c.Nodes, func(node Node) bool { return !node.Vote || !node.Eligible }):
 		refuse(`is for two nodes that vote and are eligible; for a third one or a witness, set two_node = "hold"`)

@@ -26,6 +26,7 @@ func TestAvailableRefusesWhatTwoMastersWouldDamage(t *testing.T) {
 		served + resource("heartbeat:Filesystem"):                                   "the resource a (ocf:heartbeat:Filesystem) may hold data",
 		served + resource("heartbeat:mysql"):                                        "may hold data",
 		served + resource("heartbeat:anything"):                                     "may hold data",
+		served + resource("heartbeat:anything") + "role = 'all'\n":                  "<nil>",
 		served + resource("local:nginx"):                                            "may hold data",
 		available + "require_stopped = true\n" + availableAddress:                   "which require_stopped forbids",
 		served + "[[node]]\nname = \"n3\"\naddress = \"192.0.2.3\"\nvote = false\n": "is for two nodes",

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -28,7 +29,7 @@ type Resource struct {
 	Name string
 	// Agent is the name of the resource agent, such as "ocf:heartbeat:Filesystem".
 	Agent string
-	// Target is the target of the master or the vice at which the resource starts.
+	// Target is the target of the master or the vice at which the resource starts. For [RoleAll] it is a level of init.
 	Target levels.Target
 	// Parameters are passed to the agent.
 	Parameters map[string]string `json:",omitempty"`
@@ -43,6 +44,26 @@ type Resource struct {
 	SecretsFile string `json:",omitempty"`
 	// SecretNames are the parameters that [Resource.WithSecrets] has added.
 	SecretNames []string `json:",omitempty"`
+	// Instance is the number of this node among the Instances of a resource of all nodes, from 0. Only [Config.InstanceOf] sets them.
+	Instance  int `json:",omitempty"`
+	Instances int `json:",omitempty"`
+}
+
+// Role returns "master", "vice" or [RoleAll].
+func (r Resource) Role() string { return Service{Target: r.Target}.Role() }
+
+// IsOfAllNodes reports whether every eligible node runs an instance, like an anonymous clone of Pacemaker.
+func (r Resource) IsOfAllNodes() bool { return r.Role() == RoleAll }
+
+// InstanceOf returns the resource as this node runs it.
+func (c Config) InstanceOf(r Resource) Resource {
+	if r.IsOfAllNodes() {
+		eligible := lists.Filter(c.Nodes, func(node Node) bool { return node.Eligible })
+		r.Instance = max(0, slices.IndexFunc(eligible, func(node Node) bool { return node.Name == c.Levels.Node }))
+		r.Instances = max(1, len(eligible))
+	}
+
+	return r
 }
 
 // Unit returns the unit that starts and stops the resource, such as "cssc-resource@data.service".
@@ -52,11 +73,12 @@ func (r Resource) Unit() string { return names.ResourcePrefix + r.Name + ".servi
 func (r Resource) Monitor() string { return names.MonitorPrefix + r.Name + ".service" }
 
 // RemovedResources returns the units of the resources that the next configuration does not have any more, or only for
-// another role.
+// another role. A node that is no longer eligible also loses the resources of all nodes.
 func RemovedResources(now, next Config) []string {
 	var units []string
 	for _, r := range now.Resources {
-		if !slices.ContainsFunc(next.Resources, func(other Resource) bool {
+		losesInstance := r.IsOfAllNodes() && now.Levels.Eligible && !next.Levels.Eligible
+		if losesInstance || !slices.ContainsFunc(next.Resources, func(other Resource) bool {
 			return r.Name == other.Name && r.Target.Group == other.Target.Group
 		}) {
 			units = append(units, r.Monitor(), r.Unit())
@@ -74,10 +96,11 @@ func (r *reader) resource(t *table) {
 	if t.text("agent", &entry.Agent) && !agentPattern.MatchString(entry.Agent) {
 		t.problem("agent", "%q is not the name of a resource agent; want ocf:provider:type, like %q", entry.Agent, "ocf:heartbeat:Filesystem")
 	}
-	role := levels.RoleMaster.String()
-	t.choice("role", []string{levels.RoleMaster.String(), levels.RoleVice.String()}, &role)
+	t.choice("role", []string{levels.RoleMaster.String(), levels.RoleVice.String(), RoleAll}, &entry.Target.Group)
+	if entry.Target.Group == RoleAll {
+		entry.Target.Group = levels.Init.String()
+	}
 	t.level("level", func(level levels.Level) { entry.Target.Level = level })
-	entry.Target.Group = role
 	t.agentTable("parameters", `{ device = "/dev/sdb" }`, func(t *table) { r.parameters(t, &entry) })
 	t.flag("exclusive_disk", &entry.ExclusiveDisk)
 	if t.text("secrets_file", &entry.SecretsFile) && !filepath.IsAbs(entry.SecretsFile) {
@@ -168,12 +191,8 @@ func checkParameter(name, value string) error {
 
 // checkResources checks the levels of the resources.
 func (r *reader) checkResources() {
-	top := max(r.config.Levels.Sequences[levels.Init].LevelRange.Top, r.config.Levels.Sequences[levels.Promote].LevelRange.Top)
 	for _, resource := range r.config.Resources {
-		if level := resource.Target.Level; level != levels.Last && level > top {
-			place := r.resources[resource.Name]
-			r.relation(place, place.Key, "level %s does not exist, the sequences init and promote have levels = %d", level, top)
-		}
+		r.checkLevel(r.resources[resource.Name], resource.Target)
 	}
 }
 

@@ -46,6 +46,23 @@ func TestResourcesAreRead(t *testing.T) {
 	}
 }
 
+func TestResourceOfAllNodes(t *testing.T) {
+	t.Parallel()
+	c, err := load(write(t, "cssc.toml", threeNodes+"[[resource]]\nname = 'a'\nagent = 'ocf:heartbeat:Dummy'\nrole = 'all'\n"), "n2")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Nodes[2].Eligible = false
+	if r := c.InstanceOf(c.Resources[0]); r.Target != (levels.Target{Group: "init"}) || r.Instance != 1 || r.Instances != 2 {
+		t.Errorf("got %+v, want the second of two instances at level 0 of init", r)
+	}
+	voter := c
+	voter.Levels.Eligible = false
+	if got := RemovedResources(c, voter); len(got) != 2 || len(RemovedResources(voter, voter))+len(RemovedResources(c, c)) > 0 {
+		t.Errorf("got %q, want that only a node that is no longer eligible stops the resource", got)
+	}
+}
+
 // TestInvalidResources
 //
 // Goal: a resource that no agent could run is refused, with the reason.

@@ -22,7 +22,7 @@ const (
 	maxServiceUnit = 253
 )
 
-// RoleAll is the role of a [[service]] that runs on every eligible node.
+// RoleAll is the role of a [[service]] or a [[resource]] that runs on every eligible node.
 const RoleAll = "all"
 
 // Service is one [[service]] entry: an installed unit that is attached to a level on every node.
@@ -220,21 +220,25 @@ func (t *table) serviceTarget() levels.Target {
 
 // checkServices checks the levels of the services, and that none would run without its file system.
 func (r *reader) checkServices() {
-	sequences := &r.config.Levels.Sequences
 	for _, s := range r.config.Services {
-		top, which := sequences[levels.Init].LevelRange.Top, "the sequence init has"
-		if s.Role() != RoleAll {
-			top, which = max(top, sequences[levels.Promote].LevelRange.Top), "the sequences init and promote have"
-		}
-		if level := s.Target.Level; !s.Target.Plain && level != levels.Last && level > top {
-			place := r.services[s]
-			r.relation(place, place.Key, "level %s does not exist, %s levels = %d", level, which, top)
-		}
+		r.checkLevel(r.services[s], s.Target)
 		if i := slices.IndexFunc(r.config.Services, s.mayStoreFor); s.Stopped && i >= 0 {
 			place, user := r.services[s], r.config.Services[i].Unit
 			r.relation(place, place.Key, "%s cannot be stopped while %s runs, which would then write below the mount point; "+
 				"stop the services before the mount, and start them after it", s.Unit, user)
 		}
+	}
+}
+
+// checkLevel checks that a sequence reaches the target of a service or a resource.
+func (r *reader) checkLevel(place Problem, target levels.Target) {
+	sequences := &r.config.Levels.Sequences
+	top, which := sequences[levels.Init].LevelRange.Top, "the sequence init has"
+	if target.Group != levels.Init.String() {
+		top, which = max(top, sequences[levels.Promote].LevelRange.Top), "the sequences init and promote have"
+	}
+	if level := target.Level; !target.Plain && level != levels.Last && level > top {
+		r.relation(place, place.Key, "level %s does not exist, %s levels = %d", level, which, top)
 	}
 }
 

@@ -55,6 +55,14 @@ func SharedDisks(ctx context.Context, c config.Config, mounts []Mount) []config.
 	return warnings
 }
 
+// sharesDiskWithAllNodes reports whether every node would use a disk that may be shared. require_stopped does not prevent that.
+func sharesDiskWithAllNodes(ctx context.Context, r config.Resource) bool {
+	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
+	defer cancel()
+
+	return r.IsOfAllNodes() && diskAdvice(ctx, r) != ""
+}
+
 // diskAdvice says how to protect the disk of a resource, or returns "" if that is not needed.
 func diskAdvice(ctx context.Context, r config.Resource) string {
 	if r.ExclusiveDisk {

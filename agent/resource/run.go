@@ -187,6 +187,11 @@ func (r *Runner) environment(call Call) []string {
 		// none: by definition since systemd 258, and before that because logind rejects the class.
 		"XDG_SESSION_CLASS=none",
 	}
+	if call.Resource.Instances > 0 { // agents such as Filesystem and Raid1 then refuse what would destroy a shared disk
+		env = append(env, "OCF_RESKEY_CRM_meta_clone="+strconv.Itoa(call.Resource.Instance),
+			"OCF_RESKEY_CRM_meta_clone_max="+strconv.Itoa(call.Resource.Instances), "OCF_RESKEY_CRM_meta_clone_node_max=1",
+			"OCF_RESKEY_CRM_meta_globally_unique=false", "OCF_RESKEY_CRM_meta_notify=false")
+	}
 	for _, name := range slices.Sorted(maps.Keys(call.Resource.Parameters)) {
 		env = append(env, "OCF_RESKEY_"+name+"="+call.Resource.Parameters[name])
 	}

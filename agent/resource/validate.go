@@ -54,7 +54,7 @@ func (v Validation) Run(ctx context.Context, root string) []config.Problem {
 }
 
 func (v Validation) check(ctx context.Context, root string, r config.Resource) []config.Problem {
-	r, err := r.WithSecrets()
+	r, err := v.Config.InstanceOf(r).WithSecrets()
 	if err != nil {
 		return []config.Problem{problem(r, "secrets_file", "%v", err)}
 	}

@@ -23,6 +23,10 @@ func Verify(ctx context.Context, root string, c config.Config) (problems, warnin
 	}
 	known := map[string]*description{}
 	for _, r := range c.Resources {
+		if sharesDiskWithAllNodes(ctx, r) {
+			problems = append(problems, problem(r, "role", "if its disk is shared, all nodes would write to it and destroy the data; "+
+				`set role = "master", or exclusive_disk = true if each node has its own disk`))
+		}
 		described := known[r.Agent]
 		if described == nil {
 			described = describe(ctx, root, r.Agent)
@@ -86,18 +90,21 @@ func (d *description) warnings(r config.Resource, c config.Config) []config.Prob
 			"see cssc-safety(7)", r.Agent))
 	} else if _, promotable := d.action("promote", 0); promotable {
 		out = append(out, problem(r, "agent", "%s can also promote one of several instances, with Pacemaker's tools; "+
-			"cssc runs one instance and never promotes it", r.Agent))
+			"this cluster never promotes it", r.Agent))
 	}
 	if tools := d.pacemakerTools(); len(tools) > 0 {
 		out = append(out, problem(r, "agent", "%s can call Pacemaker (%s); under cssc such calls fail, and the agent may still report success; "+
 			"test that it does its job with these parameters", r.Agent, strings.Join(tools, ", ")))
 	}
-	limits := d.Limits(r)
+	limits, starts, stops := d.Limits(r), levels.Promote, levels.Demote
+	if r.IsOfAllNodes() {
+		starts, stops = levels.Init, levels.Shut
+	}
 	for _, one := range []struct {
 		sequence levels.Sequence
 		action   string
 		limit    time.Duration
-	}{{levels.Promote, "start", limits.Start}, {levels.Demote, "stop", limits.Stop}} {
+	}{{starts, "start", limits.Start}, {stops, "stop", limits.Stop}} {
 		if level := unitTimeout(c, one.sequence, r); one.limit > level {
 			out = append(out, problem(r, one.action+"_timeout", "the agent may take %s, but %s gives a unit %s; "+
 				"add a [[component]] with name = %q and timeout = %q", one.limit, one.sequence, level, r.Unit(), one.limit.String()))

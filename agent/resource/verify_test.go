@@ -103,3 +103,20 @@ func TestSharedDisksAreFlagged(t *testing.T) {
 		requireFinding(t, "one eligible node", SharedDisks(t.Context(), c, []Mount{m}), "")
 	}
 }
+
+// TestResourceOfAllNodes checks that its agent sees an anonymous clone, and that it gets no disk that may be shared.
+func TestResourceOfAllNodes(t *testing.T) {
+	root := install(t, map[string]string{"Web": agentText(t), "LVM-activate": agentText(t)})
+	const sees = `test "$OCF_RESKEY_CRM_meta_clone/$OCF_RESKEY_CRM_meta_clone_max/$OCF_RESKEY_CRM_meta_clone_node_max" = `
+	all := levels.Target{Group: levels.Init.String()}
+	c := pairWith(config.Resource{Name: "a", Agent: "ocf:test:Web", Target: all, Parameters: map[string]string{"do": sees + "0/2/1"}},
+		config.Resource{Name: "b", Agent: "ocf:test:Web", Parameters: map[string]string{"do": sees + "//"}})
+	requireFinding(t, "the variables", Validate(t.Context(), root, c), "")
+	for _, isExclusive := range []bool{false, true} {
+		c = pairWith(config.Resource{Name: "a", Agent: "ocf:test:LVM-activate", Target: all, ExclusiveDisk: isExclusive})
+		c.Mastership.RequireStopped = true
+		if problems, _ := Verify(t.Context(), root, c); strings.Contains(fmt.Sprint(problems), "all nodes would write") == isExclusive {
+			t.Errorf("exclusive_disk = %v: got %q", isExclusive, problems)
+		}
+	}
+}

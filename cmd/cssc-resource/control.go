@@ -70,7 +70,7 @@ func (c *control) configured() (r config.Resource, isEligible bool, err error) {
 		return r, false, fmt.Errorf("%s has no [[resource]] with this name", c.configDir)
 	}
 
-	return loaded.Resources[index], loaded.Levels.Eligible, nil
+	return loaded.InstanceOf(loaded.Resources[index]), loaded.Levels.Eligible, nil
 }
 
 // prepare adds the secrets, the agent and its time limits to a configured resource.

@@ -25,7 +25,8 @@ happens to processes that remain in the unit after a stop or a failed start.
 On every node, *cssc-agent*(8) starts cssc-probe@_NAME_.service to find a resource that runs outside its unit: at its own start, when
 the resource is added, before another node starts it, and at least every two minutes. If the resource runs without its role, or its
 state is unknown, every node shows a problem, and cssc-evict@_NAME_.service stops it; see _stray_ in *cssc.toml*(5). Until then no
-node that reaches this one starts the resource. Mask cssc-probe@_NAME_.service to exempt a resource on one node.
+node that reaches this one starts the resource. Mask cssc-probe@_NAME_.service to exempt a resource on one node. A resource
+with the role _all_ is probed only at its start.
 
 # COMMANDS
 
@@ -84,8 +85,9 @@ systemd calls these.
 
 An agent gets PATH, *OCF_ROOT*, *OCF_RESOURCE_INSTANCE* (the name), *OCF_RESOURCE_PROVIDER*, *OCF_RESOURCE_TYPE*,
 *OCF_RA_VERSION_MAJOR*, *OCF_RA_VERSION_MINOR*, *OCF_CHECK_LEVEL* (_monitor_depth_), a variable with the prefix *OCF_RESKEY_* for each
-parameter, and those with the prefix *OCF_RESKEY_CRM_meta_* for name, interval, timeout and on_node. It gets none of
-Pacemaker's tools.
+parameter, and those with the prefix *OCF_RESKEY_CRM_meta_* for name, interval, timeout and on_node. With the role _all_, it
+also gets clone (the node's number among the eligible ones, from 0), clone_max (their count at the start), clone_node_max (1), and
+globally_unique and notify (false). It gets none of Pacemaker's tools.
 
 Before systemd 258, pam_systemd logs a failure for *su* and *runuser* in an agent, because of XDG_SESSION_CLASS=none. That is harmless
 while the module is _optional_ in /etc/pam.d, as by default.

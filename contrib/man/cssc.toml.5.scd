@@ -219,7 +219,7 @@ A route or rule is for IPv6 if it has such an address or begins with _inet6_.
 
 # [[resource]]
 
-Something that an OCF resource agent runs on the node with a role, such as a file system, see *cssc-resource*(8). Resources of the same
+Something that an OCF resource agent runs on the node with a role or on all, such as a file system, see *cssc-resource*(8). Resources of the same
 role and level start one after another in the order of the files, and stop in reverse. *cssc apply* starts new resources and stops
 removed ones. Other changes take effect at the next start.
 
@@ -252,11 +252,12 @@ further changed one. Those failures are only warnings; read them first with *css
 	the option x-cssc.exclusive instead. Default: false.
 
 *role*
-	_master_ or _vice_. Two nodes may be vice for a moment, so a resource that must not run twice belongs to the master. To change the role,
-	remove the resource, wait until it has stopped, and add it again. Default: _master_.
+	_master_, _vice_, or _all_ for an instance on every eligible node. Two nodes may be vice for a moment, so a resource that must not run
+	twice belongs to the master. With _all_, a disk that may be shared is refused without *exclusive_disk*. To change the role, remove the
+	resource, wait until it has stopped, and add it again. Default: _master_.
 
 *level*
-	The level of the role's targets, a number or "last". Services that use the resource need a higher one. Default: 0.
+	The level of the role's targets, or of init with _all_: a number or "last". Services that use the resource need a higher one. Default: 0.
 
 *start_timeout*, *stop_timeout*, *monitor_timeout*, *monitor_interval*
 	These override the times that the agent recommends. The level's time limit must cover the first two, which *cssc verify* checks.

@@ -68,6 +68,12 @@ func TestEarlierReleasesAllowNoResourceInAnAvailablePair(t *testing.T) {
 	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": pair}), V04))
 }
 
+func TestEarlierReleasesHaveNoResourceOfAllNodes(t *testing.T) {
+	t.Parallel()
+	dir := directory(t, map[string]string{"cssc.toml": "[[resource]]\nname = 'web'\nagent = 'ocf:heartbeat:nginx'\nrole = 'all'\n"})
+	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:4: resource.role cannot be 'all'")
+}
+
 func TestWindowsLineEndsInAString(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"cssc.toml": "[[check]]\r\nname = \"a\"\r\ncommand = \"\"\"\r\ntrue\r\ntrue\"\"\"\r\n"}

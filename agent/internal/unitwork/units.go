@@ -355,14 +355,18 @@ const taskSlack = 10 * time.Minute
 // CallKill is the topic of a kill that has failed.
 const CallKill = "kill"
 
-// InStartOrder sorts resources by their levels.
+// InStartOrder sorts resources by their levels. Within a level, the resources of all nodes precede a role's.
 func InStartOrder(resources []config.Resource) []config.Resource {
-	rank := func(r config.Resource) levels.Level {
+	rank := func(r config.Resource) int {
+		level := int(r.Target.Level)
 		if r.Target.Level == levels.Last {
-			return levels.MaxLevel + 1
+			level = int(levels.MaxLevel) + 1
+		}
+		if r.IsOfAllNodes() {
+			return 2 * level
 		}
 
-		return r.Target.Level
+		return 2*level + 1
 	}
 
 	return slices.SortedStableFunc(slices.Values(resources), func(a, b config.Resource) int { return cmp.Compare(rank(a), rank(b)) })

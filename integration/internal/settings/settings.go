@@ -103,7 +103,7 @@ func addressValues() map[string]string {
 func resourceValues() map[string]string {
 	return map[string]string{
 		"resource.name":             `extra|other`, // name and role are those of a second resource
-		"resource.role":             `master|vice`,
+		"resource.role":             `master|vice|all`,
 		"resource.agent":            `"ocf:cssc:Recorder"|"ocf:cssc:Copy"`,
 		"resource.parameters":       `|{ login = true }|{ stop_delay = "0.3" }|{ stop_delay = "1.5" }`,
 		"resource.secrets_file":     `|"/etc/cssc/secrets.toml"`,

@@ -124,6 +124,8 @@ func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err err
 		err = problems.Wrap(err, string(node))
 	case peer.IsUnknownRequest(err):
 		err = fmt.Errorf(advice.TooOldForFile, levels.ErrRefused, node)
+	case refusesResourceOfAllNodes(err):
+		err = fmt.Errorf(`%w: %s runs version 0.4 or earlier, which has no resource with role = "all"; upgrade it first`, levels.ErrRefused, node)
 	case refusesEveryResource(err):
 		err = fmt.Errorf(`%w: %s runs version 0.4, which allows no resource with two_node = "available"; upgrade it first`,
 			levels.ErrRefused, node)

@@ -158,8 +158,12 @@ func serviceWarnings(now, next *config.Config) []string {
 	}
 	stopped := config.RemovedResources(*now, *next)
 	for _, resource := range now.Resources {
+		place := config.Service{Target: levels.PlainTarget(resource.Target.Group)}.Place()
+		if resource.IsOfAllNodes() && now.Levels.Eligible && !next.Levels.Eligible {
+			place = string(now.Levels.Node)
+		}
 		if slices.Contains(stopped, resource.Unit()) {
-			warnings = append(warnings, fmt.Sprintf("resource %s stops on the %s", resource.Name, resource.Target.Group))
+			warnings = append(warnings, fmt.Sprintf("resource %s stops on %s", resource.Name, place))
 		}
 	}
 	for _, sequence := range levels.Sequences() {

@@ -114,7 +114,7 @@ func checkResourceRoles(now, next *config.Config) error {
 		moves := func(old config.Resource) bool { return old.Name == r.Name && old.Target.Group != r.Target.Group }
 		if !now.ClusterOfOne() && slices.ContainsFunc(now.Resources, moves) {
 			return fmt.Errorf("%w: resource %s changes its role to %s, so two nodes could run it at once; "+
-				"remove it with one apply, wait until it has stopped, and add it with the next", levels.ErrRefused, r.Name, r.Target.Group)
+				"remove it with one apply, wait until it has stopped, and add it with the next", levels.ErrRefused, r.Name, r.Role())
 		}
 	}
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -94,4 +95,11 @@ func knowsNoWitness(version, own string) bool {
 // would mislead.
 func refusesEveryResource(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "so it cannot protect the resource ")
+}
+
+var unknownResourceRole = regexp.MustCompile(`resource\[\d+\]\.role: unknown value "all"`)
+
+// refusesResourceOfAllNodes recognizes the answer of an earlier release to role = "all", which reads like a typo in the file.
+func refusesResourceOfAllNodes(err error) bool {
+	return err != nil && unknownResourceRole.MatchString(err.Error())
 }

@@ -93,7 +93,7 @@ func (p *probePart) answerProbe(from levels.NodeID, request probeRequest) probeR
 // resources. After an error, the units must not be started.
 func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) error {
 	g := &startGate{feature: p.feature, target: order.Target, term: p.Role.Decision().Term}
-	for _, r := range p.Config().Resources {
+	for _, r := range p.roleResources() {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
 			g.names, g.units = append(g.names, r.Name), append(g.units, r.Unit())
 			p.applyProbe(r, p.results[r.Name]) // with the role, it is no longer a stray

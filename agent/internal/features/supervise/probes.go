@@ -64,7 +64,7 @@ func (p *probePart) strayNames() []string {
 
 // schedule begins a round if one is due, or else makes sure that a resync calls it again in time.
 func (p *probePart) schedule() {
-	resources := p.Config().Resources
+	resources := p.roleResources()
 	if p.Config().Levels.Compat.Has(levels.CompatSkipProbes) {
 		resources = nil
 	}
@@ -96,6 +96,11 @@ func (p *probePart) schedule() {
 
 		return p.endRound
 	})
+}
+
+// roleResources returns the resources that only one node may run. A resource of all nodes is never a stray, and waits for no other node.
+func (p *probePart) roleResources() []config.Resource {
+	return slices.DeleteFunc(slices.Clone(p.Config().Resources), config.Resource.IsOfAllNodes)
 }
 
 func hasResource(resources []config.Resource, name string) bool {

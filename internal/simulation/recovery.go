@@ -115,6 +115,8 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 		return "runs a unit that the configuration no longer gives it"
 	case settings.IsEligible(m.name) && slices.ContainsFunc(history.Services(), lacksService):
 		return "lacks a service of all nodes"
+	case settings.IsEligible(m.name) && settings["resource"] == "all" && !m.system.systemd.unit(resourceUnit).works():
+		return "lacks the resource of all nodes"
 	case settings.IsEligible(m.name) && !m.hasLease() && w.find(isVice) == nil:
 		return "does not do the work of the vice"
 	default:

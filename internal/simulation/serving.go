@@ -13,7 +13,7 @@ func needs(settings history.Settings, service string) []string {
 	units = append(units, map[string][]string{
 		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit}, "apart": {addressUnit, sharedUnit},
 	}[settings["address"]]...)
-	if settings.Has("resource") && settings.Role(service) == "master" {
+	if settings.Has("resource") && settings.Role(service) == "master" || settings["resource"] == "all" {
 		units = append(units, resourceUnit)
 	}
 

@@ -89,6 +89,9 @@ func (d *systemd) addMembers(c *config.Config) {
 		d.members[target] = append(d.members[target], d.load(name).name)
 	}
 	for _, resource := range c.Resources {
+		if resource.IsOfAllNodes() && !c.Levels.Eligible {
+			continue
+		}
 		add(resource.Target, resource.Unit())
 		add(resource.Target, resource.Monitor())
 	}

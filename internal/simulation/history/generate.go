@@ -39,7 +39,7 @@ func choices() []choice {
 		{"stopped", 4, "web|web|dns|db"},
 		{"address", 65, "yes|yes|list|two|split"},
 		{"vice_address", 15, "yes|fallback"},
-		{"resource", 25, "yes"},
+		{"resource", 25, "yes|yes|yes|all"},
 		{"web_check", 45, "yes"},
 		{"node_check", 30, "yes|yes|major|minor"},
 		{"routing", 10, "yes"},
@@ -216,7 +216,7 @@ func (d dice) settings() Settings {
 	if d.chance(12) { // few of the other settings fit it
 		s = s.With("available=yes", "nodes=n1,n2", "address=yes", "blind="+d.pick("|||||||yes"),
 			"two_node=", "witness=", "no_vote=", "db=", "require_stopped=")
-		if s.Has("resource") {
+		if s["resource"] == "yes" {
 			s = s.With("resource=stateless")
 		}
 	}

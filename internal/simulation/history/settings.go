@@ -212,9 +212,12 @@ func (d *document) addServices() {
 	if d.settings["vice_address"] == "fallback" {
 		d.add("fallback = true")
 	}
-	if d.settings["resource"] == "stateless" {
+	switch d.settings["resource"] {
+	case "stateless":
 		d.add("[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:nginx\"")
-	} else {
+	case "all":
+		d.add("[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:anything\"\nrole = \"all\"")
+	default:
 		d.addSet("resource", "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = true")
 	}
 	d.addSet("web_check", "[[check]]\nname = \"web\"\nunit = \"web.service\"\nhttp = \"http://localhost/\"")

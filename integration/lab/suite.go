@@ -62,7 +62,7 @@ const (
 	WithNginxSSH Extra = "with-nginx-ssh" // with sudo and Python, as a host for Ansible
 
 	WithNginxKeepalived  Extra = "with-nginx-keepalived"  // a cluster to migrate from
-	WithNginxPacemaker   Extra = "with-nginx-pacemaker"   // another one
+	WithNginxPacemaker   Extra = "with-apache-pacemaker"  // another one, with nginx and Apache
 	WithKeepalivedPodman Extra = "with-keepalived-podman" // the first, with Podman
 
 	WithPostgreSQLPacemaker Extra = "with-postgresql-pacemaker" // with the agents pgsql and pgsqlms
@@ -123,7 +123,7 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	case WithKeepalivedPodman:
 		return append(WithNginxKeepalived.debianPackages(), "podman", "crun")
 	case WithNginxPacemaker:
-		return []string{"nginx", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
+		return []string{"nginx", "apache2", "curl", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
 	case WithDRBD, WithDRBDMariaDB, WithDRBDNFS, WithDRBDFencing, WithDRBDPacemaker:
 		return append([]string{"drbd-utils", "e2fsprogs", "kmod"}, map[Extra][]string{
 			WithDRBDMariaDB: {"mariadb-server"}, WithDRBDNFS: {"nfs-kernel-server"}, WithDRBDFencing: {"fence-agents", "ipmitool"},

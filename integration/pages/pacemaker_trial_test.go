@@ -64,7 +64,7 @@ func bootPacemaker(t *testing.T, commands string) (l *lab.Lab, n1, n2 *lab.Node)
 	n1.WriteFile(t, "/lab/web/index.html", "Hello from nginx\n")
 	n1.WriteFile(t, "/lab/runs", "")
 	for _, node := range []*lab.Node{n1, n2} {
-		harness.Shell(t, node, "systemctl disable --now nginx; systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*")
+		harness.Shell(t, node, "systemctl disable --now nginx apache2; systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*")
 		node.WriteFile(t, "/etc/corosync/corosync.conf", lab.CorosyncPair(3*time.Second))
 		node.WriteFile(t, "/etc/systemd/system/sbd.service", sbdText)
 		node.WriteFile(t, "/etc/systemd/system/nginx.service.d/runs.conf", witnessText)
@@ -117,23 +117,20 @@ func prepareWithWitness(t *testing.T, l *lab.Lab, reader *manual.Reader) {
 // TestTrialComingFromPacemaker
 //
 // Goal: the page moves a running Pacemaker cluster to cssc and back, and nothing runs on two nodes.
-// Method: between move and return, the master loses its power and comes back. The page's pair also runs with nginx as a clone, where
-// n2 has version 0.4 at first. A group with a file system gets a witness.
+// Method: between move and return, the master loses its power and comes back. In the page's pair, n2 has version 0.4 at
+// first. A group with a file system gets a witness.
 func TestTrialComingFromPacemaker(t *testing.T) {
 	t.Parallel()
-	group := manual.Block(t, pacemakerPage, "sh")
-	clone := strings.NewReplacer("10s --group web", "10s clone", "--group web", "broadcast=192.0.2.255").Replace(group) +
-		"pcs constraint colocation add address with server-clone"
 	for name, commands := range map[string]string{
-		"group": group, "clone": clone, "storage": "pcs property set stonith-enabled=false" + fileServerGroup,
+		"group": manual.Block(t, pacemakerPage, "sh"), "storage": "pcs property set stonith-enabled=false" + fileServerGroup,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l, n1, n2 := bootPacemaker(t, commands)
 			reader := manual.Open(t, l, pacemakerPage)
 			switch name {
-			case "clone":
-				refuseOldRelease(t, reader, n1, n2)
+			case "group":
+				refuseOldRelease(t, reader, n1, n2, "n2 runs version 0.4, which allows no resource")
 			case "storage":
 				reader = manual.Open(t, l, pacemakerPage, "quorum 2 of 2 · can fail over", "quorum 3 of 3")
 				prepareWithWitness(t, l, reader)
@@ -142,6 +139,7 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 			requireNginxOn(t, l, n1)
 			requireOneManager(t, false, n1, n2)
 			failOver(t, l, n1, n2)
+			requireNginxOn(t, l, n2)
 			requireOneManager(t, false, n1, n2)
 			reader.TypeRest()
 			requireOneManager(t, true, n1, n2)
@@ -149,8 +147,103 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 	}
 }
 
+// clones run Apache and a daemon that is no web server on both nodes. The address follows Apache.
+const clones = `pcs property set stonith-enabled=false
+pcs resource create server ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf statusurl=http://127.0.0.1/server-status \
+    op monitor interval=3s clone
+pcs resource create daemon ocf:heartbeat:anything binfile=/bin/sleep cmdline_options=86400 op monitor interval=3s clone
+pcs resource create address ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 broadcast=192.0.2.255
+pcs constraint colocation add address with server-clone
+pcs constraint order server-clone then address
+`
+
+// cloneProcesses has the arguments with which pgrep finds the processes of each clone.
+var cloneProcesses = map[string]string{"server": "-x apache2", "daemon": "-xf '/bin/sleep 86400'"}
+
+// TestTrialClonesComeFromPacemaker
+//
+// Goal: the clones of OCF agents run on both nodes after the move, recover on each, and return to Pacemaker.
+// Method: n2 has version 0.4 at first. Each process is killed on the standby, and Apache on the master. The standby is locked and shut
+// down, and the master loses its power.
+func TestTrialClonesComeFromPacemaker(t *testing.T) {
+	t.Parallel()
+	l, n1, n2 := bootPacemaker(t, clones)
+	requireClones(t, false, n1, n2)
+	reader := manual.Open(t, l, pacemakerPage)
+	refuseOldRelease(t, reader, n1, n2, `n2 runs version 0.4 or earlier, which has no resource with role = "all"`)
+	reader.TypeUntil("Go back")
+	requireOneManager(t, false, n1, n2)
+	requireClones(t, true, n1, n2)
+
+	kill := func(node *lab.Node, resource string, master, standby *lab.Node) {
+		t.Helper()
+		pid := strings.TrimSpace(node.Run(t, "sh", "-c", "pgrep -o "+cloneProcesses[resource]))
+		harness.Shell(t, node, "pkill -KILL "+cloneProcesses[resource])
+		harness.AwaitSuccess(t, node, "! test -e /proc/"+pid)
+		requireClones(t, true, n1, n2)
+		requireServer(t, l, master, standby)
+	}
+	untouched := clonePIDs(t, n1)
+	kill(n2, "server", n1, n2)
+	kill(n2, "daemon", n1, n2)
+	standby := clonePIDs(t, n2)
+	harness.Shell(t, n1, "cssc lock n2 --yes; cssc unlock n2")
+	if got := clonePIDs(t, n2); got != standby {
+		t.Errorf("the lock of n2 has changed its processes from %q to %q", standby, got)
+	}
+	harness.Shell(t, n2, "cssc shutdown --noboot --yes")
+	harness.AwaitSuccess(t, n2, "! pgrep "+cloneProcesses["server"]+" && ! pgrep "+cloneProcesses["daemon"])
+	harness.Shell(t, n2, "cssc start")
+	requireClones(t, true, n1, n2)
+	requireServer(t, l, n1, n2)
+	if got := clonePIDs(t, n1); got != untouched {
+		t.Errorf("events on the standby have changed the master's processes from %q to %q", untouched, got)
+	}
+
+	untouched = clonePIDs(t, n2)
+	kill(n1, "server", n2, n1)
+	if got := clonePIDs(t, n2); got != untouched {
+		t.Errorf("the takeover has changed the processes of n2 from %q to %q", untouched, got)
+	}
+	failOver(t, l, n2, n1)
+	requireClones(t, true, n1, n2)
+	requireServer(t, l, n1, n2)
+
+	reader.TypeRest()
+	requireOneManager(t, true, n1, n2)
+	requireClones(t, false, n1, n2)
+}
+
+// requireClones waits until each clone runs on each node, inside or outside the unit of its resource.
+func requireClones(t *testing.T, isInUnit bool, nodes ...*lab.Node) {
+	t.Helper()
+	for _, node := range nodes {
+		for name, pattern := range cloneProcesses {
+			option := map[bool]string{false: "-L", true: "-l"}[isInUnit]
+			harness.AwaitSuccess(t, node,
+				fmt.Sprintf("pid=$(pgrep -o %s) && grep %s cssc-resource@%s /proc/$pid/cgroup | grep -q .", pattern, option, name))
+		}
+	}
+}
+
+// clonePIDs returns the oldest process of each clone.
+func clonePIDs(t *testing.T, node *lab.Node) string {
+	t.Helper()
+
+	return node.Run(t, "sh", "-ec", "pgrep -o "+cloneProcesses["server"]+"; pgrep -o "+cloneProcesses["daemon"])
+}
+
+// requireServer waits until only the master has the address, a client gets the page, and the cluster can fail over.
+func requireServer(t *testing.T, l *lab.Lab, master, standby *lab.Node) {
+	t.Helper()
+	hasAddress := "ip -br address | grep -qF " + harness.SharedAddress + "/"
+	harness.AwaitSuccess(t, master, "cssc status --check && "+hasAddress)
+	harness.Shell(t, standby, "! "+hasAddress)
+	awaitPage(t, l)
+}
+
 // refuseOldRelease makes the page's cluster with a node of version 0.4, which must prevent the move until it is upgraded.
-func refuseOldRelease(t *testing.T, reader *manual.Reader, n1, n2 *lab.Node) {
+func refuseOldRelease(t *testing.T, reader *manual.Reader, n1, n2 *lab.Node, want string) {
 	t.Helper()
 	old, err := lab.CommitTree(lab.FourthRelease)
 	if err != nil {
@@ -160,8 +253,8 @@ func refuseOldRelease(t *testing.T, reader *manual.Reader, n1, n2 *lab.Node) {
 	n2.Run(t, "systemctl", "daemon-reload")
 	reader.TypeUntil("Move the group")
 	output, code, err := n1.Exec("sh", "-c", "cssc migrate pacemaker --yes 2>&1")
-	if err != nil || code == 0 || !strings.Contains(strings.Join(strings.Fields(output), " "), "n2 runs version 0.4") {
-		t.Fatalf("got the exit status %d, the error %v and\n%s\nwant a refusal that names the version", code, err, output)
+	if err != nil || code == 0 || !strings.Contains(strings.Join(strings.Fields(output), " "), want) {
+		t.Fatalf("got the exit status %d, the error %v and\n%s\nwant the refusal %q", code, err, output, want)
 	}
 	requireOneManager(t, true, n1, n2)
 	n2.Install(t)
@@ -174,16 +267,20 @@ func failOver(t *testing.T, l *lab.Lab, master, vice *lab.Node) {
 	t.Helper()
 	vice.WriteFile(t, "/lab/runs", "") // a power cut records no stop
 	master.PowerCut(t)
-	lab.Eventually(t, harness.SettleLimit, "the page after a power cut", func() error {
+	awaitPage(t, l)
+	master.Boot(t)
+	master.Run(t, "cssc", "status", "--wait")
+}
+
+func awaitPage(t *testing.T, l *lab.Lab) {
+	t.Helper()
+	lab.Eventually(t, harness.SettleLimit, "the page", func() error {
 		if body, ok := l.Get(t.Context(), "http://"+harness.SharedAddress+"/"); !ok || !strings.Contains(body, "Hello from nginx") {
 			return fmt.Errorf("the page is %q", body)
 		}
 
 		return nil
 	})
-	master.Boot(t)
-	master.Run(t, "cssc", "status", "--wait")
-	requireNginxOn(t, l, vice)
 }
 
 // TestTrialPacemakerReturnsAfterFailedMove

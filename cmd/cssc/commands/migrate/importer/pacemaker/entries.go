@@ -136,6 +136,9 @@ func (t *translation) writeResource(p *primitive, times operations) {
 	t.notef(importer.Same, p.element, "%s becomes a [[resource]] with the same agent, parameters and times", p.id)
 	t.writeSecrets(p, secrets)
 	t.writeTimeout(p, config.Resource{Name: p.id}.Unit(), times)
+	if p.role == roleAll {
+		t.notef(importer.Usual, p.element, "while %s is down on a node, the later resources, services and addresses do not start there", p.id)
+	}
 	switch {
 	case p.name == "ldirectord":
 		t.notef(importer.Differs, p.element, "%s keeps programming IPVS, which cssc itself does not", p.id)

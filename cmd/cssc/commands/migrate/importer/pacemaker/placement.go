@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/lists"
 )
@@ -43,6 +44,7 @@ func (t *translation) mayRun(p *primitive, node string) bool {
 // join the master if they may run wherever it does.
 func (t *translation) assignRoles() {
 	t.confineClones()
+	t.omitLimitedClones()
 	t.omitDependents()
 	var groups [][]*primitive
 	for _, p := range t.running(roleMaster) {
@@ -82,7 +84,6 @@ func (t *translation) assignRoles() {
 			t.omitf(importer.Lost, p, "only the master may use a shared disk; give it a cssc cluster of its own")
 		}
 	}
-	t.placeClonedAgents()
 	t.omitDependents()
 }
 
@@ -102,26 +103,14 @@ func (t *translation) confineClones() {
 	}
 }
 
-// placeClonedAgents gives the master the clones of servers that clients reach at its address, because a [[resource]] runs on one node.
-// Any other clone, such as a route, is needed where it would no longer run.
-func (t *translation) placeClonedAgents() {
-	hasAddress := func(role string) bool {
-		return slices.ContainsFunc(t.running(role), func(p *primitive) bool { return p.kind == kindAddress })
-	}
+// omitLimitedClones leaves out the clone of an agent that may hold data if Pacemaker keeps it off a node, where cssc would start it.
+func (t *translation) omitLimitedClones() {
 	for _, p := range t.running(roleAll) {
-		isNeededElsewhere := hasAddress(roleVice) || slices.ContainsFunc(t.primitives, func(other *primitive) bool {
-			isCloneOfUnit := other.role == roleAll && other.kind == kindService
-
-			return (other.role == roleVice || isCloneOfUnit) && slices.Contains(other.needs, p)
-		})
-		switch {
-		case p.kind != kindResource:
-		case isNeededElsewhere || !hasAddress(roleMaster) || !isAmong(p.name, "apache nginx haproxy pound varnish Squid Dummy"):
-			t.omitf(importer.Lost, p, "%s", insteadOfClone)
-		default:
-			p.role = roleMaster
-			t.notef(importer.Differs, p.element, "the clone %.80s runs only on the master, and starts there at a takeover; if clients also use "+
-				`the nodes' own addresses, replace it by a [[service]] with role = "all"`, p.id)
+		isBanned := slices.ContainsFunc(t.nodes, func(node string) bool { return !t.mayRun(p, node) })
+		isLimited := isBanned || p.cloneMax != "" && score(p.cloneMax) < len(t.nodes)
+		if isLimited && p.kind == kindResource && (config.Resource{Agent: p.agent}).MayHoldData() {
+			t.omitf(importer.Lost, p, `it may hold data, and Pacemaker keeps it off some nodes; if every eligible node may run it, `+
+				`add a [[resource]] with role = "all"`)
 		}
 	}
 }
@@ -209,8 +198,8 @@ func (t *translation) startOrder() []*primitive {
 		}
 		p := pending[i]
 		for _, first := range p.after {
-			// Resources of a level start in the order of the file. The order of two addresses does not matter.
-			if first.kind == p.kind && p.kind != kindService {
+			// Resources of a role and level start in the order of the file. The order of two addresses does not matter.
+			if first.kind == p.kind && first.role == p.role && p.kind != kindService {
 				p.level = max(p.level, first.level)
 			} else {
 				p.level = max(p.level, first.level+1)

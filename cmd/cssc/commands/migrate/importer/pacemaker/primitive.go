@@ -25,9 +25,20 @@ const (
 
 	insteadOfRemote    = "cssc has no remote or guest nodes; add the machine with cssc node add, or run its services outside the cluster"
 	insteadOfPromotion = "cssc promotes no agents; run the server with role all, promote it by a unit of the master, and use cssc insync"
-	insteadOfClone     = `an OCF resource runs on one node; use a systemd unit in a [[service]] with role = "all"`
+	insteadOfClone     = `cssc clones no storage or database agents; use a mount or a service unit in a [[service]] with role = "all"`
+	insteadOfUnique    = "a node runs one instance of a resource; add a [[resource]] or a [[service]] for each instance"
+	insteadOfAttribute = "this agent works only with Pacemaker; judge a node by a [[check]], and report by an [[alert]]"
 	insteadOfIPVS      = "cssc does not program IPVS; run keepalived with only its virtual_server blocks, or HAProxy, as a [[service]]"
 	insteadOfDLM       = "DLM and cluster file systems need Corosync; mount ext4 or XFS on the master alone, with require_stopped"
+)
+
+const (
+	// storageAgents manage storage, or a database whose instances Pacemaker coordinates.
+	storageAgents = "Filesystem LVM LVM-activate Raid1 mdraid ZFS crypt vdo-vol iscsi sfex sg_persist mpathpersist scsi2reservation " +
+		"EvmsSCC Evmsd CTDB drbd mysql mariadb galera pgsql pgsqlms redis db2 oracle oraasm SAPInstance rabbitmq-cluster rabbitmq-server-ha"
+	// attributeAgents are cloned in order to report to Pacemaker.
+	attributeAgents = "ClusterMon NodeUtilization SysInfo azure-events azure-events-az lxd-info machine-info openstack-info ovsmonitor " +
+		"storage-mon"
 )
 
 // kind says which entry a primitive becomes.
@@ -43,8 +54,10 @@ const (
 
 // inherited is what a primitive gets from its defaults, group and clone.
 type inherited struct {
-	isStopped, isPromotable bool
-	stickiness              int
+	isStopped, isPromotable, isUnique bool
+	stickiness                        int
+	// cloneMax is the meta attribute clone-max, or "".
+	cloneMax string
 	// clone is the clone or bundle around the primitive, or nil.
 	clone *element
 }
@@ -150,6 +163,8 @@ func (t *translation) readMeta(e *element, own inherited) inherited {
 		own.isStopped = strings.EqualFold(role, "stopped")
 	}
 	own.isPromotable = isTrue(pairs.take("promotable")) || own.isPromotable
+	own.isUnique = isTrue(pairs.peek("globally-unique")) || score(pairs.peek("clone-node-max")) > 1 || own.isUnique
+	own.cloneMax = cmp.Or(pairs.peek("clone-max"), own.cloneMax)
 	if text := pairs.peek("resource-stickiness"); text != "" {
 		own.stickiness = score(text)
 	}
@@ -177,7 +192,7 @@ func explainMeta(name, value string) (importer.Kind, string) {
 	case isAmong(name, "interleave ordered collocated priority requires multiple-active record-pending"):
 		return importer.Differs, "cssc starts the entries of a node by level, and stops what runs without its role"
 	case isAmong(name, "clone-max clone-min"):
-		return importer.Differs, "a service with role all runs on every eligible node"
+		return importer.Differs, "a clone runs on every eligible node"
 	case isAmong(name, "promoted-max promoted-node-max master-max master-node-max notify"):
 		return importer.Differs, "cssc neither promotes nor notifies agents"
 	case isAmong(name, "globally-unique clone-node-max"):
@@ -240,11 +255,27 @@ func (p *primitive) obstacle() string {
 	case p.agent == "ocf:pacemaker:remote":
 		return insteadOfRemote
 	case strings.HasPrefix(p.agent, "ocf:pacemaker:") && p.kind == kindResource && p.name != "Dummy":
-		return "this agent works only with Pacemaker; judge a node by a [[check]], and report by an [[alert]]"
-	case p.clone != nil && p.kind == kindAddress:
+		return insteadOfAttribute
+	case p.clone != nil:
+		return p.cloneObstacle()
+	default:
+		return ""
+	}
+}
+
+// cloneObstacle is obstacle for what only matters in a clone.
+func (p *primitive) cloneObstacle() string {
+	switch {
+	case p.kind == kindAddress:
 		return "an address is on one node; put a load balancer such as HAProxy behind it"
-	case p.clone != nil && p.kind == kindResource && p.mayHoldData():
+	case p.kind != kindResource:
+		return ""
+	case p.isUnique:
+		return insteadOfUnique
+	case isAmong(p.name, storageAgents):
 		return insteadOfClone
+	case isAmong(p.name, attributeAgents):
+		return insteadOfAttribute
 	default:
 		return ""
 	}
@@ -265,9 +296,12 @@ func (t *translation) running(role string) []*primitive {
 	})
 }
 
-// mayHoldData reports whether two masters could damage the primitive's data. As in the configuration, a unit counts as stateless.
+// mayHoldData reports whether two masters could damage the primitive's data. As in the configuration, a unit counts as stateless, and so
+// does a resource that runs on all nodes anyway.
 func (p *primitive) mayHoldData() bool {
-	return p.isPromotable || p.kind == kindResource && config.Resource{Agent: p.agent}.MayHoldData()
+	runsEverywhere := p.role == roleAll && !p.isOmitted
+
+	return p.isPromotable || p.kind == kindResource && !runsEverywhere && config.Resource{Agent: p.agent}.MayHoldData()
 }
 
 // mayShareDisk reports whether two nodes could write to the primitive's storage.

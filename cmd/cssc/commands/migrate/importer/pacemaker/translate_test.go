@@ -316,12 +316,21 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 	t.Parallel()
 	ip, nginx := address("ip", "192.0.2.9"), primitive("web", "ocf:heartbeat:nginx")
 	moves := []string{`agent = "ocf:heartbeat:nginx"`, `two_node = "available"`, "!\nrole =", "translated completely"}
+	daemon := primitive("daemon", "ocf:heartbeat:anything")
+	cloned := []string{`role = "all"`, `two_node = "available"`, "translated completely"}
+	lost := []string{"is left out", "!two_node", "![[resource]]\n"}
 	check(t, pacemaker.Options{}, []example{
 		{"a group", pair(wrap("group", "g", ip, nginx), ""), moves},
-		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), append([]string{"the clone web runs only on the master"}, moves...)},
+		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), cloned},
+		{"a clone of any agent", pair(ip+wrap("clone", "c", daemon), ""), cloned},
+		{"a cloned group", pair(ip+wrap("clone", "c", wrap("group", "g", daemon, nginx)), ""), cloned},
 		{
 			"an address that follows a clone", pair(ip+wrap("clone", "c", nginx),
-				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`), moves,
+				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`), cloned,
+		},
+		{
+			"a resource after a clone", pair(wrap("group", "g", nginx, ip)+wrap("clone", "c", daemon), `<rsc_order id="o" first="c" then="g"/>`),
+			append([]string{"nginx\"\nlevel = 1"}, cloned...),
 		},
 		{
 			"a clone that follows an address",
@@ -329,11 +338,16 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 		},
 		{
 			"a clone behind two addresses", pair(ip+address("ip2", "192.0.2.8")+wrap("clone", "c", nginx),
-				`<rsc_colocation id="x" rsc="ip2" with-rsc="ip" score="-INFINITY"/>`), []string{"runs on one node", "![[resource]]\n"},
+				`<rsc_colocation id="x" rsc="ip2" with-rsc="ip" score="-INFINITY"/>`), []string{`role = "all"`, `role = "vice"`, "translated completely"},
 		},
-		{"a route of all nodes", pair(ip+wrap("clone", "c", primitive("r", "ocf:heartbeat:Route")), ""), []string{"runs on one node"}},
+		{"a route of all nodes", pair(ip+wrap("clone", "c", primitive("r", "ocf:heartbeat:Route")), ""), cloned},
+		{"unique instances", pair(ip+wrap("clone", "c", pairs("meta_attributes", "globally-unique=true"), daemon), ""), lost},
+		{"fewer instances than nodes", pair(ip+wrap("clone", "c", pairs("meta_attributes", "clone-max=1"), daemon), ""), lost},
+		{"a banned clone", pair(ip+wrap("clone", "c", daemon), `<rsc_location id="l" rsc="c" node="n2" score="-INFINITY"/>`), lost},
+		{"a cloned volume group", pair(ip+wrap("clone", "c", primitive("vg", "ocf:heartbeat:LVM-activate")), ""), lost},
+		{"a clone that reports to Pacemaker", pair(ip+wrap("clone", "c", primitive("s", "ocf:heartbeat:storage-mon")), ""), lost},
 		{"a database", pair(wrap("group", "g", ip, primitive("db", "ocf:heartbeat:mysql")), ""), []string{"db may hold data", "!two_node"}},
 		{"an unknown agent", pair(wrap("group", "g", ip, primitive("app", "ocf:local:nginx")), ""), []string{"app may hold data", "!two_node"}},
-		{"a cloned database", pair(ip+wrap("clone", "c", primitive("db", "ocf:heartbeat:mysql")), ""), []string{"!two_node", "![[resource]]\n"}},
+		{"a cloned database", pair(ip+wrap("clone", "c", primitive("db", "ocf:heartbeat:mysql")), ""), lost},
 	})
 }

@@ -271,7 +271,7 @@ A health check of a service or of the node, run by *cssc-check*(8). A failing ch
 _[[address]]_ has two implicit checks on every eligible node: of its port, and of its link, unless a check of the node has that *link*.
 
 *cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
-without a fault. After about a minute without a verdict, it counts as not tried.
+without a fault. After about a minute without a verdict, it counts as not tried. A dry run spares a check with _keepalived = true_.
 
 Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *command* and *stand_in*.
 

@@ -97,6 +97,8 @@ const (
 	Expect Action = "expect"
 	// Begin saves the record.
 	Begin Action = "begin"
+	// NoteUnfit saves Plan.Unfit, which is complete only after the trial of the scripts.
+	NoteUnfit Action = "note-unfit"
 	// Disable keeps the old tool from starting at boot, and Retire also stops it.
 	Disable Action = "disable"
 	Retire  Action = "retire"
@@ -113,7 +115,7 @@ const (
 // MaxTargets bounds the connections of one request Connect.
 const MaxTargets = 32
 
-// Request is the argument of the D-Bus method Migrate. Only Expect, TestProbe and Begin have a Plan.
+// Request is the argument of the D-Bus method Migrate. Only Expect, TestProbe, Begin and NoteUnfit have a Plan.
 type Request struct {
 	Action Action `json:"action"`
 	Tool   string `json:"tool"`

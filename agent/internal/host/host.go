@@ -59,6 +59,8 @@ type Facts struct {
 	TakenPorts []levels.Problem
 	// HasProbeWorked reports that the standby's ARP probe has found the old tool, in a migration that this node is about to apply.
 	HasProbeWorked atomic.Bool
+	// IsMoving reports that a migration has begun here, and has neither ended nor turned back.
+	IsMoving atomic.Bool
 }
 
 // Operations starts and describes switchovers, shutdowns and the like.

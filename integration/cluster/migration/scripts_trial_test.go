@@ -253,3 +253,27 @@ func TestTrialScriptsThatMisbehave(t *testing.T) {
 	harness.Shell(t, s.n2, "rm /run/check")
 	fixture.AwaitPage(t, s.Lab, s.n2)
 }
+
+// TestTrialScriptsAreTriedOnlyInTheMove
+//
+// Goal: a dry run starts no script, and keepalived returns on each node where the move's trial of a script has stopped it.
+// Method: the check acts only outside of keepalived's unit. At the end it fails on the standby alone, as before the move.
+func TestTrialScriptsAreTriedOnlyInTheMove(t *testing.T) {
+	t.Parallel()
+	s := newScriptedSite(t, `echo 'grep -q keepalived /proc/self/cgroup || { : >/run/tried; pkill keepalived; }' >/run/check`, "interval 1", "")
+	s.Expect(s.n1, 0, "cssc migrate keepalived --dry-run", "check web is not tried")
+	for _, node := range s.servers() {
+		s.Expect(node, 0, "! test -e /run/tried && systemctl is-active keepalived")
+	}
+	s.Expect(s.n1, 1, moveLine, "keepalived has stopped on n1, n2 when cssc ran the check scripts")
+	s.awaitKeepalived(true)
+	fixture.AwaitPage(t, s.Lab, s.n1)
+
+	harness.Shell(t, s.n1, "rm /run/check")
+	s.Expect(s.n1, 1, moveLine, "keepalived has stopped on n2 when")
+	s.awaitKeepalived(true)
+
+	s.n2.WriteFile(t, "/run/check", "exit 1")
+	s.Expect(s.n1, 0, moveLine, "a check has failed on n2 before the move")
+	fixture.AwaitPage(t, s.Lab, s.n1)
+}

@@ -60,18 +60,28 @@ type trialResponse struct {
 	HasFault bool `json:"has_fault,omitempty"`
 }
 
-// changedChecks returns the names of the checks that are new or different in next.
-func changedChecks(now, next *config.Config) []string {
-	return lists.FilterMap(next.Checks, func(check config.HealthCheck) (string, bool) {
-		return check.Name, !slices.ContainsFunc(now.Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) })
+// changedChecks returns the checks that are new or different in next.
+func changedChecks(now, next *config.Config) []config.HealthCheck {
+	return lists.Filter(next.Checks, func(check config.HealthCheck) bool {
+		return !slices.ContainsFunc(now.Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) })
 	})
 }
 
 // tryChecks tries the changed checks on all members, and returns lines for the plan.
-func (r *applyRun) tryChecks(ctx context.Context) ([]levels.ConfigStep, error) {
-	request := trialRequest{File: []byte(r.text), Names: changedChecks(&r.now, &r.next)}
+//
+// A script of keepalived may start a service or stop keepalived. A dry run therefore runs it only within a move, which can undo that.
+func (r *applyRun) tryChecks(ctx context.Context) (spared []levels.ConfigStep, _ error) {
+	request := trialRequest{File: []byte(r.text)}
+	for _, check := range changedChecks(&r.now, &r.next) {
+		if check.Keepalived && r.asked.DryRun && !r.Facts.IsMoving.Load() {
+			text := "check " + check.Name + " is not tried for a plan, because its script may act"
+			spared = append(spared, levels.ConfigStep{Kind: levels.ConfigStepTrial, Text: text})
+		} else {
+			request.Names = append(request.Names, check.Name)
+		}
+	}
 	if len(request.Names) == 0 {
-		return nil, nil
+		return spared, nil
 	}
 	var answers []trialResponse
 	for _, result := range r.calls.tryChecks.All(ctx, r.members, request) {
@@ -81,8 +91,9 @@ func (r *applyRun) tryChecks(ctx context.Context) ([]levels.ConfigStep, error) {
 		}
 		answers = append(answers, answer)
 	}
+	lines, err := judgeTrial(request.Names, r.members, answers, r.asked.Force)
 
-	return judgeTrial(request.Names, r.members, answers, r.asked.Force)
+	return append(lines, spared...), err
 }
 
 // judgeTrial describes the answers of the nodes. Without force, a check that fails on a node without a fault is an error.

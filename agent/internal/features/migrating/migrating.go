@@ -211,8 +211,14 @@ func (f *Feature) load() {
 	f.heardAt.Store(new(time.Now()))
 	f.commandAt.Store(new(time.Now()))
 	if record := new(migration.Record); f.ports.Store.LoadMigration(record) {
-		f.record.Store(record)
+		f.setRecord(record)
 	}
+}
+
+func (f *Feature) setRecord(record *migration.Record) {
+	f.record.Store(record)
+	f.Facts.HasProbeWorked.Store(false)
+	f.Facts.IsMoving.Store(record != nil && record.Phase == migration.Open && !record.IsBack)
 }
 
 // save replaces the record, or removes it for nil.
@@ -227,8 +233,7 @@ func (f *Feature) save(record *migration.Record) (err error) {
 	if err != nil {
 		return fmt.Errorf("save the state of the migration: %w", err)
 	}
-	f.record.Store(record)
-	f.Facts.HasProbeWorked.Store(false)
+	f.setRecord(record)
 	async.Wake(f.saved)
 
 	return nil

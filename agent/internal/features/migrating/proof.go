@@ -77,7 +77,4 @@ func (f *Feature) testProbe(ctx context.Context, addresses []migration.Address) 
 }
 
 // noteProbeWorks lets the apply of an open move record the test. Any change of the record ends that.
-func (f *Feature) noteProbeWorks() {
-	record := f.record.Load()
-	f.Facts.HasProbeWorked.Store(record != nil && record.Phase == migration.Open && !record.IsBack)
-}
+func (f *Feature) noteProbeWorks() { f.Facts.HasProbeWorked.Store(f.Facts.IsMoving.Load()) }

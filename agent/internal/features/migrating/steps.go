@@ -30,6 +30,8 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 	}
 	record := *saved
 	switch action := request.Action; {
+	case action == migration.NoteUnfit && record.Phase == migration.Open && request.Plan != nil:
+		record.Unfit = request.Plan.Unfit
 	case action == migration.Disable && record.Phase == migration.Open:
 		return f.disable(ctx, tool)
 	case action == migration.Release && record.Phase == migration.Open:

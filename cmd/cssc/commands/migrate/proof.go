@@ -10,6 +10,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -27,13 +29,8 @@ const (
 // planProof sets NoFailover and Unfit, and returns the last lines of the plan. It refuses a move whose proof is certain to fail.
 // steps are those of the dry run.
 func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []levels.ConfigStep) (lines []string, _ error) {
-	plan.Unfit = lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
-		return node != plan.Holder && slices.ContainsFunc(steps, func(step levels.ConfigStep) bool {
-			return step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, node)
-		})
-	})
-	if m.flags.drills && countEligible(&m.Next)-len(plan.Unfit) < 2 {
-		return nil, refuse("leave out --drill", "a drill needs a second eligible node whose checks pass")
+	if err := m.findUnfit(plan, steps); err != nil {
+		return nil, err
 	}
 	if plan.NoFailover = m.excuseFailover(plan); plan.NoFailover == "" {
 		var remedies []string
@@ -53,6 +50,50 @@ func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []leve
 	}
 
 	return lines, nil
+}
+
+// findUnfit sets Unfit, and refuses a drill that would have no standby.
+func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error {
+	plan.Unfit = lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
+		return node != plan.Holder && slices.ContainsFunc(steps, func(step levels.ConfigStep) bool {
+			return step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, node)
+		})
+	})
+	if m.flags.drills && countEligible(&m.Next)-len(plan.Unfit) < 2 {
+		return refuse("leave out --drill", "a drill needs a second eligible node whose checks pass")
+	}
+
+	return nil
+}
+
+// tryScripts repeats the dry run with the scripts that the first one has spared. All nodes have a record by now, so the old tool returns
+// wherever a script stops it.
+func (m *move) tryScripts(ctx context.Context) error {
+	plan, before := m.command.Plan, m.Reports
+	if !slices.ContainsFunc(m.Next.Checks, func(check config.HealthCheck) bool { return check.Keepalived }) {
+		return nil
+	}
+	m.Say("trying the check scripts")
+	tried, err := m.planApply(ctx, configure.Change{Action: "apply", Source: m.source, Text: m.text, Base: &m.agreed.Generation})
+	async.Sleep(ctx, stableTime) // keepalived exits a second after its signal
+	m.Reports, _ = m.inspect(ctx, plan.Nodes)
+	if stopped := lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
+		return before[node].IsActive() && m.Reports[node] != nil && !m.Reports[node].IsActive()
+	}); len(stopped) > 0 {
+		return cli.Fail(cli.Failed, fmt.Errorf("%s has stopped on %s when cssc ran the check scripts", m.Tool, nodeList(stopped)),
+			"find out why a script stops it; cssc runs them without the drop-ins of "+m.Tool+".service, and here beside "+m.Tool+"'s own runs")
+	}
+	if err == nil {
+		_, err = reviewApply(plan, before, tried.Steps, m.flags.force)
+	}
+	if err = cmp.Or(err, m.findUnfit(plan, tried.Steps)); err != nil || len(plan.Unfit) == 0 {
+		return err
+	}
+	for _, node := range plan.Nodes {
+		err = cmp.Or(err, m.request(ctx, node, migration.NoteUnfit))
+	}
+
+	return err
 }
 
 func countEligible(c *config.Config) int {

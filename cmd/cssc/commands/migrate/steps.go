@@ -83,6 +83,9 @@ func (m *move) noteFailure(ctx context.Context, step migration.Step, err error) 
 func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 	switch step.Action { //nolint:exhaustive // all others are plain requests
 	case migration.Switch:
+		if err = m.tryScripts(ctx); err != nil {
+			return err
+		}
 		m.switchToHolder(ctx)
 		if m.command.Plan.RunsServices() { // the addresses are gone before the Apply
 			m.recordProbe(ctx)
@@ -126,7 +129,7 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 // request sends an action to the agent of a node.
 func (m *move) request(ctx context.Context, node levels.NodeID, action migration.Action) error {
 	request := migration.Request{Action: action, Tool: m.Tool}
-	if action == migration.Begin {
+	if action == migration.Begin || action == migration.NoteUnfit {
 		request.Plan = withoutSecrets(m.command.Plan)
 	}
 	_, err := m.send(ctx, []levels.NodeID{node}, request)

@@ -172,16 +172,14 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 	limit := peer.WorkTime(ctx, trialTime(request.Orders))
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	conn, err := checker.Connect(ctx, f.ports.Dial, f.Units)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", checkwire.Service, err)
-	}
 	noVerdict := fmt.Sprintf("no verdict within %s", limit.Round(time.Second))
 	for _, order := range request.Orders {
 		checks = append(checks, levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: noVerdict})
 	}
 	isOpen := func(check levels.CheckView) bool { return check.State == levels.CheckUnknown }
+	hasAnswered := false
 	session := checker.Session{Observe: func(results []checkwire.Result, _ error) {
+		hasAnswered = true
 		for _, result := range results {
 			if result.ID < uint64(len(checks)) && result.State != levels.CheckUnknown && isOpen(checks[result.ID]) {
 				checks[result.ID].State, checks[result.ID].Output = result.State, result.Output
@@ -192,11 +190,19 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 			cancel()
 		}
 	}}
-	if err := session.Run(ctx, conn, request); ctx.Err() == nil {
+	// The checker exits when its last connection ends, such as that of the previous trial, and then drops a new one.
+	for isRetry := false; ; isRetry = true {
+		conn, err := checker.Connect(ctx, f.ports.Dial, f.Units)
+		if err == nil {
+			if err = session.Run(ctx, conn, request); ctx.Err() != nil {
+				return checks, nil
+			} else if !hasAnswered && !isRetry {
+				continue
+			}
+		}
+
 		return nil, fmt.Errorf("%s: %w", checkwire.Service, err)
 	}
-
-	return checks, nil
 }
 
 // trialOrders returns the named checks of a configuration that would run on this node now. Their IDs are their indexes.

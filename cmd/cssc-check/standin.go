@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -97,10 +98,28 @@ func readStandIn(path string) (state standInState) {
 	if info, err := file.Stat(); err == nil {
 		state.startedAt = info.ModTime()
 	}
-	lock := unix.Flock_t{Type: unix.F_RDLCK}
-	state.isRunning = unix.FcntlFlock(file.Fd(), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+	state.isRunning = isLocked(file)
 
 	return state
+}
+
+func isLocked(file *os.File) bool {
+	lock := unix.Flock_t{Type: unix.F_RDLCK}
+
+	return unix.FcntlFlock(file.Fd(), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+}
+
+// isChangingPackages reports whether dpkg or rpm holds the lock of its database.
+func isChangingPackages() bool {
+	return slices.ContainsFunc([]string{"/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"}, func(path string) bool {
+		file, err := os.Open(path)
+		if err != nil {
+			return false
+		}
+		defer func() { _ = file.Close() }()
+
+		return isLocked(file)
+	})
 }
 
 // failureAfter returns why the check fails, or "". A restart counts, because keepalived gives up the address for it.
@@ -134,15 +153,18 @@ func (h *host) watchStandIn(ctx context.Context, order checkwire.Order, report f
 	if held, err := holdPIDFile(vrrpPIDFile, 0o644); err == nil {
 		defer releasePIDFile(held, vrrpPIDFile)
 	}
-	v, wasInstalled := verdict.New(order), false
+	v, wasInstalled, isStopMeant := verdict.New(order), false, false
 	for last := (standInState{}); ctx.Err() == nil; async.Sleep(ctx, order.Check.Interval) {
-		// The removal of its package stops keepalived too. A script that meant its stop repeats it before the check passes.
+		// The removal of its package stops keepalived too. That stop is undone, unless one was seen while no package was being changed.
+		now := readStandIn(standInFile)
+		isSettled := now.isRunning || !isChangingPackages()
 		if _, err := os.Stat(keepalivedProgram); err == nil {
-			wasInstalled = true
-		} else if wasInstalled {
+			if wasInstalled = true; isSettled {
+				isStopMeant = !now.isRunning
+			}
+		} else if wasInstalled && !isStopMeant {
 			wasInstalled = h.restoreStandIn(ctx) != nil
 		}
-		now := readStandIn(standInFile)
 		v.Step(verdict.Attempt{At: time.Now(), Failure: now.failureAfter(last)})
 		result := v.Result()
 		if last = now; !now.isRunning { // it may have been restarted before

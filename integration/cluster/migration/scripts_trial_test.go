@@ -277,3 +277,23 @@ func TestTrialScriptsAreTriedOnlyInTheMove(t *testing.T) {
 	s.Expect(s.n1, 0, moveLine, "a check has failed on n2 before the move")
 	fixture.AwaitPage(t, s.Lab, s.n1)
 }
+
+// TestTrialRemovalOfKeepalivedKeepsAnEarlierStop
+//
+// Goal: the removal of the package undoes its own stop of the stand-in, and no other.
+// Method: n1 was stopped before. It is preferred, so it would take the address back.
+func TestTrialRemovalOfKeepalivedKeepsAnEarlierStop(t *testing.T) {
+	t.Parallel()
+	s := newScriptedSite(t, ":", "interval 1", "")
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	harness.Shell(t, s.n1, "systemctl stop keepalived")
+	fixture.AwaitPage(t, s.Lab, s.n2)
+	for _, node := range s.servers() {
+		harness.Shell(t, node, "dpkg --purge keepalived")
+	}
+	harness.AwaitSuccess(t, s.n2, "pidof keepalived")
+	s.holds("the removal", s.n2)
+	s.Expect(s.n1, 1, "pidof keepalived")
+	harness.Shell(t, s.n1, "systemctl start keepalived")
+	fixture.AwaitPage(t, s.Lab, s.n1)
+}

@@ -154,7 +154,7 @@ func (d *drill) checkRoles(ctx context.Context, status *levels.Status) error {
 	case status.Master == "":
 		return refuse("details: cssc explain", "the cluster has no master")
 	case d.document.Standby == "":
-		return refuse("details: cssc explain", "the cluster has no vice that could take over")
+		return refuse("details: cssc explain", "the cluster has no vice that could take over%s", cli.Optional(": ", diagnose.WhyNoFailover(status)))
 	case d.document.Standby == status.Master:
 		return refuse("name another node, or leave out --to", "%s is the master", status.Master)
 	}

@@ -760,7 +760,8 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 # NAMES
 
 Each node looks for the names that it would use: the programs and users of checks, hooks and alerts, and whether that user may run the
-program; the *node* of a hook; the *unit* of an alert; the *link* and *ca_file* of a check; and the interfaces and tables of _[routing]_. Of a
+program; the *node* and *address* of a hook; the *unit* of an alert; the *link* and *ca_file* of a check; and the interfaces, sources and tables
+of _[routing]_. Of a
 string for *sh -c*, only an absolute path at its beginning counts. A voting-only node uses only the alerts.
 
 *cssc apply* and *cssc migrate* refuse a new name that a reachable eligible node lacks, and warn of any other. Use *--force* for one that

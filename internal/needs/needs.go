@@ -5,6 +5,7 @@ package needs
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"path"
 	"regexp"
 	"slices"
@@ -20,6 +21,7 @@ import (
 type Kind string
 
 // The kinds. A User is in /etc/passwd, and a SystemUser is one that systemd resolves. A Network is the interface of an address.
+// An IP is none of the cluster's addresses, so the node must have it.
 const (
 	Program    Kind = "program"
 	User       Kind = "user"
@@ -27,6 +29,7 @@ const (
 	Node       Kind = "node"
 	Interface  Kind = "interface"
 	Network    Kind = "network"
+	IP         Kind = "ip"
 	Table      Kind = "table"
 	File       Kind = "file"
 	Unit       Kind = "unit"
@@ -93,7 +96,7 @@ func Of(c *config.Config, node levels.NodeID) []Need {
 	if !IsEligible(c, node) {
 		return l.needs
 	}
-	l.hasMacvlans = slices.ContainsFunc(c.Addresses, func(a config.Address) bool { return a.MAC != "" })
+	l.addresses = c.Addresses
 	for _, a := range c.Addresses {
 		l.needs = append(l.needs, Need{Name{Kind: Network, Text: a.Interface, Address: a}, "address", a.IP.Addr().String()})
 	}
@@ -125,9 +128,9 @@ func Has(all []Need, name Name) bool {
 
 // list collects the needs of one entry after the other.
 type list struct {
-	needs       []Need
-	key, entry  string
-	hasMacvlans bool
+	needs      []Need
+	key, entry string
+	addresses  []config.Address
 }
 
 func (l *list) begin(key, entry string) { l.key, l.entry = key, entry }
@@ -142,8 +145,14 @@ func (l *list) add(kind Kind, text string) { l.addName(Name{Kind: kind, Text: te
 
 // link leaves out the interface of a virtual MAC, which only the holder of its address has.
 func (l *list) link(name string) {
-	if !l.hasMacvlans || !strings.HasPrefix(name, "cssc") {
+	if !strings.HasPrefix(name, "cssc") || !slices.ContainsFunc(l.addresses, func(a config.Address) bool { return a.MAC != "" }) {
 		l.add(Interface, name)
+	}
+}
+
+func (l *list) ip(ip netip.Addr) {
+	if ip.IsValid() && !slices.ContainsFunc(l.addresses, func(a config.Address) bool { return a.IP.Addr() == ip }) {
+		l.add(IP, ip.String())
 	}
 }
 
@@ -185,6 +194,7 @@ func (l *list) hooks(all []config.Hook, node levels.NodeID) {
 
 			continue
 		}
+		l.ip(hook.Address)
 		for _, state := range slices.Sorted(maps.Keys(hook.Command)) {
 			l.command(hook.Command[state], User, hook.User)
 		}
@@ -196,6 +206,7 @@ func (l *list) routing(table config.Routing) {
 		route, _ := routing.ParseRoute(text) // package config has accepted it
 		l.begin(routingKey, fmt.Sprintf("route %q", text))
 		l.link(route.Device)
+		l.ip(route.Source)
 		l.add(Table, route.Table)
 	}
 	for _, text := range table.Rules {

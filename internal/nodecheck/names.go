@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"slices"
 
@@ -77,6 +78,8 @@ func (m Machine) find(c *config.Config, name needs.Name) (err error) {
 		}
 	case needs.Network:
 		_, err = name.Address.InterfaceOf(m.Interfaces)
+	case needs.IP:
+		err = m.findIP(name.Text)
 	case needs.Table:
 		_, err = routing.TableNumber("/", name.Text)
 	case needs.File:
@@ -88,6 +91,16 @@ func (m Machine) find(c *config.Config, name needs.Name) (err error) {
 	}
 
 	return err
+}
+
+func (m Machine) findIP(ip string) error {
+	for _, one := range m.Interfaces {
+		if slices.ContainsFunc(one.Addresses, func(own netip.Prefix) bool { return own.Addr().String() == ip }) {
+			return nil
+		}
+	}
+
+	return fmt.Errorf("%s is neither an [[address]] nor one of the node's own; add it, or correct it", ip)
 }
 
 func (m Machine) findUnit(unit string) error {

@@ -1,6 +1,7 @@
 package nodecheck
 
 import (
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,7 +20,8 @@ func TestMissingNames(t *testing.T) {
 	if os.Geteuid() == 0 {
 		asNobody = "user nobody may not run"
 	}
-	machine := Machine{Interfaces: []config.Interface{{Name: "eth0"}}, LoadState: func(unit string) (string, error) {
+	eth0 := config.Interface{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/24")}}
+	machine := Machine{Interfaces: []config.Interface{eth0}, LoadState: func(unit string) (string, error) {
 		return strings.TrimSuffix(unit, ".service"), nil
 	}}
 	for entry, want := range map[string]string{
@@ -31,6 +33,9 @@ func TestMissingNames(t *testing.T) {
 		"[[hook]]\nname = 'h'\nstop = ['" + private + "']\nuser = 'root'":      "",
 		"[[hook]]\nname = 'h'\nstop = 'true'\nuser = 'no-such'":                "user no-such is not in /etc/passwd",
 		"[[hook]]\nname = 'h'\nstop = ['no-such']\nnode = 'n9'":                "n9 is no eligible node",
+		"[[hook]]\nname = 'h'\nstop = 'true'\naddress = '192.0.2.7'":           "192.0.2.7 is neither an [[address]] nor",
+		"[routing]\nroutes = ['default dev eth0 src 192.0.2.7']":               "192.0.2.7 is neither an [[address]] nor",
+		"[routing]\nroutes = ['default dev eth0 src 192.0.2.1']":               "",
 		"[[alert]]\nname = 'a'\nunit = 'loaded.service'":                       "",
 		"[[alert]]\nname = 'a'\nunit = 'masked.service'":                       "load state masked",
 		"[[alert]]\nname = 'a'\nunit = 'not-found.service'":                    "does not exist",

@@ -73,7 +73,7 @@ func serve(ctx context.Context) {
 				_, _ = fmt.Fprintln(os.Stderr, problem)
 			}
 		}
-		if !async.Sleep(ctx, delay) {
+		if _, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog); !async.Sleep(ctx, delay) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -60,6 +61,7 @@ func runHooks(ctx context.Context, a *cli.App) error {
 		observeForHooks(ctx, agent, &seen)
 		call := tracker.Step(seen)
 		results.publish(&tracker)
+		_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog) // without systemd there is no receiver
 		switch {
 		case call != nil:
 			results.run(call)

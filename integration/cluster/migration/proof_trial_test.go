@@ -122,6 +122,12 @@ printf '[[hook]]\nname = "provider"\nmaster = "sleep 4; test -e /etc/key"\n' >>/
 	s.Expect(s.n1, 1, "timeout -s KILL 45 cssc drill", "n2 has not served: .*hook provider failed for master.*n1 serves again")
 	harness.Shell(t, s.n1, "cssc config rollback --yes")
 
+	harness.Shell(t, s.n2, "ip link add spur type veth")
+	harness.Shell(t, s.n1, `ip link add spur up type veth peer name far; ip link set far up; cssc config show >/srv/route.toml
+printf '[routing]\nroutes = ["198.51.100.0/24 dev spur"]\n' >>/srv/route.toml; cssc apply /srv/route.toml --yes`)
+	s.Expect(s.n1, 1, "cssc drill --timeout 8s", "n2 has not served: .*cannot add the route.*n1 serves again")
+	harness.Shell(t, s.n1, "cssc config rollback --yes")
+
 	harness.Shell(t, s.n2, "cssc lock n2")
 	s.Expect(s.n1, 4, "cssc drill --to n2", "no switchover to n2 is possible: it is locked", "cssc explain n2")
 	harness.Shell(t, s.n2, "cssc unlock n2")

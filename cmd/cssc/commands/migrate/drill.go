@@ -55,10 +55,10 @@ type drill struct {
 	plan *migration.Plan
 	// hasFailover reports whether the cluster would have survived the loss of its master before the drill.
 	hasFailover bool
-	// ignoresHooks is set if one failed or ran on the master before the drill.
-	ignoresHooks bool
-	warnings     []string
-	document     DrillDocument
+	// ignoresHooks is set if one failed or ran on the master before the drill, and ignoresRoutes if one of those failed.
+	ignoresHooks, ignoresRoutes bool
+	warnings                    []string
+	document                    DrillDocument
 }
 
 func drillCommand(a *cli.App) *cobra.Command {
@@ -202,6 +202,9 @@ func (d *drill) findTargets(ctx context.Context, status *levels.Status) error {
 	if err := checkHooks(status, reports); err != nil {
 		d.ignoresHooks, d.warnings = true, append(d.warnings, "the drill does not wait for hooks or judge them: "+err.Error())
 	}
+	if err := checkRoutes(status); err != nil {
+		d.ignoresRoutes, d.warnings = true, append(d.warnings, "the drill does not judge the routes: "+err.Error())
+	}
 	if len(d.checks) == 0 {
 		d.plan.Probes = lists.FilterMap(findProbes(ctx, d.plan, reports), func(probe migration.Probe) (migration.Probe, bool) {
 			return migration.Probe{URL: probe.URL}, !blocksClients(probe) // each port counts on both nodes
@@ -276,21 +279,35 @@ func (d *drill) awaitMaster(ctx context.Context, node levels.NodeID) error {
 		if err != nil {
 			return err
 		}
-		if node != "" && status.Node != node {
-			return fmt.Errorf("%s has become the master in place of %s", status.Node, node)
+		if node != "" && status.Node != node && status.Role == levels.RoleMaster {
+			return finalError(fmt.Sprintf("%s has become the master in place of %s", status.Node, node))
 		}
-		if err := checkMaster(status); err != nil || d.ignoresHooks {
-			return err
+		if err = checkMaster(status); err == nil && !d.ignoresRoutes {
+			err = checkRoutes(status)
+		}
+		if err == nil && !d.ignoresHooks {
+			err = checkHooks(status, reports)
 		}
 
-		return checkHooks(status, reports)
+		return err
 	})
 }
 
-// failedHookError ends a wait at once: such a hook is not repeated, and clients may lack the address meanwhile.
-type failedHookError string
+// finalError ends a wait at once, because it does not go away and clients may lack the address meanwhile.
+type finalError string
 
-func (e failedHookError) Error() string { return string(e) }
+func (e finalError) Error() string { return string(e) }
+
+// checkRoutes returns a route or rule that the master cannot add.
+func checkRoutes(status *levels.Status) error {
+	for _, problem := range diagnose.Attention(status) {
+		if problem.Unit == names.RoutesUnit && problem.Node == status.Master {
+			return errors.New(advice.Fact(problem.Text))
+		}
+	}
+
+	return nil
+}
 
 // checkHooks returns a hook that has failed on the master, or still runs there. It may bring a provider's address, which no node needs to
 // reach the service. If it ended after the next switchover, it would take that address from the master.
@@ -300,7 +317,7 @@ func checkHooks(status *levels.Status, reports migration.Reports) error {
 	}
 	for _, problem := range diagnose.Attention(status) {
 		if problem.Kind == levels.ProblemHookFailed && problem.Node == status.Master {
-			return failedHookError(advice.Fact(problem.Text))
+			return finalError(advice.Fact(problem.Text))
 		}
 	}
 

@@ -190,6 +190,8 @@ func (m *move) verify(ctx context.Context) error {
 		if err == nil {
 			if err = checkMaster(status); cli.HasStatus(err) {
 				first = cmp.Or(first, err)
+			} else if err == nil && !m.flags.acceptsLosses {
+				err = checkRoutes(status)
 			}
 		}
 
@@ -239,7 +241,7 @@ func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, p patie
 	return cli.Poll(ctx, "the service to answer", cmp.Or(a.Timeout, p.limit), func(*cli.Wait) (bool, error) {
 		reports, _ := inspect(ctx, a, plan)
 		err := cmp.Or(check(reports), checkHolders(plan, reports))
-		if _, isFinal := errors.AsType[failedHookError](err); isFinal {
+		if _, isFinal := errors.AsType[finalError](err); isFinal {
 			return true, err
 		}
 		if err == nil {

@@ -284,6 +284,7 @@ const (
 	UnlistedNodeRuns    = "%w: the file does not list %s, which runs: stop its services first: cssc shutdown %s --noboot"
 	PausedWithoutMaster = "%w: the cluster is paused, and %s is not its master now; see: cssc explain %[2]s"
 	VerifyAfterApply    = "; after the apply, run there: cssc verify"
+	VerifyAfterUpgrade  = "; after its upgrade, run there: cssc verify"
 	JoinedAlready       = "%w: this node already belongs to that cluster, and %s has no newer configuration; see: cssc explain"
 	JoinTargetAlone     = `%w: that node is alone; list this one in its file and run "cssc apply FILE" there`
 	JoinerServes        = "%w: its services run as those of a cluster of one; stop them first: cssc shutdown --noboot"

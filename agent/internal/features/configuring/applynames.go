@@ -21,6 +21,8 @@ import (
 // maxMissingNames limits the findings of a node in its answer, and those in a plan or a refusal.
 const maxMissingNames = 16
 
+const olderRelease = "it runs an older release"
+
 type namesAnswer struct {
 	Missing []missingName `json:"missing,omitempty"`
 	// Error is why the node could not look.
@@ -65,7 +67,7 @@ func (r *applyRun) reviewNames() ([]levels.ConfigStep, error) {
 		if answer := r.checks[i].Names; answer != nil {
 			answers[i] = *answer
 		} else if slices.ContainsFunc(needs.Optional(&r.next, node), isNew) {
-			answers[i].Error = "it runs an older release"
+			answers[i].Error = olderRelease
 		}
 	}
 
@@ -77,9 +79,10 @@ func judgeNames(nodes []levels.NodeID, answers []namesAnswer, force bool) (steps
 	var found []missingName
 	nodesOf := map[missingName][]levels.NodeID{}
 	for i, answer := range answers {
-		if answer.Error != "" {
-			steps = append(steps, warningSteps(fmt.Sprintf("the names in the file were not checked on %s: %s", nodes[i], answer.Error)+
-				advice.VerifyAfterApply)...)
+		if text := fmt.Sprintf("the names in the file were not checked on %s: %s", nodes[i], answer.Error); answer.Error == olderRelease {
+			steps = append(steps, warningSteps(text+advice.VerifyAfterUpgrade)...)
+		} else if answer.Error != "" {
+			steps = append(steps, warningSteps(text+advice.VerifyAfterApply)...)
 		}
 		for _, missing := range answer.Missing {
 			found, nodesOf[missing] = lists.AppendNew(found, missing), append(nodesOf[missing], nodes[i])

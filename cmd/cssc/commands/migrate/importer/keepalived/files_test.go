@@ -24,8 +24,9 @@ func supplied(t *testing.T, node, text, script string) Source {
 func TestFilesOfTheAgents(t *testing.T) {
 	t.Parallel()
 	const (
-		sh    = "#!/bin/sh\n"
-		voter = "[[node]]\nname = \"n3\"\naddress = \"192.0.2.3\"\neligible = false\n"
+		sh      = "#!/bin/sh\n"
+		secured = "global_defs { enable_script_security }\n"
+		voter   = "[[node]]\nname = \"n3\"\naddress = \"192.0.2.3\"\neligible = false\n"
 	)
 	checked, off := probeScript()+web(tracked), Source{Node: "n2", Supply: keepalivedconf.Supply{Problem: "it is off"}}
 	first := supplied(t, "n1", web(), "")
@@ -43,6 +44,12 @@ func TestFilesOfTheAgents(t *testing.T) {
 		"same fault in both": {"", []Source{supplied(t, "n1", web("state X"), ""), supplied(t, "n2", web("state X"), "")}, []string{
 			"fault:   n1:…takes BACKUP (in 2 places)", "!fault:   n2:",
 		}},
+		"secured scripts without a user": {"", []Source{supplied(t, "n1", secured+checked+second("notify /bin/chk"), sh)}, []string{
+			"fault: …:2: /bin/chk never runs: enable_script_security…script_user", "![[check]]", "![[hook]]", "!lost:",
+		}},
+		"secured scripts with a user": {"", []Source{
+			supplied(t, "n1", secured+probeScript("user root")+web(tracked, "notify /bin/chk root"), sh),
+		}, []string{"[[check]]", "[[hook]]", "!fault:"}},
 		"no file":   {"", []Source{first, {Node: "n2"}}, []string{oneIP, "differs: n2 has no file"}},
 		"no answer": {"", []Source{first, off}, []string{oneIP, "todo:    the file of n2 is not compared: it is off", "!has no file"}},
 		"voter":     {voter, []Source{first, supplied(t, "n3", web(), "")}, []string{"n3 only votes", "!lost:"}},

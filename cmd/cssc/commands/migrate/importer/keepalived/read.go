@@ -18,12 +18,15 @@ type reader struct {
 	*importer.Builder
 	*machine
 
+	// defaultUser runs the scripts that name none: keepalived_script, root if that user does not exist, or "" if that is unknown.
+	defaultUser string
+	isSecured   bool
 	// err is the first reason to give up.
 	err error
 }
 
-func readMachine(b *importer.Builder, path string, statements []*statement) (*machine, error) {
-	r := &reader{Builder: b, machine: &machine{Place: importer.Place{File: path}, probes: map[[2]string]*probe{}}}
+func readMachine(b *importer.Builder, path, defaultUser string, statements []*statement) (*machine, error) {
+	r := &reader{Builder: b, defaultUser: defaultUser, machine: &machine{Place: importer.Place{File: path}, probes: map[[2]string]*probe{}}}
 	r.balancer = findBalancer(statements)
 	r.each(inRoot, &statement{block: statements}, r.root)
 	if len(r.instances) == 0 && r.err == nil {
@@ -96,6 +99,10 @@ func (r *reader) global(s *statement) bool {
 		r.defaultInterface = r.value(s, 1)
 	case "script_user":
 		r.scriptUser = cmp.Or(r.user(s, s.words[1:]), "keepalived_script")
+	case "enable_script_security":
+		r.isSecured = true
+
+		return false // it has a remark
 	case "notification_email":
 		r.mail.Place, r.mail.recipients = s.Place, append(r.mail.recipients, allWords(s.block)...)
 	case "notification_email_from":

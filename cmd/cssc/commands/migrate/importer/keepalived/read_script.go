@@ -52,7 +52,20 @@ func (r *reader) script(block *statement) {
 
 		return true
 	})
-	r.addProbe(p)
+	if p.command == nil || r.hasUser(p.script) {
+		r.addProbe(p)
+	}
+}
+
+// hasUser reports whether keepalived finds a user to run a script, and otherwise notes that.
+func (r *reader) hasUser(s script) bool {
+	if !r.isSecured || r.defaultUser != "root" || cmp.Or(s.user, r.scriptUser) != "" {
+		return true
+	}
+	r.Notef(importer.Fault, s.Place, "%s never runs: enable_script_security needs the user keepalived_script, which does not exist; "+
+		"it is left out, so set script_user and import again", s.command[0])
+
+	return false
 }
 
 func (r *reader) addProbe(p *probe) {
@@ -112,7 +125,9 @@ func (r *reader) notify(u *unit, s *statement) {
 		r.Notef(importer.Fault, s.Place,
 			"%s never runs: keepalived takes the word after the script for a user; put one script and its arguments in quotes", s.keyword())
 	default:
-		u.notifies[s.keyword()] = script{Place: s.Place, command: command, user: r.user(s, rest)}
+		if found := (script{Place: s.Place, command: command, user: r.user(s, rest)}); r.hasUser(found) {
+			u.notifies[s.keyword()] = found
+		}
 	}
 }
 

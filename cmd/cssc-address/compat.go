@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -19,10 +20,17 @@ import (
 	"github.com/cssc-ha/cssc/internal/shell"
 )
 
+// downgradeWindow is how long the addresses stay without their prefixes, so that an abandoned downgrade leaves no wrong source.
+const downgradeWindow = 10 * time.Minute
+
 // dropPrefixes gives all addresses the length 32, and waits until they have it. A version before 0.5 takes an entry with a prefix for
-// that of another program, and adds its own only when that one has expired.
-func dropPrefixes() error {
-	err := os.WriteFile(addressunit.NoPrefixMarker, nil, 0o644)
+// that of another program, and adds its own only when that one has expired. It prints nothing if no address needs that.
+func dropPrefixes(out io.Writer) error {
+	all, err := ifaddr.List()
+	if err != nil || !slices.ContainsFunc(all, hasLeasedPrefix) && !isDowngrading() {
+		return err
+	}
+	err = os.WriteFile(addressunit.NoPrefixMarker, nil, 0o644)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil // no address has been started
 	}
@@ -34,6 +42,9 @@ func dropPrefixes() error {
 	for range holderTimeout / retryInterval {
 		all, err := ifaddr.List()
 		if err == nil && !slices.ContainsFunc(all, hasLeasedPrefix) {
+			_, _ = fmt.Fprintf(out, "For the downgrade, the virtual addresses have no prefixes during the next %.0f minutes, "+
+				"so packets may get another source.\nTo cancel: rm %s\n", downgradeWindow.Minutes(), addressunit.NoPrefixMarker)
+
 			return nil
 		}
 		<-retries.C
@@ -47,11 +58,11 @@ func hasLeasedPrefix(one ifaddr.Entry) bool {
 	return one.IsLeased && one.Addr().Is4() && !one.IsSingleIP()
 }
 
-// isDowngrading reports whether dropPrefixes has run.
+// isDowngrading reports whether dropPrefixes has run within downgradeWindow.
 func isDowngrading() bool {
-	_, err := os.Stat(addressunit.NoPrefixMarker)
+	marker, err := os.Stat(addressunit.NoPrefixMarker)
 
-	return err == nil
+	return err == nil && time.Since(marker.ModTime()).Abs() < downgradeWindow
 }
 
 // removeOldRoute is called before an address that is in use gets its prefix. Versions before 0.5 give each address a route to its network,

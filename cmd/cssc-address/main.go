@@ -68,7 +68,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 
 		return 2
 	}
-	if err := c.execute(ctx); err != nil {
+	if err := c.execute(ctx, out); err != nil {
 		if c.IP.IsValid() {
 			err = fmt.Errorf("%s: %w", c.IP.Addr(), err)
 		}
@@ -151,7 +151,7 @@ func (c *command) readAddress(args []string) error {
 	return nil
 }
 
-func (c *command) execute(ctx context.Context) error {
+func (c *command) execute(ctx context.Context, out io.Writer) error {
 	instance := cmp.Or(c.list, c.IP.Addr().String())
 	switch {
 	case c.start:
@@ -163,7 +163,7 @@ func (c *command) execute(ctx context.Context) error {
 	case c.detach:
 		return detachAll(ctx)
 	case c.dropPrefixes:
-		return dropPrefixes()
+		return dropPrefixes(out)
 	}
 	k, err := openKernel()
 	if err != nil {

@@ -25,7 +25,7 @@ const downgradeMarker = "downgrade"
 // prepareFor02 converts the state directory: at once, or at the exit of the agent that runs.
 func prepareFor02(ctx context.Context, s settings, out io.Writer) error {
 	const failed = "prepare the downgrade"
-	if err := prepareAddresses(ctx, s, "--detach"); err != nil { // version 0.2 has no holder
+	if _, err := prepareAddresses(ctx, s, "--detach"); err != nil { // version 0.2 has no holder
 		return err
 	}
 	lock, err := lockState(s, syscall.LOCK_EX|syscall.LOCK_NB)
@@ -64,17 +64,18 @@ func convertState(s settings) error {
 // isSystemAgent reports whether this agent is the one whose addresses the node's systemd runs.
 func isSystemAgent(s settings) bool { return s.runDir == names.RunDir }
 
-// prepareAddresses runs cssc-address with an option that gives the addresses the form of an earlier release.
-func prepareAddresses(ctx context.Context, s settings, option string) error {
+// prepareAddresses runs cssc-address with an option that gives the addresses the form of an earlier release, and returns its output.
+func prepareAddresses(ctx context.Context, s settings, option string) (string, error) {
 	if !isSystemAgent(s) {
-		return nil
+		return "", nil
 	}
 	program := filepath.Join(names.ProgramDir, names.AddressProgram)
-	if output, err := exec.CommandContext(ctx, program, option).CombinedOutput(); err != nil {
-		return fmt.Errorf("prepare the addresses for the downgrade: %w: %s", err, strings.TrimSpace(string(output)))
+	output, err := exec.CommandContext(ctx, program, option).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("prepare the addresses for the downgrade: %w: %s", err, strings.TrimSpace(string(output)))
 	}
 
-	return nil
+	return string(output), nil
 }
 
 // cancelPreparation lets addresses have their prefixes again, and use the holder after systemd's next reload.

@@ -52,13 +52,19 @@ func downgrade(ctx context.Context, s settings, out io.Writer) error {
 	if err := check(ctx, s, out); err != nil {
 		return err
 	}
-	if err := prepareAddresses(ctx, s, "--drop-prefixes"); err != nil {
+	changes, err := prepareAddresses(ctx, s, "--drop-prefixes")
+	if err != nil {
 		return err
 	}
-	if s.release == older.V02 {
+	_, _ = io.WriteString(out, changes)
+	switch {
+	case s.release == older.V02:
 		return prepareFor02(ctx, s, out)
+	case changes == "":
+		_, _ = fmt.Fprintf(out, "Version %s can run this node, and needs no preparation. Install it now.\n", s.release)
+	default:
+		_, _ = fmt.Fprintf(out, "Version %s can run this node. Install it now.\n", s.release)
 	}
-	_, _ = fmt.Fprintf(out, "Version %s can run this node. Install it now, or cancel: systemctl restart cssc-agent\n", s.release)
 
 	return nil
 }

@@ -109,8 +109,8 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe*, *--detach* or *--
 	and systemd has reloaded. *cssc-agent downgrade* runs this, and each unit with its _IP_.
 
 *--drop-prefixes*
-	Give all IPv4 addresses the prefix length 32 of versions before 0.5, without an interruption. That lasts until the agent restarts.
-	*cssc-agent downgrade* runs this, and so does apt before it installs such a version.
+	Give all IPv4 addresses the prefix length 32 of versions before 0.5, without an interruption. That lasts for 10 minutes, or until the
+	agent restarts. If no address has a prefix, nothing changes. *cssc-agent downgrade* runs this, and so does apt before it installs such a version.
 
 *--early*
 	Deprecated. Do nothing until SIGTERM.

@@ -21,7 +21,7 @@ const (
 	RunDir = names.AddressRunDir
 	// DetachMarker makes cssc-generator give every address a process of its own. The agent removes it when it starts.
 	DetachMarker = RunDir + "/detached"
-	// NoPrefixMarker makes cssc-address give no address its prefix, as versions before 0.5 need it. The agent removes it when it starts.
+	// NoPrefixMarker makes cssc-address give no address its prefix while it is recent, for a downgrade. The agent removes it when it starts.
 	NoPrefixMarker = RunDir + "/no-prefix"
 	// ConnectionsVariable is "reset" or "keep": what the stop of a unit does to the TCP connections to its address.
 	ConnectionsVariable = "CSSC_CONNECTIONS"

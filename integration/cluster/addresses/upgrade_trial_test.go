@@ -211,6 +211,23 @@ func TestTrialPrefixSurvivesDowngradeAndUpgrade(t *testing.T) {
 	awaitEcho(a, first)
 }
 
+// TestTrialAbandonedDowngradeHeals
+//
+// Goal: the command changes nothing on a node without a prefix. On the master, the prefix returns if nothing is installed.
+// Method: the marker is dated back.
+func TestTrialAbandonedDowngradeHeals(t *testing.T) {
+	const command, marker = "cssc-agent downgrade 0.4", "/run/cssc-address/no-prefix"
+	a := newEchoCluster(t, "[[address]]\ninterface = 'host0'\nip = '203.0.113.5/29'\n")
+	roles := a.WaitStable()
+	a.Expect(roles.Vice, 0, command+" && test ! -e "+marker, `^Version 0\.4 can run this node, and needs no preparation\. Install it now\.$`)
+	for range 2 { // the second command begins the time anew
+		a.Expect(roles.Master, 0, command+" && find "+marker+" -mmin -1 && ip -o address", "next 10 minutes", "^"+marker, "203.0.113.5/32")
+		harness.Shell(t, roles.Master, "touch -d '-5 min' "+marker)
+	}
+	harness.Shell(t, roles.Master, "touch -d '-10 min' "+marker)
+	harness.AwaitSuccess(t, roles.Master, "ip -o address | grep 203.0.113.5/29")
+}
+
 // keepAsking sends a request every 10 ms on one connection, until stop is called. All must be answered.
 func keepAsking(a *fixture.AddressCluster, ip string) (stop func()) {
 	a.T.Helper()

@@ -73,7 +73,7 @@ func rules() map[string]rule {
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/busconn", "internal/migration", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
-		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
+		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/ifaddr", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/busconn", "internal/port/busport", "godbus"}},
 
 		"agent":              {imports: ofAgent},
@@ -144,7 +144,7 @@ func rules() map[string]rule {
 			}),
 			imports: []string{"serfcmm/election", "serfcmm/wire"},
 		},
-		"internal/witness/link": {imports: []string{"internal/witness", "internal/atomicfile", "serfcmm/keyring"}},
+		"internal/witness/link": {imports: []string{"internal/witness", "internal/atomicfile", "internal/ifaddr", "serfcmm/keyring"}},
 
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -55,7 +56,7 @@ func AskAt(ctx context.Context, address string, ring keyring.Ring, from levels.N
 	if err != nil {
 		return nil, fmt.Errorf("ask %s: %w", address, err)
 	}
-	var dialer net.Dialer
+	dialer := net.Dialer{ControlContext: ifaddr.BindOwnSource}
 	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, fmt.Sprint(port)))
 	if err != nil {
 		return nil, fmt.Errorf("ask %s: %w: %w", address, ErrUnreached, err)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -40,7 +41,7 @@ func systemResolver(ctx context.Context, host string) ([]netip.Addr, error) {
 
 // sourceAddress returns the address from which this machine sends to another one. It sends nothing.
 func sourceAddress(ctx context.Context, to netip.AddrPort) (netip.Addr, error) {
-	var dialer net.Dialer
+	dialer := net.Dialer{ControlContext: ifaddr.BindOwnSource}
 	conn, err := dialer.DialContext(ctx, "udp", to.String())
 	if err != nil {
 		return netip.Addr{}, err

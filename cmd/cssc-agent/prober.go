@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -27,7 +28,8 @@ func (p addressProber) Probe(ctx context.Context, request addressunit.ProbeReque
 
 // connect opens and closes a TCP connection.
 func connect(ctx context.Context, target netip.AddrPort) error {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", target.String())
+	dialer := net.Dialer{ControlContext: ifaddr.BindOwnSource}
+	conn, err := dialer.DialContext(ctx, "tcp", target.String())
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
@@ -113,7 +114,7 @@ func dialEvery(ctx context.Context, interval time.Duration, dial func(context.Co
 
 // Dial connects to a witness that has the credential of one of the secrets, and returns that one.
 func Dial(ctx context.Context, target witness.Target, secrets []witness.Secret) (*Conn, witness.Secret, error) {
-	dialer := net.Dialer{Timeout: target.Hello.SilenceTimeout(), KeepAlive: -1}
+	dialer := net.Dialer{Timeout: target.Hello.SilenceTimeout(), KeepAlive: -1, ControlContext: ifaddr.BindOwnSource}
 	raw, err := dialEvery(ctx, target.Hello.DialInterval(), func(ctx context.Context) (net.Conn, error) {
 		return dialer.DialContext(ctx, "tcp", target.Address)
 	})

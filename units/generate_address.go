@@ -28,6 +28,8 @@ type Address struct {
 	NoNonlocalBind bool
 	// Label and MAC may be empty.
 	Label, MAC string
+	// Source lets the address be the source of packets beside the node's own address.
+	Source bool
 }
 
 // addressVariables returns the lines that pass the addresses of a unit to its commands.
@@ -49,10 +51,26 @@ func addressVariables(all []Address, role string) string {
 
 // primaries returns the text of [addressunit.PrimariesFile].
 func primaries(all []Address) string {
+	type network struct {
+		prefix netip.Prefix
+		role   string
+	}
+	// Of the addresses with Source, the one wins that the kernel would take if they were added in order: the first, or for IPv6 the last.
+	sources := map[network]netip.Prefix{}
+	for _, a := range all {
+		if key := (network{a.IP.Masked(), a.Target.Group}); a.Source && (a.IP.Addr().Is6() || !sources[key].IsValid()) {
+			sources[key] = a.IP
+		}
+	}
 	var text strings.Builder
 	for _, a := range all {
 		first, _ := lists.Find(all, func(other Address) bool { return other.Target == a.Target && other.IP.Masked() == a.IP.Masked() })
-		if first != a && a.IP.Addr().Is4() {
+		switch source := sources[network{a.IP.Masked(), a.Target.Group}]; {
+		case source == a.IP:
+			_, _ = fmt.Fprintln(&text, a.IP, addressunit.SourceWord)
+		case source.IsValid():
+			_, _ = fmt.Fprintln(&text, a.IP, source)
+		case first != a && a.IP.Addr().Is4():
 			_, _ = fmt.Fprintln(&text, a.IP, first.IP)
 		}
 	}
@@ -86,8 +104,8 @@ func GenerateAddresses(addresses []Address) map[string]string {
 	for unit, lines := range wanted {
 		out[unit+".d/"+addressDropIn] = head + "[Unit]\n" + lines
 	}
-	if text := primaries(addresses); text != "" {
-		out[addressunit.PrimariesFile] = head + text
+	if len(addresses) > 0 {
+		out[addressunit.PrimariesFile] = head + primaries(addresses)
 	}
 
 	return out

@@ -45,6 +45,8 @@ type Address struct {
 	Label string `json:",omitempty"`
 	// MAC is the virtual MAC address in lower case, or empty.
 	MAC string `json:",omitempty"`
+	// Source lets the address be the source of packets beside the node's own address, as "ip address add" does.
+	Source bool `json:",omitempty"`
 }
 
 // String returns the form in which the hash of the configuration contains the entry. It shows the newer fields only if they are set.
@@ -55,6 +57,9 @@ func (a Address) String() string {
 	}
 	if a.Shared || a.Label != "" || a.MAC != "" {
 		text += fmt.Sprintf(" shared=%v label=%s mac=%s", a.Shared, a.Label, a.MAC)
+	}
+	if a.Source {
+		text += " source"
 	}
 
 	return text + "}"
@@ -160,6 +165,7 @@ func (r *reader) address(t *table) {
 	}
 	t.label(ips, &entry.Label)
 	t.mac(&entry.MAC)
+	t.flag("source", &entry.Source)
 	for _, ip := range ips {
 		if first, twice := r.serviceAddresses[ip.Addr()]; twice {
 			t.problem(key, "%s is listed twice, first at %s:%d; remove one", ip.Addr(), first.File, first.Line)

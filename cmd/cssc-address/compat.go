@@ -68,7 +68,7 @@ func isDowngrading() bool {
 // removeOldRoute is called before an address that is in use gets its prefix. Versions before 0.5 give each address a route to its network,
 // and that of a later address would keep it the source.
 func (k *kernel) removeOldRoute(ip netip.Prefix, link int) {
-	if primaryOf(ip, k.primaries()).IsValid() {
+	if k.rankOf(ip).primary.IsValid() {
 		_ = k.change(unix.RTM_DELROUTE, 0, routeMessage(ip, link)...) // it rarely exists
 	}
 }

@@ -6,12 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/ifaddr"
 )
 
 // The kernel reads the prefix of an IPv4 address when it chooses a source, masquerades, or filters ARP. So an address has its prefix,
 // except beside an address of the node in the same network. It would only be a secondary there, which acts like one without a prefix; but
 // it would become the primary one, and the source of the node's packets, whenever the node's own is removed and added again.
+// In a network that is narrower than the node's, a prefix makes the address the source at once, so that needs the key source.
 
 const (
 	// loopbackIndex is that of lo, on which a prefix would make the whole network local.
@@ -34,21 +36,35 @@ type form struct {
 }
 
 // formOf returns the form of an address on an interface, beside the other entries of the node.
-func formOf(ip netip.Prefix, link int, all []ifaddr.Entry) form {
+func formOf(ip netip.Prefix, link int, all []ifaddr.Entry, r rank) form {
 	hasNetwork, hasNeighbor := ip.IsSingleIP() || link == loopbackIndex, false
 	for _, own := range all {
 		if own.Addr() != ip.Addr() && !own.IsLeased && own.Overlaps(ip) {
 			hasNeighbor = true
-			hasNetwork = hasNetwork || own.Link == link && own.Bits() <= ip.Bits() && (ip.Contains(own.Addr()) || ip.Addr().Is6())
+			hasNetwork = hasNetwork || own.Link == link && providesNetwork(own.Prefix, ip, r.isSource)
 		}
 	}
 	switch {
 	case ip.Addr().Is6():
-		return form{entry: single(ip.Addr()), needsRoute: !hasNetwork, isDeprecated: hasNetwork || hasNeighbor}
+		yields := hasNetwork || hasNeighbor || r.primary.IsValid()
+
+		return form{entry: single(ip.Addr()), needsRoute: !hasNetwork, isDeprecated: yields && !r.isSource}
 	case hasNetwork:
 		return form{entry: single(ip.Addr())}
 	default:
 		return form{entry: ip}
+	}
+}
+
+// providesNetwork reports whether an address needs neither prefix nor route beside an overlapping address of the node.
+func providesNetwork(own, ip netip.Prefix, isSource bool) bool {
+	switch {
+	case ip.Addr().Is6():
+		return own.Bits() <= ip.Bits()
+	case isSource:
+		return own.Bits() == ip.Bits()
+	default:
+		return own.Bits() <= ip.Bits() && ip.Contains(own.Addr())
 	}
 }
 
@@ -60,13 +76,26 @@ func (r *request) isOwn(one ifaddr.Entry) bool {
 	return one.IsLeased || one.Link == r.Link && (one.IsSingleIP() || r.HasPrefix && one.Prefix == r.IP)
 }
 
-// primaryOf returns the address that comes before this one in its network, or the zero value. text is that of addressunit.PrimariesFile.
-func primaryOf(ip netip.Prefix, text string) netip.Prefix {
-	_, rest, _ := strings.Cut(text, "\n"+ip.String()+" ")
-	word, _, _ := strings.Cut(rest, "\n")
-	primary, _ := netip.ParsePrefix(word)
+// rank says which address is the source in the network of an address.
+type rank struct {
+	// primary is the address to which it yields, or the zero value.
+	primary netip.Prefix
+	// isSource means that it does not yield to the node's own address either.
+	isSource bool
+}
 
-	return primary
+// parseRanks reads the text of addressunit.PrimariesFile.
+func parseRanks(text string) map[netip.Prefix]rank {
+	ranks := map[netip.Prefix]rank{}
+	for line := range strings.SplitSeq(text, "\n") {
+		first, second, _ := strings.Cut(line, " ")
+		if ip, err := netip.ParsePrefix(first); err == nil {
+			primary, _ := netip.ParsePrefix(second)
+			ranks[ip] = rank{primary, second == addressunit.SourceWord}
+		}
+	}
+
+	return ranks
 }
 
 // lacksNetwork reports whether no entry of the interface has the prefix of the address yet.

@@ -26,7 +26,7 @@ func entriesOf(text string) (all []ifaddr.Entry) {
 func TestFormDependsOnTheNodesOwnAddresses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		ip, node, entry          string
+		ip, node, line, entry    string
 		needsRoute, isDeprecated bool
 	}{
 		{ip: "192.0.2.100/24", node: "192.0.2.1/24", entry: "192.0.2.100/32"},
@@ -39,13 +39,19 @@ func TestFormDependsOnTheNodesOwnAddresses(t *testing.T) {
 		{ip: "2001:db8::100/64", node: "2001:db8::1/128", entry: "2001:db8::100/128", needsRoute: true, isDeprecated: true},
 		{ip: "2001:db8::100/64", node: "fd00::1/64", entry: "2001:db8::100/128", needsRoute: true},
 		{ip: "2001:db8::100/128", node: "fd00::1/64", entry: "2001:db8::100/128", isDeprecated: true},
+		{ip: "192.0.2.100/24", node: "192.0.2.1/24", line: "source", entry: "192.0.2.100/32"},
+		{ip: "192.0.2.100/25", node: "192.0.2.1/24", line: "source", entry: "192.0.2.100/25"},
+		{ip: "2001:db8::100/64", node: "2001:db8::1/64", line: "source", entry: "2001:db8::100/128"},
+		{ip: "2001:db8::100/128", node: "fd00::1/64", line: "source", entry: "2001:db8::100/128"},
+		{ip: "2001:db8::100/64", line: "2001:db8::101/64", entry: "2001:db8::100/128", needsRoute: true, isDeprecated: true},
 	} {
 		want := form{netip.MustParsePrefix(c.entry), c.needsRoute, c.isDeprecated}
-		if got := formOf(netip.MustParsePrefix(c.ip), testLink, entriesOf(c.node)); got != want {
+		ip := netip.MustParsePrefix(c.ip)
+		if got := formOf(ip, testLink, entriesOf(c.node), parseRanks(c.ip + " " + c.line)[ip]); got != want {
 			t.Errorf("%s beside %s: got %+v, want %+v", c.ip, c.node, got, want)
 		}
 	}
-	if got := formOf(netip.MustParsePrefix("203.0.113.2/29"), loopbackIndex, nil); !got.entry.IsSingleIP() {
+	if got := formOf(netip.MustParsePrefix("203.0.113.2/29"), loopbackIndex, nil, rank{}); !got.entry.IsSingleIP() {
 		t.Errorf("lo gets the whole network of %s", got.entry)
 	}
 }
@@ -76,7 +82,7 @@ func TestPrimaryIsReadFromTheGeneratedFile(t *testing.T) {
 	t.Parallel()
 	const text = "# A comment.\n13.0.113.2/29 13.0.113.1/29\n3.0.113.2/29 3.0.113.5/29\n"
 	for ip, want := range map[string]string{"3.0.113.2/29": "3.0.113.5/29", "3.0.113.5/29": "invalid Prefix", "3.0.113.2/2": "invalid Prefix"} {
-		if got := primaryOf(netip.MustParsePrefix(ip), text); got.String() != want {
+		if got := parseRanks(text)[netip.MustParsePrefix(ip)].primary; got.String() != want {
 			t.Errorf("%s: got %s, want %s", ip, got, want)
 		}
 	}

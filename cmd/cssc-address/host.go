@@ -213,14 +213,14 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 
 // formOn returns the form that the address needs now.
 func (s *systemHost) formOn(device int) form {
-	ip := s.address.IP
-	f := formOf(ip, device, s.entries)
+	ip, r := s.address.IP, s.kernel.rankOf(s.address.IP)
+	f := formOf(ip, device, s.entries, r)
 	if f.entry.IsSingleIP() {
 		s.singleUntil = s.now() + int64(returnTimeout)
 
 		return f
 	}
-	primary := primaryOf(ip, s.kernel.primaries())
+	primary := r.primary
 	if isDowngrading() {
 		return form{entry: single(ip.Addr()), needsRoute: !primary.IsValid()}
 	}

@@ -48,9 +48,10 @@ type kernel struct {
 	indexes   map[string]int
 	// prefixed has the entries with a prefix that this process has set, and when.
 	prefixed map[ifaddr.Entry]int64
-	// order is the text of addressunit.PrimariesFile, cached since orderAt.
+	// order is the text of addressunit.PrimariesFile, cached since orderAt, and ranks its content.
 	orderAt int64
 	order   string
+	ranks   map[netip.Prefix]rank
 	// listed is cached since listedAt.
 	listedAt int64
 	listed   []config.Interface
@@ -128,16 +129,19 @@ func (k *kernel) view(index int, since int64) (link netlink.Link, all []ifaddr.E
 	return k.links[index], all, err
 }
 
-// primaries returns the text of addressunit.PrimariesFile, read once for each view.
-func (k *kernel) primaries() string {
+// rankOf returns what addressunit.PrimariesFile says of an address. The file is read once for each view. A reload of systemd removes it
+// for a moment, which must not change the source.
+func (k *kernel) rankOf(ip netip.Prefix) rank {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.orderAt != k.readAt {
-		text, _ := os.ReadFile("/run/systemd/generator/" + addressunit.PrimariesFile) // while it is missing, no address yields
-		k.orderAt, k.order = k.readAt, string(text)
+		k.orderAt = k.readAt
+		if text, _ := os.ReadFile("/run/systemd/generator/" + addressunit.PrimariesFile); len(text) > 0 && string(text) != k.order {
+			k.order, k.ranks = string(text), parseRanks(string(text))
+		}
 	}
 
-	return k.order
+	return k.ranks[ip]
 }
 
 // indexOf returns the index of an interface as of the last view, or 0.

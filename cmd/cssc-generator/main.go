@@ -117,6 +117,7 @@ func generatedUnits(loaded *config.Config) (addresses []units.Address, resources
 		for _, a := range loaded.Addresses {
 			addresses = append(addresses, units.Address{
 				Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target, Fallback: a.Fallback, Label: a.Label, MAC: a.MAC,
+				Source: a.Source,
 			})
 			for _, target := range a.Targets() {
 				if member := (units.GeneratedMember{Unit: a.Unit(), Target: target}); !slices.Contains(members, member) {

@@ -68,8 +68,7 @@ address, and announcements have the router flag if it forwards packets.
 ## Prefix and source
 
 If the interface has an address of its own in the network, that one stays the source of outgoing connections. The virtual IP then has prefix
-length 32, and acts as a secondary address would. So does one on lo. Unlike with *ip address add*, it is no source even if its prefix is
-longer than that of the node's address.
+length 32, and acts as a secondary address would. So does one on lo.
 
 Any other IPv4 address has its prefix, and a route with metric 4096. The first one of a network in *cssc.toml*(5) is the source for that
 network, also for masquerading. The program sets promote_secondaries on the interface, so that the others outlast it. When it
@@ -77,6 +76,11 @@ returns, it is the source again within a second.
 
 An IPv6 address has prefix length 128, and such a route if the interface lacks its network. It is deprecated, and so no preferred source, if it
 is written with /128 or if the node has an address of its own in the network.
+
+With _source_, the node's own address has no such precedence, as after *ip address add*. An IPv4 address then has its prefix unless the
+interface has exactly that network, so it is the source in a network that is narrower than the node's. An IPv6 address is not deprecated, so
+the kernel prefers it as the newer one. Of several such addresses in one network, the first IPv4 address is the source, or the last IPv6 address;
+the other IPv6 addresses are deprecated. The agent still reaches the other nodes and the witness from the node's own address.
 
 ## Virtual MAC
 

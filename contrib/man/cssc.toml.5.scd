@@ -203,6 +203,11 @@ and a changed level with the next start or stop.
 *mac*
 	A virtual MAC address that moves with the address, as in "00:00:5e:00:01:33". Entries of one role may share it.
 
+*source*
+	If true, the address is the source of outgoing packets wherever it would be after *ip address add*, even beside an address of the node
+	itself. That matters for IPv6, and for an IPv4 prefix that is longer than the node's; see *cssc-address*(8). A change takes effect at once,
+	and keeps the connections. Default: false.
+
 # [routing]
 
 Routes and rules that only the master has. With any of them, *cssc-routes*(8) is a service of the master.

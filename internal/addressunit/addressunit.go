@@ -27,9 +27,11 @@ const (
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
 	RateVariable = "CSSC_ARP_RATE"
-	// PrimariesFile is in the output of cssc-generator. Each line has an IPv4 address, and the first one of its network and target. A variable
+	// PrimariesFile is in the output of cssc-generator. Each line has an address, and the one to which it yields or SourceWord. A variable
 	// of the unit would keep an old order, and two addresses could then yield to each other without end.
 	PrimariesFile = "cssc-address.primaries"
+	// SourceWord marks an address that does not yield to the node's own either.
+	SourceWord = "source"
 	// LabelVariable is the label of a unit's only address.
 	LabelVariable = "CSSC_LABEL"
 	// MACVariable is its virtual MAC.

@@ -89,6 +89,7 @@ func addressValues() map[string]string {
 		"address.role":      `|"vice"`,
 		"address.level":     `|0|2|"last"`,
 		"address.fallback":  `|true`, // of FallbackAddress
+		"address.source":    `|true`,
 
 		// These belong to a further entry, which exists while one of them is set.
 		"address.ips":   `|["192.0.2.110/24", "192.0.2.111/24"]|["192.0.2.111/24", "192.0.2.112/24"]`,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
@@ -32,6 +33,7 @@ func translate(ctx context.Context, a *cli.App, work func(importer.Base) (import
 		if err != nil {
 			return importer.Result{}, err
 		}
+		base.Interfaces, _ = config.Interfaces() // without them, the verdict names each guess
 
 		return work(base)
 	})

@@ -66,8 +66,8 @@ func translatePacemaker(ctx context.Context, a *cli.App, files []string, secrets
 	defer cancel()
 
 	return translate(ctx, a, func(base importer.Base) (_ importer.Result, err error) {
-		options := pacemaker.Options{Base: base}
-		options.Interfaces, _ = config.Interfaces() // without them, the verdict names each guess
+		agent, _ := os.ReadFile(pacemaker.AddressAgentFile) // without it, the verdict names the guess
+		options := pacemaker.Options{Base: base, AddressAgent: string(agent)}
 		if secretsDir != "" {
 			if options.SecretsDir, err = filepath.Abs(secretsDir); err != nil {
 				return importer.Result{}, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os"
 	"reflect"
 	"slices"
@@ -26,6 +27,8 @@ type Base struct {
 	Dir string
 	// Config is what Dir contains. Config.Main is the text of cssc.toml.
 	Config config.Config
+	// Interfaces are those of this machine, also without a cluster.
+	Interfaces []config.Interface
 }
 
 // ReadBase returns the configuration in a directory, or the zero value if its cssc.toml lists no nodes.
@@ -44,6 +47,22 @@ func ReadBase(dir string) (Base, error) {
 // Exists reports whether the machine is a node of a cluster.
 func (b Base) Exists() bool { return b.Dir != "" }
 
+// NeedsSource reports whether an address needs the key source to act as it did with the old tool. isDeprecated means that the tool has
+// kept an IPv6 address from being the source.
+func (b Base) NeedsSource(ip netip.Prefix, isDeprecated bool) bool {
+	if known, ok := lists.Find(b.Config.Addresses, func(a config.Address) bool { return a.IP == ip }); ok {
+		return known.Source
+	}
+	if ip.Addr().Is6() {
+		return !isDeprecated
+	}
+	isWider := func(own netip.Prefix) bool { return own.Bits() < ip.Bits() && own.Contains(ip.Addr()) }
+
+	return !ip.IsSingleIP() && slices.ContainsFunc(b.Interfaces, func(one config.Interface) bool {
+		return slices.ContainsFunc(one.Addresses, isWider)
+	})
+}
+
 func hostName() string {
 	name, _ := os.Hostname() // no node has the empty name
 
@@ -58,6 +77,15 @@ const NoDir = "/nonexistent"
 type Field struct {
 	Key   string
 	Value any
+}
+
+// Flag returns a field that is left out unless it is true.
+func Flag(key string, isSet bool) Field {
+	if !isSet {
+		return Field{Key: key}
+	}
+
+	return Field{key, true}
 }
 
 // F returns a field.

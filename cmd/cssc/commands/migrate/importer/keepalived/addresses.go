@@ -20,7 +20,10 @@ const movedAtOnce = 5
 var pacingPattern = regexp.MustCompile(`(garp|gna)_interval\s+[0-9.]*[1-9]`)
 
 // placement has the options of an [[address]].
-type placement struct{ device, label, mac string }
+type placement struct {
+	device, label, mac string
+	isSource           bool
+}
 
 func (t *translation) writeAddresses() {
 	seen := map[netip.Addr]*router{}
@@ -64,9 +67,8 @@ func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
 				continue
 			}
 			p := t.place(r, i, a)
-			if a.ip.Addr().Is6() && !a.ip.IsSingleIP() && a.ip.Addr().IsGlobalUnicast() {
-				t.Notef(importer.Differs, i.at("virtual_ipaddress"),
-					"if the node has an IPv6 address of its own in the network, that is now the source of outgoing connections")
+			if a.ip.Addr().Is6() && !a.ip.IsSingleIP() && a.isDeprecated {
+				t.Notef(importer.Differs, a.Place, "%s is deprecated only while the node has an address of its own in that network", a.ip)
 			}
 			if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
 				t.writeAddressList(r, p, []address{a})
@@ -106,7 +108,7 @@ func (t *translation) isNew(r *router, a address, seen map[netip.Addr]*router) b
 }
 
 func (t *translation) place(r *router, i *instance, a address) placement {
-	p := placement{device: i.deviceOf(a)}
+	p := placement{device: i.deviceOf(a), isSource: t.base.NeedsSource(a.ip, a.isDeprecated)}
 	if a.ip.Addr().Is4() {
 		p.label = a.label
 	}
@@ -138,7 +140,8 @@ func (t *translation) writeAddressList(r *router, p placement, list []address) {
 	if len(ips) == 1 {
 		fields[0] = importer.F("ip", ips[0])
 	}
-	fields = append(fields, importer.F("interface", p.device), importer.F("label", p.label), importer.F("mac", p.mac))
+	fields = append(fields, importer.F("interface", p.device), importer.F("label", p.label), importer.F("mac", p.mac),
+		importer.Flag("source", p.isSource))
 	if r.isVice {
 		fields, role = append(fields, importer.F("role", "vice"), importer.F("fallback", true)), "vice"
 	}

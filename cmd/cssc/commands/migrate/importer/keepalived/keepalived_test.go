@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/netip"
 	"net/textproto"
 	"os"
 	"os/exec"
@@ -275,6 +276,19 @@ func featureExamples() []example {
 func TestFeatures(t *testing.T) {
 	t.Parallel()
 	check(t, importer.Base{}, featureExamples())
+}
+
+func TestAddressIsTheSourceAsWithKeepalived(t *testing.T) {
+	t.Parallel()
+	base := importer.Base{Interfaces: []config.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.200/24")}}}}
+	for line, want := range map[string]bool{
+		"192.0.2.9/24": false, "192.0.2.9/25": true, "192.0.2.9": false, "203.0.113.9/25": false,
+		"2001:db8::9/64": true, "2001:db8::9/64 preferred_lft 0": false, "2001:db8::9": false, "2001:db8::9 preferred_lft forever": true,
+	} {
+		if got := outcome(base, web("virtual_ipaddress_excluded {", line, "}")); strings.Contains(got, "source = true") != want {
+			t.Errorf("%s: got\n%s\nwant the key source: %v", line, got, want)
+		}
+	}
 }
 
 func TestPasswordsAreNotCopied(t *testing.T) {

@@ -102,6 +102,8 @@ type address struct {
 	ip            netip.Prefix
 	device, label string
 	hasVMAC       bool
+	// isDeprecated keeps an IPv6 address from being the source.
+	isDeprecated bool
 }
 
 // script is a command line. user is empty for the default.

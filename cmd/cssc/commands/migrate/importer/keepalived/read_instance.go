@@ -119,6 +119,7 @@ func (r *reader) address(i *instance, s *statement) {
 
 		return
 	}
+	a.isDeprecated = a.ip.IsSingleIP()
 	for n := 1; n < len(s.words); n++ {
 		switch option := s.words[n]; option {
 		case "dev":
@@ -129,7 +130,10 @@ func (r *reader) address(i *instance, s *statement) {
 			a.label = r.value(s, n)
 		case "use_vmac":
 			a.hasVMAC = true
-		case "brd", "broadcast", "scope", "preferred_lft":
+		case "preferred_lft":
+			n++
+			a.isDeprecated = s.word(n) != "forever" // any other lifetime ends
+		case "brd", "broadcast", "scope":
 			if n++; s.word(n) != "global" {
 				r.Notef(importer.Differs, s.Place, "%s is added without %s %.40s", a.ip, option, s.word(n))
 			}

@@ -237,10 +237,31 @@ func (t *translation) writeAddress(p *primitive) {
 	} else if label != "" {
 		label = device + ":" + label
 	}
-	ip := netip.PrefixFrom(address, bits).String()
-	if t.add(p, "address", importer.F("ip", ip), importer.F("interface", device), importer.F("label", label)) {
+	ip := netip.PrefixFrom(address, bits)
+	source := importer.Flag("source", t.Base.NeedsSource(ip, address.Is6() && t.avoidsAsSource(p)))
+	if t.add(p, "address", importer.F("ip", ip.String()), importer.F("interface", device), importer.F("label", label), source) {
 		t.notef(importer.Same, p.element, "%.80s becomes the [[address]] %s, which cssc watches itself, without the times of the agent", p.id, ip)
 		t.explain(p.parameters, explainAddress)
+	}
+}
+
+// avoidsAsSource reports whether the agent keeps its IPv6 address from being the source, by a lifetime or by an address label.
+func (t *translation) avoidsAsSource(p *primitive) bool {
+	lifetime, label := p.parameters.take("preferred_lft"), p.parameters.take("lvs_ipv6_addrlabel")
+	switch {
+	case p.name == "IPv6addr":
+		return false
+	case cmp.Or(lifetime, "forever") != "forever":
+		return true
+	case label != "":
+		return isTrue(label)
+	case t.AddressAgent == "":
+		t.notef(importer.Differs, p.element, "%.80s: this machine lacks IPaddr2, whose version decides whether the address is the source of "+
+			"outgoing connections; if it was, add source = true", p.id)
+
+		return true
+	default:
+		return strings.Contains(t.AddressAgent, "lvs_ipv6_addrlabel_default=true")
 	}
 }
 
@@ -257,7 +278,7 @@ func prefixLength(text string) int {
 
 // findNetwork returns the interface and the network of this machine that contain an address.
 func (t *translation) findNetwork(address netip.Addr, device string) (name string, network netip.Prefix) {
-	for _, one := range t.Interfaces {
+	for _, one := range t.Base.Interfaces {
 		for _, own := range one.Addresses {
 			if own.Contains(address) && own.Addr() != address && own.Bits() > network.Bits() && cmp.Or(device, one.Name) == one.Name {
 				name, network = one.Name, own
@@ -281,7 +302,7 @@ func explainAddress(name, value string) (importer.Kind, string) {
 	case name == "broadcast":
 		return importer.Differs, "it is not copied; broadcasts to the last address of the network still arrive"
 	case name == "lvs_ipv6_addrlabel_value":
-		return importer.Same, "the agent uses this only with lvs_ipv6_addrlabel"
+		return importer.Same, "cssc needs no address label to keep an address from being the source"
 	case isAmong(name, "clusterip_hash mac unique_clone_address"):
 		return importer.Same, "the agent uses this only in a clone"
 	default:

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/names"
 )
@@ -21,13 +20,16 @@ import (
 // SecretsDir is where the configuration expects the secrets files by default.
 const SecretsDir = names.ConfigDir + "/secrets"
 
+// AddressAgentFile is the installed IPaddr2.
+const AddressAgentFile = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
+
 // Options are what a translation knows besides the CIB.
 type Options struct {
 	Base importer.Base
 	// SecretsDir is the absolute path of the directory into which the caller writes Result.Secrets. If it is empty, they are lost.
 	SecretsDir string
-	// Interfaces are those of this machine. They complete an address without a prefix length.
-	Interfaces []config.Interface
+	// AddressAgent is the text of AddressAgentFile, or empty. A default of that agent depends on its version.
+	AddressAgent string
 	// Promoted has the node of each promoted primitive, and Master is this cluster's master. Both are empty unless they were observed.
 	Promoted map[string]string
 	Master   string

@@ -291,9 +291,10 @@ func TestPasswordsWithinValues(t *testing.T) {
 
 func TestTranslationExtendsTheCluster(t *testing.T) {
 	t.Parallel()
-	interfaces := []config.Interface{{Name: "lan", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/25")}}}
+	base := pairBase(t, "")
+	base.Interfaces = []config.Interface{{Name: "lan", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/25")}}}
 	noFencing := "<crm_config>" + pairs("cluster_property_set", "stonith-enabled=false") + "</crm_config>"
-	check(t, pacemaker.Options{Base: pairBase(t, ""), Interfaces: interfaces}, []example{
+	check(t, pacemaker.Options{Base: base}, []example{
 		{
 			"the network of this machine", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9"), "", noFencing),
 			[]string{"address = '192.0.2.2'", "192.0.2.9/25", `two_node = "available"`, "cssc node add n3=ADDRESS"},
@@ -302,8 +303,26 @@ func TestTranslationExtendsTheCluster(t *testing.T) {
 			"a host address", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "cidr_netmask=32"), "", ""),
 			[]string{"192.0.2.9/32\"\ninterface = \"lan\"", "!available", "cssc witness add"},
 		},
+		{"a narrower network", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "cidr_netmask=26"), "", ""), []string{"source = true"}},
 		{"a ban", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n2" score="-INFINITY"/>`, ""), []string{"keeps the services off n2"}},
 	})
+}
+
+func TestIPv6AddressIsTheSourceAsWithItsAgent(t *testing.T) {
+	t.Parallel()
+	const older, newer = "OCF_RESKEY_lvs_ipv6_addrlabel_default=false", "OCF_RESKEY_lvs_ipv6_addrlabel_default=true"
+	for _, c := range []struct{ name, agent, parameter, want string }{
+		{"IPaddr2", older, "cidr_netmask=64", "\nsource = true"},
+		{"IPaddr2", older, "preferred_lft=0", "!source = true"},
+		{"IPaddr2", older, "lvs_ipv6_addrlabel=true", "!source = true"},
+		{"IPaddr2", newer, "preferred_lft=forever", "!source = true"},
+		{"IPaddr2", newer, "lvs_ipv6_addrlabel=false", "\nsource = true"},
+		{"IPaddr2", "", "cidr_netmask=64", "if it was, add source = true"},
+		{"IPv6addr", newer, "cidr_netmask=64", "\nsource = true"},
+	} {
+		text := cib(primitive("ip", "ocf:heartbeat:"+c.name, "ip=2001:db8::9/64", c.parameter), "", "")
+		check(t, pacemaker.Options{AddressAgent: c.agent}, []example{{c.parameter, text, []string{c.want, "translated completely"}}})
+	}
 }
 
 // pair returns a CIB of two nodes without fencing.

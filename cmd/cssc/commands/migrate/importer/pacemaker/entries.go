@@ -105,6 +105,15 @@ func (t *translation) writeService(p *primitive, times operations) {
 		t.notef(importer.Differs, p.element, "%s runs through systemd, which does not call the script's status; add a [[check]]", unit)
 	}
 	t.writeTimeout(p, unit, times)
+	t.noteClone(p)
+}
+
+// noteClone points out a clone on which the master's entries begin to depend.
+func (t *translation) noteClone(p *primitive) {
+	if p.role == roleAll && !slices.ContainsFunc(t.primitives, func(other *primitive) bool { return slices.Contains(other.needs, p) }) {
+		t.notef(importer.Differs, p.element, "nothing depends on the clone %.80s, but in cssc a node on which it is down is unfit, and starts "+
+			"no later entry; if clients do not need it, remove the entry and let systemd run it", p.id)
+	}
 }
 
 // writeTimeout gives a unit more time at its level if an operation needs that.
@@ -136,9 +145,7 @@ func (t *translation) writeResource(p *primitive, times operations) {
 	t.notef(importer.Same, p.element, "%s becomes a [[resource]] with the same agent, parameters and times", p.id)
 	t.writeSecrets(p, secrets)
 	t.writeTimeout(p, config.Resource{Name: p.id}.Unit(), times)
-	if p.role == roleAll {
-		t.notef(importer.Usual, p.element, "while %s is down on a node, the later resources, services and addresses do not start there", p.id)
-	}
+	t.noteClone(p)
 	switch {
 	case p.name == "ldirectord":
 		t.notef(importer.Differs, p.element, "%s keeps programming IPVS, which cssc itself does not", p.id)

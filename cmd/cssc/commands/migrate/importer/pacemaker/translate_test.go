@@ -340,12 +340,13 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 	lost := []string{"is left out", "!two_node", "![[resource]]\n"}
 	check(t, pacemaker.Options{}, []example{
 		{"a group", pair(wrap("group", "g", ip, nginx), ""), moves},
-		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), cloned},
+		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), append([]string{"nothing depends on the clone web"}, cloned...)},
 		{"a clone of any agent", pair(ip+wrap("clone", "c", daemon), ""), cloned},
 		{"a cloned group", pair(ip+wrap("clone", "c", wrap("group", "g", daemon, nginx)), ""), cloned},
 		{
 			"an address that follows a clone", pair(ip+wrap("clone", "c", nginx),
-				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`), cloned,
+				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`),
+			append([]string{"!nothing depends"}, cloned...),
 		},
 		{
 			"a resource after a clone", pair(wrap("group", "g", nginx, ip)+wrap("clone", "c", daemon), `<rsc_order id="o" first="c" then="g"/>`),

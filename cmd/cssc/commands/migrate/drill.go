@@ -154,7 +154,9 @@ func (d *drill) checkRoles(ctx context.Context, status *levels.Status) error {
 	case status.Master == "":
 		return refuse("details: cssc explain", "the cluster has no master")
 	case d.document.Standby == "":
-		return refuse("details: cssc explain", "the cluster has no vice that could take over%s", cli.Optional(": ", diagnose.WhyNoFailover(status)))
+		why := cli.Optional(": ", diagnose.WhyNoFailover(status))
+
+		return refuse("details: cssc explain", "the cluster has no vice that could take over%s", why)
 	case d.document.Standby == status.Master:
 		return refuse("name another node, or leave out --to", "%s is the master", status.Master)
 	}

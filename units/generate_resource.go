@@ -19,6 +19,8 @@ type Resource struct {
 	Target        levels.Target
 	// OrderOnly leaves out the membership. A node that is no longer eligible still has to stop its resources in order.
 	OrderOnly bool
+	// IsIndependent means that it needs no other resource, and that none needs it.
+	IsIndependent bool
 }
 
 // GenerateResources renders what makes the units of the resources members of their targets. Each resource needs the one
@@ -28,10 +30,11 @@ func GenerateResources(resources []Resource) map[string]string {
 	out, wanted, last := map[string]string{}, map[string]string{}, map[string]string{}
 	for _, r := range resources {
 		target := TargetUnit(r.Target)
-		if before := last[target]; before != "" {
-			out[r.Unit+".d/"+resourceDropIn] = head + "Requires=" + before + "\nAfter=" + before + "\n"
+		if before := last[target]; !r.IsIndependent {
+			if last[target] = r.Unit; before != "" {
+				out[r.Unit+".d/"+resourceDropIn] = head + "Requires=" + before + "\nAfter=" + before + "\n"
+			}
 		}
-		last[target] = r.Unit
 		if !r.OrderOnly {
 			wanted[target] += "Wants=" + r.Unit + " " + r.Monitor + "\n"
 		}

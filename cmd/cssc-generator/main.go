@@ -111,7 +111,10 @@ func run(args []string, root string, warn io.Writer) int {
 // generatedUnits returns the addresses and resources of this node, and their units as members of the targets.
 func generatedUnits(loaded *config.Config) (addresses []units.Address, resources []units.Resource, members []units.GeneratedMember) {
 	for _, r := range loaded.Resources {
-		resources = append(resources, units.Resource{Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible})
+		resources = append(resources, units.Resource{
+			Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible,
+			IsIndependent: r.IsOfAllNodes() && loaded.Levels.Components[r.Unit()].OnFailure == levels.PolicyContinue,
+		})
 	}
 	if loaded.Levels.Eligible {
 		for _, a := range loaded.Addresses {

@@ -225,7 +225,8 @@ A route or rule is for IPv6 if it has such an address or begins with _inet6_.
 # [[resource]]
 
 Something that an OCF resource agent runs on the node with a role or on all, such as a file system, see *cssc-resource*(8). Resources of the same
-role and level start one after another in the order of the files, and stop in reverse. *cssc apply* starts new resources and stops
+role and level start one after another in the order of the files, and stop in reverse. One of all nodes whose unit has
+*on_failure = "continue"* stands outside of that order. *cssc apply* starts new resources and stops
 removed ones. Other changes take effect at the next start.
 
 On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's metadata.

@@ -149,9 +149,9 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 
 // clones run Apache and a daemon that is no web server on both nodes. The address follows Apache.
 const clones = `pcs property set stonith-enabled=false
+pcs resource create daemon ocf:heartbeat:anything binfile=/bin/sleep cmdline_options=86400 op monitor interval=3s clone
 pcs resource create server ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf statusurl=http://127.0.0.1/server-status \
     op monitor interval=3s clone
-pcs resource create daemon ocf:heartbeat:anything binfile=/bin/sleep cmdline_options=86400 op monitor interval=3s clone
 pcs resource create address ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 broadcast=192.0.2.255
 pcs constraint colocation add address with server-clone
 pcs constraint order server-clone then address
@@ -164,7 +164,7 @@ var cloneProcesses = map[string]string{"server": "-x apache2", "daemon": "-xf '/
 //
 // Goal: the clones of OCF agents run on both nodes after the move, recover on each, and return to Pacemaker.
 // Method: n2 has version 0.4 at first. Each process is killed on the standby, and Apache on the master. The standby is locked and shut
-// down, and the master loses its power.
+// down, and the master loses its power. Then the daemon, which nothing needs, cannot start on any node during a boot and a takeover.
 func TestTrialClonesComeFromPacemaker(t *testing.T) {
 	t.Parallel()
 	l, n1, n2 := bootPacemaker(t, clones)
@@ -208,6 +208,22 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 	failOver(t, l, n2, n1)
 	requireClones(t, true, n1, n2)
 	requireServer(t, l, n1, n2)
+
+	for _, node := range []*lab.Node{n2, n1} {
+		harness.Shell(t, node, "mv /bin/sleep /root; sync; pkill "+cloneProcesses["daemon"])
+	}
+	for _, node := range []*lab.Node{n2, n1} {
+		awaitPage(t, l)
+		node.PowerCut(t)
+		awaitPage(t, l)
+		node.Boot(t)
+		harness.AwaitSuccess(t, node, "pgrep "+cloneProcesses["server"]+" && cssc status | grep -q 'vice="+node.Name+"'")
+	}
+	for _, node := range []*lab.Node{n1, n2} {
+		harness.Shell(t, node, "mv /root/sleep /bin")
+	}
+	requireClones(t, true, n1, n2)
+	requireServer(t, l, n2, n1)
 
 	reader.TypeRest()
 	requireOneManager(t, true, n1, n2)

@@ -104,30 +104,38 @@ func (t *translation) writeService(p *primitive, times operations) {
 	if p.class == "lsb" {
 		t.notef(importer.Differs, p.element, "%s runs through systemd, which does not call the script's status; add a [[check]]", unit)
 	}
-	t.writeTimeout(p, unit, times)
-	t.noteClone(p)
+	t.writeComponents(p, times, unit)
 }
 
-// noteClone points out a clone on which the master's entries begin to depend.
-func (t *translation) noteClone(p *primitive) {
-	if p.role == roleAll && !slices.ContainsFunc(t.primitives, func(other *primitive) bool { return slices.Contains(other.needs, p) }) {
-		t.notef(importer.Differs, p.element, "nothing depends on the clone %.80s, but in cssc a node on which it is down is unfit, and starts "+
-			"no later entry; if clients do not need it, remove the entry and let systemd run it", p.id)
+// isNeeded reports whether another primitive cannot run without p.
+func (t *translation) isNeeded(p *primitive) bool {
+	return slices.ContainsFunc(t.primitives, func(other *primitive) bool { return !other.isOmitted && slices.Contains(other.needs, p) })
+}
+
+// writeComponents gives the first unit of a primitive more time at its level if an operation needs that. It lets the other entries
+// start without an independent clone.
+func (t *translation) writeComponents(p *primitive, times operations, units ...string) {
+	limit, policy := max(times.start, times.stop), ""
+	switch {
+	case p.role != roleAll || t.isNeeded(p):
+	case len(p.needs) == 0:
+		policy = "continue"
+		t.notef(importer.Differs, p.element, "nothing needs the clone %.80s, but the master avoids a node on which it is down", p.id)
+	default:
+		t.notef(importer.Differs, p.element, "nothing needs the clone %.80s, but a node takes no address while it or a clone before it is "+
+			"down; if clients do not need them, remove the entries and let systemd run them", p.id)
 	}
-}
-
-// writeTimeout gives a unit more time at its level if an operation needs that.
-func (t *translation) writeTimeout(p *primitive, unit string, times operations) {
-	limit := max(times.start, times.stop)
 	if limit <= levelTimeout {
 		if limit > 0 && limit != levelTimeout && p.kind == kindService {
-			t.notef(importer.Differs, p.element, "%s has %s to start or stop, instead of %s", unit, levelTimeout, limit)
+			t.notef(importer.Differs, p.element, "%s has %s to start or stop, instead of %s", units[0], levelTimeout, limit)
 		}
-
-		return
+		limit = 0
 	}
-	if err := t.builder.Add("component", "", importer.F("name", unit), importer.F("timeout", limit)); err != nil {
-		t.notef(importer.Lost, p.element, "%s has %s to start or stop, instead of %s: %v", unit, levelTimeout, limit, err)
+	for i := 0; i < len(units) && (limit > 0 || policy != ""); i, limit = i+1, 0 {
+		err := t.builder.Add("component", "", importer.F("name", units[i]), unlessZero("timeout", limit), unlessZero("on_failure", policy))
+		if err != nil {
+			t.notef(importer.Lost, p.element, "%s keeps the timeout and the on_failure of its level: %v", units[i], err)
+		}
 	}
 }
 
@@ -144,8 +152,7 @@ func (t *translation) writeResource(p *primitive, times operations) {
 	}
 	t.notef(importer.Same, p.element, "%s becomes a [[resource]] with the same agent, parameters and times", p.id)
 	t.writeSecrets(p, secrets)
-	t.writeTimeout(p, config.Resource{Name: p.id}.Unit(), times)
-	t.noteClone(p)
+	t.writeComponents(p, times, config.Resource{Name: p.id}.Unit(), config.Resource{Name: p.id}.Monitor())
 	switch {
 	case p.name == "ldirectord":
 		t.notef(importer.Differs, p.element, "%s keeps programming IPVS, which cssc itself does not", p.id)

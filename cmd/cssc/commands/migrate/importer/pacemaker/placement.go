@@ -104,8 +104,12 @@ func (t *translation) confineClones() {
 }
 
 // omitLimitedClones leaves out the clone of an agent that may hold data if Pacemaker keeps it off a node, where cssc would start it.
+// So it does with any clone that must avoid another primitive.
 func (t *translation) omitLimitedClones() {
 	for _, p := range t.running(roleAll) {
+		if i := slices.IndexFunc(p.avoids, func(other *primitive) bool { return !other.isOmitted }); i >= 0 {
+			t.omitf(importer.Lost, p, `Pacemaker keeps it apart from %.80s; add an entry for it with role = "vice"`, p.avoids[i].id)
+		}
 		isBanned := slices.ContainsFunc(t.nodes, func(node string) bool { return !t.mayRun(p, node) })
 		isLimited := isBanned || p.cloneMax != "" && score(p.cloneMax) < len(t.nodes)
 		if isLimited && p.kind == kindResource && (config.Resource{Agent: p.agent}).MayHoldData() {

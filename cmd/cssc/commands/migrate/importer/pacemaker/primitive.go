@@ -297,9 +297,9 @@ func (t *translation) running(role string) []*primitive {
 }
 
 // mayHoldData reports whether two masters could damage the primitive's data. As in the configuration, a unit counts as stateless, and so
-// does a resource that runs on all nodes anyway.
+// does a clone that runs on all nodes anyway, or is disabled.
 func (p *primitive) mayHoldData() bool {
-	runsEverywhere := p.role == roleAll && !p.isOmitted
+	runsEverywhere := p.role == roleAll && (!p.isOmitted || p.isStopped)
 
 	return p.isPromotable || p.kind == kindResource && !runsEverywhere && config.Resource{Agent: p.agent}.MayHoldData()
 }

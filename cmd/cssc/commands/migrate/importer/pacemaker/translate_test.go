@@ -340,13 +340,13 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 	lost := []string{"is left out", "!two_node", "![[resource]]\n"}
 	check(t, pacemaker.Options{}, []example{
 		{"a group", pair(wrap("group", "g", ip, nginx), ""), moves},
-		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), append([]string{"nothing depends on the clone web"}, cloned...)},
+		{"a clone", pair(ip+wrap("clone", "c", nginx), ""), append([]string{"nothing needs the clone web", `on_failure = "continue"`}, cloned...)},
 		{"a clone of any agent", pair(ip+wrap("clone", "c", daemon), ""), cloned},
 		{"a cloned group", pair(ip+wrap("clone", "c", wrap("group", "g", daemon, nginx)), ""), cloned},
 		{
 			"an address that follows a clone", pair(ip+wrap("clone", "c", nginx),
 				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/><rsc_order id="o" first="c" then="ip"/>`),
-			append([]string{"!nothing depends"}, cloned...),
+			append([]string{"!nothing needs", "!on_failure"}, cloned...),
 		},
 		{
 			"a resource after a clone", pair(wrap("group", "g", nginx, ip)+wrap("clone", "c", daemon), `<rsc_order id="o" first="c" then="g"/>`),
@@ -364,6 +364,14 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 		{"unique instances", pair(ip+wrap("clone", "c", pairs("meta_attributes", "globally-unique=true"), daemon), ""), lost},
 		{"fewer instances than nodes", pair(ip+wrap("clone", "c", pairs("meta_attributes", "clone-max=1"), daemon), ""), lost},
 		{"a banned clone", pair(ip+wrap("clone", "c", daemon), `<rsc_location id="l" rsc="c" node="n2" score="-INFINITY"/>`), lost},
+		{
+			"a clone away from the address",
+			pair(ip+wrap("clone", "c", daemon), `<rsc_colocation id="x" rsc="c" with-rsc="ip" score="-INFINITY"/>`), lost,
+		},
+		{
+			"a disabled clone", pair(ip+wrap("clone", "c", pairs("meta_attributes", "target-role=Stopped"), daemon), ""),
+			[]string{`two_node = "available"`, "translated completely", "![[resource]]\n"},
+		},
 		{"a cloned volume group", pair(ip+wrap("clone", "c", primitive("vg", "ocf:heartbeat:LVM-activate")), ""), lost},
 		{"a clone that reports to Pacemaker", pair(ip+wrap("clone", "c", primitive("s", "ocf:heartbeat:storage-mon")), ""), lost},
 		{"a database", pair(wrap("group", "g", ip, primitive("db", "ocf:heartbeat:mysql")), ""), []string{"db may hold data", "!two_node"}},

@@ -113,6 +113,10 @@ func (m *move) refuseOutside(ctx context.Context) error {
 		}
 		file, text = savedTranslation, result.Text
 		hints = append(hints, fmt.Sprintf("on %s: cssc import keepalived %s >%s", self, shell.Quote(source.Node+"="+source.Path), file))
+		for _, node := range lists.Filter(affected, func(node levels.NodeID) bool { return node != self }) {
+			hints = append(hints, fmt.Sprintf("to keep the priorities, copy %[2]s from %[1]s to %[1]s.conf, and add %[1]s=%[1]s.conf to that import",
+				node, shell.Quote(fileOf(&m.Reports[node].Outside[0]))))
+		}
 	}
 	next, err := config.Check(names.ConfigDir, text)
 	if err != nil {

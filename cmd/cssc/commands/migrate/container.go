@@ -29,7 +29,7 @@ var (
 	podGroup       = regexp.MustCompile(`kubepods.*pod([[:xdigit:]_-]{32,36})`)
 	containerGroup = regexp.MustCompile(`/(docker|libpod)[-/]([[:xdigit:]]{12})[[:xdigit:]]{52}`)
 	// sharedService matches the services that run more than keepalived, and so must stay.
-	sharedService = regexp.MustCompile(`^(containerd|crond?|docker|kubelet|rc-local|sshd?|supervisord?|user)[.@]`)
+	sharedService = regexp.MustCompile(`^(containerd|crond?|docker|kubelet|monit|rc-local|runit|sshd?|supervisord?|user)[.@]`)
 	// fileOption matches keepalived's -f, also after other letters, with its value if that is in the same word.
 	fileOption = regexp.MustCompile(`^(?:--use-file=?|-[CDdGIlnPRVXx]*f)(.*)`)
 )
@@ -124,7 +124,7 @@ func (m *move) refuseOutside(ctx context.Context) error {
 	}
 
 	return cli.Fail(cli.Refused, cause, slices.Concat(hints, stepsByHand(self, nodes, m.Reports, file, next.Addresses),
-		[]string{"remove keepalived also from whatever would create it again, such as a Compose file", unrelated})...)
+		[]string{"remove keepalived also from whatever would create it again, such as a Compose file or a supervisor", unrelated})...)
 }
 
 // stepsByHand ends keepalived on all nodes, last on the one that has the file, and applies that. A keepalived that its engine has to kill

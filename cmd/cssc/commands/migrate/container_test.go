@@ -25,6 +25,7 @@ func TestRunnerIsFoundByTheControlGroup(t *testing.T) {
 		{"/kubepods.slice/kubepods-pod12345678_1234_1234_1234_123456789abc.slice/docker-" + id + ".scope", "", ""},
 		{"/lxc.payload.a/system.slice/keepalived.service", "", "kill 7"},
 		{"/system.slice/cron.service", "enabled", "kill 7"},
+		{"/system.slice/monit.service", "enabled", "kill 7"},
 		{"/user.slice/user-0.slice/session-3.scope", "", "kill 7"},
 	} {
 		if got := runnerOf(&migration.Process{PID: 7, Group: c.group, UnitFileState: c.state}); got.stop != c.stop || got.name == "" {

@@ -91,7 +91,8 @@ func (f *facts) findHolder(plan *migration.Plan) (levels.NodeID, error) {
 	for _, address := range plan.Addresses {
 		switch ip, holders := address.IP.Addr(), holders(plan, f.Reports, address.IP.Addr()); {
 		case len(holders) > 1:
-			return "", refuse("let "+f.Tool+" settle on one node first", "%s is on several nodes: %s", ip, nodeList(holders))
+			return "", refuse("let "+f.Tool+" settle on one node first; cssc takes no address that the nodes also have on lo",
+				"%s is on several nodes: %s", ip, nodeList(holders))
 		case len(holders) == 1 && !f.Reports[holders[0]].IsActive():
 			return "", refuse("remove it there, or start "+f.Tool, "%s has %s, but %s does not run there", holders[0], ip, f.Tool)
 		case address.OfVice:

@@ -34,7 +34,11 @@ func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []leve
 	}
 	if plan.NoFailover = m.excuseFailover(plan); plan.NoFailover == "" {
 		var remedies []string
-		if lines, plan.NoFailover, remedies = m.foreseeFailover(ctx, plan); plan.NoFailover != "" && !m.flags.acceptsLosses {
+		lines, plan.NoFailover, remedies = m.foreseeFailover(ctx, plan)
+		if plan.NoFailover != "" && m.hasHolderChanged(ctx, plan) {
+			return nil, refuse("let it settle, and repeat the command", "%s has just moved an address", m.Tool)
+		}
+		if plan.NoFailover != "" && !m.flags.acceptsLosses {
 			return nil, cli.Fail(cli.Refused, errors.New("after the move, no node would take over from a lost master: "+plan.NoFailover),
 				append(remedies, acceptHint)...)
 		}
@@ -50,6 +54,15 @@ func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []leve
 	}
 
 	return lines, nil
+}
+
+// hasHolderChanged reports whether the old tool has moved an address since the reports were made, which fails the test of the probe.
+func (m *move) hasHolderChanged(ctx context.Context, plan *migration.Plan) bool {
+	now, err := m.inspect(ctx, plan.Nodes)
+
+	return err == nil && slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool {
+		return !slices.Equal(holders(plan, now, a.IP.Addr()), holders(plan, m.Reports, a.IP.Addr()))
+	})
 }
 
 // findUnfit sets Unfit, and refuses a drill that would have no standby.

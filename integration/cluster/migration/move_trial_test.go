@@ -175,7 +175,11 @@ func TestTrialMoveSurvivesASecondFault(t *testing.T) {
 				t.Fatalf("the configuration has addresses: %v, want %v", isMoved, c.isLate)
 			}
 			s.awaitKeepalived(!c.isLate)
-			fixture.AwaitPage(t, s.Lab, s.servers()...)
+			if c.isLate {
+				fixture.AwaitPage(t, s.Lab, s.servers()...)
+			} else {
+				fixture.AwaitPage(t, s.Lab, s.n2) // a move is refused while keepalived preempts
+			}
 
 			if strings.HasSuffix(name, "kill") {
 				harness.AwaitOutput(t, s.n1, "a migration is unfinished", "sh", "-c", "cssc status || :")

@@ -135,7 +135,10 @@ func TestTrialAddressActsLikeKeepaliveds(t *testing.T) {
 	harness.Shell(t, s.n2, "echo 0 >/proc/sys/net/ipv4/conf/host0/promote_secondaries")
 	s.Expect(s.n2, 0, "cssc address remove 203.0.113.5 --yes")
 	harness.AwaitOutput(t, s.n2, "Deleted", "cat", "/run/monitor")
-	s.Expect(s.n2, 0, "grep Deleted /run/monitor | grep -cv 203.0.113.5; :", `\A0\s*\z`)
+	// An address that yields to a new first one gets another entry before it loses its own.
+	const findGaps = `awk '$1 != "Deleted" && $4 ~ /\/32$/ { single[$4] = 1 }
+$1 == "Deleted" { other = $5; delete single[$5]; if (sub(/\/29$/, "/32", other) && !(other in single)) print "gap", $5 }' /run/monitor`
+	s.Expect(s.n2, 0, "grep Deleted /run/monitor; "+findGaps+" | grep -cv 203.0.113.5; :", `\n0\s*\z`)
 	harness.Shell(t, s.n2, "ip address add 203.0.113.6/29 dev host0")
 	harness.AwaitOutput(t, s.n2, "203.0.113.6 203.0.113.6 203.0.113.6 ", "sh", "-c", askForSources)
 	harness.Shell(t, s.n2, "ip address delete 203.0.113.6/29 dev host0")

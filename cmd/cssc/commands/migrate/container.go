@@ -128,7 +128,7 @@ func (m *move) refuseOutside(ctx context.Context) error {
 }
 
 // stepsByHand ends keepalived on all nodes, last on the one that has the file, and applies that. A keepalived that its engine has to kill
-// leaves its addresses behind.
+// leaves its addresses behind. The apply is forced, because a refusal, as for a check that passes only on a leader, would leave no service.
 func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Reports, file string, addresses []config.Address) []string {
 	steps := []string{fmt.Sprintf("on %s: cssc verify %s", self, shell.Quote(file))}
 	for _, node := range append(lists.Filter(nodes, func(node levels.NodeID) bool { return node != self }), self) {
@@ -148,7 +148,7 @@ func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Re
 			commands = append(commands, lists.Map(addresses, flushCommand)...)
 		}
 		if node == self {
-			commands = append(commands, "cssc apply "+shell.Quote(file)+" --yes")
+			commands = append(commands, "cssc apply "+shell.Quote(file)+" --yes --force")
 		}
 		if len(commands) > 0 {
 			steps = append(steps, fmt.Sprintf("on %s: %s", node, strings.Join(commands, " && ")))

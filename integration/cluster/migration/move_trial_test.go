@@ -53,6 +53,21 @@ func TestTrialMoveAndReturn(t *testing.T) {
 	}
 }
 
+// TestTrialNodeShowsTheWayBackThatItHasMissed has a standby that is off meanwhile, and so runs no keepalived afterwards.
+func TestTrialNodeShowsTheWayBackThatItHasMissed(t *testing.T) {
+	t.Parallel()
+	s := newServingSite(t, 3, "all", "")
+	s.Expect(s.n2, 0, migrateLine, "cssc has taken over")
+	harness.Shell(t, s.n1, "sync")
+	s.n1.PowerCut(t)
+	s.Expect(s.n2, 6, backLine, "the last steps are not done on n1")
+	s.n1.Boot(t)
+	harness.AwaitOutput(t, s.n1, "cssc migrate keepalived --back", "sh", "-c", "cssc status || :")
+	s.Expect(s.n1, 0, backLine, "keepalived serves again")
+	s.awaitKeepalived(true)
+	s.Expect(s.n1, 1, "cssc status | grep migration")
+}
+
 // TestTrialMoveIsUndoneWithoutAnswer applies a file that stops nginx on the node with the address.
 func TestTrialMoveIsUndoneWithoutAnswer(t *testing.T) {
 	t.Parallel()

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -70,6 +72,15 @@ func (w *follower) report(ctx context.Context, record *migration.Record) {
 		w.Tasks.Send(ctx, func() {
 			w.Problems.PutIf(remedy != "", "migration", problems.Of(advice.MigrationOpen, remedy))
 		})
+	}
+}
+
+// describe shows a way back that this node has missed: it has the configuration from before the move again, and no old tool.
+func (f *Feature) describe(report *host.Report) {
+	record, active := f.record.Load(), f.Config()
+	if record != nil && record.Phase == migration.Done && active != nil && len(active.Addresses) == 0 &&
+		config.SharedDigest(active.Main) == config.SharedDigest(record.Previous) {
+		report.Found.Put("missed way back", problems.Of(advice.MigrationOpen, record.Tool+" --back"))
 	}
 }
 

@@ -99,7 +99,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.change = peer.Register(h.Peers, peer.Spec{Name: "migrate", Access: access, IsJob: true, SkipsAbsent: true}, f.handle)
 	f.read = peer.Register(h.Peers, peer.Spec{Name: "migration-state", Access: access, Timeout: peekTimeout, SkipsAbsent: true}, f.handle)
 	if ports.Units != nil {
-		h.Add(host.Hooks{Start: func() { f.Tasks.Go(f.follow) }})
+		h.Add(host.Hooks{Start: func() { f.Tasks.Go(f.follow) }, Describe: f.describe})
 		f.load()
 	}
 

@@ -210,7 +210,7 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 	requireServer(t, l, n1, n2)
 
 	for _, node := range []*lab.Node{n2, n1} {
-		harness.Shell(t, node, "mv /bin/sleep /root; sync; pkill "+cloneProcesses["daemon"])
+		harness.Shell(t, node, "mv /bin/sleep /bin/sleep.off; sync; pkill "+cloneProcesses["daemon"])
 	}
 	for _, node := range []*lab.Node{n2, n1} {
 		awaitPage(t, l)
@@ -220,7 +220,7 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 		harness.AwaitSuccess(t, node, "pgrep "+cloneProcesses["server"]+" && cssc status | grep -q 'vice="+node.Name+"'")
 	}
 	for _, node := range []*lab.Node{n1, n2} {
-		harness.Shell(t, node, "mv /root/sleep /bin")
+		harness.Shell(t, node, "mv /bin/sleep.off /bin/sleep")
 	}
 	requireClones(t, true, n1, n2)
 	requireServer(t, l, n2, n1)

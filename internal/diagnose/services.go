@@ -43,13 +43,14 @@ func OutageText(status *levels.Status) string {
 	if status.MayBeServing() {
 		return "clients may not reach the service: " + status.Outage
 	}
-	count := 0
+	count, hasClone := 0, false
 	for _, service := range status.Services {
+		hasClone = hasClone || service.Kind == levels.ServiceResource && service.Target.Group == levels.Init.String()
 		if service.Kind == levels.ServiceUnit && strings.HasSuffix(service.Unit, ".service") {
 			count++
 		}
 	}
-	if count > 1 && status.Master != "" && status.MasterReady {
+	if (count > 1 || hasClone) && status.Master != "" && status.MasterReady {
 		return "a service is down: " + status.Outage
 	}
 

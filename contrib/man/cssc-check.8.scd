@@ -42,8 +42,9 @@ cssc-keepalived.service. That unit's process is named keepalived and has /run/ke
 the real program exits if a script runs it without a PID file of its own.
 
 The check starts the stand-in once in a boot: after keepalived has stopped, and after multi-user.target or 30 seconds. Until then it is
-_unknown_. It fails when the stand-in has ended or restarted, and the node then takes no role (_stand-in-stopped_). If it has
-ended while dpkg or rpm ran, and /usr/sbin/keepalived then disappears, the check starts it again. Commands with _keepalived = true_ run only while the stand-in does.
+_unknown_. It fails when the stand-in has ended or restarted, and the node then takes no role (_stand-in-stopped_). If it has ended while
+dpkg or rpm ran, and /usr/sbin/keepalived then disappears, the check starts it again. Commands with _keepalived = true_ run only while the
+stand-in does.
 
 # THE PORT CHECK
 

@@ -205,8 +205,8 @@ and a changed level with the next start or stop.
 
 *source*
 	If true, the address is the source of outgoing packets wherever it would be after *ip address add*, even beside an address of the node
-	itself. That matters for IPv6, and for an IPv4 prefix that is longer than the node's; see *cssc-address*(8). A change takes effect at once,
-	and keeps the connections. Default: false.
+	itself. That matters for IPv6, and for an IPv4 prefix that is longer than the node's; see *cssc-address*(8). A change takes effect within
+	10 seconds, and keeps the connections. Default: false.
 
 # [routing]
 
@@ -224,10 +224,10 @@ A route or rule is for IPv6 if it has such an address or begins with _inet6_.
 
 # [[resource]]
 
-Something that an OCF resource agent runs on the node with a role or on all, such as a file system, see *cssc-resource*(8). Resources of the same
-role and level start one after another in the order of the files, and stop in reverse. One of all nodes whose unit has
-*on_failure = "continue"* stands outside of that order. *cssc apply* starts new resources and stops
-removed ones. Other changes take effect at the next start.
+Something that an OCF resource agent runs on the node with a role or on all, such as a file system, see *cssc-resource*(8). Resources of the
+same role and level start one after another in the order of the files, and stop in reverse. One of all nodes whose unit has *on_failure =
+"continue"* stands outside of that order. *cssc apply* starts new resources and stops removed ones. Other changes take effect at the next
+start.
 
 On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's metadata.
 It then runs validate-all at level 10 for each new or changed resource and the first one of each role, for at most 5 s plus 2 s for each
@@ -766,9 +766,8 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 # NAMES
 
 Each node looks for the names that it would use: the programs and users of checks, hooks and alerts, and whether that user may run the
-program; the *node* and *address* of a hook; the *unit* of an alert; the *link* and *ca_file* of a check; and the interfaces, sources and tables
-of _[routing]_. Of a
-string for *sh -c*, only an absolute path at its beginning counts. A voting-only node uses only the alerts.
+program; the *node* and *address* of a hook; the *unit* of an alert; the *link* and *ca_file* of a check; and the interfaces, sources and
+tables of _[routing]_. Of a string for *sh -c*, only an absolute path at its beginning counts. A voting-only node uses only the alerts.
 
 *cssc apply* and *cssc migrate* refuse a new name that a reachable eligible node lacks, and warn of any other. Use *--force* for one that
 comes with the role, such as the interface of a tunnel. *cssc verify*, *cssc doctor* and *cssc join* warn of those that this node lacks. None of

@@ -179,24 +179,34 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 	return bus, register, stop
 }
 
-// TestCallbackOfAChainCostsFewAllocations counts the memory allocations of the agent for one callback on each level.
-// Goal: callbacks stay cheap, on any machine. Method: an init with a chain of callbacks that are answered at once; the limit is
-// a fifth above the present count.
-func TestCallbackOfAChainCostsFewAllocations(t *testing.T) { //nolint:paralleltest // counts the allocations of the process
-	const chain = 90
+// countChain returns the allocations for each callback of a chain, and all writes to the boot log.
+func countChain(t *testing.T, chain levels.Level) (allocations uint64, written int) {
+	t.Helper()
 	bus, register, stop := startEcho(t)
-	for level := range levels.Level(chain) {
+	defer stop()
+	for level := range chain {
 		register("chain", level+2)
 	}
 	var before, after runtime.MemStats
-	written := bus.store.writes.Load()
+	writes := bus.store.writes.Load()
 	runtime.ReadMemStats(&before)
 	register("last", 1)
 	<-bus.ready
 	runtime.ReadMemStats(&after)
-	written = bus.store.writes.Load() - written
-	stop()
-	allocations := (after.Mallocs - before.Mallocs) / chain
+
+	return (after.Mallocs - before.Mallocs) / uint64(chain), int(bus.store.writes.Load() - writes)
+}
+
+// TestCallbackOfAChainCostsFewAllocations counts the memory allocations of the agent for one callback on each level.
+// Goal: callbacks stay cheap, on any machine. Method: an init with a chain of callbacks that are answered at once. The least of five
+// runs counts, because the agent's periodic work adds to one that waits for a processor.
+func TestCallbackOfAChainCostsFewAllocations(t *testing.T) { //nolint:paralleltest // counts the allocations of the process
+	const chain, runs = 90, 5
+	allocations, written := countChain(t, chain)
+	for range runs - 1 {
+		again, _ := countChain(t, chain)
+		allocations = min(allocations, again)
+	}
 	t.Logf("%d allocations, %d writes for %d callbacks", allocations, written, chain)
 	if allocations > 72 {
 		t.Errorf("%d allocations for each callback, want at most 72", allocations)

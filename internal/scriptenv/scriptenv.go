@@ -2,10 +2,17 @@
 package scriptenv
 
 import (
+	"bytes"
+	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/coreos/go-systemd/v22/unit"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // Umask keeps the files of a script private. That of keepalived is 0177, with which a script cannot use a directory that it creates.
@@ -14,16 +21,62 @@ const Umask = 0o077
 // assignmentPattern matches a variable of an EnvironmentFile=. A value in quotes may have several lines.
 var assignmentPattern = regexp.MustCompile(`(?m)^[ \t]*([A-Za-z_]\w*)[ \t]*=[ \t]*(?:'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|(.*))`)
 
-// With returns what systemd gives every service, then the variables, and then those in the files of keepalived's unit.
-// The last value of a name counts.
+// wordPattern matches an assignment in Environment=, and quotedPattern a part of it in quotes.
+var (
+	wordPattern   = regexp.MustCompile(`(?:[^\s"']|` + quotedPattern.String() + `)+`)
+	quotedPattern = regexp.MustCompile(`"((?:[^"\\]|\\.)*)"|'([^']*)'`)
+)
+
+// With returns what systemd gives every service, then the variables, and then those of keepalived's unit. The last value of a name counts.
 func With(variables ...string) []string {
-	all := append(slices.DeleteFunc(os.Environ(), isOfOwnUnit), variables...)
-	for _, path := range []string{"/etc/default/keepalived", "/etc/sysconfig/keepalived"} {
-		text, _ := os.ReadFile(path) // each distribution has one of them at most
-		all = append(all, parse(string(text))...)
+	return slices.Concat(slices.DeleteFunc(os.Environ(), isOfOwnUnit), variables, ofUnit("/"))
+}
+
+// ofUnit returns the variables of keepalived's unit below root. It reads files instead of asking systemd, because a check may run every
+// second, and the package may be gone. Specifiers stay as they are.
+func ofUnit(root string) (variables []string) {
+	files := []string{"/etc/default/keepalived", "/etc/sysconfig/keepalived"} // each distribution has one of them at most
+	for _, option := range localOptions(root) {
+		switch value := strings.NewReplacer("\\\n", " ", "%%", "%").Replace(option.Value); {
+		case option.Name == "Environment" && value == "":
+			variables = nil
+		case option.Name == "Environment":
+			for _, word := range wordPattern.FindAllString(value, -1) {
+				variables = append(variables, unescape(quotedPattern.ReplaceAllString(word, "$1$2")))
+			}
+		case option.Name == "EnvironmentFile" && value == "":
+			files = nil
+		case option.Name == "EnvironmentFile":
+			files = append(files, strings.TrimPrefix(value, "-"))
+		}
+	}
+	for _, pattern := range files {
+		paths, _ := filepath.Glob(filepath.Join(root, pattern))
+		for _, path := range paths {
+			text, _ := os.ReadFile(path) // the script says what it misses
+			variables = append(variables, parse(string(text))...)
+		}
 	}
 
-	return all
+	return variables
+}
+
+// localOptions returns the settings of the administrator's copy of the unit and of the drop-ins, in systemd's order.
+func localOptions(root string) (options []*unit.UnitOption) {
+	byName := map[string]string{"": filepath.Join(root, "etc/systemd/system", names.KeepalivedUnit)}
+	for _, dir := range []string{"lib", "usr/lib", "run", "etc"} {
+		paths, _ := filepath.Glob(filepath.Join(root, dir, "systemd/system", names.KeepalivedUnit+".d/*.conf"))
+		for _, path := range paths {
+			byName[filepath.Base(path)] = path
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		text, _ := os.ReadFile(byName[name])
+		found, _ := unit.DeserializeOptions(bytes.NewReader(text))
+		options = append(options, found...)
+	}
+
+	return options
 }
 
 // isOfOwnUnit reports whether a variable is meant for this process, and would mislead a service that a script starts.
@@ -34,8 +87,11 @@ func isOfOwnUnit(variable string) bool {
 	}, func(prefix string) bool { return strings.HasPrefix(variable, prefix) })
 }
 
+func unescape(text string) string {
+	return strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\$`, `$`, "\\`", "`", "\\\n", "").Replace(text)
+}
+
 func parse(text string) (variables []string) {
-	unescape := strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\$`, `$`, "\\`", "`", "\\\n", "").Replace
 	for _, match := range assignmentPattern.FindAllStringSubmatch(text, -1) {
 		variables = append(variables, match[1]+"="+match[2]+unescape(match[3])+strings.TrimSpace(match[4]))
 	}

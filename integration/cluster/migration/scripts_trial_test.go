@@ -60,11 +60,13 @@ func TestTrialScriptStartsTheService(t *testing.T) {
 	t.Parallel()
 	const (
 		start = "pidof nginx || /usr/sbin/nginx"
-		view  = `echo $(id -u) $(id -g) $PWD "$PATH" "$LANG" "$REGION" $(nice) $(ulimit -n) $(umask | cut -c3-) $GOMAXPROCS ` +
+		view  = `echo $(id -u) $(id -g) $PWD "$PATH" "$LANG" "$REGION" "$ZONE" $(nice) $(ulimit -n) $(umask | cut -c3-) $GOMAXPROCS ` +
 			`$(readlink /proc/self/ns/mnt /proc/self/ns/net /proc/$$/fd/0) $(grep -E "^(CapEff|NoNewPrivs|Seccomp):" /proc/self/status) >/run/$1.view`
 		views = "cat /run/check.view /run/notify.view"
 	)
 	s := newScriptedSite(t, "systemctl disable --now nginx; echo 'REGION=\"a b\"' >>/etc/default/keepalived; "+
+		`mkdir -p /etc/systemd/system/keepalived.service.d; printf '[Service]\nEnvironment="ZONE=c d"\n' `+
+		">/etc/systemd/system/keepalived.service.d/zone.conf; systemctl daemon-reload; "+
 		"echo '"+view+"' | tee /run/notify >/run/check; echo '"+start+"' >>/run/check", "interval 1", "")
 	pid := func() string { return strings.TrimSpace(s.n1.Run(t, "cat", "/run/nginx.pid")) }
 	survives := func(event, want string) {

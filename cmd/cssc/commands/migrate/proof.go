@@ -94,7 +94,7 @@ func (m *move) tryScripts(ctx context.Context) error {
 		return before[node].IsActive() && m.Reports[node] != nil && !m.Reports[node].IsActive()
 	}); len(stopped) > 0 {
 		return cli.Fail(cli.Failed, fmt.Errorf("%s has stopped on %s when cssc ran the check scripts", m.Tool, nodeList(stopped)),
-			"find out why a script stops it; cssc runs them without the drop-ins of "+m.Tool+".service, and here beside "+m.Tool+"'s own runs")
+			"find out why a script stops it; here they run beside "+m.Tool+"'s own runs, and outside its unit")
 	}
 	if err == nil {
 		_, err = reviewApply(plan, before, tried.Steps, m.flags.force)

@@ -2,7 +2,9 @@ package takeover
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -14,13 +16,31 @@ type Cluster struct {
 	Version string
 	// ByProbe means that a node takes over from a lost master without a vote.
 	ByProbe bool
+	// OnAllNodes has the units that every node runs whatever its role, if the master is ready.
+	OnAllNodes []string
 }
 
 // Of returns the cluster that a status describes.
 func Of(status *levels.Status) Cluster {
 	byProbe := status.Succession != nil && status.Succession.ByProbe
+	c := Cluster{Nodes: status.Nodes, Master: status.Master, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
+	for _, service := range status.Services {
+		if status.MasterReady && service.Target.Group == levels.Init.String() {
+			c.OnAllNodes = append(c.OnAllNodes, service.Unit, strings.Replace(service.Unit, names.ResourcePrefix, names.MonitorPrefix, 1))
+		}
+	}
 
-	return Cluster{Nodes: status.Nodes, Master: status.Master, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
+	return c
+}
+
+// hasOwnFault reports whether a node has a fault besides the units of all nodes without which the master serves, too.
+func (c Cluster) hasOwnFault(node *levels.NodeView) bool {
+	return slices.ContainsFunc(node.Faults, func(fault levels.Fault) bool {
+		isSame := func(other levels.Fault) bool { return other.Kind == fault.Kind && other.Name == fault.Name }
+
+		return fault.Kind != levels.FaultUnit || !slices.Contains(c.OnAllNodes, fault.Name) ||
+			!slices.ContainsFunc(c.find(c.Master).Faults, isSame)
+	})
 }
 
 // Reported returns the problem that a node reports about itself. Only the agent has ReportedProblem; JSON has Problem.

@@ -136,7 +136,7 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 	for _, problem := range known.Answer {
 		list = append(list, Obstacle{Problem: problem, purposes: ofAnswer(&node, master, problem, known.Broken[problem.Unit] != "")})
 	}
-	if !node.IsFit() {
+	if c.hasOwnFault(&node) {
 		problem := levels.NewProblem(levels.ProblemNodeUnfit, "it is unfit", explain(&node))
 		list = append(list, Obstacle{Problem: problem, Brief: "is unfit", purposes: unfit.purposes()})
 	}

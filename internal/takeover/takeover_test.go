@@ -93,3 +93,26 @@ func TestMissingUnitIsNamedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestCloneThatTheMasterLacksTooKeepsNoNodeFromTakingOver(t *testing.T) {
+	t.Parallel()
+	clone := []levels.Fault{{Kind: levels.FaultUnit, Name: "cssc-monitor@agent.service"}}
+	for name, c := range map[string]struct {
+		group         string
+		ofMaster      []levels.Fault
+		isReady, want bool
+	}{
+		"both lack it":      {"init", clone, true, true},
+		"the master has it": {"init", nil, true, false},
+		"it is no clone":    {"master", clone, true, false},
+		"nobody serves":     {"init", clone, false, false},
+	} {
+		var status levels.Status
+		vice := levels.NodeView{Node: "n2", State: levels.StateUp, Eligible: true, Qualified: true, Alive: true, InStep: true, Faults: clone}
+		status.Master, status.MasterReady, status.Nodes = "n1", c.isReady, []levels.NodeView{{Node: "n1", Faults: c.ofMaster}, vice}
+		status.Services = []levels.ServiceView{{Unit: "cssc-resource@agent.service", Target: levels.Target{Group: c.group}}}
+		if got := Of(&status).Obstacles(vice, Evidence{}).For(Redundancy); (len(got) == 0) != c.want {
+			t.Errorf("%s: got the obstacles %+v, want none: %t", name, got, c.want)
+		}
+	}
+}

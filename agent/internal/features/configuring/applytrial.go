@@ -70,14 +70,16 @@ func changedChecks(now, next *config.Config) []config.HealthCheck {
 // tryChecks tries the changed checks on all members, and returns lines for the plan.
 //
 // A script of keepalived may start a service or stop keepalived. A dry run therefore runs it only within a move, which can undo that.
+// The apply of that move does not repeat it.
 func (r *applyRun) tryChecks(ctx context.Context) (spared []levels.ConfigStep, _ error) {
 	request := trialRequest{File: []byte(r.text)}
 	for _, check := range changedChecks(&r.now, &r.next) {
-		if check.Keepalived && r.asked.DryRun && !r.Facts.IsMoving.Load() {
+		switch {
+		case !check.Keepalived || r.asked.DryRun == r.Facts.IsMoving.Load():
+			request.Names = append(request.Names, check.Name)
+		case r.asked.DryRun:
 			text := "check " + check.Name + " is not tried for a plan, because its script may act"
 			spared = append(spared, levels.ConfigStep{Kind: levels.ConfigStepTrial, Text: text})
-		} else {
-			request.Names = append(request.Names, check.Name)
 		}
 	}
 	if len(request.Names) == 0 {

@@ -259,7 +259,8 @@ func TestTrialScriptsThatMisbehave(t *testing.T) {
 // TestTrialScriptsAreTriedOnlyInTheMove
 //
 // Goal: a dry run starts no script, and keepalived returns on each node where the move's trial of a script has stopped it.
-// Method: the check acts only outside of keepalived's unit. At the end it fails on the standby alone, as before the move.
+// Method: the check acts only outside of keepalived's unit, and then only beside the stand-in. At the end it fails on the standby alone,
+// as before the move.
 func TestTrialScriptsAreTriedOnlyInTheMove(t *testing.T) {
 	t.Parallel()
 	s := newScriptedSite(t, `echo 'grep -q keepalived /proc/self/cgroup || { : >/run/tried; pkill keepalived; }' >/run/check`, "interval 1", "")
@@ -275,6 +276,14 @@ func TestTrialScriptsAreTriedOnlyInTheMove(t *testing.T) {
 	s.Expect(s.n1, 1, moveLine, "keepalived has stopped on n2 when")
 	s.awaitKeepalived(true)
 
+	for _, node := range s.servers() {
+		node.WriteFile(t, "/run/check", "! systemctl is-active cssc-keepalived || pkill keepalived")
+	}
+	s.Expect(s.n1, 1, moveLine, "a script has stopped the stand-in for keepalived on every node")
+	s.awaitKeepalived(true)
+	fixture.AwaitPage(t, s.Lab, s.n1)
+
+	harness.Shell(t, s.n1, "rm /run/check")
 	s.n2.WriteFile(t, "/run/check", "exit 1")
 	s.Expect(s.n1, 0, moveLine, "a check has failed on n2 before the move")
 	fixture.AwaitPage(t, s.Lab, s.n1)

@@ -199,6 +199,9 @@ func (m *move) verify(ctx context.Context) error {
 				return fmt.Errorf("%s still runs on %s", m.Tool, node)
 			}
 		}
+		if own, err := m.Status(ctx); err == nil && isStoppedEverywhere(own) {
+			return finalError("a script has stopped the stand-in for " + m.Tool + " on every node")
+		}
 		status, err := masterStatus(ctx, m.App)
 		if err == nil {
 			if err = checkMaster(status); cli.HasStatus(err) {
@@ -221,6 +224,13 @@ func (m *move) verify(ctx context.Context) error {
 	default:
 		return err
 	}
+}
+
+// isStoppedEverywhere reports whether scripts keep all nodes from serving.
+func isStoppedEverywhere(status *levels.Status) bool {
+	return status.Master == "" && !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool {
+		return node.Eligible && node.Problem.Kind != levels.ProblemStandInStopped
+	})
 }
 
 // checkMaster returns why a master's services cannot be used. Only a failure has an exit status.

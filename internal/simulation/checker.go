@@ -203,6 +203,8 @@ func (k *check) passes(s *system, u *unit) bool {
 		return k.passesProbe(s)
 	case s.world.judge.initial.Has("old_tool") && slices.Contains(k.Check.Command, "--probe"):
 		return !s.findsInUse(k.Check.Name)
+	case k.Check.Keepalived:
+		return s.runScript()
 	case k.Check.Kind == config.CheckLink:
 		return s.hasCarrier(k.port())
 	case k.Check.Kind == config.CheckStandIn:

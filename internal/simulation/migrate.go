@@ -201,7 +201,41 @@ func (m *move) prepare() error {
 	plan.Holder, m.command = holders[0], &migration.Command{Plan: plan, MustDrill: m.step.Has("drill")}
 	m.clearOthers(now)
 
-	return nil
+	return m.dryRun()
+}
+
+// dryRun plans a move that has a script.
+func (m *move) dryRun() error {
+	if !m.world.judge.initial.Has("script") {
+		return nil
+	}
+	next := history.SettingsOf(m.agreed.Text).With(m.world.judge.initial.Move()...)
+
+	return m.ask(func(ctx context.Context, s shell) error {
+		return s.call(func() error {
+			request := levels.ApplyRequest{File: []byte(next.TOML()), By: requester, DryRun: true, Force: true}
+			_, err := s.process.agent.ApplyConfiguration(ctx, request)
+
+			return err
+		})
+	})
+}
+
+// tryScripts fails if the old tool ends during the second dry run, in which the agents run the script.
+func (m *move) tryScripts() error {
+	if !m.world.judge.initial.Has("script") {
+		return nil
+	}
+	before := m.inspect(m.command.Plan.Nodes)
+	err := m.dryRun()
+	m.world.pass(moveStable)
+	for _, node := range m.command.Plan.Nodes {
+		if now, _ := m.request(node, migration.Inspect); now != nil && before[node] != nil && before[node].IsActive() && !now.IsActive() {
+			return errNotMoved
+		}
+	}
+
+	return err
 }
 
 // clearOthers removes the old tool from the machines outside the cluster, which the command cannot reach.
@@ -219,6 +253,9 @@ func (m *move) clearOthers(now history.Settings) {
 func (m *move) perform(step migration.Step) error {
 	switch step.Action { //nolint:exhaustive // the other actions are requests to an agent
 	case migration.Switch:
+		if err := m.tryScripts(); err != nil {
+			return err
+		}
 		plan := m.command.Plan
 		_ = m.switchTo(plan.Holder) // the move also works without it
 		if standby, exists := m.standbyOf(plan.Holder); exists && m.world.judge.initial.Has("available") {

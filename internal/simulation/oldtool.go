@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -67,6 +68,17 @@ func (s *system) stopOldTool() {
 			s.world.log("%s: the old tool has stopped", s.name)
 		}
 	})
+}
+
+// runScript runs a check of the old tool under cssc, and reports whether it passes. Only the record of a move brings back a tool that it stops.
+func (s *system) runScript() bool {
+	if s.oldTool == nil || !strings.Contains(s.world.judge.initial["script"], s.name) {
+		return true
+	}
+	s.world.log("%s: a script stops the old tool", s.name)
+	s.stopOldTool()
+
+	return false
 }
 
 func (m *machine) holdsByOldTool() bool {

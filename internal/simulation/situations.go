@@ -44,6 +44,7 @@ func meetings() map[string]meeting {
 	inNetwork := func(kind string) condition { return func(w *world, _ *machine) bool { return w.has(kind) } }
 	isUnheard := func(w *world, m *machine) bool { return m.isMaster() && w.lacksNode(m) }
 	isMaster := func(_ *world, m *machine) bool { return m.isMaster() }
+	hasActingScript := func(w *world, m *machine) bool { return strings.Contains(w.judge.initial["script"], m.name) }
 	isApart := func(w *world, m *machine) bool {
 		return m.settings()["address"] == "apart" && w.judge.initial["network"] == "shared"
 	}
@@ -74,6 +75,7 @@ func meetings() map[string]meeting {
 		"master lost while a board fails":        lost(both(with("two_node"), has(faultBoardFails))),
 		"master lost beside a stopped stand-in":  lost(has(faultStandInStopped)),
 		"master lost beside a witness":           lost(with("cssc_witness")),
+		"move with a script that acts":           {"migrate", hasActingScript},
 		"agent lost during a command":            {agentFault, isBusy},
 		"change with a node away":                {stateChange, (*world).lacksNode},
 		"change with a node away, available":     {stateChange + " pause", both(with("available"), (*world).lacksNode)},

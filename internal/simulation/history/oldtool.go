@@ -4,11 +4,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // Move returns the changes that "cssc migrate" applies to a cluster with the setting old_tool.
 func (s Settings) Move() []string {
-	return []string{"address=" + s["address"], "vice_address=" + s["vice_address"], "available=" + s["available"]}
+	return lists.Map([]string{"address", "vice_address", "available", "script"}, func(key string) string { return key + "=" + s[key] })
 }
 
 // Installed returns the settings of the first cssc.toml. With old_tool they lack those of the move.
@@ -21,7 +23,7 @@ func (s Settings) Installed() Settings {
 }
 
 // withOldTool lets keepalived have the master's address at first in some clusters, and mixes moves and returns with the other steps.
-// No other step changes the addresses there.
+// No other step changes the addresses there. The setting script adds a check of keepalived, which stops that tool on the nodes it names.
 func withOldTool(h History, seed uint64) History {
 	d := dice{Rand: rand.New(rand.NewPCG(seed, 2)), focus: "none"}
 	if !d.chance(12) || !h.Settings.Has("address") {
@@ -38,6 +40,7 @@ func withOldTool(h History, seed uint64) History {
 			h.Steps[at].After /= 20
 		}
 	}
+	h.Settings = h.Settings.With("script=" + []string{"", "", "yes", "yes", "n1", "n2", "n1,n2,n3,n4,n5"}[d.IntN(7)])
 
 	return h
 }

@@ -232,6 +232,7 @@ func (d *document) addServices() {
 	case "minor":
 		d.add("minor = true\nunit = \"web.service\"")
 	}
+	d.addSet("script", "[[check]]\nname = \"script\"\ncommand = [\"/bin/true\"]\nkeepalived = true")
 	d.addSet("stand_in", "[[check]]\nname = \"keepalived\"\nstand_in = \"keepalived\"")
 	d.addSet("ping", "[[check]]\nname = \"gateway\"\nping = \""+Gateway+"\"")
 	d.addSet("routing", "[routing]\nroutes = [\"default via "+Gateway+"\"]")

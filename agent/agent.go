@@ -48,8 +48,8 @@ type Ports struct {
 	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
 	OldTools  oldTools
 	Migration migrationStore
-	// OldFiles returns the configuration of keepalived for cssc import. It can be nil.
-	OldFiles func() []byte
+	// OldFiles returns the configuration of keepalived for cssc import. An empty path is the default. It can be nil.
+	OldFiles func(path string) []byte
 	// OldProcesses can be nil. Then no migration notices an old tool in a container.
 	OldProcesses oldProcesses
 	// Alerts can be nil. Then no alert runs.

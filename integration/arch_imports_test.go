@@ -88,6 +88,7 @@ func rules() map[string]rule {
 		"internal/port/busport": {imports: []string{"levels"}},
 
 		"internal/keepalivedconf": {imports: []string{"internal/textfile"}},
+		"internal/oldunits":       {imports: []string{"internal/migration"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},

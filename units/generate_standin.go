@@ -1,8 +1,10 @@
 package units
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/names"
 )
@@ -10,12 +12,13 @@ import (
 const standInHeader = "# Made by cssc-generator from " + names.ConfigFile + ": a stand-in replaces keepalived, see cssc-check(8).\n"
 
 // standInUnit takes precedence over the installed file of that name, which makes way for keepalived.
+// Its argument is the list of keepalived's units.
 const standInUnit = standInHeader + `[Unit]
 Description=Stand-in for keepalived, which its scripts may stop
 Documentation=man:cssc-check(8)
-PartOf=` + names.KeepalivedUnit + `
+PartOf=%[1]s
 # At shutdown it stops after the agent, so that the node has no fault meanwhile.
-Before=` + names.KeepalivedUnit + " " + names.AgentUnit + `
+Before=%[1]s ` + names.AgentUnit + `
 StartLimitIntervalSec=0
 CollectMode=inactive-or-failed
 
@@ -45,20 +48,31 @@ Description=Placeholder for keepalived, which is not installed
 ExecStart=/bin/true
 `
 
-// GenerateStandIn renders the files that turn the jobs of keepalived.service into jobs of the stand-in. The keys are paths as in
+// GenerateStandIn renders the files that turn the jobs of keepalived's units into jobs of the stand-in. The keys are paths as in
 // [Generated]. late belongs into the directory that installed files override.
-func GenerateStandIn(root string) (files, late map[string]string) {
+func GenerateStandIn(root string, old []string) (files, late map[string]string) {
 	// Another generator writes that file for an init script, unless the removal of its package has left it without the right to execute.
 	if info, err := os.Stat(filepath.Join(root, "etc/init.d/keepalived")); err != nil || info.Mode()&0o100 == 0 {
 		late = map[string]string{names.KeepalivedUnit: standInPlaceholder}
 	}
+	files = dropIns(old, "zz-cssc-stand-in.conf", standInDropIn)
+	files[names.StandInUnit] = fmt.Sprintf(standInUnit, strings.Join(old, " "))
 
-	return map[string]string{names.StandInUnit: standInUnit, names.KeepalivedUnit + ".d/zz-cssc-stand-in.conf": standInDropIn}, late
+	return files, late
 }
 
 // GenerateKeptServices renders a drop-in by which a service that a script has started outlasts the stop of keepalived.
-func GenerateKeptServices() map[string]string {
+func GenerateKeptServices(old []string) map[string]string {
 	const text = "# Made by cssc-generator for the move from keepalived.\n[Service]\nKillMode=process\n"
 
-	return map[string]string{names.KeepalivedUnit + ".d/zz-cssc-move.conf": text}
+	return dropIns(old, "zz-cssc-move.conf", text)
+}
+
+func dropIns(units []string, name, text string) map[string]string {
+	files := map[string]string{}
+	for _, unit := range units {
+		files[unit+".d/"+name] = text
+	}
+
+	return files
 }

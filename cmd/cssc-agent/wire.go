@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -191,7 +192,9 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
 			OldTools: units.Foreign{System: n.system}, OldProcesses: units.Foreign{System: n.system}, Migration: state, Connect: connect,
 			RunsHook: runsHook,
-			OldFiles: func() []byte { return keepalivedconf.Collect(keepalivedconf.DefaultFile).Pack() },
+			OldFiles: func(path string) []byte {
+				return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
+			},
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,

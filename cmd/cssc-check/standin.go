@@ -17,8 +17,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/checkwire"
-	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/oldunits"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/verdict"
 	"github.com/cssc-ha/cssc/levels"
@@ -207,8 +207,7 @@ func (h *host) startStandIn(ctx context.Context, awaitsBoot bool) string {
 	if boot, err := h.unit(ctx, "multi-user.target"); awaitsBoot && (err != nil || boot.ActiveState != "active") {
 		return "waiting for the end of the boot"
 	}
-	tool, _ := migration.FindTool("keepalived")
-	for _, unit := range tool.Units {
+	for _, unit := range oldunits.OfKeepalived("/") {
 		if old, err := h.unit(ctx, unit); err != nil {
 			return plainText(err.Error())
 		} else if old.ActiveState != "inactive" && old.ActiveState != "failed" {

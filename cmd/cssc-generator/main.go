@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/oldunits"
 	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
@@ -79,11 +80,11 @@ func run(args []string, root string, warn io.Writer) int {
 	maps.Copy(generated.Files, units.GenerateResources(resources))
 	maps.Copy(generated.Files, units.GenerateWaits(awaitedChecks(loaded)))
 	if _, err := os.Stat(filepath.Join(root, names.StateDir, names.MigrationName)); err == nil || loaded.HasStandIn() {
-		maps.Copy(generated.Files, units.GenerateKeptServices())
+		maps.Copy(generated.Files, units.GenerateKeptServices(oldunits.OfKeepalived(root)))
 	}
 	var standIn, late map[string]string
 	if loaded.HasStandIn() {
-		standIn, late = units.GenerateStandIn(root)
+		standIn, late = units.GenerateStandIn(root, oldunits.OfKeepalived(root))
 		maps.Copy(generated.Files, standIn)
 	}
 	if len(addresses) > 0 && !loaded.ClusterOfOne() {

@@ -38,7 +38,8 @@ that unit stops. Without cgroup v2 or before Linux 5.14, they end with cssc-chec
 # THE STAND-IN
 
 While a check has _stand_in_, *cssc-generator*(8) keeps keepalived.service from running, and passes its start, stop and restart to
-cssc-keepalived.service. That unit's process is named keepalived and has /run/keepalived.pid. cssc-check.service holds /run/vrrp.pid, so
+cssc-keepalived.service. The same holds for a unit of another name from which *cssc migrate* has moved the node.
+The process of cssc-keepalived.service is named keepalived and has /run/keepalived.pid. cssc-check.service holds /run/vrrp.pid, so
 the real program exits if a script runs it without a PID file of its own.
 
 The check starts the stand-in once in a boot: after keepalived has stopped, and after multi-user.target or 30 seconds. Until then it is

@@ -118,7 +118,8 @@ print "nothing to change" and exit with 0.
 *cssc import keepalived* [[_NODE_=]_FILE_ ...]
 	Print the translation of keepalived.conf, see _from-keepalived.md_. This changes nothing, runs no script and copies no password.
 
-	The default is /etc/keepalived/keepalived.conf of every node. The agents supply the other nodes' files, with their includes and
+	The default is the file of every node: the one that keepalived runs with (*-f*), or /etc/keepalived/keepalived.conf.
+	The agents supply the other nodes' files, with their includes and
 	scripts, to a user who may apply; they cannot read /root and /home. A file that is unknown is a _todo_, and keeps *cssc migrate*
 	from translating. _FILE_ needs no agent: give one for each node, or one with conditional lines. Its includes are read from this machine.
 

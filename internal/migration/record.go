@@ -66,6 +66,8 @@ type Record struct {
 	// Found are the old tool's units as they were before the move, and Running those of Services that ran then.
 	Found   []Unit   `json:"found"`
 	Running []string `json:"running,omitempty"`
+	// File is Report.File as it was before the move.
+	File string `json:"file,omitempty"`
 }
 
 // Unit is the state of a systemd unit.
@@ -135,7 +137,9 @@ type Report struct {
 	Files []byte `json:"files,omitempty"`
 	// Units are those of the old tool.
 	Units []Unit `json:"units"`
-	// Outside is set only by Inspect, before a move.
+	// File is the configuration that the old tool's command line names, or empty.
+	File string `json:"file,omitempty"`
+	// Outside has the old tool's processes before a move, if none of Units runs, as with a container.
 	Outside []Process `json:"outside,omitempty"`
 	// IPs are the addresses on the node's interfaces, and Listeners its TCP sockets.
 	IPs       []netip.Addr     `json:"ips"`

@@ -5,7 +5,11 @@
 // open Record how to make its old tool match the configuration, so that one tool serves even if the command is gone.
 package migration
 
-import "github.com/cssc-ha/cssc/internal/lists"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/lists"
+)
 
 // Tool is a program that cssc can replace.
 type Tool struct {
@@ -20,10 +24,10 @@ type Tool struct {
 	Program string
 }
 
-// Tools lists the only units that an agent stops and disables for a migration.
+// Tools lists the units that an agent stops and disables for a migration. The only other one is that of FindMain.
 func Tools() []Tool {
 	return []Tool{
-		{Name: "keepalived", Units: []string{"keepalived.service", "snap.keepalived.daemon.service"}, Program: "keepalived"},
+		{Name: "keepalived", Units: []string{"keepalived.service"}, Program: "keepalived"},
 		{
 			Name: "pacemaker", Units: []string{"pacemaker.service", "corosync-qdevice.service", "corosync.service", "sbd.service"},
 			RunsServices: true, Passive: "sbd.service",
@@ -34,4 +38,15 @@ func Tools() []Tool {
 // FindTool returns the tool of a name.
 func FindTool(name string) (_ Tool, exists bool) {
 	return lists.Find(Tools(), func(tool Tool) bool { return tool.Name == name })
+}
+
+// As returns the tool with all units that a record of it has found. The record may be nil.
+func (t Tool) As(record *Record) Tool {
+	if record != nil && record.Tool == t.Name && t.Program != "" {
+		for _, unit := range record.Found {
+			t.Units = lists.AppendNew(slices.Clip(t.Units), unit.Name)
+		}
+	}
+
+	return t
 }

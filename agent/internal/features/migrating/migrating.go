@@ -35,7 +35,7 @@ type Units interface {
 
 // Processes finds the processes of a program. It is implemented by units.Foreign.
 type Processes interface {
-	Processes(ctx context.Context, program string) ([]migration.Process, error)
+	Processes(ctx context.Context, within, program string) ([]migration.Process, error)
 }
 
 // Store keeps the record. It is implemented by store.Store, which documents the methods.
@@ -48,8 +48,8 @@ type Store interface {
 type Ports struct {
 	Units Units
 	Store Store
-	// Files returns migration.Report.Files. It may be nil.
-	Files func() []byte
+	// Files returns migration.Report.Files for its File. It may be nil.
+	Files func(path string) []byte
 	// Processes can be nil.
 	Processes Processes
 	// RunsHook returns migration.Report.RunsHook. It may be nil.
@@ -177,12 +177,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
 		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
 		report.RunsHook = f.ports.RunsHook != nil && f.ports.RunsHook()
-		if err == nil {
-			report.Outside, err = f.findOutside(ctx, tool, &report)
-		}
 	}
 	if request.WithFiles && f.ports.Files != nil {
-		report.Files = f.ports.Files()
+		report.Files = f.ports.Files(report.File)
 	}
 	if err == nil {
 		err = f.assistProof(ctx, request, &report)

@@ -2,9 +2,14 @@ package migrating
 
 import (
 	"context"
+	"path"
+	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // observe returns the state of this node without its record and ports.
@@ -14,7 +19,7 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 		return report, core.ErrJustStarted
 	}
 	report.HasAddresses = len(active.Addresses) > 0
-	if report.Units, err = f.ports.Units.Read(ctx, tool.Units); err != nil {
+	if err = f.findTool(ctx, tool, &report); err != nil {
 		return report, err
 	}
 	if report.Claims, err = f.ports.Units.HasAddressUnit(ctx); err != nil {
@@ -30,13 +35,33 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 	return report, err
 }
 
-// findOutside returns the processes of the old tool that a move would leave running. Those beside its own unit, or beside the cluster's
-// addresses, are taken to have another purpose.
-func (f *Feature) findOutside(ctx context.Context, tool migration.Tool, report *migration.Report) ([]migration.Process, error) {
-	isBeforeMove := report.Record == nil && !report.HasAddresses
-	if f.ports.Processes == nil || tool.Program == "" || !isBeforeMove || report.IsActive() {
-		return nil, nil
+// findTool sets Units, File and Outside: from the record, or before a move from the old tool's processes. Those beside its usual unit,
+// or beside the cluster's addresses, are taken to have another purpose.
+func (f *Feature) findTool(ctx context.Context, tool migration.Tool, report *migration.Report) (err error) {
+	record := f.record.Load()
+	if record != nil {
+		report.File = record.File
+	}
+	report.Units, err = f.ports.Units.Read(ctx, tool.As(record).Units)
+	if err != nil || record != nil || report.HasAddresses || f.ports.Processes == nil || tool.Program == "" {
+		return err
+	}
+	within := "-.slice"
+	if report.IsActive() {
+		within = tool.Units[0]
+	}
+	all, err := f.ports.Processes.Processes(ctx, within, tool.Program)
+	main, isFound := migration.FindMain(all)
+	if file := main.FileOption(); isFound && file != "" {
+		report.File = path.Join("/", file)
+	}
+	switch {
+	case err != nil || report.IsActive():
+	case isFound && !strings.HasPrefix(main.Service(), names.UnitPrefix):
+		report.Units, err = f.ports.Units.Read(ctx, lists.AppendNew(slices.Clip(tool.Units), main.Service()))
+	default:
+		report.Outside = all
 	}
 
-	return f.ports.Processes.Processes(ctx, tool.Program)
+	return err
 }

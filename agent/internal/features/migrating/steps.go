@@ -78,11 +78,12 @@ func (f *Feature) requireNoSilentHolder(ctx context.Context, tool migration.Tool
 }
 
 // begin saves what restore needs. A request can thus start only a service that this agent has seen running.
-func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migration.Plan) (err error) {
-	record := migration.Record{Plan: *plan, Phase: migration.Open}
-	if record.Found, err = f.ports.Units.Read(ctx, tool.Units); err != nil {
+func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migration.Plan) error {
+	var own migration.Report
+	if err := f.findTool(ctx, tool, &own); err != nil {
 		return err
 	}
+	record := migration.Record{Plan: *plan, Phase: migration.Open, Found: own.Units, File: own.File}
 	services, err := f.ports.Units.Read(ctx, plan.Services)
 	if err != nil {
 		return err
@@ -96,7 +97,7 @@ func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migratio
 }
 
 func (f *Feature) disable(ctx context.Context, tool migration.Tool) error {
-	units, err := f.ports.Units.Read(ctx, tool.Units)
+	units, err := f.ports.Units.Read(ctx, tool.As(f.record.Load()).Units)
 	for _, unit := range units {
 		if unit.IsEnabled {
 			err = errors.Join(err, f.ports.Units.SetEnabled(ctx, unit.Name, false))
@@ -117,7 +118,7 @@ func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
 	if err := f.disable(ctx, tool); err != nil {
 		return err
 	}
-	units, err := f.ports.Units.Read(ctx, tool.Units)
+	units, err := f.ports.Units.Read(ctx, tool.As(f.record.Load()).Units)
 	for _, unit := range units {
 		switch {
 		case !unit.IsActive || err != nil:

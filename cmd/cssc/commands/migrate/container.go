@@ -30,8 +30,6 @@ var (
 	containerGroup = regexp.MustCompile(`/(docker|libpod)[-/]([[:xdigit:]]{12})[[:xdigit:]]{52}`)
 	// sharedService matches the services that run more than keepalived, and so must stay.
 	sharedService = regexp.MustCompile(`^(containerd|crond?|docker|kubelet|monit|rc-local|runit|sshd?|supervisord?|user)[.@]`)
-	// fileOption matches keepalived's -f, also after other letters, with its value if that is in the same word.
-	fileOption = regexp.MustCompile(`^(?:--use-file=?|-[CDdGIlnPRVXx]*f)(.*)`)
 )
 
 // runner is what runs a keepalived that cssc does not control.
@@ -73,14 +71,7 @@ func runnersOn(report *migration.Report) (runners []runner) {
 
 // fileOf returns a path by which the node reads the keepalived.conf of a process, while that runs.
 func fileOf(process *migration.Process) string {
-	file := keepalived.DefaultFile
-	for i, argument := range process.Arguments {
-		if found := fileOption.FindStringSubmatch(argument); found != nil && found[1] != "" {
-			file = found[1]
-		} else if found != nil && i+1 < len(process.Arguments) {
-			file = process.Arguments[i+1]
-		}
-	}
+	file := cmp.Or(process.FileOption(), keepalived.DefaultFile)
 	if path.IsAbs(file) {
 		return fmt.Sprintf("/proc/%d/root%s", process.PID, file)
 	}
@@ -88,7 +79,7 @@ func fileOf(process *migration.Process) string {
 	return fmt.Sprintf("/proc/%d/cwd/%s", process.PID, file)
 }
 
-// refuseOutside refuses the move if a node runs keepalived outside keepalived.service, and names the commands of a move by hand.
+// refuseOutside refuses the move if a node runs keepalived outside a unit of its own, and names the commands of a move by hand.
 // Such a keepalived would keep the addresses, or take them when its peers stop.
 func (m *move) refuseOutside(ctx context.Context) error {
 	self, nodes := m.Cluster.Node, listedNodes(m.Cluster)
@@ -96,8 +87,8 @@ func (m *move) refuseOutside(ctx context.Context) error {
 	if len(affected) == 0 || m.flags.force {
 		return nil
 	}
-	cause := fmt.Errorf("cssc stops only keepalived.service, but keepalived runs %s", strings.Join(lists.Map(affected,
-		func(node levels.NodeID) string {
+	cause := fmt.Errorf("cssc stops keepalived only as the main process of one installed unit, but it runs %s",
+		strings.Join(lists.Map(affected, func(node levels.NodeID) string {
 			return fmt.Sprintf("on %s as %s", node, runnersOn(m.Reports[node])[0].name)
 		}), ", and "))
 	const unrelated = "if that keepalived has nothing to do with these addresses, proceed with --force"

@@ -38,7 +38,7 @@ func TestFileOfAProcess(t *testing.T) {
 	t.Parallel()
 	for arguments, want := range map[string]string{
 		"--dont-fork -f": "root/etc/keepalived/keepalived.conf", "-n -f /a.conf -l": "root/a.conf", "-nlf/a.conf": "root/a.conf",
-		"--use-file=/a.conf": "root/a.conf", "--use-file a.conf": "cwd/a.conf",
+		"--use-file=/a.conf": "root/a.conf", "--use-file a.conf": "cwd/a.conf", "-p/f.pid -r f": "root/etc/keepalived/keepalived.conf",
 	} {
 		if got := fileOf(&migration.Process{PID: 7, Arguments: strings.Fields(arguments)}); got != "/proc/7/"+want {
 			t.Errorf("%s: got %s, want /proc/7/%s", arguments, got, want)

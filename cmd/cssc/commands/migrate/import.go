@@ -79,7 +79,7 @@ func importKeepalivedCommand(a *cli.App) *cobra.Command {
 		Use:   "keepalived [[NODE=]FILE...]",
 		Short: "Print the translation of keepalived.conf",
 		Long: "Print a cssc.toml for the keepalived.conf of one or several nodes, and on standard error what " +
-			"differs and what is lost. Nothing is changed. The default is " + keepalived.DefaultFile + " of every node of the cluster.",
+			"differs and what is lost. Nothing is changed. The default is the file that keepalived uses on each node of the cluster.",
 		Example: "  cssc import keepalived\n  cssc import keepalived n1=first.conf n2=second.conf",
 		Args:    cobra.ArbitraryArgs,
 

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,9 +26,13 @@ func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sou
 	defer cancel()
 	nodes := lists.Map(base.Config.Nodes, func(node config.Node) levels.NodeID { return node.Name })
 	for i, answer := range cli.AskAll(ctx, a, nodes, askForFiles) {
-		source := keepalived.Source{Node: string(answer.Node), Path: keepalived.DefaultFile, Supply: supplyOf(answer)}
+		file := keepalived.DefaultFile
+		if answer.Err == nil {
+			file = cmp.Or(answer.Value.File, file)
+		}
+		source := keepalived.Source{Node: string(answer.Node), Path: file, Supply: supplyOf(answer)}
 		isOwn, isRunning := answer.Node == base.Config.Local.Node, answer.Err == nil && answer.Value.IsActive()
-		if info, err := os.Stat(keepalived.DefaultFile); isOwn && err == nil && info.Size() > 0 {
+		if info, err := os.Stat(file); isOwn && err == nil && info.Size() > 0 {
 			source.Supply = keepalivedconf.Supply{}
 			source.ID, _ = os.Hostname() // without one, the node's name counts
 			source.ID, _, _ = strings.Cut(source.ID, ".")
@@ -35,7 +40,7 @@ func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sou
 			source.Path = ""
 		}
 		if source.Path == "" && isRunning && source.Supply.Problem == "" {
-			source.Supply.Problem = "keepalived runs there, but not with " + keepalived.DefaultFile
+			source.Supply.Problem = "keepalived runs there, but not with " + file
 		}
 		if base.Config.Nodes[i].Eligible || isRunning {
 			sources = append(sources, source)

@@ -93,7 +93,7 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			m := &move{App: a, tool: tool, flags: flags, facts: facts{Tool: tool.name}}
+			m := &move{App: a, tool: tool, flags: flags, facts: facts{Tool: tool.name, IsForced: flags.force}}
 			if flags.drills && flags.isBack {
 				return cli.Misuse(cmd, "--drill cannot be combined with --back")
 			}

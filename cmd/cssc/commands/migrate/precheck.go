@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -24,6 +25,8 @@ type facts struct {
 	Current, Next config.Config
 	// OldAddresses are those in the old tool's configuration, if it can be read.
 	OldAddresses []config.Address
+	// IsForced is --force.
+	IsForced bool
 }
 
 // listedNodes returns the nodes that have an agent.
@@ -53,6 +56,9 @@ func newPlan(f *facts) (*migration.Plan, error) {
 	if err := f.checkFile(plan); err != nil {
 		return nil, err
 	}
+	if err := f.checkOtherUnits(plan); err != nil {
+		return nil, err
+	}
 	var err error
 	plan.Holder, err = f.findHolder(plan)
 
@@ -79,6 +85,36 @@ func (f *facts) checkFile(plan *migration.Plan) error {
 		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
 		if !isListed && len(holders(plan, f.Reports, ip)) > 0 {
 			return refuse("add it to the file, or give it up with --accept-losses", "%s has the address %s, which the file lacks", f.Tool, ip)
+		}
+	}
+
+	return nil
+}
+
+// otherUnit returns the unit in which a node runs the old tool, if that is not a usual one.
+func (f *facts) otherUnit(node levels.NodeID) string {
+	tool, _ := migration.FindTool(f.Tool)
+	unit, _ := lists.Find(f.Reports[node].Units, func(u migration.Unit) bool { return !slices.Contains(tool.Units, u.Name) })
+
+	return unit.Name
+}
+
+// checkOtherUnits refuses what a unit with another name makes unsafe. An agent finds such a unit only while it runs, and one of version
+// 0.4 never does. It would stay enabled, and take the addresses beside cssc.
+func (f *facts) checkOtherUnits(plan *migration.Plan) error {
+	first, exists := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return f.otherUnit(node) != "" })
+	if !exists {
+		return nil
+	}
+	unit := f.otherUnit(first)
+	if hasIPVS(&f.Next) {
+		return refuse("run keepalived as "+names.KeepalivedUnit+" first", "%s stands in only for %s, but %s runs %s",
+			names.IPVSUnit, names.KeepalivedUnit, first, unit)
+	}
+	for _, node := range f.Next.Nodes {
+		if report := f.Reports[node.Name]; node.Eligible && report != nil && !report.IsActive() && !f.IsForced {
+			return cli.Fail(cli.Refused, fmt.Errorf("%s runs %s, but the agent of %s finds no such unit to disable", first, unit, node.Name),
+				"start it there; if that node has cssc 0.4 or earlier, upgrade it", "or stop and disable it there, and proceed with --force")
 		}
 	}
 
@@ -145,6 +181,11 @@ func reviewApply(plan *migration.Plan, reports migration.Reports, steps []levels
 func describe(f *facts, plan *migration.Plan, change []string) (lines []string) {
 	if f.Cluster.Master != plan.Holder {
 		lines = append(lines, fmt.Sprintf("%s becomes the master, because it has the address", plan.Holder))
+	}
+	for _, node := range plan.Nodes {
+		if unit := f.otherUnit(node); unit != "" {
+			lines = append(lines, fmt.Sprintf("%s is the unit %s on %s", f.Tool, unit, node))
+		}
 	}
 	backups := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node levels.NodeID) bool {
 		return node == plan.Holder || !f.Reports[node].IsActive() && !f.Reports[node].IsEnabled()

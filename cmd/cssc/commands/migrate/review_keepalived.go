@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +26,9 @@ func reviewKeepalivedBack(ctx context.Context, m *move) error {
 	if own == nil || !slices.ContainsFunc(own.Found, func(u migration.Unit) bool { return u.IsActive }) {
 		return nil // keepalived has not run here
 	}
+	file := cmp.Or(own.File, keepalived.DefaultFile)
 	result, err := translate(ctx, m.App, func(importer.Base) (importer.Result, error) {
-		return keepalived.Translate(importer.Base{}, keepalived.Source{Node: string(m.Cluster.Node), Path: keepalived.DefaultFile})
+		return keepalived.Translate(importer.Base{}, keepalived.Source{Node: string(m.Cluster.Node), Path: file})
 	})
 	var old config.Config
 	if err == nil {
@@ -35,7 +37,7 @@ func reviewKeepalivedBack(ctx context.Context, m *move) error {
 	if err == nil && !slices.ContainsFunc(old.Addresses, func(a config.Address) bool {
 		return slices.ContainsFunc(own.Addresses, func(moved migration.Address) bool { return moved.IP.Addr() == a.IP.Addr() })
 	}) {
-		err = errors.New(keepalived.DefaultFile + " has none of them")
+		err = errors.New(file + " has none of them")
 	}
 	if err != nil && ctx.Err() == nil {
 		return cli.Fail(cli.Refused, fmt.Errorf("keepalived may not take the addresses back: %w", err),

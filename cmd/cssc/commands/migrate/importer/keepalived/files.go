@@ -60,7 +60,7 @@ func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
 	case keepalivedconf.NoName:
 		t.Notef(importer.Lost, at, "$_INSTANCE is the name of the node, which is unknown; write NODE=FILE")
 	case keepalivedconf.NoMatch:
-		if source.Path == DefaultFile {
+		if source.Path == DefaultFile || source.Supply.Config != nil || source.ID != "" { // it was read on its node
 			t.Notef(importer.Same, at, "include %s adds nothing, because no file matches", note.Subject)
 		} else {
 			t.Notef(importer.Todo, at, "include %s adds nothing, because no file on this machine matches; copy those of the node", note.Subject)

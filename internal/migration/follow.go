@@ -96,6 +96,8 @@ func followOldTool(s *Sight) Duty {
 		return Wait
 	case !slices.Contains(s.Others, nil):
 		return MustRestore
+	case s.Record.RunsServices() && !s.Record.IsBack && !s.MayHaveSilentHolder(): // the Apply comes after the end of its last unit
+		return MustRestore
 	case s.Record.RunsServices(): // a probe cannot show that the silent node has no file system mounted
 		return Wait
 	case !s.Own.IsActive() && slices.ContainsFunc(s.Record.Found, func(u Unit) bool { return u.IsActive }):

@@ -65,13 +65,24 @@ func TestPacemakerReturnsNowhereWhileOneNodeHasResources(t *testing.T) {
 	}
 }
 
-// A probe for the addresses cannot show that a silent node has no file system mounted.
-func TestAgentStartsPacemakerOnlyIfAllNodesAnswer(t *testing.T) {
+// A probe for the addresses cannot show that a silent node has no file system mounted. A unit that has yet to stop shows it.
+func TestAgentStartsPacemakerOnlyIfCSSCRunsNothing(t *testing.T) {
 	t.Parallel()
-	_, reports := pacemakerCluster()
-	for other, want := range map[*Report]Duty{nil: Wait, {}: MustRestore} {
-		if got := Follow(&Sight{Self: "n1", Record: reports["n1"].Record, Others: []*Report{other}, Quiet: time.Hour}); got != want {
-			t.Errorf("beside %v: got the duty %d, want %d", other, got, want)
+	released := &Report{Units: []Unit{{}, {IsActive: true}}}
+	for name, c := range map[string]struct {
+		others []*Report
+		isBack bool
+		want   Duty
+	}{
+		"all answer":          {[]*Report{{}, {}}, false, MustRestore},
+		"one is silent":       {[]*Report{nil, {}}, false, Wait},
+		"Corosync still runs": {[]*Report{nil, released}, false, MustRestore},
+		"on the way back":     {[]*Report{nil, released}, true, Wait},
+	} {
+		_, reports := pacemakerCluster()
+		reports["n1"].Record.IsBack = c.isBack
+		if got := Follow(&Sight{Self: "n1", Record: reports["n1"].Record, Others: c.others, Quiet: time.Hour}); got != c.want {
+			t.Errorf("%s: got the duty %d, want %d", name, got, c.want)
 		}
 	}
 }

@@ -61,6 +61,7 @@ func TestTrialNodeShowsTheWayBackThatItHasMissed(t *testing.T) {
 	harness.Shell(t, s.n1, "sync")
 	s.n1.PowerCut(t)
 	s.Expect(s.n2, 6, backLine, "the last steps are not done on n1")
+	harness.Shell(t, s.n2, `{ cssc config show; printf '[[check]]\nname = "later"\ncommand = ["/bin/true"]\n'; } | cssc apply --yes --force - || [ $? = 6 ]`)
 	s.n1.Boot(t)
 	harness.AwaitOutput(t, s.n1, "cssc migrate keepalived --back", "sh", "-c", "cssc status || :")
 	s.Expect(s.n1, 0, backLine, "keepalived serves again")

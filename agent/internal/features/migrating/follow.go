@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -40,8 +38,13 @@ func (f *Feature) follow(ctx context.Context) {
 	w := follower{Feature: f}
 	for ctx.Err() == nil {
 		record := f.record.Load()
-		if w.report(ctx, record); record == nil || record.Phase == migration.Done {
-			tasks.WaitFor(ctx, f.saved)
+		if !w.report(ctx, record) {
+			async.Sleep(ctx, peekTimeout)
+
+			continue
+		}
+		if record == nil || record.Phase == migration.Done {
+			tasks.WaitFor(ctx, f.changed)
 
 			continue
 		}
@@ -59,10 +62,17 @@ func (f *Feature) follow(ctx context.Context) {
 
 func (f *Feature) hasAddresses() bool { return f.Config() != nil && len(f.Config().Addresses) > 0 }
 
-// report shows a move that its command has left unfinished.
-func (w *follower) report(ctx context.Context, record *migration.Record) {
-	remedy := ""
-	if record != nil && record.Phase != migration.Done && time.Since(*w.commandAt.Load()) > abandonedAfter {
+// report shows a move that its command has left unfinished, or whose way back this node has missed. It reports whether that is certain.
+func (w *follower) report(ctx context.Context, record *migration.Record) (isCertain bool) {
+	remedy, isCertain := "", true
+	switch {
+	case record == nil, record.Phase == migration.Done && w.hasAddresses():
+	case record.Phase == migration.Done:
+		var isUndone bool
+		if isUndone, isCertain = w.isUndoneElsewhere(ctx, record); isUndone {
+			remedy = record.Tool + " --back"
+		}
+	case time.Since(*w.commandAt.Load()) > abandonedAfter:
 		if remedy = record.Tool; record.IsBack || record.Phase == migration.Restored {
 			remedy += " --back"
 		}
@@ -73,15 +83,28 @@ func (w *follower) report(ctx context.Context, record *migration.Record) {
 			w.Problems.PutIf(remedy != "", "migration", problems.Of(advice.MigrationOpen, remedy))
 		})
 	}
+
+	return isCertain
 }
 
-// describe shows a way back that this node has missed: it has the configuration from before the move again, and no old tool.
-func (f *Feature) describe(report *host.Report) {
-	record, active := f.record.Load(), f.Config()
-	if record != nil && record.Phase == migration.Done && active != nil && len(active.Addresses) == 0 &&
-		config.SharedDigest(active.Main) == config.SharedDigest(record.Previous) {
-		report.Found.Put("missed way back", problems.Of(advice.MigrationOpen, record.Tool+" --back"))
+// isUndoneElsewhere tells the way back from an operator's removal of the addresses, which leaves the records of all nodes as they are.
+func (w *follower) isUndoneElsewhere(ctx context.Context, record *migration.Record) (isUndone, isCertain bool) {
+	if w.Config() == nil {
+		return false, false
 	}
+	isCertain = true
+	for _, result := range w.read.All(ctx, w.othersOf(record), migration.Request{Action: migration.Inspect, Tool: record.Tool}) {
+		if other := result.Answer.Record; result.Err == nil && (other == nil || other.IsBack) {
+			return true, true
+		}
+		isCertain = isCertain && result.Err == nil
+	}
+
+	return false, isCertain
+}
+
+func (w *follower) othersOf(record *migration.Record) []levels.NodeID {
+	return slices.DeleteFunc(slices.Clone(record.Nodes), func(node levels.NodeID) bool { return node == w.Self() })
 }
 
 // pass decides and acts once. The next pass repeats what has failed.
@@ -118,8 +141,7 @@ func (w *follower) look(ctx context.Context, tool migration.Tool, record *migrat
 		return nil, err
 	}
 	now, sight := time.Now(), &migration.Sight{Self: w.Self(), Record: record, Own: own}
-	others := slices.DeleteFunc(slices.Clone(record.Nodes), func(node levels.NodeID) bool { return node == sight.Self })
-	for _, result := range w.read.All(ctx, others, migration.Request{Action: migration.Peek, Tool: tool.Name}) {
+	for _, result := range w.read.All(ctx, w.othersOf(record), migration.Request{Action: migration.Peek, Tool: tool.Name}) {
 		if sight.Others = append(sight.Others, nil); result.Err == nil {
 			sight.Others[len(sight.Others)-1] = &result.Answer
 		}

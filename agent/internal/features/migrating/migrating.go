@@ -77,8 +77,8 @@ type Feature struct {
 	commandAt atomic.Pointer[time.Time]
 	// expected is the last request Expect.
 	expected atomic.Pointer[expectation]
-	// saved wakes the task that follows the configuration.
-	saved chan struct{}
+	// changed wakes the task that follows the configuration and the record.
+	changed chan struct{}
 }
 
 type expectation struct {
@@ -94,12 +94,12 @@ const peekTimeout = 2 * time.Second
 
 // New adds the feature.
 func New(h *host.Host, ports Ports) *Feature {
-	f := &Feature{Host: h, ports: ports, busy: make(chan struct{}, 1), saved: make(chan struct{}, 1)}
+	f := &Feature{Host: h, ports: ports, busy: make(chan struct{}, 1), changed: make(chan struct{}, 1)}
 	access := peer.Needs(config.RemoteApply) // an apply can stop any service too
 	f.change = peer.Register(h.Peers, peer.Spec{Name: "migrate", Access: access, IsJob: true, SkipsAbsent: true}, f.handle)
 	f.read = peer.Register(h.Peers, peer.Spec{Name: "migration-state", Access: access, Timeout: peekTimeout, SkipsAbsent: true}, f.handle)
 	if ports.Units != nil {
-		h.Add(host.Hooks{Start: func() { f.Tasks.Go(f.follow) }, Describe: f.describe})
+		h.Add(host.Hooks{Start: func() { f.Tasks.Go(f.follow) }, Configured: func() { async.Wake(f.changed) }})
 		f.load()
 	}
 
@@ -231,7 +231,7 @@ func (f *Feature) save(record *migration.Record) (err error) {
 		return fmt.Errorf("save the state of the migration: %w", err)
 	}
 	f.setRecord(record)
-	async.Wake(f.saved)
+	async.Wake(f.changed)
 
 	return nil
 }

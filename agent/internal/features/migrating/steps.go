@@ -180,6 +180,10 @@ func (f *Feature) awaitStop(ctx context.Context, unit string, kept []string) err
 		}
 	}
 
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("%w: %s has not stopped within %v", levels.ErrRefused, unit, stepTimeout)
+	}
+
 	return fmt.Errorf("stop %s: %w", unit, ctx.Err())
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -41,9 +42,12 @@ func send(ctx context.Context, a *cli.App, nodes []levels.NodeID, request migrat
 				return !cli.IsTransient(err), err
 			})
 		}) {
-		if answer.Err == nil {
+		switch {
+		case answer.Err == nil:
 			reports[answer.Node] = answer.Value
-		} else {
+		case strings.HasPrefix(answer.Err.Error(), string(answer.Node)+": "):
+			err = cmp.Or(err, answer.Err)
+		default:
 			err = cmp.Or(err, fmt.Errorf("%s: %w", answer.Node, answer.Err))
 		}
 	}

@@ -34,3 +34,14 @@ func TestAddressesOutsideTheFileMustStay(t *testing.T) {
 		}
 	}
 }
+
+func TestOldToolDoesNotServeWhileItStillStops(t *testing.T) {
+	t.Parallel()
+	for _, isStopping := range []bool{false, true} {
+		unit := migration.Unit{Name: "pacemaker.service", IsActive: true, IsStopping: isStopping}
+		m := &move{facts: facts{Reports: migration.Reports{"n1": {Units: []migration.Unit{unit}}}}}
+		if err := m.checkOldToolServes(); (err != nil) != isStopping {
+			t.Errorf("with %+v: got the error %v", unit, err)
+		}
+	}
+}

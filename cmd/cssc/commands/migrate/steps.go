@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -99,7 +100,10 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 		err = m.drain(ctx)
 	case migration.Release:
 		m.Say("letting %s stop its resources on %s", m.Tool, step.Node)
-		err = m.request(ctx, step.Node, step.Action)
+		if err = m.request(ctx, step.Node, step.Action); err != nil {
+			err = cli.Fail(cli.Failed, err, fmt.Sprintf("if a resource cannot be stopped, crm_mon -1 on %s names it; repair it, then run there: "+
+				"pcs resource cleanup", step.Node))
+		}
 	case migration.Apply:
 		if err = checkKept(m.command.Plan, m.before, m.Reports, m.command.Plan.Nodes...); err == nil {
 			m.recordProbe(ctx)
@@ -259,8 +263,13 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 	}
 	switch {
 	case problem != nil && document.Result == "undone":
-		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)), "details: journalctl -u "+shell.Quote(m.Tool),
-			"to let cssc serve again, disable and stop "+m.Tool+" on all nodes, and run: cssc config rollback")
+		hints := []string{"to let cssc serve again, disable and stop " + m.Tool + " on all nodes, and run: cssc config rollback"}
+		if m.failure != nil {
+			_, hints = cli.Classify(m.failure)
+		}
+
+		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)),
+			append([]string{"details: journalctl -u " + shell.Quote(m.Tool)}, hints...)...)
 	case problem != nil:
 		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)), "details: cssc status",
 			"when all nodes answer, run: "+again)
@@ -290,6 +299,9 @@ func (m *move) checkOldToolServes() error {
 	for node, report := range m.Reports {
 		if report.Claims {
 			return fmt.Errorf("cssc still has addresses or resources on %s", node)
+		}
+		if unit, exists := lists.Find(report.Units, func(unit migration.Unit) bool { return unit.IsStopping }); exists {
+			return fmt.Errorf("%s is still stopping on %s", unit.Name, node)
 		}
 	}
 

@@ -16,8 +16,6 @@ import (
 // In a network that is narrower than the node's, a prefix makes the address the source at once, so that needs the key source.
 
 const (
-	// loopbackIndex is that of lo, on which a prefix would make the whole network local.
-	loopbackIndex = 1
 	// primaryTimeout bounds the wait for the first address of a network. The ARP rate delays that one by 2 s at most.
 	primaryTimeout = 3 * time.Second
 	// returnTimeout bounds the wait for an address of the node, which a network manager removes and adds when it reconfigures the
@@ -37,7 +35,7 @@ type form struct {
 
 // formOf returns the form of an address on an interface, beside the other entries of the node.
 func formOf(ip netip.Prefix, link int, all []ifaddr.Entry, r rank) form {
-	hasNetwork, hasNeighbor := ip.IsSingleIP() || link == loopbackIndex, false
+	hasNetwork, hasNeighbor := ip.IsSingleIP() || link == ifaddr.LoopbackIndex, false // on lo, a prefix makes the whole network local
 	for _, own := range all {
 		if own.Addr() != ip.Addr() && !own.IsLeased && own.Overlaps(ip) {
 			hasNeighbor = true

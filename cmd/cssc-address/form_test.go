@@ -51,7 +51,7 @@ func TestFormDependsOnTheNodesOwnAddresses(t *testing.T) {
 			t.Errorf("%s beside %s: got %+v, want %+v", c.ip, c.node, got, want)
 		}
 	}
-	if got := formOf(netip.MustParsePrefix("203.0.113.2/29"), loopbackIndex, nil, rank{}); !got.entry.IsSingleIP() {
+	if got := formOf(netip.MustParsePrefix("203.0.113.2/29"), ifaddr.LoopbackIndex, nil, rank{}); !got.entry.IsSingleIP() {
 		t.Errorf("lo gets the whole network of %s", got.entry)
 	}
 }

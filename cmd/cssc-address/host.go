@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -147,6 +148,11 @@ func (s *systemHost) inspect() (addressState, error) {
 		case one.Addr() != ip:
 		case one.Link == device && s.request.isOwn(one):
 			state.present = true
+		case one.IsLoopbackCopy() && one.IsSingleIP() && one.Link != s.link:
+			if ip.Is4() && answersForLoopback(link.Attrs().Name) { // it would go on answering beside the next master
+				return state, &inUseError{errors.New("this node has it on lo, and answers ARP for that; remove it there, " +
+					"or set net.ipv4.conf.all.arp_ignore=1")}
+			}
 		default:
 			err := fmt.Errorf("something else has set it on this node as %s; remove it there, or take another address", one.Prefix)
 
@@ -158,6 +164,18 @@ func (s *systemHost) inspect() (addressState, error) {
 	}
 
 	return state, nil
+}
+
+// answersForLoopback reports whether an interface answers ARP for the addresses on lo. The kernel takes the higher of two settings.
+func answersForLoopback(link string) bool {
+	level := 0
+	for _, name := range []string{"all", link} {
+		text, _ := os.ReadFile(sysctl{family: "ipv4", name: "arp_ignore"}.path(name)) // an unknown setting counts as the default
+		value, _ := strconv.Atoi(string(bytes.TrimSpace(text)))
+		level = max(level, value)
+	}
+
+	return level != 1 && level != 2
 }
 
 // findLink returns the interface of the address and all addresses of the node. It finds another interface if the last was removed.

@@ -28,6 +28,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/port"
@@ -192,6 +193,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
 			OldTools: units.Foreign{System: n.system}, OldProcesses: units.Foreign{System: n.system}, Migration: state, Connect: connect,
 			RunsHook: runsHook,
+			Loopback: ifaddr.LoopbackCopies,
 			OldFiles: func(path string) []byte {
 				return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
 			},

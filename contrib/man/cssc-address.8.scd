@@ -62,6 +62,9 @@ Before it adds the address, the program asks by ARP or neighbor discovery whethe
 the unit fails. The program then keeps announcing the address (gratuitous ARP) and testing for a conflict, in which the address stays.
 *cssc status* and the journal name the other machine.
 
+An entry that another program has set on this node is a conflict too. The exception is one without a network on lo, for IPv4 only with
+arp_ignore 1 or 2.
+
 Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and announcements. For IPv6 the interface needs no link-local
 address, and announcements have the router flag if it forwards packets.
 

@@ -12,6 +12,9 @@ import (
 // LeasedSeconds is the lifetime that cssc-address gives an entry. No other program keeps one so short.
 const LeasedSeconds = 1
 
+// LoopbackIndex is the index of lo.
+const LoopbackIndex = 1
+
 // Entry is an address on one interface.
 type Entry struct {
 	netip.Prefix
@@ -20,6 +23,21 @@ type Entry struct {
 	Link int
 	// IsLeased marks an entry of cssc-address.
 	IsLeased bool
+}
+
+// IsLoopbackCopy reports whether the entry is the node's own on lo, as a real server for direct routing has one of a virtual IP.
+func (e Entry) IsLoopbackCopy() bool { return e.Link == LoopbackIndex && !e.IsLeased }
+
+// LoopbackCopies returns the addresses of all such entries, including 127.0.0.1.
+func LoopbackCopies() (ips []netip.Addr, _ error) {
+	all, err := List()
+	for _, one := range all {
+		if one.IsLoopbackCopy() {
+			ips = append(ips, one.Addr())
+		}
+	}
+
+	return ips, err
 }
 
 // List returns all entries.

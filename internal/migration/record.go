@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -144,6 +145,8 @@ type Report struct {
 	// IPs are the addresses on the node's interfaces, and Listeners its TCP sockets.
 	IPs       []netip.Addr     `json:"ips"`
 	Listeners []netip.AddrPort `json:"listeners,omitempty"`
+	// Loopback repeats those of IPs that are the node's own on lo. It has 127.0.0.1, unless the agent is of version 0.4 or earlier.
+	Loopback []netip.Addr `json:"loopback,omitempty"`
 	// HasAddresses means that the node's active configuration lists addresses, and Claims that it has started the unit of one.
 	// For a tool that runs the services, the unit of a resource is a claim too.
 	HasAddresses bool `json:"has_addresses,omitempty"`
@@ -166,5 +169,17 @@ func (r *Report) IsEnabled() bool {
 
 // Holds reports whether the node has one of the addresses.
 func (r *Report) Holds(addresses []Address) bool {
-	return slices.ContainsFunc(addresses, func(a Address) bool { return slices.Contains(r.IPs, a.IP.Addr()) })
+	return slices.ContainsFunc(addresses, r.Has)
+}
+
+// Has reports whether the node has an address, other than as a copy on lo. IPs has an entry for each interface.
+func (r *Report) Has(address Address) bool {
+	count := lists.Count(r.IPs, func(ip netip.Addr) bool { return ip == address.IP.Addr() })
+
+	return count > 1 || count == 1 && !r.HasCopy(address)
+}
+
+// HasCopy reports whether the node has an address of another interface on lo, as a real server for direct routing does.
+func (r *Report) HasCopy(address Address) bool {
+	return address.Interface != "lo" && slices.Contains(r.Loopback, address.IP.Addr())
 }

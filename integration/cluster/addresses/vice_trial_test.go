@@ -11,7 +11,7 @@ import (
 // TestTrialFailedViceAddressReturns
 //
 // Goal: an address of the vice that has failed comes back without an operator when the cause is gone.
-// Method: another program sets the address on the vice until its unit has failed.
+// Method: another program sets the address on lo of the vice, which answers ARP for it, until its unit has failed.
 func TestTrialFailedViceAddressReturns(t *testing.T) {
 	t.Parallel()
 	a := newFallbackCluster(t)

@@ -52,6 +52,8 @@ type Ports struct {
 	Files func(path string) []byte
 	// Processes can be nil.
 	Processes Processes
+	// Loopback returns migration.Report.Loopback. It may be nil.
+	Loopback func() ([]netip.Addr, error)
 	// RunsHook returns migration.Report.RunsHook. It may be nil.
 	RunsHook func() bool
 	// IsVacant reports whether a probe has found that no machine has the addresses.

@@ -30,7 +30,9 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 			return report, err
 		}
 	}
-	report.IPs, err = f.ports.Units.IPs()
+	if report.IPs, err = f.ports.Units.IPs(); err == nil && f.ports.Loopback != nil {
+		report.Loopback, err = f.ports.Loopback()
+	}
 
 	return report, err
 }

@@ -2,7 +2,6 @@ package callback
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"os"
 	"os/signal"
@@ -18,6 +17,8 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/callback/hooks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -109,12 +110,11 @@ func observeForHooks(ctx context.Context, agent *cli.Agent, seen *hooks.Observat
 	if !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {
 		return
 	}
-	if all, err := net.InterfaceAddrs(); err == nil {
-		seen.Addresses = nil
-		for _, address := range all {
-			if ip, err := netip.ParsePrefix(address.String()); err == nil {
-				seen.Addresses = append(seen.Addresses, ip.Addr())
-			}
-		}
+	if all, err := ifaddr.List(); err == nil {
+		seen.Addresses = lists.FilterMap(all, func(one ifaddr.Entry) (netip.Addr, bool) {
+			isRouted := func(a config.Address) bool { return a.IP.Addr() == one.Addr() && a.Interface == "lo" }
+
+			return one.Addr(), !one.IsLoopbackCopy() || slices.ContainsFunc(seen.Configured, isRouted)
+		})
 	}
 }

@@ -53,6 +53,8 @@ type drill struct {
 	config config.Config
 	// plan has the live nodes, the addresses that are in service, and the client's probes.
 	plan *migration.Plan
+	// requested are the probes for which the client's requests take the path of a real client's.
+	requested []migration.Probe
 	// hasFailover reports whether the cluster would have survived the loss of its master before the drill.
 	hasFailover bool
 	// ignoresHooks is set if one failed or ran on the master before the drill, and ignoresRoutes if one of those failed.
@@ -136,8 +138,8 @@ func (d *drill) prepare(ctx context.Context, to levels.NodeID) error {
 	}
 	if len(d.plan.Probes) == 0 {
 		d.warnings = append(d.warnings, "the client has no port to try, so only cssc's checks judge the drill; see --check")
-	} else {
-		d.document.Plan = []string{fmt.Sprintf("a client on %s keeps trying %s", status.Node, describeProbes(d.plan.Probes))}
+	} else if len(d.requested) > 0 {
+		d.document.Plan = []string{fmt.Sprintf("a client on %s keeps trying %s", status.Node, describeProbes(d.requested))}
 	}
 	d.document.Plan = append(d.document.Plan, fmt.Sprintf("%s hands over to %s, and takes the role back; clients wait each time",
 		d.document.Master, d.document.Standby))
@@ -213,6 +215,10 @@ func (d *drill) findTargets(ctx context.Context, status *levels.Status) error {
 		})
 	}
 	d.selectProbes(askPeers(ctx, d.App, d.plan, reports))
+	d.requested = lists.Filter(d.plan.Probes, func(probe migration.Probe) bool { return !isInferred(d.plan, reports, probe) })
+	if inferred := inferredProbes(d.plan, reports); len(inferred) > 0 {
+		d.warnings = append(d.warnings, describeInferred(inferred))
+	}
 
 	return nil
 }
@@ -245,7 +251,7 @@ func (d *drill) selectProbes(tries map[string]peerTry) {
 func (d *drill) run(signaled context.Context) error {
 	signal.Ignore(syscall.SIGPIPE) // the session may run over the address that moves
 	ctx := context.WithoutCancel(signaled)
-	stopClient := startClient(ctx, d.plan.Probes)
+	stopClient := startClient(ctx, d.requested)
 	d.Say("switching over to %s", d.document.Standby)
 	away := switchover(ctx, d.App, d.document.Standby, d.reason)
 	if away == nil && signaled.Err() == nil {
@@ -263,7 +269,7 @@ func (d *drill) run(signaled context.Context) error {
 	}
 	d.document.Targets = stopClient()
 	for i, target := range d.document.Targets {
-		d.Say("%s", target.describe(d.document.Client, d.plan.Probes[i].IsRemote && away == nil && back == nil && signaled.Err() == nil))
+		d.Say("%s", target.describe(d.document.Client, d.requested[i].IsRemote && away == nil && back == nil && signaled.Err() == nil))
 	}
 
 	return d.conclude(ctx, signaled.Err() != nil, away, back)

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -83,7 +84,7 @@ func (f *facts) checkFile(plan *migration.Plan) error {
 	for _, old := range f.OldAddresses {
 		ip := old.IP.Addr()
 		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
-		if !isListed && len(holders(plan, f.Reports, ip)) > 0 {
+		if !isListed && slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool { return f.Reports[node].Has(planned(old)) }) {
 			return refuse("add it to the file, or give it up with --accept-losses", "%s has the address %s, which the file lacks", f.Tool, ip)
 		}
 	}
@@ -125,10 +126,12 @@ func (f *facts) checkOtherUnits(plan *migration.Plan) error {
 func (f *facts) findHolder(plan *migration.Plan) (levels.NodeID, error) {
 	var ofMaster, ofVice []levels.NodeID
 	for _, address := range plan.Addresses {
+		old, hasOld := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return isOldReport(f.Reports[node]) })
 		switch ip, holders := address.IP.Addr(), holders(plan, f.Reports, address.IP.Addr()); {
+		case hasOld && hasCopy(f.Reports, address):
+			return "", refuse("upgrade that node", "%s is also on lo, which the version of cssc on %s cannot handle", ip, old)
 		case len(holders) > 1:
-			return "", refuse("let "+f.Tool+" settle on one node first; cssc takes no address that the nodes also have on lo",
-				"%s is on several nodes: %s", ip, nodeList(holders))
+			return "", refuse("let "+f.Tool+" settle on one node first", "%s is on several nodes: %s", ip, nodeList(holders))
 		case len(holders) == 1 && !f.Reports[holders[0]].IsActive():
 			return "", refuse("remove it there, or start "+f.Tool, "%s has %s, but %s does not run there", holders[0], ip, f.Tool)
 		case address.OfVice:
@@ -147,9 +150,21 @@ func (f *facts) findHolder(plan *migration.Plan) (levels.NodeID, error) {
 
 // holders returns the nodes that report an address.
 func holders(plan *migration.Plan, reports migration.Reports, ip netip.Addr) []levels.NodeID {
-	return slices.DeleteFunc(slices.Clone(plan.Nodes), func(node levels.NodeID) bool {
-		return reports[node] == nil || !slices.Contains(reports[node].IPs, ip)
-	})
+	address := addressIn(plan, ip)
+
+	return lists.Filter(plan.Nodes, func(node levels.NodeID) bool { return reports[node] != nil && reports[node].Has(address) })
+}
+
+// addressIn adds the interface that the plan has for an IP address.
+func addressIn(plan *migration.Plan, ip netip.Addr) migration.Address {
+	address, _ := lists.Find(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
+
+	return migration.Address{IP: netip.PrefixFrom(ip, ip.BitLen()), Interface: address.Interface}
+}
+
+// hasCopy reports whether any node has a copy of the address on lo.
+func hasCopy(reports migration.Reports, address migration.Address) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(reports)), func(r *migration.Report) bool { return r.HasCopy(address) })
 }
 
 func nodeList(nodes []levels.NodeID) string { return diagnose.JoinNodes(nodes, ", ") }
@@ -200,6 +215,10 @@ func describe(f *facts, plan *migration.Plan, change []string) (lines []string) 
 	}
 	if len(plan.Probes) == 0 {
 		return append(lines, levels.PlanWarning+"no TCP port answers on the addresses, so only cssc's checks judge the move; see --check")
+	}
+
+	if inferred := inferredProbes(plan, f.Reports); len(inferred) > 0 {
+		lines = append(lines, levels.PlanWarning+describeInferred(inferred))
 	}
 
 	return append(lines, fmt.Sprintf("%s returns unless this answers: %s", f.Tool, describeProbes(plan.Probes)))

@@ -94,7 +94,7 @@ func findProbes(ctx context.Context, plan *migration.Plan, reports migration.Rep
 	}
 	probes = probes[:min(len(probes), maxProbes)]
 	var answering []migration.Probe
-	for i, err := range tryAll(ctx, probes) {
+	for i, err := range tryAll(ctx, plan, reports, probes) {
 		if err == nil {
 			answering = append(answering, probes[i])
 		}
@@ -118,7 +118,7 @@ func portsOn(report *migration.Report, ip netip.Addr) (ports []uint16) {
 // checkAnswers returns why a probe that counts does not answer.
 func checkAnswers(ctx context.Context, plan *migration.Plan, reports migration.Reports) error {
 	probes := countedProbes(plan, reports)
-	for i, err := range tryAll(ctx, probes) {
+	for i, err := range tryAll(ctx, plan, reports, probes) {
 		if err == nil {
 			continue
 		}
@@ -156,10 +156,47 @@ func checkHolders(plan *migration.Plan, reports migration.Reports) error {
 	return nil
 }
 
-func tryAll(ctx context.Context, probes []migration.Probe) []error {
+// isInferred reports whether a probe is of a port that the command cannot test by a connection: one from a node with a copy of the
+// address on lo never leaves that node.
+func isInferred(plan *migration.Plan, reports migration.Reports, probe migration.Probe) bool {
+	target, _ := netip.ParseAddrPort(hostPort(probe))
+	isMoved := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == target.Addr() })
+
+	return isMoved && hasCopy(reports, addressIn(plan, target.Addr()))
+}
+
+func inferredProbes(plan *migration.Plan, reports migration.Reports) []migration.Probe {
+	return lists.Filter(plan.Probes, func(probe migration.Probe) bool { return isInferred(plan, reports, probe) })
+}
+
+func describeInferred(probes []migration.Probe) string {
+	return "with the address on lo, a request from a node does not take a client's path, so test this from a client: " + describeProbes(probes)
+}
+
+// checkOpen returns an error unless a node with the address reports the port as open.
+func checkOpen(plan *migration.Plan, reports migration.Reports, probe migration.Probe) error {
+	target, _ := netip.ParseAddrPort(hostPort(probe))
+	for _, node := range holders(plan, reports, target.Addr()) {
+		if slices.ContainsFunc(reports[node].Listeners, func(l netip.AddrPort) bool {
+			return l == target || l.Addr().IsUnspecified() && l.Port() == target.Port()
+		}) {
+			return nil
+		}
+	}
+
+	return fmt.Errorf("%s is not open", probe.URL)
+}
+
+// tryAll returns the result of each probe. A URL for HTTP is always requested, because only that shows its status.
+func tryAll(ctx context.Context, plan *migration.Plan, reports migration.Reports, probes []migration.Probe) []error {
 	results := make([]error, len(probes))
 	var group sync.WaitGroup
 	for i, probe := range probes {
+		if strings.HasPrefix(probe.URL, "tcp:") && isInferred(plan, reports, probe) {
+			results[i] = checkOpen(plan, reports, probe)
+
+			continue
+		}
 		group.Go(func() {
 			if err := try(ctx, probe.URL); err != nil {
 				if quoting, isQuoting := errors.AsType[*url.Error](err); isQuoting { // it repeats the whole URL

@@ -21,7 +21,7 @@ type Observation struct {
 	// the node be master.
 	Status  *levels.Status
 	HasRole bool
-	// Addresses are those that the kernel has.
+	// Addresses are those that the kernel has, without the node's own on lo.
 	Addresses []netip.Addr
 	// IsEnding means that the program was told to stop.
 	IsEnding bool

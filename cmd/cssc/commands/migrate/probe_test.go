@@ -1,0 +1,44 @@
+package migrate
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// newDirectors returns a plan for 192.0.2.100, and the reports of two nodes without that address.
+func newDirectors() (*migration.Plan, migration.Reports, netip.Addr) {
+	address, local := migration.Address{IP: netip.MustParsePrefix("192.0.2.100/24")}, []netip.Addr{netip.MustParseAddr("127.0.0.1")}
+
+	return &migration.Plan{Tool: "keepalived", Nodes: []levels.NodeID{"n1", "n2"}, Addresses: []migration.Address{address}},
+		migration.Reports{"n1": {Loopback: local}, "n2": {Loopback: local}}, address.IP.Addr()
+}
+
+func TestCopyOnLoopbackIsNotHeld(t *testing.T) {
+	t.Parallel()
+	plan, reports, ip := newDirectors()
+	web := []netip.AddrPort{netip.MustParseAddrPort("0.0.0.0:80")}
+	reports["n1"] = &migration.Report{IPs: []netip.Addr{ip}, Loopback: []netip.Addr{ip}, Listeners: web}
+	reports["n2"] = &migration.Report{IPs: []netip.Addr{ip, ip}, Loopback: []netip.Addr{ip}, Listeners: web}
+	if got := holders(plan, reports, ip); !slices.Equal(got, []levels.NodeID{"n2"}) {
+		t.Errorf("got the holders %v, want n2", got)
+	}
+	plan.Probes = findProbes(t.Context(), plan, reports)
+	reports["n2"].Listeners = nil
+	if err := checkAnswers(t.Context(), plan, reports); err == nil {
+		t.Errorf("%v passes, although only the standby listens", plan.Probes)
+	}
+
+	reports["n2"].Loopback = nil
+	if _, err := (&facts{Reports: reports}).findHolder(plan); err == nil || !strings.Contains(err.Error(), "version of cssc on n2") {
+		t.Errorf("got %v, want a refusal for the old agent", err)
+	}
+	plan.Addresses[0].Interface, reports["n2"].IPs = "lo", nil
+	if got := holders(plan, reports, ip); !slices.Equal(got, []levels.NodeID{"n1"}) {
+		t.Errorf("got the holders %v of a routed address, want n1", got)
+	}
+}

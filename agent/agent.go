@@ -50,6 +50,8 @@ type Ports struct {
 	Migration migrationStore
 	// OldFiles returns the configuration of keepalived for cssc import. An empty path is the default. It can be nil.
 	OldFiles func(path string) []byte
+	// Balanced returns the TCP services of IPVS that have a real server. It can be nil.
+	Balanced func() []netip.AddrPort
 	// Loopback returns the node's own addresses on lo. It can be nil.
 	Loopback func() ([]netip.Addr, error)
 	// OldProcesses can be nil. Then no migration notices an old tool in a container.

@@ -34,6 +34,35 @@ func (Foreign) Listeners() (found []netip.AddrPort) {
 	return slices.Compact(found)
 }
 
+// VirtualServices returns the TCP services of IPVS that have a real server for a new connection.
+func (Foreign) VirtualServices() []netip.AddrPort {
+	table, _ := os.ReadFile("/proc/net/ip_vs") // it exists only once the module is loaded
+
+	return parseVirtualServices(string(table))
+}
+
+// parseVirtualServices reads lines such as "TCP  C0000264:0050 rr", each followed by its real servers: "-> ADDRESS:PORT METHOD WEIGHT …".
+// A service for a firewall mark, or for port 0, names no port to test.
+func parseVirtualServices(table string) (found []netip.AddrPort) {
+	var service netip.AddrPort
+	for line := range strings.Lines(table) {
+		switch fields := strings.Fields(line); {
+		case len(fields) > 1 && fields[0] == "TCP":
+			digits, _ := hex.DecodeString(strings.NewReplacer("[", "", "]", "", ":", "").Replace(fields[1]))
+			service = netip.AddrPort{}
+			if ip, isValid := netip.AddrFromSlice(digits[:max(len(digits)-2, 0)]); isValid {
+				service = netip.AddrPortFrom(ip, binary.BigEndian.Uint16(digits[len(digits)-2:]))
+			}
+		case len(fields) < 4 || fields[0] != "->":
+			service = netip.AddrPort{}
+		case service.Port() != 0 && fields[3] != "0" && !slices.Contains(found, service):
+			found = append(found, service)
+		}
+	}
+
+	return found
+}
+
 // parseListeners reads a table of proc_net(5), which prints an address as 32-bit words in the machine's byte order.
 func parseListeners(table string) (found []netip.AddrPort) {
 	const listening = "0A"

@@ -193,7 +193,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
 			OldTools: units.Foreign{System: n.system}, OldProcesses: units.Foreign{System: n.system}, Migration: state, Connect: connect,
 			RunsHook: runsHook,
-			Loopback: ifaddr.LoopbackCopies,
+			Loopback: ifaddr.LoopbackCopies, Balanced: units.Foreign{}.VirtualServices,
 			OldFiles: func(path string) []byte {
 				return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
 			},

@@ -145,6 +145,8 @@ type Report struct {
 	// IPs are the addresses on the node's interfaces, and Listeners its TCP sockets.
 	IPs       []netip.Addr     `json:"ips"`
 	Listeners []netip.AddrPort `json:"listeners,omitempty"`
+	// Balanced are the TCP services of its IPVS table that have a real server.
+	Balanced []netip.AddrPort `json:"balanced,omitempty"`
 	// Loopback repeats those of IPs that are the node's own on lo. It has 127.0.0.1, unless the agent is of version 0.4 or earlier.
 	Loopback []netip.Addr `json:"loopback,omitempty"`
 	// HasAddresses means that the node's active configuration lists addresses, and Claims that it has started the unit of one.

@@ -208,6 +208,7 @@ func TestTrialMoveWithVirtualServer(t *testing.T) {
 	d.awaitServers(d.n1, "r1", "r2")
 	d.n2.Await(t, speaksVRRP)
 
+	d.n2.Run(t, directorLine+" --dry-run | grep 'returns unless this answers: tcp://"+harness.SharedAddress+":80,'")
 	if gap := d.move(directorLine, "r1", "r2"); gap > directorGap {
 		t.Errorf("clients have waited for %v, want at most %v", gap, directorGap)
 	}

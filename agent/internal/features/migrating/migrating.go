@@ -52,6 +52,8 @@ type Ports struct {
 	Files func(path string) []byte
 	// Processes can be nil.
 	Processes Processes
+	// Balanced returns migration.Report.Balanced. It may be nil.
+	Balanced func() []netip.AddrPort
 	// Loopback returns migration.Report.Loopback. It may be nil.
 	Loopback func() ([]netip.Addr, error)
 	// RunsHook returns migration.Report.RunsHook. It may be nil.
@@ -179,6 +181,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
 		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
 		report.RunsHook = f.ports.RunsHook != nil && f.ports.RunsHook()
+		if f.ports.Balanced != nil {
+			report.Balanced = f.ports.Balanced()
+		}
 	}
 	if request.WithFiles && f.ports.Files != nil {
 		report.Files = f.ports.Files(report.File)

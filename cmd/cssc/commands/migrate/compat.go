@@ -43,5 +43,5 @@ func isTooOldForFiles(answer cli.Answer[*migration.Report]) bool {
 	return errors.Is(answer.Err, dbusapi.ErrUnknownCall) || strings.Contains(answer.Err.Error(), "do the nodes run different versions?")
 }
 
-// isOldReport recognizes an agent of version 0.4 or earlier, which knows nothing of copies on lo.
+// isOldReport recognizes an agent of version 0.4 or earlier, which knows nothing of copies on lo or of IPVS.
 func isOldReport(report *migration.Report) bool { return report != nil && len(report.Loopback) == 0 }

@@ -105,7 +105,7 @@ func findProbes(ctx context.Context, plan *migration.Plan, reports migration.Rep
 
 // portsOn returns the sorted ports on which a node would accept connections to an address.
 func portsOn(report *migration.Report, ip netip.Addr) (ports []uint16) {
-	for _, listener := range report.Listeners {
+	for _, listener := range slices.Concat(report.Listeners, report.Balanced) {
 		if listener.Addr() == ip || listener.Addr().IsUnspecified() && listener.Port() < firstDynamicPort {
 			ports = append(ports, listener.Port())
 		}
@@ -123,8 +123,11 @@ func checkAnswers(ctx context.Context, plan *migration.Plan, reports migration.R
 			continue
 		}
 		target, _ := netip.ParseAddrPort(hostPort(probes[i])) // no node has the zero address
-		if nodes := holders(plan, reports, target.Addr()); len(nodes) == 1 &&
-			!slices.ContainsFunc(reports[nodes[0]].Listeners, func(l netip.AddrPort) bool { return l.Port() == target.Port() }) {
+		switch nodes := holders(plan, reports, target.Addr()); {
+		case len(nodes) != 1, slices.Contains(reports[nodes[0]].Balanced, target):
+		case isBalanced(plan, reports, target):
+			return fmt.Errorf("%w; %s has the address, but its IPVS table has no real server for that port", err, nodes[0])
+		case !slices.ContainsFunc(reports[nodes[0]].Listeners, func(l netip.AddrPort) bool { return l.Port() == target.Port() }):
 			return fmt.Errorf("%w; %s has the address, but %w", err, nodes[0], errNoListener)
 		}
 
@@ -157,12 +160,23 @@ func checkHolders(plan *migration.Plan, reports migration.Reports) error {
 }
 
 // isInferred reports whether a probe is of a port that the command cannot test by a connection: one from a node with a copy of the
-// address on lo never leaves that node.
+// address on lo never leaves that node. One from a director passes its own IPVS table, and on the holder it has the virtual IP as its
+// source, so that a real server for direct routing answers to itself.
 func isInferred(plan *migration.Plan, reports migration.Reports, probe migration.Probe) bool {
 	target, _ := netip.ParseAddrPort(hostPort(probe))
 	isMoved := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == target.Addr() })
 
-	return isMoved && hasCopy(reports, addressIn(plan, target.Addr()))
+	return isMoved && (hasCopy(reports, addressIn(plan, target.Addr())) || isBalanced(plan, reports, target))
+}
+
+// isBalanced reports whether any node has a virtual service for the target. It is false if the holder's agent cannot tell.
+func isBalanced(plan *migration.Plan, reports migration.Reports, target netip.AddrPort) bool {
+	hasService := func(node levels.NodeID) bool {
+		return reports[node] != nil && slices.Contains(reports[node].Balanced, target)
+	}
+	isOld := func(node levels.NodeID) bool { return isOldReport(reports[node]) }
+
+	return slices.ContainsFunc(plan.Nodes, hasService) && !slices.ContainsFunc(holders(plan, reports, target.Addr()), isOld)
 }
 
 func inferredProbes(plan *migration.Plan, reports migration.Reports) []migration.Probe {
@@ -170,14 +184,15 @@ func inferredProbes(plan *migration.Plan, reports migration.Reports) []migration
 }
 
 func describeInferred(probes []migration.Probe) string {
-	return "with the address on lo, a request from a node does not take a client's path, so test this from a client: " + describeProbes(probes)
+	return "with IPVS or the address on lo, a node's request does not take a client's path, so test this from a client: " +
+		describeProbes(probes)
 }
 
 // checkOpen returns an error unless a node with the address reports the port as open.
 func checkOpen(plan *migration.Plan, reports migration.Reports, probe migration.Probe) error {
 	target, _ := netip.ParseAddrPort(hostPort(probe))
 	for _, node := range holders(plan, reports, target.Addr()) {
-		if slices.ContainsFunc(reports[node].Listeners, func(l netip.AddrPort) bool {
+		if slices.ContainsFunc(slices.Concat(reports[node].Listeners, reports[node].Balanced), func(l netip.AddrPort) bool {
 			return l == target || l.Addr().IsUnspecified() && l.Port() == target.Port()
 		}) {
 			return nil

@@ -42,3 +42,21 @@ func TestCopyOnLoopbackIsNotHeld(t *testing.T) {
 		t.Errorf("got the holders %v of a routed address, want n1", got)
 	}
 }
+
+func TestVirtualServiceMustBeInTheTableOfTheHolder(t *testing.T) {
+	t.Parallel()
+	plan, reports, ip := newDirectors()
+	services := []netip.AddrPort{netip.AddrPortFrom(ip, 80), netip.MustParseAddrPort("192.0.2.101:443")}
+	reports["n1"].Balanced, reports["n2"].Balanced, reports["n2"].IPs = services, services, []netip.Addr{ip}
+	plan.Probes = findProbes(t.Context(), plan, reports)
+	if want := []migration.Probe{{URL: "tcp://192.0.2.100:80"}}; !slices.Equal(plan.Probes, want) {
+		t.Fatalf("got %v, want %v", plan.Probes, want)
+	}
+	if err := checkAnswers(t.Context(), plan, reports); err != nil {
+		t.Errorf("got %v, want no error", err)
+	}
+	reports["n2"].Balanced = nil
+	if err := checkAnswers(t.Context(), plan, reports); err == nil || !strings.Contains(err.Error(), "no real server") {
+		t.Errorf("got %v, want an error about the table of n2", err)
+	}
+}

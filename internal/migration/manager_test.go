@@ -86,3 +86,18 @@ func TestAgentStartsPacemakerOnlyIfCSSCRunsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestWayBackNeedsAQuorumOnlyAfterAnApply(t *testing.T) {
+	t.Parallel()
+	for failed, want := range map[Action]Action{Release: Restore, Apply: Revert} {
+		c, reports := pacemakerCluster()
+		delete(reports, "n1")
+		c.Failed(Step{Action: failed}, reports)
+		for _, report := range reports {
+			report.Record.IsBack = true
+		}
+		if step, _ := c.Next(reports); step.Action != want {
+			t.Errorf("after a failed %s: got %v, want %s", failed, step, want)
+		}
+	}
+}

@@ -191,7 +191,7 @@ func (c *Command) Failed(step Step, reports Reports) {
 	case c.IsBack, step.Action == Finish:
 		c.skipped = append(c.skipped, step.Node)
 	default:
-		c.IsBack = true
+		c.turnBack(c.isApplied || step.Action == Apply)
 	}
 }
 
@@ -199,7 +199,14 @@ func (c *Command) Failed(step Step, reports Reports) {
 func (c *Command) IsProven() bool { return c.isProven }
 
 // Interrupt turns back a move that has not reached its Apply. A later one is closer to its end.
-func (c *Command) Interrupt() { c.IsBack = c.IsBack || !c.isApplied }
+func (c *Command) Interrupt() {
+	if !c.IsBack && !c.isApplied {
+		c.turnBack(false)
+	}
+}
+
+// turnBack skips a Revert that has nothing to undo, because the node that is left of a pair may have no quorum for it.
+func (c *Command) turnBack(mayBeApplied bool) { c.IsBack, c.isReverted = true, !mayBeApplied }
 
 // Pending returns the nodes whose part is not known to be done at the end.
 func (c *Command) Pending(reports Reports) []levels.NodeID {

@@ -54,7 +54,8 @@ func TestTrialMoveFromAContainer(t *testing.T) {
 	s.WatchAddress(harness.SharedAddress)
 	t.Cleanup(func() { s.CheckAnswers(harness.SharedAddress) })
 
-	output, code, err := s.n2.Exec("cssc", "migrate", "keepalived", "--yes")
+	s.Expect(s.n2, 4, "cssc migrate keepalived --yes", "run this command on n1")
+	output, code, err := s.n1.Exec("cssc", "migrate", "keepalived", "--yes")
 	if t.Log(output); code != 4 || !strings.Contains(output, "on n1 as the Podman container") || !strings.Contains(output, "vip.service") {
 		t.Fatalf("status %d, %v; want a refusal that names the container and the unit", code, err)
 	}

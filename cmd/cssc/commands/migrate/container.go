@@ -92,10 +92,15 @@ func (m *move) refuseOutside(ctx context.Context) error {
 			return fmt.Sprintf("on %s as %s", node, runnersOn(m.Reports[node])[0].name)
 		}), ", and "))
 	const unrelated = "if that keepalived has nothing to do with these addresses, proceed with --force"
-	if !slices.Contains(affected, self) {
-		return cli.Fail(cli.Refused, cause, fmt.Sprintf("for the commands of a move by hand, run this command on %s", affected[0]), unrelated)
+	referTo := func(node levels.NodeID) error {
+		return cli.Fail(cli.Refused, cause, fmt.Sprintf("for the commands of a move by hand, run this command on %s", node), unrelated)
 	}
-	file, text, hints := m.source, string(m.text), []string{"move by hand, in this order; clients wait for some seconds"}
+	if !slices.Contains(affected, self) {
+		return referTo(affected[0])
+	}
+	file, text := m.source, string(m.text)
+	hints := []string{"copy the scripts that keepalived runs to the same paths on each node, and move by hand, in this order; " +
+		"clients wait for some seconds"}
 	if m.text == nil {
 		source := keepalived.Source{Node: string(self), Path: fileOf(&m.Reports[self].Outside[0])}
 		result, err := translate(ctx, m.App, func(base importer.Base) (importer.Result, error) { return keepalived.Translate(base, source) })
@@ -113,6 +118,10 @@ func (m *move) refuseOutside(ctx context.Context) error {
 	if err != nil {
 		return cli.Fail(cli.Refused, fmt.Errorf("%s: %w", file, err))
 	}
+	holds := func(node levels.NodeID) bool { return m.Reports[node].Holds(lists.Map(next.Addresses, planned)) }
+	if holder, exists := lists.Find(affected, holds); exists && !holds(self) { // its keepalived must end last
+		return referTo(holder)
+	}
 
 	return cli.Fail(cli.Refused, cause, slices.Concat(hints, stepsByHand(self, nodes, m.Reports, file, next.Addresses),
 		[]string{"remove keepalived also from whatever would create it again, such as a Compose file or a supervisor", unrelated})...)
@@ -120,8 +129,10 @@ func (m *move) refuseOutside(ctx context.Context) error {
 
 // stepsByHand ends keepalived on all nodes, last on the one that has the file, and applies that. A keepalived that its engine has to kill
 // leaves its addresses behind. The apply is forced, because a refusal, as for a check that passes only on a leader, would leave no service.
+// For the same reason, the last keepalived ends only after another dry run.
 func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Reports, file string, addresses []config.Address) []string {
-	steps := []string{fmt.Sprintf("on %s: cssc verify %s", self, shell.Quote(file))}
+	apply := "cssc apply " + shell.Quote(file) + " --force"
+	steps := []string{fmt.Sprintf("on %s: %s --dry-run", self, apply)}
 	for _, node := range append(lists.Filter(nodes, func(node levels.NodeID) bool { return node != self }), self) {
 		commands := lists.FilterMap(reports[node].Units, func(unit migration.Unit) (string, bool) {
 			return "systemctl disable --now " + shell.Quote(unit.Name), unit.IsActive || unit.IsEnabled
@@ -139,7 +150,7 @@ func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Re
 			commands = append(commands, lists.Map(addresses, flushCommand)...)
 		}
 		if node == self {
-			commands = append(commands, "cssc apply "+shell.Quote(file)+" --yes --force")
+			commands = slices.Concat([]string{apply + " --dry-run >/dev/null"}, commands, []string{apply + " --yes"})
 		}
 		if len(commands) > 0 {
 			steps = append(steps, fmt.Sprintf("on %s: %s", node, strings.Join(commands, " && ")))

@@ -199,18 +199,24 @@ func (t *translation) writeNodes(cib *element, cluster string) {
 
 		return
 	}
-	t.writeFailback(cib, order[0], scores[order[0]]-scores[order[1]])
+	t.writeFailback(cib, order, scores)
 }
 
 // writeFailback lets the role return to the preferred node if its lead outweighs the stickiness.
-func (t *translation) writeFailback(cib *element, node string, lead int) {
+func (t *translation) writeFailback(cib *element, order []string, scores map[string]int) {
 	stickiness := 0
 	for _, p := range t.running(roleMaster) {
 		stickiness = addScores(stickiness, p.stickiness)
 	}
-	if lead > stickiness && t.set(cib, "mastership", importer.F("failback", failbackDelay)) {
-		t.notef(importer.Differs, cib, "the services return to %s, as its score exceeds their stickiness, but only after it was fit for %s",
-			node, failbackDelay)
+	leads := func(i int) bool { return scores[order[i]]-scores[order[i+1]] > stickiness }
+	if !leads(0) || !t.set(cib, "mastership", importer.F("failback", failbackDelay)) {
+		return
+	}
+	t.notef(importer.Differs, cib, "the services return to %s, as its score exceeds their stickiness, but only after it was fit for %s",
+		order[0], failbackDelay)
+	if len(order) > 2 && scores[order[2]] >= 0 && !leads(1) {
+		t.notef(importer.Differs, cib, "without %s, they also move to whichever of %s comes first in the node table, which interrupts "+
+			"clients once more; to avoid that, remove failback", order[0], strings.Join(order[1:], ", "))
 	}
 }
 

@@ -271,8 +271,12 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)),
 			append([]string{"details: journalctl -u " + shell.Quote(m.Tool)}, hints...)...)
 	case problem != nil:
-		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)), "details: cssc status",
-			"when all nodes answer, run: "+again)
+		hints := []string{"details: cssc status", "when all nodes answer, run: " + again}
+		if line == "" && m.command.Plan.RunsServices() {
+			hints = append(hints, "if Corosync waits for a node (crm_mon -1: WITHOUT quorum), make sure that it is off, and run: pcs quorum unblock")
+		}
+
+		return cli.Fail(cli.Attention, cli.Prefixed(m.name(), joinErrors(m.failure, problem)), hints...)
 	case m.failure != nil:
 		code, hints := cli.Classify(m.failure)
 

@@ -100,7 +100,7 @@ func rules() map[string]rule {
 		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
 		"internal/routing":      {imports: []string{}},
-		"internal/scriptenv":    {imports: []string{"go-systemd"}},
+		"internal/scriptenv":    {imports: []string{"internal/oldunits", "go-systemd"}},
 		"internal/textfile":     {imports: []string{}},
 		"internal/tomltext":     {imports: []string{"toml"}},
 		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "internal/needs", "internal/routing", "levels", "units", "x/sys"}},

@@ -12,7 +12,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/oldunits"
 )
 
 // Umask keeps the files of a script private. That of keepalived is 0177, with which a script cannot use a directory that it creates.
@@ -36,7 +36,8 @@ func With(variables ...string) []string {
 // second, and the package may be gone. Specifiers stay as they are.
 func ofUnit(root string) (variables []string) {
 	files := []string{"/etc/default/keepalived", "/etc/sysconfig/keepalived"} // each distribution has one of them at most
-	for _, option := range localOptions(root) {
+	units := oldunits.OfKeepalived(root)
+	for _, option := range optionsOf(root, units[len(units)-1]) {
 		switch value := strings.NewReplacer("\\\n", " ", "%%", "%").Replace(option.Value); {
 		case option.Name == "Environment" && value == "":
 			variables = nil
@@ -61,17 +62,21 @@ func ofUnit(root string) (variables []string) {
 	return variables
 }
 
-// localOptions returns the settings of the administrator's copy of the unit and of the drop-ins, in systemd's order.
-func localOptions(root string) (options []*unit.UnitOption) {
-	byName := map[string]string{"": filepath.Join(root, "etc/systemd/system", names.KeepalivedUnit)}
+// optionsOf returns the settings of a unit's file and of its drop-ins, in systemd's order.
+func optionsOf(root, name string) (options []*unit.UnitOption) {
+	paths := map[string]string{} // the unit's file has the empty key
 	for _, dir := range []string{"lib", "usr/lib", "run", "etc"} {
-		paths, _ := filepath.Glob(filepath.Join(root, dir, "systemd/system", names.KeepalivedUnit+".d/*.conf"))
-		for _, path := range paths {
-			byName[filepath.Base(path)] = path
+		file := filepath.Join(root, dir, "systemd/system", name)
+		if _, err := os.Stat(file); err == nil {
+			paths[""] = file
+		}
+		dropIns, _ := filepath.Glob(file + ".d/*.conf")
+		for _, path := range dropIns {
+			paths[filepath.Base(path)] = path
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		text, _ := os.ReadFile(byName[name])
+	for _, key := range slices.Sorted(maps.Keys(paths)) {
+		text, _ := os.ReadFile(paths[key])
 		found, _ := unit.DeserializeOptions(bytes.NewReader(text))
 		options = append(options, found...)
 	}

@@ -70,9 +70,13 @@ func (s *system) stopOldTool() {
 	})
 }
 
+func (w *world) hasActingScript(m *machine) bool {
+	return strings.Contains(w.judge.initial["script"], m.name)
+}
+
 // runScript runs a check of the old tool under cssc, and reports whether it passes. Only the record of a move brings back a tool that it stops.
 func (s *system) runScript() bool {
-	if s.oldTool == nil || !strings.Contains(s.world.judge.initial["script"], s.name) {
+	if s.oldTool == nil || !s.world.hasActingScript(s.machine) {
 		return true
 	}
 	s.world.log("%s: a script stops the old tool", s.name)

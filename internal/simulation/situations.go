@@ -44,10 +44,6 @@ func meetings() map[string]meeting {
 	inNetwork := func(kind string) condition { return func(w *world, _ *machine) bool { return w.has(kind) } }
 	isUnheard := func(w *world, m *machine) bool { return m.isMaster() && w.lacksNode(m) }
 	isMaster := func(_ *world, m *machine) bool { return m.isMaster() }
-	hasActingScript := func(w *world, m *machine) bool { return strings.Contains(w.judge.initial["script"], m.name) }
-	isApart := func(w *world, m *machine) bool {
-		return m.settings()["address"] == "apart" && w.judge.initial["network"] == "shared"
-	}
 
 	return map[string]meeting{
 		"half-dead master, available":            {halfDead, both(with("available"), isMaster)},
@@ -55,7 +51,7 @@ func meetings() map[string]meeting {
 		"half-dead master with fence devices":    {halfDead, both(with("two_node"), isMaster)},
 		"unheard master fails, available":        {halfDead + " fail", both(with("available"), isUnheard)},
 		"unheard master fails beside a witness":  {halfDead + " fail", both(with("cssc_witness"), isUnheard)},
-		"master loses one of two carriers":       {faultNoCarrier, both(isApart, isMaster)},
+		"master loses one of two carriers":       {faultNoCarrier, both((*world).isApart, isMaster)},
 		"master lost while the ping fails":       lost(both(with("ping"), inNetwork(faultSilentGateway))),
 		"master lost beside a read-only disk":    lost(both(with("available"), has(faultDiskReadOnly))),
 		"master lost after the probe has failed": lost(both(with("available"), func(w *world, _ *machine) bool { return w.hidesHolders() })),
@@ -75,7 +71,7 @@ func meetings() map[string]meeting {
 		"master lost while a board fails":        lost(both(with("two_node"), has(faultBoardFails))),
 		"master lost beside a stopped stand-in":  lost(has(faultStandInStopped)),
 		"master lost beside a witness":           lost(with("cssc_witness")),
-		"move with a script that acts":           {"migrate", hasActingScript},
+		"move with a script that acts":           {"migrate", (*world).hasActingScript},
 		"agent lost during a command":            {agentFault, isBusy},
 		"change with a node away":                {stateChange, (*world).lacksNode},
 		"change with a node away, available":     {stateChange + " pause", both(with("available"), (*world).lacksNode)},
@@ -109,6 +105,10 @@ func (w *world) noteSituations(kind string, m *machine) {
 			w.counts.Situations[name]++
 		}
 	}
+}
+
+func (w *world) isApart(m *machine) bool {
+	return m.settings()["address"] == "apart" && w.judge.initial["network"] == "shared"
 }
 
 // lacksNode reports whether the machine does not reach a node that it lists.

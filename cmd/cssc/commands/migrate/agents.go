@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -42,12 +41,9 @@ func send(ctx context.Context, a *cli.App, nodes []levels.NodeID, request migrat
 				return !cli.IsTransient(err), err
 			})
 		}) {
-		switch {
-		case answer.Err == nil:
+		if answer.Err == nil {
 			reports[answer.Node] = answer.Value
-		case strings.HasPrefix(answer.Err.Error(), string(answer.Node)+": "):
-			err = cmp.Or(err, answer.Err)
-		default:
+		} else {
 			err = cmp.Or(err, fmt.Errorf("%s: %w", answer.Node, answer.Err))
 		}
 	}

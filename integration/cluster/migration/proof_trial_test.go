@@ -4,6 +4,7 @@ package migration_test
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
@@ -191,4 +192,24 @@ func TestTrialNodeIsLostDuringTheProof(t *testing.T) {
 			fixture.AwaitPage(t, s.Lab, s.servers()...)
 		})
 	}
+}
+
+// TestTrialDrillIsKilled kills the command while the role is on a standby that clients do not reach.
+func TestTrialDrillIsKilled(t *testing.T) {
+	t.Parallel()
+	s := newServingSite(t, 2, "all", "")
+	s.Expect(s.n2, 0, migrateLine, "cssc has taken over")
+	harness.Shell(t, s.n1, "sed -i 's/listen 80 /listen 127.0.0.1:80 /; /listen \\[/d' /etc/nginx/sites-enabled/default; systemctl restart nginx")
+	harness.AwaitOutput(t, s.n2, "master=n2 master_ready=yes vice=n1", "cssc", "status", "--wait")
+	s.requireInterrupted(s.n2, "cssc drill", "switching over", ending{code: -1}, func(pid string) {
+		harness.AwaitOutput(t, s.n1, harness.SharedAddress, "ip", "address")
+		harness.Shell(t, s.n2, "kill -KILL "+pid)
+	})
+	lab.Eventually(t, harness.SettleLimit, "the role to return after the drill", func() error {
+		if _, isServed := s.Lab.Get(t.Context(), "http://"+harness.SharedAddress+"/"); !isServed {
+			return errors.New("clients get no page")
+		}
+
+		return nil
+	})
 }

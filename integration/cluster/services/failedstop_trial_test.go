@@ -3,6 +3,7 @@
 package services_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -41,6 +42,28 @@ func TestTrialBusyResource(t *testing.T) {
 	requireSoleMount(f, master)
 	leave()
 	f.WaitRoles().Master.Run(t, "findmnt", "/srv/data")
+}
+
+// TestTrialRemovalOfABusyResource applies a file without a resource that cannot be stopped.
+func TestTrialRemovalOfABusyResource(t *testing.T) {
+	f := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, More: failedStopText, Extra: lab.WithAgents}, 2*time.Second)
+	if err := os.Mkdir(filepath.Join(f.Shared(), "disk"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	f.Boot(t)
+	master := f.WaitStable().Master
+	leave := fixture.OccupyMount(f, master)
+	harness.Shell(t, master, `cssc config show | sed '/^\[\[resource/,/^parameters/d' | cssc apply --yes --timeout 5s - || :`)
+	lab.Eventually(t, harness.SettleLimit, "the status to name the resource", func() error {
+		text, _, err := master.Exec("cssc", "status", "--check")
+		if err == nil && !strings.Contains(text, "cssc-resource@data.service") {
+			err = errors.New(text)
+		}
+
+		return err
+	})
+	leave()
+	harness.AwaitSuccess(t, master, "! findmnt /srv/data && cssc status --check")
 }
 
 // TestTrialForcedShutdownWithBusyMount checks that the successor waits for the mount, also while the old master reboots.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
@@ -14,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -163,6 +165,9 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 	if len(units) == 0 {
 		return nil
 	}
+	stopping, hasEnded := context.WithCancel(ctx)
+	defer hasEnded()
+	f.Tasks.Go(func(context.Context) { f.reportSlowStop(stopping, units) })
 	members, err := f.Units.Port.Stop(ctx, levels.StopUnits{Units: units})
 	if _, running := mastership.Unstopped(units, members, err); len(running) > 0 {
 		return fmt.Errorf("reload: %w: %s has not stopped, as the new configuration requires; to find the cause: systemctl status %s",
@@ -170,6 +175,17 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 	}
 
 	return nil
+}
+
+// reportSlowStop shows a problem from slowStopTime until ctx ends. A resource repeats a stop that fails, so that may take for ever.
+func (f *Feature) reportSlowStop(ctx context.Context, units []string) {
+	const slowStopTime = 10 * time.Second
+	if topic := "stop of " + units[0]; async.Sleep(ctx, slowStopTime) {
+		problem := problems.Of(advice.InstallAwaitsStop, strings.Join(units, " "), shell.Quote(units...))
+		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Put(topic, problem) })
+		<-ctx.Done()
+		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Clear(topic) })
+	}
 }
 
 // changesRoleUnits reports whether changeRoleUnits has anything to do.

@@ -53,6 +53,16 @@ func TestTrialMoveAndReturn(t *testing.T) {
 	}
 }
 
+// TestTrialWayBackNamesANodeWithoutKeepalived removes the file of the standby, without which its unit does not start.
+func TestTrialWayBackNamesANodeWithoutKeepalived(t *testing.T) {
+	t.Parallel()
+	s := newServingSite(t, 2, "all", "")
+	s.Expect(s.n2, 0, migrateLine, "cssc has taken over")
+	harness.Shell(t, s.n1, "rm "+confPath)
+	s.Expect(s.n2, 6, backLine, "keepalived has not started on n1")
+	fixture.AwaitPage(t, s.Lab, s.n2)
+}
+
 // TestTrialNodeShowsTheWayBackThatItHasMissed has a standby that is off meanwhile, and so runs no keepalived afterwards.
 func TestTrialNodeShowsTheWayBackThatItHasMissed(t *testing.T) {
 	t.Parallel()

@@ -66,6 +66,8 @@ type move struct {
 	command *migration.Command
 	// before has the reports from which a new move was planned, unless its losses are accepted.
 	before migration.Reports
+	// hasRunOn are the nodes on which the old tool was active before the move.
+	hasRunOn []levels.NodeID
 	// checks are the values of --check.
 	checks []migration.Probe
 	// noFailover is why the cluster would not survive the loss of its master, if that is accepted. drilled is the result of --drill.

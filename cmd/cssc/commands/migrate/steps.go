@@ -42,6 +42,7 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 		if m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes); len(m.Reports) < answered { // one late answer must not undo the move
 			m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
 		}
+		m.noteRunning()
 		if signaled.Err() != nil && !m.command.IsBack {
 			if m.command.Interrupt(); m.command.IsBack {
 				m.failure = cli.Fail(cli.Interrupted, errors.New("interrupted"), "to begin anew, repeat the command")
@@ -245,6 +246,8 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 		}
 		if problem = m.awaitService(ctx, returnTimeout, 0, m.checkOldToolServes); problem != nil {
 			problem, line = fmt.Errorf("it is not confirmed that %s serves: %w", m.Tool, problem), ""
+		} else if outcome == migration.Undone {
+			problem = m.awaitService(ctx, restartTimeout, 0, m.checkRestored)
 		}
 	}
 	switch pending := m.command.Pending(m.Reports); {
@@ -310,6 +313,26 @@ func (m *move) checkOldToolServes() error {
 	}
 
 	return nil
+}
+
+// noteRunning keeps what checkRestored needs of the records, which the way back removes.
+func (m *move) noteRunning() {
+	for node, report := range m.Reports {
+		if report.Record != nil && slices.ContainsFunc(report.Record.Found, func(unit migration.Unit) bool { return unit.IsActive }) {
+			m.hasRunOn = lists.AppendNew(m.hasRunOn, node)
+		}
+	}
+}
+
+// checkRestored names the nodes on which the old tool has not started again, and so would not take over.
+func (m *move) checkRestored() error {
+	idle := lists.Filter(m.hasRunOn, func(node levels.NodeID) bool { return m.Reports[node] != nil && !m.Reports[node].IsActive() })
+	if len(idle) == 0 {
+		return nil
+	}
+	slices.Sort(idle)
+
+	return fmt.Errorf("%s has not started on %s", m.Tool, nodeList(idle))
 }
 
 // joinErrors is errors.Join for a message of one line.

@@ -190,10 +190,20 @@ func (m *move) testProbe(ctx context.Context, plan *migration.Plan) (standby lev
 	return standby, err
 }
 
-// verify waits until cssc has served alone for stableTime.
+// monitorTime is the time in which each resource has had a monitor after that of its start, within limits.
+func monitorTime(c *config.Config) (longest time.Duration) {
+	const usual, limit = 10 * time.Second, 30 * time.Second // most agents recommend the usual interval
+	for _, resource := range c.Resources {
+		longest = max(longest, min(cmp.Or(resource.MonitorInterval, usual), limit))
+	}
+
+	return longest
+}
+
+// verify waits until cssc has served alone for stableTime and monitorTime.
 func (m *move) verify(ctx context.Context) error {
 	var first error // what follows it, such as an election, hides the cause
-	err := m.awaitService(ctx, answerTimeout, stableTime, func() error {
+	err := m.awaitService(ctx, answerTimeout, stableTime+max(monitorTime(&m.Current), monitorTime(&m.Next)), func() error {
 		for node, report := range m.Reports {
 			if report.IsActive() {
 				return fmt.Errorf("%s still runs on %s", m.Tool, node)
@@ -260,8 +270,9 @@ type patience struct{ limit, stable time.Duration }
 // awaitService waits until each address is on one node and the probes answer.
 func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, p patience, check func(migration.Reports) error) error {
 	failedAt := time.Now()
+	limit := cmp.Or(a.Timeout, p.limit) + 2*max(p.stable-stableTime, 0) // a failover begins the stable time anew
 
-	return cli.Poll(ctx, "the service to answer", cmp.Or(a.Timeout, p.limit), func(*cli.Wait) (bool, error) {
+	return cli.Poll(ctx, "the service to answer", limit, func(*cli.Wait) (bool, error) {
 		reports, _ := inspect(ctx, a, plan)
 		err := cmp.Or(check(reports), checkHolders(plan, reports))
 		if _, isFinal := errors.AsType[finalError](err); isFinal {

@@ -38,6 +38,21 @@ func (m *Machine) ensureRestart(unit string) *UnitRestart {
 	return &recovery.Restarts[slices.IndexFunc(recovery.Restarts, func(r UnitRestart) bool { return r.Unit == unit })]
 }
 
+// KeepsFailing returns a unit that fails again after each restart, or "". Between the failures it is no fault. It counts until it has
+// worked twice as long as the last time.
+func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
+	if m.state.Recovery == nil {
+		return "", 0
+	}
+	for _, restart := range m.state.Recovery.Restarts {
+		if end := restart.At.Add(2 * restart.Lasted); restart.Attempts >= vainRestarts && restart.Lasted > 0 && now < end {
+			return restart.Unit, end
+		}
+	}
+
+	return "", 0
+}
+
 // isRestarting reports whether the unit is down only because the recovery has stopped it.
 func (m *Machine) isRestarting(unit string) bool {
 	restart := m.restartOf(unit)
@@ -131,6 +146,9 @@ func (m *Machine) beginRestart(faults []localFault) {
 		if !fault.check.SinceStart {
 			restart.WarmUps = 0
 		}
+		if restart.Lasted = 0; restart.Attempts > 0 && !restart.HasFailed && !fault.check.SinceStart && fault.Kind != FaultStopped {
+			restart.Lasted = m.now.Sub(restart.At)
+		}
 		restart.Attempts, restart.At, restart.StartAt = restart.Attempts+1, m.now, 0
 		if fault.Kind == FaultCheck {
 			restart.WarmUps, restart.StoppingSince = restart.WarmUps+1, m.now
@@ -210,7 +228,9 @@ func (m *Machine) followRestarts() {
 	for i := range m.state.Recovery.Restarts {
 		if r := &m.state.Recovery.Restarts[i]; !m.hasEnded(r.Unit) {
 			isStuck := r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
-			*r = UnitRestart{Unit: r.Unit, Attempts: r.Attempts, WarmUps: r.WarmUps, At: r.At, WindowEnd: r.WindowEnd, IsStuck: isStuck}
+			*r = UnitRestart{
+				Unit: r.Unit, Attempts: r.Attempts, WarmUps: r.WarmUps, At: r.At, Lasted: r.Lasted, WindowEnd: r.WindowEnd, IsStuck: isStuck,
+			}
 		}
 	}
 	m.planStarts()

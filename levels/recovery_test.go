@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // TestPackedFaultsMayBeCut checks that every prefix that gossip may carry keeps the number of faults and invents no name.
@@ -60,6 +61,31 @@ func TestDelaysOfAnEarlierReleaseEnd(t *testing.T) {
 	}
 	if state := machine.Save(); state.Backoff.Active || state.MemberFailure != nil {
 		t.Errorf("a delay remains:\n%s", machine.Describe())
+	}
+}
+
+func TestUnitKeepsFailingFromItsThirdRestart(t *testing.T) {
+	t.Parallel()
+	const unit, lasts = "a.service", 10 * time.Second
+	running := []Member{{Unit: unit, Outcome: OutcomeDone}}
+	config := DefaultConfig("n1")
+	config.OnMemberFailure = map[Role]FailureAction{RoleMaster: FailureRestart}
+	machine := machineAfter(t, Configured{Config: config}, MembersObserved{Members: map[Target][]string{ReadyTarget(): {unit}}},
+		RoleChanged{Role: RoleMaster, Term: 1, Master: "n1"}, TaskFinished{Task: 1, Members: running}, PeersObserved{})
+	now := Instant(time.Second)
+	for restarts := 1; restarts <= vainRestarts; restarts++ {
+		now = now.Add(lasts)
+		for _, action := range machine.Step(now, MembersEnded{Members: []Member{{Unit: unit, Outcome: OutcomeFailed}}}).Actions {
+			if start, isStart := action.(StartUnits); isStart {
+				machine.Step(now, TaskFinished{Task: start.Task, Members: running})
+			}
+		}
+		if got, _ := machine.KeepsFailing(now.Add(lasts)); (got == unit) != (restarts == vainRestarts) {
+			t.Errorf("after %d restarts: got %q\n%s", restarts, got, machine.Describe())
+		}
+	}
+	if got, _ := machine.KeepsFailing(now.Add(2 * lasts)); got != "" {
+		t.Errorf("got %q for a unit that has recovered", got)
 	}
 }
 

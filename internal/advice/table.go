@@ -200,6 +200,7 @@ const (
 const (
 	OrResume            = "; to end the pause: cssc resume"
 	MemberFailed        = "[member-failed] %s of %s %s: %s; to find the cause: {journalctl -b -u %[5]s}; to start it again: {%[6]s}"
+	KeepsFailing        = "[member-failed] on %s, %s fails again after each restart; to find the cause, run there: {journalctl -b -u %[3]s}"
 	MoreMembersFailed   = "[member-failed] %d more units or components have failed; to list the units: {cssc members}"
 	ApplyNeeded         = "[reload-needed] the configuration files have changed; to use cssc.toml on all nodes: {cssc apply /etc/cssc/cssc.toml}; if only [local] has changed: {cssc reload}"
 	ReloadNeeded        = "[reload-needed] the configuration files have changed; to load them: {cssc reload}"

@@ -40,7 +40,9 @@ func Local(status *levels.Status) []levels.Problem {
 	alone.Nodes, alone.Headless, alone.Quorate, alone.Why, alone.Outage = nil, false, true, "", ""
 	alone.Clusters, alone.Replication, alone.Pause = nil, nil, nil
 
-	return slices.DeleteFunc(Attention(&alone), func(p levels.Problem) bool { return IsOfHooksOrRoutes(p) && p.Node != status.Node })
+	return slices.DeleteFunc(Attention(&alone), func(p levels.Problem) bool {
+		return (IsOfHooksOrRoutes(p) || p.Kind == levels.ProblemMemberFailed && p.Node != "") && p.Node != status.Node
+	})
 }
 
 // IsOfHooksOrRoutes reports whether a problem is a failed hook or route. Every node shows those of all nodes.

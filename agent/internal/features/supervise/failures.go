@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -21,12 +22,14 @@ import (
 const (
 	hooksMark  = "H"
 	routesMark = "R"
+	unitMark   = "K"
 )
 
-// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node.
+// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node, and a unit that keeps failing there.
 type failures struct {
 	Hooks  string `json:"hooks,omitempty"`
 	Routes string `json:"routes,omitempty"`
+	Unit   string `json:"unit,omitempty"`
 }
 
 // marks returns a mark for each text, and a digest by which the other nodes notice a change. Gossip may cut off the end.
@@ -40,15 +43,18 @@ func (f failures) marks() (marks string) {
 	if f.Routes != "" {
 		marks += routesMark
 	}
+	if f.Unit != "" {
+		marks += unitMark
+	}
 	digest := fnv.New32a()
-	_, _ = digest.Write([]byte(f.Hooks + "\n" + f.Routes)) // cannot fail
+	_, _ = digest.Write([]byte(f.Hooks + "\n" + f.Routes + f.Unit)) // cannot fail
 
 	return fmt.Sprintf("%s%08x", marks, digest.Sum32())
 }
 
 // marksIn returns the marks, which end the findings of a node.
 func marksIn(findings string) string {
-	if at := strings.IndexAny(findings, hooksMark+routesMark); at >= 0 {
+	if at := strings.IndexAny(findings, hooksMark+routesMark+unitMark); at >= 0 {
 		return findings[at:]
 	}
 
@@ -76,13 +82,15 @@ type peerFailures struct {
 	askAt levels.Instant
 }
 
-// failurePart shows the failed hooks and routes of all nodes. Gossip has no room for the texts, so a node asks for them. They are no
+// failurePart shows the failures of all nodes. Gossip has no room for the texts, so a node asks for them. They are no
 // hold, because they bar no role, and earlier releases hand none to a node with a problem that they do not know.
 type failurePart struct {
 	*feature
 
-	own    failures
-	others map[levels.NodeID]*peerFailures
+	own failures
+	// unitUntil is when own.Unit ends.
+	unitUntil levels.Instant
+	others    map[levels.NodeID]*peerFailures
 	// version is that of the gossip from which others was made.
 	version uint64
 	ask     peer.Method[struct{}, failures]
@@ -96,7 +104,7 @@ func (p *failurePart) add(f *feature) {
 
 // take moves the texts of the two services out of those that units have reported.
 func (p *failurePart) take(reported map[string]string) {
-	p.own = failures{Hooks: peer.Clean(reported[names.HooksUnit]), Routes: peer.Clean(reported[names.RoutesUnit])}
+	p.own.Hooks, p.own.Routes = peer.Clean(reported[names.HooksUnit]), peer.Clean(reported[names.RoutesUnit])
 	delete(reported, names.HooksUnit)
 	delete(reported, names.RoutesUnit)
 }
@@ -108,7 +116,7 @@ func (p *failurePart) handleAsk(ctx context.Context, _ levels.NodeID, _ struct{}
 }
 
 func (p *failurePart) deadline() levels.Instant {
-	at := timers.Never
+	at := timers.If(p.own.Unit != "", p.unitUntil)
 	for _, other := range p.others {
 		at = min(at, other.askAt)
 	}
@@ -117,6 +125,7 @@ func (p *failurePart) deadline() levels.Instant {
 }
 
 func (p *failurePart) follow(now levels.Instant) {
+	p.own.Unit, p.unitUntil = p.Levels.KeepsFailing(now)
 	if version := p.Roster.GossipVersion(); version != p.version {
 		p.version = version
 		p.readGossip()
@@ -154,7 +163,7 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 
 				return
 			}
-			other.failures = failures{Hooks: peer.Clean(answer.Hooks), Routes: peer.Clean(answer.Routes)}
+			other.failures = failures{Hooks: peer.Clean(answer.Hooks), Routes: peer.Clean(answer.Routes), Unit: peer.Clean(answer.Unit)}
 		}
 	})
 }
@@ -172,5 +181,8 @@ func (f failures) put(found *problems.Registry, node levels.NodeID) {
 	}
 	if f.Routes != "" {
 		found.Put("routes on "+string(node), problems.Of(advice.RouteFailed, node, f.Routes).WithNode(node).WithUnit(names.RoutesUnit))
+	}
+	if f.Unit != "" {
+		found.Put("restarts on "+string(node), problems.Of(advice.KeepsFailing, node, f.Unit, shell.Quote(f.Unit)).WithNode(node).WithUnit(f.Unit))
 	}
 }

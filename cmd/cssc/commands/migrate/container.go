@@ -129,10 +129,9 @@ func (m *move) refuseOutside(ctx context.Context) error {
 
 // stepsByHand ends keepalived on all nodes, last on the one that has the file, and applies that. A keepalived that its engine has to kill
 // leaves its addresses behind. The apply is forced, because a refusal, as for a check that passes only on a leader, would leave no service.
-// For the same reason, the last keepalived ends only after another dry run.
+// For the same reason, the last keepalived ends only in a healthy cluster. A dry run would refuse the addresses that it still has.
 func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Reports, file string, addresses []config.Address) []string {
-	apply := "cssc apply " + shell.Quote(file) + " --force"
-	steps := []string{fmt.Sprintf("on %s: %s --dry-run", self, apply)}
+	steps := []string{fmt.Sprintf("on %s: cssc verify %s", self, shell.Quote(file))}
 	for _, node := range append(lists.Filter(nodes, func(node levels.NodeID) bool { return node != self }), self) {
 		commands := lists.FilterMap(reports[node].Units, func(unit migration.Unit) (string, bool) {
 			return "systemctl disable --now " + shell.Quote(unit.Name), unit.IsActive || unit.IsEnabled
@@ -150,7 +149,7 @@ func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Re
 			commands = append(commands, lists.Map(addresses, flushCommand)...)
 		}
 		if node == self {
-			commands = slices.Concat([]string{apply + " --dry-run >/dev/null"}, commands, []string{apply + " --yes"})
+			commands = slices.Concat([]string{"cssc status --check"}, commands, []string{"cssc apply " + shell.Quote(file) + " --yes --force"})
 		}
 		if len(commands) > 0 {
 			steps = append(steps, fmt.Sprintf("on %s: %s", node, strings.Join(commands, " && ")))

@@ -55,9 +55,8 @@ func TestStepsByHandEndEveryKeepalivedBeforeTheApply(t *testing.T) {
 	}
 	addresses := []config.Address{{IP: netip.MustParsePrefix("192.0.2.100/24"), Interface: "eth0"}}
 	want := []string{
-		"on n1: cssc apply 'my file' --force --dry-run", "on n2: systemctl disable --now keepalived.service",
-		"on n1: cssc apply 'my file' --force --dry-run >/dev/null && kill 7 && ip address flush to 192.0.2.100 dev eth0 && " +
-			"cssc apply 'my file' --force --yes",
+		"on n1: cssc verify 'my file'", "on n2: systemctl disable --now keepalived.service",
+		"on n1: cssc status --check && kill 7 && ip address flush to 192.0.2.100 dev eth0 && cssc apply 'my file' --yes --force",
 	}
 	if got := stepsByHand("n1", []levels.NodeID{"n1", "n2", "n3"}, reports, "my file", addresses); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

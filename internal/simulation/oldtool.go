@@ -74,7 +74,7 @@ func (w *world) hasActingScript(m *machine) bool {
 	return strings.Contains(w.judge.initial["script"], m.name)
 }
 
-// runScript runs a check of the old tool under cssc, and reports whether it passes. Only the record of a move brings back a tool that it stops.
+// runScript runs a check of the old tool under cssc, and reports whether it passes.
 func (s *system) runScript() bool {
 	if s.oldTool == nil || !s.world.hasActingScript(s.machine) {
 		return true

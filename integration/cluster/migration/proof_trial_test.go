@@ -206,7 +206,7 @@ func TestTrialDrillIsKilled(t *testing.T) {
 		harness.Shell(t, s.n2, "kill -KILL "+pid)
 	})
 	lab.Eventually(t, harness.SettleLimit, "the role to return after the drill", func() error {
-		if _, isServed := s.Lab.Get(t.Context(), "http://"+harness.SharedAddress+"/"); !isServed {
+		if _, isServed := s.Get(t.Context(), "http://"+harness.SharedAddress+"/"); !isServed {
 			return errors.New("clients get no page")
 		}
 

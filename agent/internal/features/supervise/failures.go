@@ -183,6 +183,7 @@ func (f failures) put(found *problems.Registry, node levels.NodeID) {
 		found.Put("routes on "+string(node), problems.Of(advice.RouteFailed, node, f.Routes).WithNode(node).WithUnit(names.RoutesUnit))
 	}
 	if f.Unit != "" {
-		found.Put("restarts on "+string(node), problems.Of(advice.KeepsFailing, node, f.Unit, shell.Quote(f.Unit)).WithNode(node).WithUnit(f.Unit))
+		problem := problems.Of(advice.KeepsFailing, node, f.Unit, shell.Quote(f.Unit))
+		found.Put("restarts on "+string(node), problem.WithNode(node).WithUnit(f.Unit))
 	}
 }

@@ -31,6 +31,7 @@ that unit stops. Without cgroup v2 or before Linux 5.14, they end with cssc-chec
 
 - Its umask is 077, its nice value is unchanged, and its output is discarded. It also gets systemd's default environment, and the
   variables in /etc/default/keepalived, /etc/sysconfig/keepalived and keepalived's unit with its drop-ins.
+  Of the specifiers, only %H, %l, %n and %N are expanded.
 - At the timeout its process group gets SIGTERM, and SIGKILL when the command has exited or after 2 seconds. The exit status of a command
   that catches the signal counts.
 - All such commands share the _TasksMax=_ of the unit. While 128 runs of one check have processes left, it fails without a run.

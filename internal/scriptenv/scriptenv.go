@@ -33,12 +33,16 @@ func With(variables ...string) []string {
 }
 
 // ofUnit returns the variables of keepalived's unit below root. It reads files instead of asking systemd, because a check may run every
-// second, and the package may be gone. Specifiers stay as they are.
+// second, and the package may be gone.
 func ofUnit(root string) (variables []string) {
 	files := []string{"/etc/default/keepalived", "/etc/sysconfig/keepalived"} // each distribution has one of them at most
 	units := oldunits.OfKeepalived(root)
-	for _, option := range optionsOf(root, units[len(units)-1]) {
-		switch value := strings.NewReplacer("\\\n", " ", "%%", "%").Replace(option.Value); {
+	name := units[len(units)-1]
+	host, _ := os.Hostname()
+	short, _, _ := strings.Cut(host, ".")
+	expand := strings.NewReplacer("\\\n", " ", "%%", "%", "%H", host, "%l", short, "%n", name, "%N", strings.TrimSuffix(name, ".service"))
+	for _, option := range optionsOf(root, name) {
+		switch value := expand.Replace(option.Value); {
 		case option.Name == "Environment" && value == "":
 			variables = nil
 		case option.Name == "Environment":

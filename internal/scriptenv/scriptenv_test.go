@@ -31,7 +31,7 @@ func TestDropInsOfKeepalivedApply(t *testing.T) {
 		"etc" + unit:                   "[Service]\nEnvironment=RESET=1\n",
 		"usr/lib" + unit + ".d/a.conf": "[Service]\nEnvironment=HIDDEN=1\n",
 		"etc" + unit + ".d/a.conf":     "[Service]\nEnvironment=\nEnvironment=A=1 \"B=x \\\"y\" \\\n C='5%% z'\nEnvironmentFile=-/srv/*.env\n",
-		"run" + unit + ".d/b.conf":     "[Service]\nEnvironment=D=4\n",
+		"run" + unit + ".d/b.conf":     "[Service]\nEnvironment=D=%N\n",
 		"etc/default/keepalived":       "E=5\n",
 		"srv/site.env":                 "A=2\n",
 	} {
@@ -43,7 +43,7 @@ func TestDropInsOfKeepalivedApply(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, want := ofUnit(root), []string{"A=1", `B=x "y`, "C=5% z", "D=4", "E=5", "A=2"}; !slices.Equal(got, want) {
+	if got, want := ofUnit(root), []string{"A=1", `B=x "y`, "C=5% z", "D=keepalived", "E=5", "A=2"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -340,6 +340,37 @@ func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 	requireOneManager(t, false, n1, n2)
 }
 
+// TestTrialSlowApplyOutlastsTheMove
+//
+// Goal: Pacemaker does not return while the apply of a killed command is under way.
+// Method: once Corosync has stopped, the agent of nginx takes longer for its metadata than the agents wait for a command.
+func TestTrialSlowApplyOutlastsTheMove(t *testing.T) {
+	t.Parallel()
+	l, n1, n2 := bootPacemaker(t, `pcs property set stonith-enabled=false
+pcs resource create address ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 --group web
+pcs resource create server ocf:heartbeat:nginx --group web`)
+	manual.Open(t, l, pacemakerPage).TypeUntil("Move the group")
+	const slow = `2i case $1 in meta-data|validate-all) pidof -q corosync || test -e /lab/fast || sleep 9;; esac`
+	for _, node := range []*lab.Node{n1, n2} {
+		harness.Shell(t, node, "sed -i '"+slow+"' /usr/lib/ocf/resource.d/heartbeat/nginx")
+	}
+	harness.Shell(t, n1, "systemd-run --unit=move -p StandardOutput=file:/run/move -p KillSignal=KILL cssc migrate pacemaker --yes")
+	harness.AwaitSuccess(t, n1, "grep -q 'taking over' /run/move && pgrep -fx 'sleep 9'")
+	starts := func() string {
+		const show = "journalctl -u pacemaker | grep -c 'Start.* Pacemaker High'"
+
+		return n1.Run(t, "sh", "-c", show) + n2.Run(t, "sh", "-c", show)
+	}
+	before := starts()
+	harness.Shell(t, n1, "systemctl stop move")
+	awaitPage(t, l)
+	if after := starts(); after != before {
+		t.Errorf("Pacemaker has started again: the journals have %q such lines, before %q", after, before)
+	}
+	harness.Shell(t, n1, "touch /lab/fast; cssc migrate pacemaker --yes")
+	requireOneManager(t, false, n1, n2)
+}
+
 // withoutVersion removes the version of the DC, which may be another node after a restart.
 func withoutVersion(cib string) string {
 	return regexp.MustCompile(`.*"dc-version".*`).ReplaceAllString(cib, "")

@@ -37,7 +37,8 @@ type Sight struct {
 	Own    Report
 	// Others has the reports of the other nodes, and nil for one that does not answer.
 	Others []*Report
-	// Quiet is the time since a command was last heard or cssc last had addresses here. Claimed is that since the first claim of any node.
+	// Quiet is the time since a command was last heard, a node was applying, or cssc last had addresses here.
+	// Claimed is that since the first claim of any node.
 	Quiet, Claimed time.Duration
 }
 
@@ -50,6 +51,11 @@ func (s *Sight) Claims() (count int) {
 	}
 
 	return count
+}
+
+// IsApplying reports whether a change of the configuration is under way. It may be that of a command that is gone.
+func (s *Sight) IsApplying() bool {
+	return s.Own.IsApplying || slices.ContainsFunc(s.Others, func(r *Report) bool { return r != nil && r.IsApplying })
 }
 
 // MayHaveSilentHolder reports whether a node does not answer, and the old tool runs on none of the others.

@@ -153,6 +153,8 @@ type Report struct {
 	// For a tool that runs the services, the unit of a resource is a claim too.
 	HasAddresses bool `json:"has_addresses,omitempty"`
 	Claims       bool `json:"claims,omitempty"`
+	// IsApplying means that the node prepares or loads a configuration. It is set only for a tool that runs the services.
+	IsApplying bool `json:"applying,omitempty"`
 	// Reached answers Connect.
 	Reached []netip.AddrPort `json:"reached,omitempty"`
 	// ProbeFlaw answers TestProbe. It is empty if the probe has found the other node.

@@ -61,6 +61,10 @@ type Facts struct {
 	HasProbeWorked atomic.Bool
 	// IsMoving reports that a migration has begun here, and has neither ended nor turned back.
 	IsMoving atomic.Bool
+	// HasOldServices reports that a migration has turned back to a tool that runs the services itself.
+	HasOldServices atomic.Bool
+	// Applies counts the changes of the configuration that this node prepares.
+	Applies atomic.Int32
 }
 
 // Operations starts and describes switchovers, shutdowns and the like.

@@ -82,7 +82,11 @@ func (f *Feature) runApply(ctx context.Context, request levels.ApplyRequest) (ap
 		return applyOutcome{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
 	}
 	ctx = peer.WithRequester(ctx, request.By, "")
-	run := &applyRun{Feature: f, asked: request}
+	if !request.DryRun {
+		f.Facts.Applies.Add(1)
+		defer f.Facts.Applies.Add(-1)
+	}
+	run := &applyRun{Feature: f, asked: request, wasMoving: f.Facts.IsMoving.Load()}
 	run.text, _ = config.SplitLocal(f.withActiveLineEnds(text, request.File))
 	result, err := run.perform(ctx)
 	if err != nil {
@@ -118,6 +122,8 @@ type applyRun struct {
 	*Feature
 
 	asked levels.ApplyRequest
+	// wasMoving reports that it has begun within a migration.
+	wasMoving bool
 	// text is the file without [local].
 	text string
 	// state is what the plan is made for. now and next are its configuration and the new one on this node.
@@ -134,6 +140,16 @@ type applyRun struct {
 	checks []checkResponse
 	// trial are the lines of the plan about missing names, the changed [[check]] entries and the new addresses.
 	trial []levels.ConfigStep
+}
+
+// checkMove refuses the first addresses once the old tool of a migration may have returned. An apply outlasts its command.
+func (r *applyRun) checkMove() error {
+	hasTurnedBack := r.wasMoving && !r.Facts.IsMoving.Load() || r.Facts.HasOldServices.Load()
+	if hasTurnedBack && len(r.now.Addresses) == 0 && len(r.next.Addresses) > 0 {
+		return fmt.Errorf("%w: the migration has turned back, so the old tool has the addresses; see: cssc status", levels.ErrRefused)
+	}
+
+	return nil
 }
 
 // perform makes the plan, and without DryRun the change.
@@ -184,6 +200,9 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	}
 	if result.Steps = r.plan(); r.asked.DryRun || len(result.Steps) == 0 {
 		return result, nil
+	}
+	if err := r.checkMove(); err != nil {
+		return result, err
 	}
 	if len(old) > 0 {
 		if err := r.removeOldNodes(ctx, old); err != nil {

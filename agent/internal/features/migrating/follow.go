@@ -146,7 +146,7 @@ func (w *follower) look(ctx context.Context, tool migration.Tool, record *migrat
 			sight.Others[len(sight.Others)-1] = &result.Answer
 		}
 	}
-	if own.HasAddresses || w.Facts.IsReloading.Load() {
+	if own.HasAddresses || w.Facts.IsReloading.Load() || sight.IsApplying() {
 		w.heardAt.Store(&now)
 	}
 	w.loadedAt, w.claimedAt = since(w.loadedAt, own.HasAddresses, now), since(w.claimedAt, sight.Claims() > 0, now)

@@ -223,6 +223,7 @@ func (f *Feature) setRecord(record *migration.Record) {
 	f.record.Store(record)
 	f.Facts.HasProbeWorked.Store(false)
 	f.Facts.IsMoving.Store(record != nil && record.Phase == migration.Open && !record.IsBack)
+	f.Facts.HasOldServices.Store(record != nil && record.RunsServices() && (record.IsBack || record.Phase == migration.Restored))
 }
 
 // save replaces the record, or removes it for nil.

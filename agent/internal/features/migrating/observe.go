@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -24,6 +25,12 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 	}
 	if report.Claims, err = f.ports.Units.HasAddressUnit(ctx); err != nil {
 		return report, err
+	}
+	if tool.RunsServices { // a count that has dropped is followed by the stored configuration, so the order matters
+		isPrepared := f.Facts.Applies.Load() > 0
+		if report.IsApplying, err = tasks.Get(ctx, f.Tasks, func() bool { return isPrepared || f.Facts.AwaitsConfiguration }); err != nil {
+			return report, err
+		}
 	}
 	if tool.RunsServices && !report.Claims {
 		if report.Claims, err = f.ports.Units.HasResourceUnit(ctx); err != nil {

@@ -315,6 +315,7 @@ const (
 	MergeWithoutMaster   = "%w: the cluster of this node has no master; to find the cause: cssc explain"
 	MergeInPause         = "%w: its cluster is paused; first run on %s: cssc resume"
 	UnitNotInRole        = "%w: %s does not run %.80q in its role; see: cssc service list"
+	MoveTurnedBack       = "%w: the migration has turned back, so the old tool has the addresses; to see how to end it: cssc status"
 	WayBackBlocked       = "%w: a node does not answer, and may still have the addresses; bring it back or switch it off, then run: cssc migrate %s --back"
 	NothingToProbe       = "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"
 	ChangeUnconfirmed    = "%w: a change of the cluster state is not confirmed yet; see: cssc status"

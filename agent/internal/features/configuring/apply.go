@@ -146,7 +146,7 @@ type applyRun struct {
 func (r *applyRun) checkMove() error {
 	hasTurnedBack := r.wasMoving && !r.Facts.IsMoving.Load() || r.Facts.HasOldServices.Load()
 	if hasTurnedBack && len(r.now.Addresses) == 0 && len(r.next.Addresses) > 0 {
-		return fmt.Errorf("%w: the migration has turned back, so the old tool has the addresses; see: cssc status", levels.ErrRefused)
+		return fmt.Errorf(advice.MoveTurnedBack, levels.ErrRefused)
 	}
 
 	return nil

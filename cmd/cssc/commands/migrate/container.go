@@ -132,7 +132,11 @@ func (m *move) refuseOutside(ctx context.Context) error {
 // For the same reason, the last keepalived ends only in a healthy cluster. A dry run would refuse the addresses that it still has.
 func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Reports, file string, addresses []config.Address) []string {
 	steps := []string{fmt.Sprintf("on %s: cssc verify %s", self, shell.Quote(file))}
-	for _, node := range append(lists.Filter(nodes, func(node levels.NodeID) bool { return node != self }), self) {
+	others := lists.Filter(nodes, func(node levels.NodeID) bool { return node != self })
+	if len(others) > 0 {
+		steps = append(steps, fmt.Sprintf("copy the file to %s and verify it there too, which finds a missing script", nodeList(others)))
+	}
+	for _, node := range append(others, self) {
 		commands := lists.FilterMap(reports[node].Units, func(unit migration.Unit) (string, bool) {
 			return "systemctl disable --now " + shell.Quote(unit.Name), unit.IsActive || unit.IsEnabled
 		})

@@ -55,7 +55,8 @@ func TestStepsByHandEndEveryKeepalivedBeforeTheApply(t *testing.T) {
 	}
 	addresses := []config.Address{{IP: netip.MustParsePrefix("192.0.2.100/24"), Interface: "eth0"}}
 	want := []string{
-		"on n1: cssc verify 'my file'", "on n2: systemctl disable --now keepalived.service",
+		"on n1: cssc verify 'my file'", "copy the file to n2, n3 and verify it there too, which finds a missing script",
+		"on n2: systemctl disable --now keepalived.service",
 		"on n1: cssc status --check && kill 7 && ip address flush to 192.0.2.100 dev eth0 && cssc apply 'my file' --yes --force",
 	}
 	if got := stepsByHand("n1", []levels.NodeID{"n1", "n2", "n3"}, reports, "my file", addresses); !slices.Equal(got, want) {

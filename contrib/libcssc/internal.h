@@ -103,6 +103,7 @@ struct operation {
     uint64_t id;
     bool expected; /* accepted before the list was requested, so the list must have it */
     bool listed;   /* found in the agent's list */
+    char agent[32]; /* unique name that will signal its end on this connection, or empty */
     cssc_result_func_t func;
     void *client_data;
 };
@@ -268,6 +269,7 @@ void deliveries_free(struct cssc *c);
 /* operation.c */
 void on_operation_removed(struct cssc *c, sd_bus_message *m);
 void operations_expect(struct cssc *c);
+void operations_disconnected(struct cssc *c);
 int operations_sync(struct cssc *c, sd_bus_message *reply);
 void operations_free(struct cssc *c);
 

@@ -176,6 +176,7 @@ void link_drop(struct cssc *c, bool flush)
     free(c->owner);
     c->owner = NULL;
     c->owner_number++;
+    operations_disconnected(c);
     c->bus_closed = false;
     c->subscribed = false;
     c->results_matched = false;

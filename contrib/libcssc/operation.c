@@ -28,6 +28,7 @@ static void end(struct cssc *c, struct operation **at, cssc_result_t result, con
 
     d.text = *text != '\0' ? strdup(text) : NULL;
     if (!delivery_enqueue(c, &d)) {
+        o->agent[0] = '\0';
         c->synced_owner = 0;
         retry_later(c);
         return;
@@ -95,10 +96,20 @@ void on_operation_removed(struct cssc *c, sd_bus_message *m)
     end(c, at, result, result == CSSC_RES_COMPLETED ? "" : reason_in(m, word));
 }
 
-/* Reads the results of listed operations. Operations that are not listed are lost. */
+void operations_disconnected(struct cssc *c)
+{
+    struct operation *o;
+
+    for (o = c->operations; o != NULL; o = o->next) {
+        o->agent[0] = '\0';
+    }
+}
+
+/* Reads the results of listed operations. Operations that are not listed are lost. The list may
+   overtake a signal, which alone has the reason of a failure. */
 static int mark_listed(struct cssc *c, sd_bus_message *reply)
 {
-    const char *kind, *node, *by, *step, *word, *path;
+    const char *kind, *node, *by, *step, *word, *path, *sender = sd_bus_message_get_sender(reply);
     struct operation **at;
     uint64_t id, started;
     int r;
@@ -111,7 +122,7 @@ static int mark_listed(struct cssc *c, sd_bus_message *reply)
             continue;
         }
         (*at)->listed = true;
-        if (strcmp(word, "running") != 0) {
+        if (strcmp(word, "running") != 0 && (sender == NULL || strcmp(sender, (*at)->agent) != 0)) {
             end(c, at, result_of(word), strcmp(word, "done") == 0 ? "" : step);
         }
     }
@@ -191,11 +202,14 @@ static int request_message(struct cssc *c, const cssc_opparam_t *args, sd_bus_me
    already without being handled. */
 static cssc_error_t await_result(struct cssc *c, sd_bus_message *reply, const cssc_opparam_t *args, struct operation *o)
 {
-    const char *path;
+    const char *path, *sender = sd_bus_message_get_sender(reply);
 
     if (sd_bus_message_read(reply, "o", &path) <= 0 || sscanf(path, OPERATION_PATH, &o->id) != 1) {
         free(o);
         return set_error(CSSC_ENOTSUP, "request operation: the agent answers in another way: is it of another version?");
+    }
+    if (c->results_matched && sender != NULL) {
+        (void)snprintf(o->agent, sizeof o->agent, "%s", sender);
     }
     o->func = args->result_func;
     o->client_data = args->client_data;

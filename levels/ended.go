@@ -99,6 +99,15 @@ func (m *Machine) listEnded(members ...MemberView) {
 	slices.SortStableFunc(m.state.Ended, func(a, b MemberView) int { return compareTargets(a.Target, b.Target) })
 }
 
+// markFailed lists a member as a fault.
+func (m *Machine) markFailed(target Target, unit, reason string) {
+	m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: reason, Ended: true})
+}
+
+func (m *Machine) hasEnded(unit string) bool {
+	return slices.ContainsFunc(m.state.Ended, func(ended MemberView) bool { return ended.Unit == unit })
+}
+
 // IsFinishedScript reports whether an ended unit is a script that has done its work within the time limit of its level. Such
 // a unit does not belong in MembersEnded.
 func (m *Machine) IsFinishedScript(member Member) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 )
 
 // localFault is a fault of this node, with what the recovery needs to know about it.
@@ -14,10 +15,15 @@ type localFault struct {
 	unit     string
 	target   Target
 	handicap Handicap
-	// check is zero unless the fault is one of a check.
-	check CheckView
+	// check and timing are zero unless the fault is one of a check.
+	check  CheckView
+	timing CheckTiming
 	// isBlocking marks one of blockingFaults. awaitsOperator means that its policy wants no automatic retry.
 	isBlocking, awaitsOperator bool
+	// since is when it began, and grace how long it may last before it moves the role. A relapse has begun less than steadyTime after its end.
+	since     Instant
+	grace     time.Duration
+	isRelapse bool
 }
 
 // isAtWork reports whether a unit fails its check, but answers or uses CPU time.
@@ -39,28 +45,26 @@ func (f *localFault) isOfMaster() bool {
 }
 
 // faults returns the faults of this node for the view.
-func (m *Machine) faults() []Fault {
-	var faults []Fault
-	for _, fault := range m.localFaults() {
-		if m.isPublished(&fault) {
-			faults = append(faults, fault.Fault)
-		}
+func (m *Machine) faults() (faults []Fault) {
+	for _, fault := range m.published(m.localFaults()) {
+		faults = append(faults, fault.Fault)
 	}
 
 	return faults
 }
 
-// isPublished reports whether other nodes learn of the fault. With recover_roles_only, a failed member of a standby is only a doubt:
-// it prevents a move for a fault, but no switchover by an operator, and the vice keeps its role.
-func (m *Machine) isPublished(fault *localFault) bool {
-	return !m.recoversRolesOnly(fault) || fault.isOfMaster()
+// published returns the faults of which other nodes learn. With recover_roles_only, a failed member of a standby is only a doubt: it
+// prevents a move for a fault, but no switchover by an operator, and the vice keeps its role.
+func (m *Machine) published(faults []localFault) []localFault {
+	return slices.DeleteFunc(slices.Clone(faults), func(fault localFault) bool { return m.recoversRolesOnly(&fault) && !fault.isOfMaster() })
 }
 
-// localFaults decides whether this node is fit. A unit counts once, with its worst fault. An optional unit is none, nor is a stopped
-// unit that no other node runs.
-func (m *Machine) localFaults() []localFault {
-	faults := m.missingFaults()
-	add := func(fault localFault) {
+// localFaults decides whether this node is fit. A unit counts once, with its worst fault.
+func (m *Machine) localFaults() (faults []localFault) {
+	members, _ := m.memberFaults()
+	for _, fault := range slices.Concat(m.missingFaults(), members, m.blockingFaults(), m.checkFaults(), m.promoteFaults()) {
+		entry := cmp.Or(m.recall(hasFault, fault.Fault), &failure{At: m.now})
+		fault.since, fault.isRelapse = entry.At, entry.Count > 1
 		switch i := slices.IndexFunc(faults, func(other localFault) bool { return other.unit == fault.unit }); {
 		case i < 0 || fault.unit == "":
 			faults = append(faults, fault)
@@ -68,31 +72,23 @@ func (m *Machine) localFaults() []localFault {
 			faults[i] = fault
 		}
 	}
-	for _, member := range m.endedMembers() {
-		if fault, isFault := m.faultOf(&member); isFault && !m.isOnlyReported(&fault) {
-			if fault.handicap = handicapService; fault.unit != "" {
-				fault.handicap = m.memberHandicap(fault.target, fault.unit)
-			}
-			add(fault)
-		}
-	}
-	for _, fault := range m.blockingFaults() {
-		add(fault)
-	}
+
+	return faults
+}
+
+func (m *Machine) checkFaults() (faults []localFault) {
 	for _, check := range m.state.Checks {
-		if check.State != CheckFailing {
-			continue
-		}
-		if target, counts := m.checkedTarget(check.Unit); counts {
+		if target, counts := m.checkedTarget(check.Unit); counts && check.State == CheckFailing {
 			fault := Fault{Kind: FaultCheck, Name: check.Name, Text: check.Output}
 			if check.NeverPassed {
 				fault.Text += " (it has never passed, so it moves nothing)"
 			}
-			add(localFault{Fault: fault, unit: check.Unit, target: target, handicap: m.checkHandicap(&check, target), check: check})
+			handicap, timing := m.checkHandicap(&check, target), m.state.Config.Recovery.Checks[check.Name]
+			faults = append(faults, localFault{Fault: fault, unit: check.Unit, target: target, handicap: handicap, check: check, timing: timing})
 		}
 	}
 
-	return append(faults, m.promoteFaults()...)
+	return faults
 }
 
 // promoteFaults returns the fault of a promote that is stalled, or of one that has failed recently.
@@ -115,32 +111,28 @@ func (m *Machine) promoteFaults() []localFault {
 	return []localFault{fault}
 }
 
-// faultOf returns the fault of an ended member, and whether it is one.
-func (m *Machine) faultOf(member *MemberView) (fault localFault, isFault bool) {
-	fault = localFault{Fault: Fault{Kind: FaultUnit, Name: member.Name(), Text: member.Reason}, unit: member.Unit, target: member.Target}
-	isFault = member.Outcome == OutcomeFailed
-	if member.Component != "" {
-		fault.Kind, fault.unit = FaultComponent, ""
-	} else if member.Outcome == OutcomeDone {
-		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && m.restartOf(member.Unit).StartAt != never
-		fault.Kind, isFault = FaultStopped, isOfAllRoles(member.Target) || isOfBoth
-	}
-
-	return fault, isFault && !member.Optional && member.Ended
-}
-
-// withIdleMembers adds the members that are started like faults: the stopped ones, the deferred ones, and the new ones that a sync could
-// not start.
-func (m *Machine) withIdleMembers(faults []localFault) []localFault {
+// memberFaults returns the ended members that are faults, and the idle ones that are only started like faults: deferred, new, or stopped
+// where no other node runs them. An optional unit is neither.
+func (m *Machine) memberFaults() (faults, idle []localFault) {
 	for _, member := range m.endedMembers() {
-		fault, isFault := m.faultOf(&member)
-		isIdle := !member.Ended || fault.Kind == FaultStopped && !isFault
-		if isIdle && (member.Unstarted || !member.Optional && !m.isOnlyReported(&fault)) {
-			faults = append(slices.Clip(faults), fault)
+		fault := localFault{Fault: Fault{Kind: FaultUnit, Name: member.Name(), Text: member.Reason}, unit: member.Unit, target: member.Target}
+		fault.handicap = m.memberHandicap(member.Target, member.Unit)
+		isIdle := !member.Ended
+		if member.Component != "" {
+			fault.Kind, fault.unit, fault.handicap = FaultComponent, "", handicapService
+		} else if member.Outcome == OutcomeDone {
+			isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.staysStopped(member.Unit)
+			fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
+		}
+		switch counts := !member.Optional && !m.isOnlyReported(&fault); {
+		case isIdle && (counts || member.Unstarted):
+			idle = append(idle, fault)
+		case counts && member.Outcome != OutcomeWaiting:
+			faults = append(faults, fault)
 		}
 	}
 
-	return faults
+	return faults, idle
 }
 
 // checkedTarget returns the active target that wants the unit of a check, and whether the check counts. The target is zero
@@ -183,11 +175,8 @@ func startOf(target Target, unit string) *ParticipantState {
 // notePassed lists a member that a run has left behind as failed. Otherwise the node would count as fit, and could power off a master
 // that serves. An operator who skips a member on the master has decided that the role stays.
 func (m *Machine) notePassed(p *ParticipantState) {
-	isSkippedOnMaster := p.Policy != PolicyContinue && (m.state.Role == RoleMaster || m.state.Run.To == RoleMaster)
-	if p.Stop || !p.isLasting() || isSkippedOnMaster {
-		return
-	}
-	if m.wants(p.Target, p.Name) && m.endedIndex(p.Target, p.Name) < 0 {
+	isSkippedOnMaster := p.Policy != PolicyContinue && m.state.Role == RoleMaster
+	if !p.Stop && p.isLasting() && !isSkippedOnMaster && m.wants(p.Target, p.Name) {
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
 }
@@ -196,15 +185,13 @@ func isOfAllRoles(target Target) bool {
 	return target.Group == Init.String() || target == ReadyTarget()
 }
 
-// doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, and
-// a unit of all roles that does not run.
-func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
+// doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, a unit
+// of all roles that systemd restarts, and a fault that is not published.
+func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
 	subjects := map[string]Handicap{}
 	for _, check := range m.state.Checks {
-		if check.State != CheckUnknown && (check.State != CheckPassing || check.Failures == 0) {
-			continue
-		}
-		if target, counts := m.checkedTarget(check.Unit); counts {
+		isInDoubt := check.State == CheckUnknown || check.State == CheckPassing && check.Failures > 0
+		if target, counts := m.checkedTarget(check.Unit); counts && isInDoubt {
 			subjects[cmp.Or(check.Unit, " "+check.Name)] = m.checkHandicap(&check, target)
 		}
 	}
@@ -217,10 +204,8 @@ func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
 			subjects[member.Name()] = m.memberHandicap(ReadyTarget(), member.Name())
 		}
 	}
-	for i := range faults {
-		if m.isPublished(&faults[i]) {
-			delete(subjects, faults[i].unit)
-		}
+	for i := range published {
+		delete(subjects, published[i].unit)
 	}
 	for _, handicap := range subjects {
 		sum = sum.plus(handicap)

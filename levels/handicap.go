@@ -120,26 +120,17 @@ func (m *Machine) runs(target Target, unit string) bool {
 
 // servesClients reports whether a change of master would interrupt anything that works, or that is about to.
 func (m *Machine) servesClients() bool {
-	hasAddress := m.hasAddress()
+	hasAddress, faults, failed := m.hasAddress(), m.localFaults(), m.failedStep()
 	isReachable := m.hasMember(func(target Target, unit string) bool {
 		return isAddress(unit) && (m.runs(target, unit) || !m.activeTargets[target] && m.blocker(target, unit) == "")
 	})
 
 	return (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
-		return (hasAddress || !isOfAllRoles(target)) && m.serves(target, unit)
-	})
-}
+		isOfClients := isService(unit) && unit != names.RoutesUnit && unit != names.HooksUnit && (hasAddress || !isOfAllRoles(target))
+		isUseless := slices.ContainsFunc(faults, func(f localFault) bool { return f.isSilent() && f.unit == unit }) ||
+			slices.ContainsFunc(m.state.Unwell, func(c UnwellComponent) bool { return c.Registration.Unit == unit })
+		awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
 
-// serves reports whether a member is a service that runs, and nothing says that it is of no use.
-func (m *Machine) serves(target Target, unit string) bool {
-	isSilent := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
-		return c.Unit == unit && c.State == CheckFailing && !c.isAtWork() && !c.isWeak()
+		return isOfClients && m.runs(target, unit) && !isUseless && !awaitsPromote && isService(m.blocker(target, unit))
 	})
-	isUnwell := slices.ContainsFunc(m.unwellMembers(), func(member MemberView) bool { return member.Unit == unit })
-	failed := m.failedStep()
-	awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
-	lacksResource := !isService(m.blocker(target, unit))
-	isHelper := unit == names.RoutesUnit || unit == names.HooksUnit
-
-	return isService(unit) && !isHelper && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && !lacksResource
 }

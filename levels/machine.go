@@ -271,7 +271,7 @@ func (m *Machine) applyEvent(ev Event) (changed bool, err error) {
 	case SyncRequested:
 		return true, m.sync(ev)
 	default:
-		m.prolongInterruption()
+		m.followInterruption()
 		m.applyObservation(ev)
 
 		return true, nil

@@ -53,27 +53,22 @@ func (p UnitProgress) extension(limit time.Duration) time.Duration {
 	}
 }
 
-// observeProgress extends the time limits of the units that make progress, and of those that wait for them.
+// observeProgress extends the time limits of the units that make progress or are at work, and of those that wait for them.
 func (m *Machine) observeProgress(ev TaskProgressed) {
 	if sync := m.state.Sync; sync != nil && sync.Task.ID == ev.Task {
-		for _, progress := range ev.Working {
-			if more := progress.extension(m.syncLimit(progress.Unit)); more > 0 {
-				sync.Task.Deadline = max(sync.Task.Deadline, m.now.Add(more+secondAttemptLimit+m.reloadTime()))
-			}
-		}
-		m.spareBusyRestart(ev)
+		m.extendSync(&sync.Task, ev)
 
 		return
 	}
 	if m.findTask(ev.Task) == nil {
 		return
 	}
-	if m.spareBusyStops(ev); !m.mayExtend() {
-		return
+	isOverdue, isSpared := false, false
+	for _, busy := range ev.Busy {
+		isSpared = m.spareStop(ev, busy) || isSpared
 	}
-	isOverdue := false
 	for _, progress := range ev.Working {
-		if participant := m.runningMember(ev.Task, progress.Unit); participant != nil {
+		if participant := m.runningMember(ev.Task, progress.Unit); participant != nil && m.mayExtend() {
 			limit := m.effectiveTimeout(participant)
 			m.extend(participant, progress.extension(limit), ev.ShutdownTimeout)
 			isOverdue = isOverdue || participant.Extended && m.now.Add(progressGrace) > participant.Started.Add(limit)
@@ -83,8 +78,22 @@ func (m *Machine) observeProgress(ev TaskProgressed) {
 		if participant := m.runningMember(ev.Task, unit); participant != nil && isOverdue {
 			m.extend(participant, max(m.effectiveTimeout(participant), progressGrace), ev.ShutdownTimeout)
 		}
+		if isSpared {
+			m.spareStop(ev, BusyUnit{Unit: unit})
+		}
 	}
 	m.updateWake()
+}
+
+func (m *Machine) extendSync(task *Task, ev TaskProgressed) {
+	for _, progress := range ev.Working {
+		if more := progress.extension(m.syncLimit(progress.Unit)); more > 0 {
+			task.Deadline = max(task.Deadline, m.now.Add(more+secondAttemptLimit+m.reloadTime()))
+		}
+	}
+	for _, busy := range ev.Busy {
+		task.Deadline = max(task.Deadline, m.now.Add(m.timeForWork(busy, task.Since, Demote)+m.reloadTime()))
+	}
 }
 
 // runningMember returns a participant of the task that has a time limit and has not failed, or nil.

@@ -29,22 +29,16 @@ type situation struct {
 	moveAt, restartAt func(*Machine, *localFault) Instant
 }
 
-// The situations that others ask for.
-const (
-	situationShared = "shared"
-	situationDamped = "damped"
-)
-
 func situations() []situation {
 	return []situation{
 		{"report only", (*Machine).isReportOnly, notAtAll, notAtAll},
 		{"stopped", (*Machine).isStoppedHereAlone, notAtAll, (*Machine).restartTime},
-		{situationShared, (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
+		{"shared", (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
 		{"interrupted", (*Machine).mayFollowFromStop, notAtAll, (*Machine).restartTime},
 		{"restart only", (*Machine).isRestartOnly, notAtAll, (*Machine).restartTime},
 		{"forced", (*Machine).isAccepted, (*Machine).forcedMoveTime, (*Machine).restartTime},
 		{"down everywhere", (*Machine).isShared, (*Machine).nextTurn, (*Machine).restartTime},
-		{situationDamped, (*Machine).isDampedFor, atOnce, (*Machine).restartTime}, // planned, but only shown
+		{"damped", (*Machine).isDampedFor, func(m *Machine, _ *localFault) Instant { return m.dampedUntil() }, (*Machine).restartTime},
 		{"own fault", func(*Machine, *localFault) bool { return true }, atOnce, (*Machine).restartTime},
 	}
 }
@@ -61,7 +55,7 @@ func atOnce(*Machine, *localFault) Instant   { return 0 }
 
 // isReportOnly reports whether a setting forbids every step, or no other node could show that a doubtful check is right.
 func (m *Machine) isReportOnly(fault *localFault) bool {
-	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.restartOf(fault.unit).StartAt == never ||
+	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.staysStopped(fault.unit) ||
 		fault.check.isWeak() && m.runsHereAlone(fault)
 }
 
@@ -73,7 +67,7 @@ func (m *Machine) isRestartOnly(fault *localFault) bool { return m.settingFor(fa
 
 // settingFor returns on_member_failure, which concerns neither the checks of the node nor a start that has failed.
 func (m *Machine) settingFor(fault *localFault) FailureAction {
-	if fault.isBlocking || fault.Kind == FaultPromote || fault.Kind == FaultCheck && fault.unit == "" || m.isUnstarted(fault.unit) {
+	if fault.isBlocking || fault.Kind != FaultComponent && fault.unit == "" || m.isUnstarted(fault.unit) {
 		return FailureSwitchover
 	}
 
@@ -114,20 +108,21 @@ func (m *Machine) isSharedWhileServing(fault *localFault) bool {
 }
 
 // nextTurn returns when a node that has failed before gets another try. It may have been repaired, but only a try shows that. While
-// clients are served, the try waits until that failure is forgotten.
+// clients are served, the try waits until that failure is forgotten. A silent port beside one that is answered may lead to no client.
 func (m *Machine) nextTurn(fault *localFault) Instant {
-	if fault.awaitsOperator || !fault.handicap.AffectsClients() || !fault.handicap.IsUnreachable() && m.servesClients() {
+	cutsOffClients := fault.handicap.IsUnreachable() && (fault.check.Kind != checkOfPort || m.answeredPorts() == 0)
+	if fault.awaitsOperator || !fault.handicap.AffectsClients() || !cutsOffClients && m.servesClients() {
 		return never
 	}
 
-	return max(m.state.Recovery.MasterSince, m.faultSince(fault)).Add(roundTime / time.Duration(len(m.peers())))
+	return max(m.state.Recovery.MasterSince, fault.since).Add(roundTime / time.Duration(len(m.peers())))
 }
 
 // isAccepted reports whether an operator has made this node master although it had the fault.
 func (m *Machine) isAccepted(fault *localFault) bool {
 	recovery := m.state.Recovery
 
-	return m.faultSince(fault) <= cmp.Or(recovery.ElectedAt, recovery.MasterSince) &&
+	return fault.since <= cmp.Or(recovery.ElectedAt, recovery.MasterSince) &&
 		slices.ContainsFunc(recovery.Peers, func(peer PeerState) bool { return peer.Standing.Yielded && peer.Node == recovery.FormerMaster })
 }
 
@@ -145,19 +140,11 @@ func (m *Machine) isDampedFor(fault *localFault) bool {
 	return m.dampedUntil() != 0 && (!fault.handicap.AffectsClients() || m.restartMayHelp(fault))
 }
 
-// recoveryStep is what the recovery does next.
-type recoveryStep struct {
-	// move is due if its target is set. Otherwise the units of restarts are.
-	move     plannedMove
-	restarts []localFault
-	// wake is when the result may change without an event; 0 = never.
-	wake Instant
-}
-
-// planRecovery decides the next step. It does nothing during an operation, on a locked node, or in a pause.
-func (m *Machine) planRecovery() (step recoveryStep) {
+// planRecovery returns the move or the restarts that are due, or else the time at which that may change without an event. It does
+// nothing during an operation, on a locked node, or in a pause.
+func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake Instant) {
 	if m.state.Recovery == nil || !m.state.Qualified || m.state.IsPaused || m.lettingGo() != nil {
-		return step
+		return nil, nil, 0
 	}
 	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
 	faults := m.retreatFaults()
@@ -166,49 +153,40 @@ func (m *Machine) planRecovery() (step recoveryStep) {
 	}
 	next := m.planMove(faults)
 	if request := m.openRequest(); request != nil && isIdle && !next.letsGo {
-		return recoveryStep{wake: request.At}
+		return nil, nil, request.At
 	}
-	if next.to != "" && !next.isDamped && (next.cause != nil || isIdle && m.state.Run == nil) {
-		if step.wake = m.dueTime(next); step.wake <= m.now {
-			return recoveryStep{move: next}
+	if next.to != "" && (next.cause != nil || isIdle && m.state.Run == nil) {
+		if wake = next.at; wake <= m.now {
+			return &next, nil, 0
 		}
-		isIdle = isIdle && (next.cause == nil || next.retryAt > next.at || next.at > m.now.Add(maxMoveWait))
 	}
-	if !isIdle {
-		return step
+	if isImminent := next.cause != nil && next.at > next.retryAt && next.at <= m.now.Add(maxMoveWait); isImminent || !isIdle {
+		return nil, nil, wake
 	}
-	for _, fault := range m.withIdleMembers(faults) {
+	_, idle := m.memberFaults()
+	for _, fault := range slices.Concat(faults, idle) {
 		if at := m.situationOf(&fault).restartAt(m, &fault); at <= m.now {
-			step.restarts = append(step.restarts, fault)
+			restarts = append(restarts, fault)
 		} else if at != never {
-			step.wake = step.wake.Earlier(at)
+			wake = wake.Earlier(at)
 		}
 	}
 
-	return step
+	return nil, restarts, wake
 }
 
 // handleFailedMembers performs the next step of the recovery, and reports whether there was one.
 func (m *Machine) handleFailedMembers() bool {
 	m.trackFaults()
-	step := m.planRecovery()
-	if step.move.letsGo {
-		m.noteLettingGo()
-	}
-	switch {
-	case step.move.to != "" && m.state.Run != nil:
-		m.abandonRun(cmp.Or(m.state.Run.Reason, step.move.cause.String()))
-	case step.move.to != "" && m.state.State == StateInitializing:
-		m.abandonRun(step.move.cause.Text)
-	case step.move.letsGo:
-		m.noteGivingUp()
-		m.state.MustReleaseRole = true
-	case step.move.to != "":
-		m.requestMove(step.move)
-	case len(step.restarts) > 0:
-		m.beginRestart(step.restarts)
-	default:
+	switch move, restarts, _ := m.planRecovery(); {
+	case len(restarts) > 0:
+		m.beginRestart(restarts)
+	case move == nil:
 		return false
+	case move.letsGo || m.state.Run != nil || m.state.State == StateInitializing:
+		m.giveRoleBack(move)
+	default:
+		m.requestMove(move)
 	}
 
 	return true
@@ -216,17 +194,17 @@ func (m *Machine) handleFailedMembers() bool {
 
 func (m *Machine) recoveryView() RecoveryView {
 	faults := m.localFaults()
-	view := RecoveryView{Standing: m.standing(faults), LetsGo: m.lettingGo() != nil}
-	for i := 0; m.state.Recovery != nil && i < len(faults); i++ {
-		fault := &faults[i]
-		if node := m.followsFrom(fault); node != "" && fault.handicap.AffectsClients() && m.situationOf(fault).name == situationShared {
+	view := RecoveryView{Standing: m.standing(m.published(faults)), LetsGo: m.lettingGo() != nil}
+	if m.state.Recovery == nil {
+		return view
+	}
+	for _, fault := range faults {
+		if node := m.followsFrom(&fault); node != "" && fault.handicap.AffectsClients() && m.isSharedWhileServing(&fault) {
 			view.SharedFault, view.SharedWith = fault.Fault, node
 		}
 	}
-	if until := m.dampedUntil(); until != 0 && m.state.Recovery != nil {
-		if next := m.planMove(faults); next.isDamped {
-			view.DampedUntil, view.DampedTarget = until, next.to
-		}
+	if next := m.planMove(faults); next.isDamped {
+		view.DampedUntil, view.DampedTarget = m.dampedUntil(), next.to
 	}
 
 	return view

@@ -12,16 +12,14 @@ import (
 // blockedDelay lets a component register before its node counts as unfit, and a retry succeed before it gives the role up.
 const blockedDelay = 5 * time.Second
 
-// trackBlockers records since when each required component is absent, and since when the run is blocked.
-func (m *Machine) trackBlockers() {
+// trackComponents records since when each component is absent that the node needs.
+func (m *Machine) trackComponents() {
 	m.forget(func(f failure) bool { return f.Kind == lacksComponent && !m.isAbsent(f.Fault.Name) })
 	for _, name := range m.neededComponents() {
-		if fault := (Fault{Kind: FaultComponent, Name: name}); m.isAbsent(name) && m.recall(lacksComponent, fault) == nil {
+		fault := Fault{Kind: FaultComponent, Name: name, Text: "it has not registered; check that its service runs"}
+		if m.isAbsent(name) && m.recall(lacksComponent, fault) == nil {
 			m.state.Failures = append(m.state.Failures, failure{Kind: lacksComponent, Fault: fault, RecentUntil: m.now.Add(blockedDelay)})
 		}
-	}
-	if len(m.blockingFaults()) > 0 {
-		m.trackFaults()
 	}
 }
 
@@ -37,21 +35,21 @@ func (m *Machine) isAbsent(name string) bool {
 // neededComponents returns the components without which the node could not become a ready master from where it is.
 func (m *Machine) neededComponents() (names []string) {
 	switch run := m.state.Run; {
-	case len(m.required) == 0:
 	case m.state.State == StateJoining:
 		return m.required[Position{Sequence: Init}]
 	case run != nil && run.Sequence == Init && !run.LevelInvoked && m.stallReason() == "":
 		return m.required[run.position()]
-	case m.state.State == StateUp && (m.state.Role != RoleMaster || run != nil && run.Sequence == Promote):
-		for position, required := range m.required {
-			if position.Sequence == Promote {
-				names = append(names, required...)
-			}
+	case m.state.State == StateUp && (m.state.Role != RoleMaster || run.isPromoteToMaster()):
+		for level := range m.state.Config.Sequences[Promote].LevelRange.All() {
+			names = append(names, m.required[Position{Promote, level}]...)
 		}
-		slices.Sort(names)
 	}
 
 	return names
+}
+
+func (r *RunState) isPromoteToMaster() bool {
+	return r != nil && r.Sequence == Promote && r.To == RoleMaster
 }
 
 // blockingFaults returns the absent components, and what holds the run or has aborted init.
@@ -61,73 +59,67 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 	}
 	for _, f := range m.state.Failures {
 		if f.Kind == lacksComponent && f.RecentUntil == 0 {
-			f.Fault.Text = "it has not registered; check that its service runs"
-			target := Target{Group: Init.String()}
-			faults = append(faults, localFault{Fault: f.Fault, target: target, handicap: handicapAllServices, isBlocking: true})
+			faults = append(faults, localFault{Fault: f.Fault, handicap: handicapAllServices, isBlocking: true, grace: riseTime})
 		}
 	}
-	fault, isHeld := m.heldFault()
-	isIgnored := fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
-	if isHeld && !isIgnored && !slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
-		fault.handicap, fault.isBlocking = handicapAllServices, true
-		if m.state.Role == RoleMaster { // a standby does not show whether it would pass as master
-			fault.target = RoleTarget(RoleMaster, Last)
-		}
-		faults = append(faults, fault)
+	fault := m.heldFault()
+	isIgnored := fault.Kind == "" || fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+	if isIgnored || slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
+		return faults
+	}
+	fault.handicap, fault.isBlocking, fault.grace = handicapAllServices, true, blockedDelay
+	if m.state.Role == RoleMaster {
+		fault.target = RoleTarget(RoleMaster, Last) // a standby does not show whether it would pass as master
 	}
 
-	return faults
+	return append(faults, fault)
 }
 
-// heldFault returns the failure that the policy does not let the node pass. It lasts through the attempts of the policy retry.
-func (m *Machine) heldFault() (fault localFault, exists bool) {
+// heldFault returns the failure that the policy does not let the node pass, if any. It lasts through the attempts of the policy retry.
+func (m *Machine) heldFault() localFault {
 	run, failed := m.state.Run, m.state.Failed
 	if run == nil && failed != nil && failed.Sequence == Init && !m.state.MustReleaseRole {
-		return localFault{Fault: Fault{Kind: FaultInit, Text: failed.Reason}, awaitsOperator: true}, true
+		return localFault{Fault: Fault{Kind: FaultInit, Text: failed.Reason}, awaitsOperator: true}
 	}
-	if run == nil || run.Sequence != Init && (run.Sequence != Promote || run.To != RoleMaster) || run.Phase != PhaseHeld && run.Retries == 0 {
-		return fault, false
-	}
-	for i := range run.Participants {
+	isHeld := run != nil && (run.Sequence == Init || run.isPromoteToMaster()) && (run.Phase == PhaseHeld || run.Retries > 0)
+	for i := 0; isHeld && i < len(run.Participants); i++ {
 		p := &run.Participants[i]
-		isHeld := p.Outcome == OutcomeFailed && (p.Policy == PolicyHold || p.Policy == PolicyRetry)
-		isRetried := p.Outcome == OutcomeRunning && p.RetryCause != ""
-		if !isHeld && !isRetried || m.recoversStart(p) {
-			continue
-		}
-		fault.Fault = Fault{Kind: FaultComponent, Name: p.Name, Text: cmp.Or(p.Reason, p.RetryCause)}
-		fault.awaitsOperator = p.Policy == PolicyHold
-		if p.Kind == KindMember {
-			fault.Kind, fault.unit = FaultUnit, p.Name
-		}
+		if isRetried := p.Outcome == OutcomeRunning && p.RetryCause != ""; (p.Outcome == OutcomeFailed || isRetried) && !m.recoversStart(p) {
+			fault := localFault{Fault: Fault{FaultComponent, p.Name, cmp.Or(p.Reason, p.RetryCause)}, awaitsOperator: p.Policy == PolicyHold}
+			if p.Kind == KindMember {
+				fault.Kind, fault.unit = FaultUnit, p.Name
+			}
 
-		return fault, true
+			return fault
+		}
 	}
 
-	return fault, false
+	return localFault{}
 }
 
 // retreatFaults returns the faults for which a master ends its start: it is blocked, or clients do not reach it.
 func (m *Machine) retreatFaults() []localFault {
 	run := m.state.Run
-	isStarting := run != nil && (run.Sequence == Init || run.Sequence == Promote) && run.Phase != PhaseCancelling
-	isAborted := run == nil && m.state.State == StateInitializing && m.state.Failed != nil && !m.state.MustReleaseRole
-	isBlocked := m.state.Role == RoleMaster && (isStarting || isAborted) && len(m.blockingFaults()) > 0
-	if !isBlocked && (m.state.Role != RoleMaster || !isStarting || run.Sequence != Promote || run.Phase == PhaseHeld) {
+	isStarting := run == nil && m.state.State == StateInitializing || run != nil && run.To == RoleMaster && run.Phase != PhaseCancelling
+	if m.state.Role != RoleMaster || !isStarting || m.state.MustReleaseRole || !run.isPromoteToMaster() && len(m.blockingFaults()) == 0 {
 		return nil
 	}
 
 	return slices.DeleteFunc(m.localFaults(), func(f localFault) bool { return !f.isBlocking && !f.handicap.IsUnreachable() })
 }
 
-// abandonRun gives the master role back, as after a failed promote. Without a run, init was aborted.
-func (m *Machine) abandonRun(reason string) {
-	run := m.state.Run
-	if m.noteGivingUp(); run == nil || run.Sequence == Init {
-		m.state.MustReleaseRole = true
-		m.recordPromoteFailure(RoleMaster, reason, run.firstFailure())
+// giveRoleBack ends the mastership without a switchover, as after a failed promote.
+func (m *Machine) giveRoleBack(move *plannedMove) {
+	run, reason := m.state.Run, move.cause.String()
+	if m.noteGivingUp(); move.letsGo {
+		m.remember(letGoFor, move.cause.Fault).Term = m.state.Term
 	}
 	if run != nil {
+		reason = cmp.Or(run.Reason, reason)
 		m.cancel(outcomeFailed, reason)
+	}
+	m.state.MustReleaseRole = !run.isPromoteToMaster() // the end of a promote sets it, and counts the failure
+	if m.state.State == StateInitializing {
+		m.recordPromoteFailure(RoleMaster, reason, run.firstFailure())
 	}
 }

@@ -24,7 +24,7 @@ const (
 	lacksComponent failureKind = "absent"  // a required component has not registered
 	gaveUpWith     failureKind = "gave up" // the node had the fault when it gave up the master role
 	movedForFault  failureKind = "move"    // it has handed over for some fault
-	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear; the entry lasts like one of hasFault
+	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear
 	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
 	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
 )
@@ -100,15 +100,14 @@ func (m *Machine) expireRecovery() {
 		}
 	}
 	m.forget(func(f failure) bool { return f.Until != 0 && m.now >= f.Until && !f.IsBarring })
-	if m.state.Recovery != nil {
-		m.followRestarts()
-		m.expireInterruption()
-	}
+	m.followRestarts()
+	m.planStarts()
+	m.followInterruption()
 }
 
 // recoveryWake returns the next deadline of the recovery, or 0.
 func (m *Machine) recoveryWake() Instant {
-	at := cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption.Until.Earlier(m.planRecovery().wake)
+	_, _, at := m.planRecovery()
 	for _, f := range m.state.Failures {
 		if !f.IsBarring {
 			at = at.Earlier(f.RecentUntil).Earlier(f.Until)
@@ -117,7 +116,7 @@ func (m *Machine) recoveryWake() Instant {
 		}
 	}
 
-	return at
+	return at.Earlier(cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption.Until)
 }
 
 // trackFaults records when each fault began and ended, and under which master.
@@ -129,13 +128,9 @@ func (m *Machine) trackFaults() {
 		m.state.Recovery.FormerMaster = master
 	}
 	faults := m.localFaults()
-	for i := range m.state.Failures {
-		f := &m.state.Failures[i]
-		switch lasts := slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }); {
-		case !lasts && (f.Kind == hasFault || f.Kind == letGoFor):
-			f.Until = cmp.Or(f.Until, m.now.Add(steadyTime))
-		case f.Kind == letGoFor:
-			f.Until = 0
+	for i, f := range m.state.Failures {
+		if f.Kind == hasFault && f.Until == 0 && !slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }) {
+			m.state.Failures[i].Until = m.now.Add(steadyTime)
 		}
 	}
 	for _, fault := range faults {
@@ -145,22 +140,13 @@ func (m *Machine) trackFaults() {
 	}
 }
 
-func (m *Machine) faultSince(fault *localFault) Instant {
-	if entry := m.recall(hasFault, fault.Fault); entry != nil && entry.Until == 0 {
-		return entry.At
-	}
-
-	return m.now
-}
-
 // isAnew reports whether what has failed had worked on this master, so that earlier tries say nothing about it: for steadyTime, or at all
 // if it no longer starts.
 func (m *Machine) isAnew(fault *localFault) bool {
-	worked, restart := m.faultSince(fault).Sub(m.state.Recovery.MasterSince), m.restartOf(fault.unit)
-	entry := m.recall(hasFault, fault.Fault)
+	worked, restart := fault.since.Sub(m.state.Recovery.MasterSince), m.restartOf(fault.unit)
+	wasSteady := worked >= steadyTime && !fault.isRelapse && !fault.check.SinceStart
 
-	return m.state.Run == nil && !restart.IsUnstarted && !fault.check.SinceStart &&
-		(worked >= steadyTime && entry != nil && entry.Count == 1 || worked > 0 && restart.HasFailed)
+	return m.state.Run == nil && (wasSteady || worked > 0 && restart.HasFailed && !restart.IsUnstarted)
 }
 
 // noteGivingUp remembers the faults that may vanish with the role. A standby shows the others for itself.
@@ -203,31 +189,19 @@ func (m *Machine) noteMasterReady() {
 	}
 }
 
-func (m *Machine) noteMove(at Instant) {
-	if config := &m.state.Config.Recovery; config.MoveLimit > 0 {
-		m.state.Failures = append(m.state.Failures, failure{Kind: movedForFault, At: at, Until: at.Add(config.MoveWindow)})
-	}
-}
-
 // dampedUntil is 0 unless this node has reached its limit of moves.
 func (m *Machine) dampedUntil() Instant {
-	config, moves := &m.state.Config.Recovery, 0
-	for _, f := range slices.Backward(m.state.Failures) {
-		if f.Kind != movedForFault {
-			continue
-		}
-		if moves++; moves == config.MoveLimit {
-			return f.At.Add(config.MoveWindow)
-		}
+	moves := slices.DeleteFunc(slices.Clone(m.state.Failures), func(f failure) bool { return f.Kind != movedForFault })
+	if config := &m.state.Config.Recovery; config.MoveLimit > 0 && len(moves) >= config.MoveLimit {
+		return moves[len(moves)-config.MoveLimit].At.Add(config.MoveWindow)
 	}
 
 	return 0
 }
 
 func (m *Machine) standing(faults []localFault) Standing {
-	standing := Standing{GaveUp: m.gaveUp() != nil, Unsteady: m.dampedUntil() != 0, Answered: m.answeredPorts()}
+	standing := Standing{GaveUp: m.gaveUp() != nil, Unsteady: m.dampedUntil() != 0, Answered: m.answeredPorts(), Handicap: handicapOf(faults)}
 	standing.Yielded = m.state.Recovery != nil && m.state.Recovery.Yielded
-	standing.Handicap = handicapOf(slices.DeleteFunc(slices.Clone(faults), func(fault localFault) bool { return !m.isPublished(&fault) }))
 	standing.Doubts, standing.Doubted = m.doubts(faults)
 	for _, f := range m.state.Failures {
 		standing.Unsteady = standing.Unsteady || f.Kind == failedPromote && f.Role == RoleMaster

@@ -18,18 +18,16 @@ const (
 	moveAnswerTimeout = 5 * time.Second
 )
 
-// plannedMove is a switchover. It has no target if there is none.
+// plannedMove is a switchover. It has no target if there is none, and no cause if it is a failback.
 type plannedMove struct {
-	to NodeID
-	at Instant
-	// cause is nil for a failback.
-	cause    *localFault
-	isDamped bool
-	// letsGo means that the target cannot be asked.
-	letsGo bool
-	// expected is the handicap that the target may turn out to have. retryAt is 0 unless it was asked in vain.
+	to    NodeID
+	cause *localFault
+	// at includes retryAt, which is 0 unless the target was asked in vain.
+	at, retryAt Instant
+	// expected is the handicap that the target may turn out to have.
 	expected Handicap
-	retryAt  Instant
+	// letsGo means that the target cannot be asked.
+	isDamped, letsGo bool
 }
 
 func (p *Peer) has(fault Fault) bool { return slices.ContainsFunc(p.Faults, fault.isSame) }
@@ -55,13 +53,13 @@ func (m *Machine) observePeers(ev PeersObserved) {
 		old := before[peer.Node]
 		peer.Standing = peer.Standing.orEstimate(peer.Faults, m.state.Checks)
 		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt}
-		if len(peer.Faults)+int(peer.Standing.Doubts) < len(old.Faults)+int(old.Standing.Doubts) {
-			next.ImprovedAt = m.now
-		}
-		isFit := len(peer.Faults) == 0 && peer.Standing == Standing{Failed: peer.Standing.Failed, Answered: peer.Standing.Answered}
 		if peer.CanTakeOver {
 			next.AbleSince = cmp.Or(old.AbleSince, m.now)
 		}
+		if len(peer.Faults)+int(peer.Standing.Doubts) < len(old.Faults)+int(old.Standing.Doubts) {
+			next.ImprovedAt = m.now
+		}
+		isFit := peer.Standing == Standing{Failed: peer.Standing.Failed, Answered: peer.Standing.Answered}
 		if peer.CanTakeOver && peer.IsPreferred && isFit {
 			next.SteadySince = cmp.Or(old.SteadySince, m.now)
 		}
@@ -80,96 +78,96 @@ func (m *Machine) peers() []PeerState {
 
 // planMove returns the first move to a node that would serve better, to the best one if several are due. Without one it returns the
 // failback.
-func (m *Machine) planMove(faults []localFault) (best plannedMove) {
+func (m *Machine) planMove(faults []localFault) plannedMove {
+	best, peers := plannedMove{at: never}, m.peers()
 	isStuck := func(r UnitRestart) bool { return r.IsStuck && m.hasEnded(r.Unit) && m.wantedBy(RoleMaster, r.Unit) }
 	if !m.isMaster() || !m.state.MasterKnown || slices.ContainsFunc(m.state.Recovery.Restarts, isStuck) {
 		return best
 	}
-	peers := m.peers()
 	// Beginning after this node lets the role go round if all nodes have failed.
 	first := max(slices.IndexFunc(peers, func(peer PeerState) bool { return !peer.IsPreferred }), 0)
-	for i := range peers {
-		peer := &peers[(first+i)%len(peers)]
-		for _, next := range m.movesTo(peer, faults) {
-			order := cmp.Or(cmp.Compare(m.dueTime(next), m.dueTime(best)),
-				cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected))
-			if order < 0 || order == 0 && next.to != best.to && next.to == m.state.Vice && peer.Standing.Lacked == 0 {
-				best = next
-			}
+	for _, peer := range slices.Concat(peers[first:], peers[:first]) {
+		next := m.moveTo(&peer, faults)
+		order := cmp.Or(cmp.Compare(next.at, best.at), cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected))
+		if order < 0 || order == 0 && next.to == m.state.Vice && peer.Standing.Lacked == 0 {
+			best = next
 		}
 	}
-	for i, delay := 0, m.state.Config.Recovery.Failback; best.to == "" && delay > 0 && i < len(peers); i++ {
-		if since := peers[i].SteadySince; since != 0 {
-			return plannedMove{to: peers[i].Node, at: max(since, m.state.Recovery.MasterSince).Add(delay), retryAt: m.retryTime(peers[i].Node)}
+	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
+	if delay := m.state.Config.Recovery.Failback; best.to == "" && delay > 0 && i >= 0 {
+		due := max(peers[i].SteadySince, m.state.Recovery.MasterSince).Add(delay)
+
+		return plannedMove{to: peers[i].Node, at: max(due, m.retryTime(peers[i].Node))}
+	}
+
+	return best
+}
+
+// moveTo returns the first move for a fault that the peer does not have, if it would serve better. A standby cannot test the services of
+// the master, so it is assumed to share each of their faults that is no reason for a move.
+func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
+	best, own, assumed := plannedMove{at: never}, handicapOf(faults), Handicap(0)
+	var causes []localFault
+	for _, fault := range faults {
+		switch staysAnyway := m.situationOf(&fault).moveAt(m, &fault) == never || m.isRestarting(fault.unit); {
+		case peer.has(fault.Fault):
+		case fault.isOfMaster() && staysAnyway, m.mayShareSilence(peer, &fault):
+			assumed = assumed.plus(fault.handicap)
+		default:
+			causes = append(causes, fault)
+		}
+	}
+	mayTakeOver := peer.CanTakeOver || peer.IsLastResort || peer.MayClaim || peer.IsInitializing && m.state.State == StateInitializing
+	if !mayTakeOver || peer.Standing.Handicap.plus(assumed) >= own {
+		return best
+	}
+	for _, cause := range causes {
+		if next := m.weighMove(peer, &cause, assumed, own); next.at < best.at {
+			best = next
 		}
 	}
 
 	return best
 }
 
-func (m *Machine) dueTime(move plannedMove) Instant {
-	switch {
-	case move.to == "":
-		return never
-	case move.isDamped:
-		return never - 1
-	default:
-		return max(move.at, move.retryAt, m.now)
-	}
-}
-
-// movesTo returns a move for each fault that the peer does not have, if it would serve better. A standby cannot test the services of the
-// master, so it is assumed to share each of their faults that is no reason for a move.
-func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []plannedMove) {
-	assumed := Handicap(0)
-	for i := range faults {
-		fault := &faults[i]
-		row := m.situationOf(fault)
-		switch at := row.moveAt(m, fault); {
-		case peer.has(fault.Fault):
-		case fault.isOfMaster() && (at == never || m.isRestarting(fault.unit)), m.mayShareSilence(peer, fault):
-			assumed = assumed.plus(fault.handicap)
-		default:
-			moves = append(moves, plannedMove{to: peer.Node, at: at, cause: fault, isDamped: row.name == situationDamped})
-		}
-	}
-	mayTakeOver := peer.CanTakeOver || peer.IsLastResort || peer.IsInitializing && m.state.State == StateInitializing
-	if !mayTakeOver && !peer.MayClaim || peer.Standing.Handicap.plus(assumed) >= handicapOf(faults) {
-		return nil
-	}
-	for i := range moves {
-		if m.weighMove(&moves[i], peer, assumed, handicapOf(faults)); peer.MayClaim {
-			moves[i].letsGo, moves[i].retryAt, moves[i].at = true, 0, max(moves[i].at, m.letGoTime(moves[i].cause))
-		}
-	}
-
-	return slices.DeleteFunc(moves, func(move plannedMove) bool { return move.at == never })
-}
-
-// weighMove delays a move to a peer that looks fitter than this node, but has doubts or has failed as master.
-func (m *Machine) weighMove(move *plannedMove, peer *PeerState, assumed, own Handicap) {
-	fault, standing := move.cause, &peer.Standing
+// weighMove times a move to a peer that looks fitter than this node, but may have doubts or may have failed as master.
+func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Handicap) plannedMove {
+	standing, allowedAt := &peer.Standing, m.situationOf(fault).moveAt(m, fault)
 	remembered := standing.Handicap.plus(max(assumed, standing.Lacked))
-	if move.expected = remembered.plus(standing.Doubted); peer.IsLastResort {
-		move.expected = ^Handicap(0)
-	}
-	move.at, move.retryAt = max(move.at, m.ownFaultTime(peer, fault)), m.retryTime(peer.Node)
+	move := plannedMove{to: peer.Node, cause: fault, expected: remembered.plus(standing.Doubted)}
+	move.at, move.isDamped = max(m.now, allowedAt, m.ownFaultTime(peer, fault)), allowedAt != 0 && allowedAt == m.dampedUntil()
 	if standing.Handicap.plus(assumed).plus(standing.Doubted) >= own && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
-		since := m.faultSince(fault)
+		move.at = max(move.at, fault.since.Add(doubtTime+fault.timing.RiseLag))
 		if fault.check.isPing() { // clients may be served, so a node that has just booted gets the time for its own verdict
-			since = max(since, peer.AbleSince)
+			move.at = max(move.at, peer.AbleSince.Add(doubtTime+fault.timing.RiseLag))
 		}
-		move.at = max(move.at, since.Add(doubtTime+m.checkTiming(fault).RiseLag))
 	} else if (move.expected >= own || standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
 		move.at = never
 	}
-	if remembered < own || m.isAnew(fault) {
-		return
+	if remembered >= own && !m.isAnew(fault) {
+		move.at = max(move.at, m.repairTryTime(peer, fault))
 	}
-	// Only a repair of the peer would make it better.
-	if move.at = max(move.at, m.faultSince(fault).Add(busyTime)); peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil {
-		move.at = max(move.at, m.nextTurn(fault))
+	if peer.IsLastResort {
+		move.expected = ^Handicap(0)
 	}
+	if move.letsGo = peer.MayClaim; move.letsGo {
+		move.at = max(move.at, m.letGoTime(fault))
+	} else {
+		move.retryAt = m.retryTime(peer.Node)
+	}
+	move.at = max(move.at, move.retryAt)
+
+	return move
+}
+
+// repairTryTime returns when a peer gets a try that only a repair would make better than this node. A fault with which this node was
+// elected has had it, or two nodes with different faults would hand the role back and forth without end.
+func (m *Machine) repairTryTime(peer *PeerState, fault *localFault) Instant {
+	if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil || fault.since < m.state.Recovery.ElectedAt {
+		return m.nextTurn(fault)
+	}
+
+	return fault.since.Add(busyTime)
 }
 
 // needsMove reports whether clients suffer from the fault, and a restart in place is not the better first try.
@@ -177,29 +175,18 @@ func (m *Machine) needsMove(fault *localFault) bool {
 	return fault.handicap.AffectsClients() && (fault.isAtWork() || !m.restartMayHelp(fault))
 }
 
-func (m *Machine) checkTiming(fault *localFault) CheckTiming {
-	return m.state.Config.Recovery.Checks[fault.check.Name]
-}
-
 // ownFaultTime returns from when on the fault is known to be one of this node alone. The peer may notice the beginning of a shared
 // fault later than this node, and its end earlier.
 func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
-	since := m.faultSince(fault)
-	at := since
-	if fault.isBlocking && m.recall(lacksComponent, fault.Fault) != nil { // it has had blockedDelay already
-		at = since.Add(riseTime)
-	} else if fault.isBlocking {
-		at = since.Add(blockedDelay)
-	}
+	at, noticed := fault.since.Add(fault.grace), fault.since.Add(fault.timing.FallLag)
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		at = max(at, m.state.Run.Started.Add(riseTime))
 	}
 	if m.runsHereAlone(fault) {
 		return at
 	}
-	noticed := since.Add(m.checkTiming(fault).FallLag)
-	if peer.AbleSince > since { // an agent that was stopped returns with its old verdicts
-		noticed = max(noticed, peer.AbleSince.Add(m.checkTiming(fault).RiseLag))
+	if peer.AbleSince > fault.since { // an agent that was stopped returns with its old verdicts
+		noticed = max(noticed, peer.AbleSince.Add(fault.timing.RiseLag))
 	}
 	if fault.handicap <= handicapHalfService || m.state.Config.Compat.Has(CompatDelayMoves) {
 		noticed = noticed.Add(settleTime)
@@ -210,49 +197,24 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 
 // sharedEndTime returns when the fault would have ended here too, if it has just ended on the peer.
 func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
-	if peer.ImprovedAt <= m.faultSince(fault) {
+	if peer.ImprovedAt <= fault.since {
 		return 0
 	}
 
-	return peer.ImprovedAt.Add(m.checkTiming(fault).RiseLag + riseTime)
+	return peer.ImprovedAt.Add(fault.timing.RiseLag + riseTime)
 }
 
-// letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so the fault must be
-// certain, and gets one try while all clients get something. For a fault that is as old as the mastership, the election was that try,
-// unless it has followed a move that failed.
+// letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so clients must
+// certainly suffer from the fault. For a fault that is as old as the mastership, the election was a try, unless it followed a failed move.
 func (m *Machine) letGoTime(fault *localFault) Instant {
-	since := m.state.Recovery.MasterSince
-	isOld := m.faultSince(fault) <= since && m.recall(askedInVain, Fault{}) == nil
-	isTried := m.recall(letGoFor, fault.Fault) != nil || isOld || m.state.Run != nil
+	isOld := fault.since <= m.state.Recovery.MasterSince && m.recall(askedInVain, Fault{}) == nil
 	switch {
-	case !m.isWorthLettingGo(fault):
+	case !fault.handicap.AffectsClients() || !m.isDown(fault) && fault.check.Kind != checkOfPort:
 		return never
-	case !isTried:
-		return 0
-	case m.servesClients() && !m.cutsOffClients(fault):
-		return never
+	case isOld || m.state.Run != nil || m.recall(letGoFor, fault.Fault) != nil && !m.isAnew(fault):
+		return m.nextTurn(fault)
 	default:
-		return since.Add(roundTime)
-	}
-}
-
-// cutsOffClients reports whether the services are of no use to the clients of some network, or no port of this node is answered.
-func (m *Machine) cutsOffClients(fault *localFault) bool {
-	return fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort && m.answeredPorts() == 0
-}
-
-// isWorthLettingGo reports whether clients certainly suffer from the fault. A port on which nobody answers leads to no client.
-func (m *Machine) isWorthLettingGo(fault *localFault) bool {
-	return fault.handicap.AffectsClients() && (m.isDown(fault) || fault.check.Kind == checkOfPort)
-}
-
-// noteLettingGo uses up the try of each present fault.
-func (m *Machine) noteLettingGo() {
-	for _, fault := range m.localFaults() {
-		if m.isWorthLettingGo(&fault) {
-			entry := m.remember(letGoFor, fault.Fault)
-			entry.Term, entry.Until = m.state.Term, 0
-		}
+		return 0
 	}
 }
 
@@ -261,14 +223,13 @@ func (m *Machine) lettingGo() *failure {
 	return m.find(func(f failure) bool { return f.Kind == letGoFor && f.Term == m.state.Term && m.state.MustReleaseRole })
 }
 
-func (m *Machine) requestMove(next plannedMove) {
-	m.remember(askedInVain, Fault{Name: string(next.to)}).At = m.now.Add(moveAnswerTimeout)
-	if next.cause == nil {
-		reason := fmt.Sprintf("%s is preferred and has been fit for %v", next.to, m.state.Config.Recovery.Failback)
-		m.emit(RequestSwitchover{To: next.to, By: ByFailback, Reason: reason})
-	} else {
-		m.emit(RequestSwitchover{To: next.to, By: ByFailedMember, Reason: next.cause.String()})
+func (m *Machine) requestMove(move *plannedMove) {
+	by, reason := ByFailback, fmt.Sprintf("%s is preferred and has been fit for %v", move.to, m.state.Config.Recovery.Failback)
+	if move.cause != nil {
+		by, reason = ByFailedMember, move.cause.String()
 	}
+	m.remember(askedInVain, Fault{Name: string(move.to)}).At = m.now.Add(moveAnswerTimeout)
+	m.emit(RequestSwitchover{To: move.to, By: by, Reason: reason})
 }
 
 func isRecoveryRequest(by string) bool { return by == ByFailedMember || by == ByFailback }
@@ -278,7 +239,7 @@ func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
 	if !isRecoveryRequest(ev.By) || m.state.Recovery == nil {
 		return nil
 	}
-	if next := m.planMove(m.localFaults()); m.dueTime(next) > m.now || ev.To != "" && ev.To != next.to {
+	if next := m.planMove(m.localFaults()); next.at > m.now || ev.To != "" && ev.To != next.to {
 		return obstacle(ProblemNoChange, "the fitness of the nodes has changed since the request")
 	}
 
@@ -291,7 +252,7 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 		m.state.Recovery.Yielded = !isRecoveryRequest(ev.By) && ev.By != ByAgentStop
 	}
 	if ev.By == ByFailedMember {
-		m.noteMove(m.now)
+		m.state.Failures = append(m.state.Failures, failure{Kind: movedForFault, At: m.now, Until: m.now.Add(m.state.Config.Recovery.MoveWindow)})
 	}
 }
 

@@ -39,11 +39,6 @@ func (ResetsCounted) event() {}
 // ReasonResets is the reason of the back-off that ResetsCounted begins.
 const ReasonResets = "the node was reset with an armed watchdog"
 
-// doubling returns a delay that doubles with each attempt, up to a limit.
-func doubling(attempts int, first, limit time.Duration) time.Duration {
-	return min(first<<min(max(attempts-1, 0), 16), limit)
-}
-
 // backoff returns nil unless promote has failed lately.
 func (m *Machine) backoff() *PromoteBackoff {
 	f := m.recall(failedPromote, Fault{})

@@ -38,21 +38,6 @@ func (m *Machine) ensureRestart(unit string) *UnitRestart {
 	return &recovery.Restarts[slices.IndexFunc(recovery.Restarts, func(r UnitRestart) bool { return r.Unit == unit })]
 }
 
-// KeepsFailing returns a unit that fails again after each restart, or "". Between the failures it is no fault. It counts until it has
-// worked twice as long as the last time.
-func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
-	if m.state.Recovery == nil {
-		return "", 0
-	}
-	for _, restart := range m.state.Recovery.Restarts {
-		if end := restart.At.Add(2 * restart.Lasted); restart.Attempts >= vainRestarts && restart.Lasted > 0 && now < end {
-			return restart.Unit, end
-		}
-	}
-
-	return "", 0
-}
-
 // isRestarting reports whether the unit is down only because the recovery has stopped it.
 func (m *Machine) isRestarting(unit string) bool {
 	restart := m.restartOf(unit)
@@ -110,11 +95,11 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 		return at
 	}
 	if interruption.Until != 0 || !m.isMaster() {
-		at = max(at, m.faultSince(fault).Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace))
+		at = max(at, fault.since.Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace))
 	}
 	for _, peer := range m.peers() {
 		if peer.CanTakeOver {
-			at = max(at, m.faultSince(fault).Add(busyTime), m.sharedEndTime(&peer, fault))
+			at = max(at, fault.since.Add(busyTime), m.sharedEndTime(&peer, fault))
 		}
 	}
 
@@ -129,13 +114,14 @@ func (m *Machine) sharedRestartTime(fault *localFault) Instant {
 	case m.isMaster():
 		return never
 	default:
-		return max(at, m.faultSince(fault).Add(m.memory()))
+		return max(at, fault.since.Add(m.memory()))
 	}
 }
 
 // beginRestart stops the units that still run, and then starts all of them in the order of their levels.
 func (m *Machine) beginRestart(faults []localFault) {
 	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true}
+	m.state.Sync = sync
 	var running []string
 	var limit time.Duration
 	for _, fault := range faults {
@@ -163,26 +149,20 @@ func (m *Machine) beginRestart(faults []localFault) {
 		} else {
 			recovery.Interruption.forget(fault.unit)
 		}
-		if restart.IsStuck {
+		if restart.IsStuck || m.isHung(&fault) {
 			running = append(running, fault.unit)
 		} else if restart.StoppingSince != 0 { // also if a change of the role has interrupted the last attempt
-			running, limit = append(running, fault.unit), max(limit, m.restartStopTimeout(&fault, m.now.Sub(restart.StoppingSince)))
+			running, limit = append(running, fault.unit), max(limit, cmp.Or(m.setStopTime(fault.unit, Demote), idleStopTimeout))
 		}
 		sync.Units, sync.Queue = append(sync.Units, fault.unit), append(sync.Queue, fault.target)
 		m.emit(ReportRestart{Unit: fault.unit, Attempt: restart.Attempts, Reason: fault.String()})
 	}
-	slices.SortFunc(sync.Queue, compareSync)
-	sync.Queue, m.state.Sync = slices.Compact(sync.Queue), sync
+	sync.Queue = slices.Compact(slices.SortedFunc(slices.Values(sync.Queue), compareSync))
 	if len(running) > 0 {
 		m.stopForRestart(running, limit)
 	} else {
 		m.syncNext()
 	}
-}
-
-// markFailed lists a member as a fault.
-func (m *Machine) markFailed(target Target, unit, reason string) {
-	m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: reason, Ended: true})
 }
 
 // stopForRestart kills the units if they have no time.
@@ -225,17 +205,11 @@ func (m *Machine) noteStart(member Member) {
 
 // followRestarts clears the marks of the units that run again, or whose target has stopped.
 func (m *Machine) followRestarts() {
-	for i := range m.state.Recovery.Restarts {
-		if r := &m.state.Recovery.Restarts[i]; !m.hasEnded(r.Unit) {
-			isStuck := r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
-			*r = UnitRestart{
-				Unit: r.Unit, Attempts: r.Attempts, WarmUps: r.WarmUps, At: r.At, Lasted: r.Lasted, WindowEnd: r.WindowEnd, IsStuck: isStuck,
-			}
+	for i, r := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
+		if !m.hasEnded(r.Unit) {
+			r.StartAt, r.StoppingSince, r.StopReason, r.HasFailed, r.IsUnstarted = 0, 0, "", false, false
+			r.IsStuck = r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
+			m.state.Recovery.Restarts[i] = r
 		}
 	}
-	m.planStarts()
-}
-
-func (m *Machine) hasEnded(unit string) bool {
-	return slices.ContainsFunc(m.state.Ended, func(ended MemberView) bool { return ended.Unit == unit })
 }

@@ -51,7 +51,7 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
 	isWorthKeeping := m.servesClients() || m.isListed(p) && isService(p.Name)
-	if run := m.state.Run; run.Sequence == Promote && run.To == RoleMaster && !isWorthKeeping {
+	if m.state.Run.isPromoteToMaster() && !isWorthKeeping {
 		m.noteGivingUp()
 
 		return PolicyAbort
@@ -78,30 +78,27 @@ func (m *Machine) isUnstarted(unit string) bool {
 	return m.restartOf(unit).IsUnstarted && m.hasEnded(unit)
 }
 
-// height orders the targets by their levels.
-func height(target Target) Level {
-	switch {
-	case target.Plain:
-		return MaxLevel + 2
-	case target.Level == Last:
-		return MaxLevel + 1
-	default:
-		return target.Level
+// height orders the targets by their levels. A plain one follows the last level.
+func height(target Target) int {
+	if target.Plain {
+		return int(MaxLevel) + 2
 	}
+
+	return levelOrder(target)
 }
 
 // blocker returns the name of what keeps a member from starting, or "". The unit is empty for the callbacks of the target's level.
+// Storage below matters however it has ended, a service only until it has started once.
 func (m *Machine) blocker(target Target, unit string) string {
 	if step := m.failedStep(); step != nil && m.blocks(SequenceTarget(step.Position), target, unit) {
 		return step.Name
 	}
 	for _, below := range m.state.Ended {
-		if below.Unit == unit || !m.isNeededBy(&below, target) {
-			continue
-		}
+		isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && (below.Target.Group == target.Group || isOfAllRoles(below.Target))
+		isNeeded := below.Unit != unit && !m.continuesWithout(below.Target, below.Unit) && (isLostStorage || m.isUnstarted(below.Unit))
 		// Within a level, the units of all nodes precede those of a role.
 		isMountOfLevel := isStorage(below.Unit) && isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
-		if isMountOfLevel || m.blocks(below.Target, target, unit) {
+		if isNeeded && (isMountOfLevel || m.blocks(below.Target, target, unit)) {
 			return below.Unit
 		}
 	}
@@ -109,27 +106,13 @@ func (m *Machine) blocker(target Target, unit string) string {
 	return ""
 }
 
-// isNeededBy reports whether a member that does not run matters for a higher target. Storage does, however it has ended. A service does
-// only until it has started once.
-func (m *Machine) isNeededBy(below *MemberView, target Target) bool {
-	isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && (below.Target.Group == target.Group || isOfAllRoles(below.Target))
-
-	return !m.continuesWithout(below.Target, below.Unit) && (m.isUnstarted(below.Unit) || isLostStorage)
-}
-
-// blocks reports whether a failure at one target keeps a member of another one from starting.
+// blocks reports whether a failure at one target keeps a member of a higher one from starting. An address only needs one service there.
 func (m *Machine) blocks(failed, target Target, unit string) bool {
-	if height(target) <= height(failed) {
-		return false
-	}
-	for sibling := range m.activeTargets {
-		runs := func(other string) bool { return isService(other) && m.runs(sibling, other) }
-		if isAddress(unit) && height(sibling) == height(failed) && slices.ContainsFunc(m.members[sibling], runs) {
-			return false
-		}
+	isServing := func(sibling Target, other string) bool {
+		return height(sibling) == height(failed) && isService(other) && m.runs(sibling, other)
 	}
 
-	return true
+	return height(target) > height(failed) && (!isAddress(unit) || !m.hasMember(isServing))
 }
 
 // deferBlocked leaves the blocked and the stuck units to the recovery, and returns the others.
@@ -157,14 +140,10 @@ func (m *Machine) deferBlocked(target Target, units []string) []string {
 
 // stallReason says why the callbacks and scripts of the current level must wait, or returns "".
 func (m *Machine) stallReason() string {
-	run := m.state.Run
-	position := run.position()
+	position := m.state.Run.position()
 	target := SequenceTarget(position)
 	hasSteps := len(m.registrationsAt[position])+len(m.required[position]) > 0 || target.Momentary() && len(m.members[target]) > 0
-	if !hasSteps || run.Sequence != Init && run.Sequence != Promote {
-		return ""
-	}
-	if blocker := m.blocker(target, ""); blocker != "" {
+	if blocker := m.blocker(target, ""); blocker != "" && hasSteps && (position.Sequence == Init || position.Sequence == Promote) {
 		return blocker + " has not started"
 	}
 
@@ -198,12 +177,6 @@ func (m *Machine) handleStall() bool {
 
 			return true
 		}
-	}
-	// The gate keeps the other nodes from showing what they can serve.
-	if run.Sequence == Init && run.To == RoleMaster && m.hasOtherVice() && !m.state.IsPaused && !m.servesClients() {
-		m.abandonRun(run.Reason)
-
-		return true
 	}
 
 	return m.handleFailedMembers()

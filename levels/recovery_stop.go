@@ -30,74 +30,57 @@ func (m *Machine) finishesStop(p *ParticipantState) bool {
 // isUrgentStop reports whether clients wait for the participant because of a fault or on a new master, and no setting gives it a
 // time limit.
 func (m *Machine) isUrgentStop(p *ParticipantState) bool {
-	run, config := m.state.Run, &m.state.Config
-	if !m.finishesStop(p) || config.Recovery.HasStopTimeout {
-		return false
-	}
-	op := m.operationOf(run)
+	run, op := m.state.Run, m.operationOf(m.state.Run)
 	isFailover := run.From == RoleMaster && (m.state.MustReleaseRole || op != nil && op.By == ByFailedMember)
 
-	return (isFailover || run.To == RoleMaster) &&
-		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[run.Sequence].Levels[run.level()].Timeout) == 0
+	return m.finishesStop(p) && (isFailover || run.To == RoleMaster) && m.setStopTime(p.Name, Demote) == 0
 }
 
-// spareBusyStops moves the deadlines of the stops that are at work, and of those that wait for them.
-func (m *Machine) spareBusyStops(ev TaskProgressed) {
-	if len(ev.Busy) == 0 || !m.mayWait() {
-		return
+// setStopTime returns the time that a setting gives the unit to stop, or 0. A restart in place gets that of the longest level.
+func (m *Machine) setStopTime(unit string, sequence Sequence) (limit time.Duration) {
+	config := &m.state.Config
+	if run := m.state.Run; run != nil && m.state.Sync == nil {
+		limit = config.Sequences[run.Sequence].Levels[run.level()].Timeout
+	} else {
+		for _, level := range config.Sequences[Demote].Levels {
+			limit = max(limit, level.Timeout)
+		}
 	}
-	isSpared := false
-	for _, busy := range ev.Busy {
-		isSpared = m.spareStop(ev, busy) || isSpared
+	if ofSequence := config.Sequences[sequence].Timeout; ofSequence != defaultTimeout || sequence == Demote && config.Recovery.HasStopTimeout {
+		limit = cmp.Or(limit, ofSequence)
 	}
-	for i := 0; isSpared && i < len(ev.Queued); i++ {
-		m.spareStop(ev, BusyUnit{Unit: ev.Queued[i]})
-	}
-	m.updateWake()
+
+	return cmp.Or(config.Components[unit].Timeout, limit)
 }
 
-// spareStop gives a stop idleStopTimeout from now on, and reports whether it has time left. That includes the stop that ends a start.
+// timeForWork returns how long a stop that is at work may take from now on. The default limit counts only if the unit has none.
+func (m *Machine) timeForWork(busy BusyUnit, since Instant, sequence Sequence) time.Duration {
+	limit := m.setStopTime(busy.Unit, sequence)
+	if limit == 0 && !busy.IsEndless {
+		return idleStopTimeout
+	}
+
+	return min(idleStopTimeout, since.Add(cmp.Or(limit, defaultTimeout)).Sub(m.now))
+}
+
+// spareStop gives a stop that is at work more time, and reports whether it has some left. That includes the stop that ends a start.
 func (m *Machine) spareStop(ev TaskProgressed, busy BusyUnit) bool {
 	i, found := m.byTask[taskUnit{ev.Task, busy.Unit}]
-	if !found {
+	if !found || !m.mayWait() {
 		return false
 	}
-	run := m.state.Run
-	p := &run.Participants[i]
+	p := &m.state.Run.Participants[i]
 	since, isStopping := p.Started, p.Outcome == OutcomeRunning
 	if !p.Stop {
 		since, isStopping = m.findTask(ev.Task).Since, p.StopAttempts == 1
 	}
-	more := m.timeForWork(busy, since, run.Sequence, m.state.Config.Sequences[run.Sequence].Levels[run.level()].Timeout)
+	more := m.timeForWork(busy, since, m.state.Run.Sequence)
 	if !isStopping || p.Deadline == 0 || more <= 0 {
 		return false
 	}
 	m.extend(p, more, ev.ShutdownTimeout)
 
 	return true
-}
-
-// spareBusyRestart is spareBusyStops for a restart in place.
-func (m *Machine) spareBusyRestart(ev TaskProgressed) {
-	task := &m.state.Sync.Task
-	for _, busy := range ev.Busy {
-		if more := m.timeForWork(busy, task.Since, Demote, m.longestDemoteLevel()); more > 0 {
-			task.Deadline = max(task.Deadline, m.now.Add(more+m.reloadTime()))
-		}
-	}
-}
-
-// timeForWork returns how long a stop that is at work may take from now on. The time limit of its level counts only if it is a setting,
-// or if the unit has no limit of its own.
-func (m *Machine) timeForWork(busy BusyUnit, since Instant, sequence Sequence, ofLevel time.Duration) time.Duration {
-	config := &m.state.Config
-	own, ofSequence := config.Components[busy.Unit].Timeout, config.Sequences[sequence].Timeout
-	isSet := own != 0 || ofLevel != 0 || ofSequence != defaultTimeout || sequence == Demote && config.Recovery.HasStopTimeout
-	if !isSet && !busy.IsEndless {
-		return idleStopTimeout
-	}
-
-	return min(idleStopTimeout, since.Add(cmp.Or(own, ofLevel, ofSequence)).Sub(m.now))
 }
 
 // killOverdue handles the deadline of a stop by a kill and a new deadline. It returns false if the participant must fail instead.
@@ -143,15 +126,19 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 	}
 }
 
-// hungUnitStages kills the silent units when a move for a fault begins. One that the vice runs too is left alone, unless the demote has
+// isHung reports whether a unit is killed instead of stopped: it neither answers nor works, and has no time limit of its own.
+func (m *Machine) isHung(fault *localFault) bool {
+	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0
+}
+
+// hungUnitStages kills the hung units when a move for a fault begins. One that the vice runs too is left alone, unless the demote has
 // to talk to it.
 func (m *Machine) hungUnitStages(run *RunState) []Stage {
 	var units []string
 	hasSteps := len(targetsOfGroup(m.members, Demote.String())) > 0 ||
 		slices.ContainsFunc(m.state.Registrations, func(r Registration) bool { return r.Position.Sequence == Demote })
 	for _, fault := range m.localFaults() {
-		if fault.isSilent() && fault.isOfMaster() && m.state.Config.Components[fault.unit].Timeout == 0 &&
-			(hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit)) {
+		if m.isHung(&fault) && fault.isOfMaster() && (hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit)) {
 			units = append(units, fault.unit)
 		}
 	}
@@ -160,29 +147,4 @@ func (m *Machine) hungUnitStages(run *RunState) []Stage {
 	}
 
 	return []Stage{{Kind: StageStopUnits, Units: slices.Sorted(slices.Values(units)), Kill: true}}
-}
-
-// longestDemoteLevel returns the longest time limit that a level of demote sets, or 0.
-func (m *Machine) longestDemoteLevel() (longest time.Duration) {
-	for _, level := range m.state.Config.Sequences[Demote].Levels {
-		longest = max(longest, level.Timeout)
-	}
-
-	return longest
-}
-
-// restartStopTimeout returns how much longer the unit may take to stop before a restart in place kills it. A stop that nobody has
-// watched during a change of the role gets the time to show that it is at work.
-func (m *Machine) restartStopTimeout(fault *localFault, taken time.Duration) time.Duration {
-	config, ofLevels := &m.state.Config, m.longestDemoteLevel()
-	switch own := config.Components[fault.unit].Timeout; {
-	case own == 0 && fault.isSilent():
-		return 0
-	case own != 0 || ofLevels != 0 || config.Recovery.HasStopTimeout:
-		return cmp.Or(own, max(ofLevels, config.Sequences[Demote].Timeout)) - taken
-	case m.state.Role == RoleMaster:
-		return max(idleStopTimeout-taken, progressGrace)
-	default:
-		return max(config.Sequences[Demote].Timeout-taken, progressGrace)
-	}
 }

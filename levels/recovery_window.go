@@ -16,6 +16,8 @@ const (
 	interruptionGrace = 15 * time.Second
 	// maxInterruption ends one whose stop hangs, or that is renewed again and again.
 	maxInterruption = 90 * time.Second
+	// withRequiredUnit is the StartAt of a unit that has stopped with one that it requires. That one is back, so the time has passed.
+	withRequiredUnit Instant = 1
 )
 
 // InterruptionObserved reports that the owner begins to stop or restart units for an operator, if Active is set, or has ended that.
@@ -28,9 +30,8 @@ func (InterruptionObserved) event() {}
 
 // Interruption is a stop, restart or start of services, with the grace after it.
 type Interruption struct {
-	// IsActive is that of the last InterruptionObserved. HasJob means that systemd is stopping or restarting a unit on request.
+	// IsActive is that of the last InterruptionObserved.
 	IsActive bool `json:"active,omitempty"`
-	HasJob   bool `json:"has_job,omitempty"`
 	// Units have not started until their checks have a verdict.
 	Units []string `json:"units,omitempty"`
 	// Until is the end of the grace. Both are 0 without an interruption.
@@ -58,7 +59,7 @@ func (m *Machine) observeInterruption(ev InterruptionObserved) {
 }
 
 // observeStops plans the start of the members that something else has stopped. It returns the members, of which those that the recovery
-// itself has left stopped have failed.
+// itself has left stopped have failed, like those that are stopped again: one window is enough.
 func (m *Machine) observeStops(members []Member) []Member {
 	recovery := m.state.Recovery
 	if recovery == nil {
@@ -66,7 +67,7 @@ func (m *Machine) observeStops(members []Member) []Member {
 	}
 	startsDependents := !m.state.Config.Compat.Has(CompatKeepStoppedUnits) || // or the recovery has just restarted what they need
 		slices.ContainsFunc(recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
-	recovery.Interruption.HasJob, members = false, slices.Clone(members)
+	members = slices.Clone(members)
 	for i := range members {
 		member, restart := &members[i], m.restartOf(members[i].Unit)
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
@@ -74,11 +75,10 @@ func (m *Machine) observeStops(members []Member) []Member {
 		case restart.StopReason != "" && (isStopped || restart.StoppingSince != 0 || restart.IsStuck):
 			member.Outcome, member.Reason = OutcomeFailed, restart.StopReason
 		case member.IsRequested:
-			recovery.Interruption.HasJob = true
 			m.noteInterruption(member.Unit)
 		case isStopped && member.WasStoppedAlong && startsDependents && (!isAgain || restart.Attempts < vainRestarts):
-			m.ensureRestart(member.Unit).StartAt = m.now
-		case isStopped && isAgain: // one window is enough
+			m.ensureRestart(member.Unit).StartAt = withRequiredUnit
+		case isStopped && isAgain:
 			member.Outcome, member.Reason = OutcomeFailed, "something keeps stopping it"
 		}
 	}
@@ -89,37 +89,35 @@ func (m *Machine) observeStops(members []Member) []Member {
 // planStarts opens the window for each member that has been stopped since the last step.
 func (m *Machine) planStarts() {
 	for _, member := range m.state.Ended {
-		at := m.now.Add(stopWindow)
-		if m.state.Config.Compat.Has(CompatKeepStoppedUnits) {
-			at = never
-		}
-		if planned := m.restartOf(member.Unit).StartAt; member.Outcome == OutcomeDone && (planned == 0 || planned == never && at != never) {
-			m.ensureRestart(member.Unit).StartAt = at
+		if member.Outcome == OutcomeDone && m.state.Recovery != nil && m.restartOf(member.Unit).StartAt == 0 {
+			m.ensureRestart(member.Unit).StartAt = m.now.Add(stopWindow)
 			m.noteInterruption(member.Unit)
 		}
 	}
 }
 
-// prolongInterruption keeps the grace from running until the units are back. It must precede each change that can end their start.
-func (m *Machine) prolongInterruption() {
-	interruption, sync := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption, m.state.Sync
-	isAway := func(unit string) bool {
-		startAt := m.restartOf(unit).StartAt
-
-		return m.now < startAt && startAt != never || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
-			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
-	}
-	isInPause := m.state.IsPaused && interruption.Until != 0
-	hasJob := interruption.HasJob && slices.ContainsFunc(interruption.Units, m.hasEnded) // nothing reports the end of a removed unit's job
-	if interruption.IsActive || hasJob || isInPause || slices.ContainsFunc(interruption.Units, isAway) {
-		m.noteInterruption()
-	}
+// staysStopped reports whether keep_stopped_units applies to a unit that something else has stopped.
+func (m *Machine) staysStopped(unit string) bool {
+	return m.state.Config.Compat.Has(CompatKeepStoppedUnits) && m.restartOf(unit).StartAt != withRequiredUnit
 }
 
-// expireInterruption ends an interruption whose grace is over.
-func (m *Machine) expireInterruption() {
-	if m.prolongInterruption(); m.now >= m.state.Recovery.Interruption.Until {
-		m.state.Recovery.Interruption = Interruption{}
+// followInterruption keeps the grace from running until the units are back, and ends the interruption after it. It must precede each
+// change that can end their start.
+func (m *Machine) followInterruption() {
+	interruption, sync := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption, m.state.Sync
+	isAway := func(unit string) bool {
+		willReturn := func(e MemberView) bool {
+			return e.Unit == unit && (e.Outcome == OutcomeWaiting || e.Outcome == OutcomeDone && !m.staysStopped(unit))
+		}
+
+		return slices.ContainsFunc(m.state.Ended, willReturn) || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
+			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
+	}
+	if interruption.IsActive || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {
+		m.noteInterruption()
+	}
+	if m.now >= interruption.Until {
+		*interruption = Interruption{}
 	}
 }
 

@@ -13,14 +13,14 @@ const (
 	maxRetryDelay   = 30 * time.Second
 )
 
+// doubling returns a delay that doubles with each attempt, up to a limit.
+func doubling(attempts int, first, limit time.Duration) time.Duration {
+	return min(first<<min(max(attempts-1, 0), 16), limit)
+}
+
 // retryDelay returns the delay before the next automatic retry of the level.
 func (r *RunState) retryDelay() time.Duration {
-	delay := firstRetryDelay
-	for i := 0; i < r.Retries && delay < maxRetryDelay; i++ {
-		delay *= 2
-	}
-
-	return min(delay, maxRetryDelay)
+	return doubling(r.Retries+1, firstRetryDelay, maxRetryDelay)
 }
 
 func (p ParticipantState) awaitsRetry() bool {

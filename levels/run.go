@@ -33,7 +33,7 @@ func (m *Machine) advanceOnce() bool {
 		return true
 	}
 	if m.state.Recovery != nil {
-		m.trackBlockers()
+		m.trackComponents()
 	}
 	run := m.state.Run
 	switch {

@@ -46,13 +46,12 @@ func (m *Machine) RecoveryPlan() []RecoveryItem {
 	switch next := m.planMove(faults); {
 	case next.to == "":
 	case next.cause == nil:
-		add(RecoveryItem{Action: RecoveryFailback, To: next.to, At: m.dueTime(next)})
-	case next.isDamped:
-		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: m.dampedUntil(), Damped: true})
+		add(RecoveryItem{Action: RecoveryFailback, To: next.to, At: next.at})
 	default:
-		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: m.dueTime(next)})
+		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: next.at, Damped: next.isDamped})
 	}
-	faults = m.withIdleMembers(faults)
+	_, idle := m.memberFaults()
+	faults = slices.Concat(faults, idle)
 	for i := range faults {
 		item := RecoveryItem{Action: RecoveryRestart, Unit: faults[i].unit, Attempt: m.restartOf(faults[i].unit).Attempts}
 		if at := m.situationOf(&faults[i]).restartAt(m, &faults[i]); at != never {
@@ -64,4 +63,19 @@ func (m *Machine) RecoveryPlan() []RecoveryItem {
 	}
 
 	return plan
+}
+
+// KeepsFailing returns a unit that fails again after each restart, or "". Between the failures it is no fault. It counts until it has
+// worked twice as long as the last time.
+func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
+	if m.state.Recovery == nil {
+		return "", 0
+	}
+	for _, restart := range m.state.Recovery.Restarts {
+		if end := restart.At.Add(2 * restart.Lasted); restart.Attempts >= vainRestarts && restart.Lasted > 0 && now < end {
+			return restart.Unit, end
+		}
+	}
+
+	return "", 0
 }

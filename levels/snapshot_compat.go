@@ -54,7 +54,7 @@ func (m *Machine) importFailures(snapshot *Snapshot) {
 		})
 	}
 	for _, at := range old.Moves {
-		m.noteMove(at)
+		add(failure{Kind: movedForFault, At: at, Until: at.Add(m.state.Config.Recovery.MoveWindow)})
 	}
 	for _, key := range slices.Sorted(maps.Keys(old.FaultSince)) {
 		kind, name, _ := strings.Cut(key, " ")

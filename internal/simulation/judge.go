@@ -68,6 +68,8 @@ type judge struct {
 	isHandingOver, isHandoverFault bool
 	// lastMaster is the last machine that got a lease.
 	lastMaster *machine
+	// changes are the times of the latest changes of master.
+	changes []time.Duration
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
 	ever, always map[string]bool
 	// hiddenAt is when a probe could last have missed a master.

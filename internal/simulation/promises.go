@@ -117,6 +117,9 @@ func (j *judge) checkMasters() {
 	}
 }
 
+// flapTime is the time in which the changes of master are counted.
+const flapTime = 10 * time.Second
+
 // noteMaster follows each sight of a lease. A machine without a configuration has one too, as a cluster of one.
 func (j *judge) noteMaster(m *machine) {
 	l, term := &j.ledger, levels.Term(m.system.run.lease.Term)
@@ -127,11 +130,22 @@ func (j *judge) noteMaster(m *machine) {
 		j.fail(InvariantPaused, "paused-move", m, "becomes master in the pause of %s", p.master.name)
 	}
 	if l.master != nil && l.master != m {
-		if j.world.counts.MasterChanges++; term <= l.term && !j.limit("own-terms", j.ever["available"]) {
+		j.noteMasterChange(m)
+		if term <= l.term && !j.limit("own-terms", j.ever["available"]) {
 			j.fail(InvariantNothingLost, "lost:term", m, "is master in term %d, after %s in term %d", term, l.master.name, l.term)
 		}
 	}
 	if l.master, l.term = m, term; m.settings()["nodes"] == m.name { // a cluster of one counts by itself
 		l.term = 0
+	}
+}
+
+// noteMasterChange looks for a role that flaps. A few faults may cost each node a few tries, but no more in quick succession.
+func (j *judge) noteMasterChange(m *machine) {
+	now := j.world.now()
+	j.world.counts.MasterChanges++
+	j.changes = append(slices.DeleteFunc(j.changes, func(at time.Duration) bool { return at < max(j.lastStep, now-flapTime) }), now)
+	if len(j.changes) > 4*len(j.reference().Nodes()) {
+		j.fail(InvariantLeftAlone, "flapping", m, "becomes master in change %d within %v", len(j.changes), flapTime)
 	}
 }

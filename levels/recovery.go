@@ -108,14 +108,20 @@ func (m *Machine) isSharedWhileServing(fault *localFault) bool {
 }
 
 // nextTurn returns when a node that has failed before gets another try. It may have been repaired, but only a try shows that. While
-// clients are served, the try waits until that failure is forgotten. A silent port beside one that is answered may lead to no client.
+// clients are served, the try waits until that failure is forgotten.
 func (m *Machine) nextTurn(fault *localFault) Instant {
-	cutsOffClients := fault.handicap.IsUnreachable() && (fault.check.Kind != checkOfPort || m.answeredPorts() == 0)
-	if fault.awaitsOperator || !fault.handicap.AffectsClients() || !cutsOffClients && m.servesClients() {
+	if fault.awaitsOperator || m.servesDespite(fault) {
 		return never
 	}
 
 	return max(m.state.Recovery.MasterSince, fault.since).Add(roundTime / time.Duration(len(m.peers())))
+}
+
+// servesDespite reports whether all clients get something. A silent port beside one that is answered may lead to no client.
+func (m *Machine) servesDespite(fault *localFault) bool {
+	cutsOffClients := fault.handicap.IsUnreachable() && (fault.check.Kind != checkOfPort || m.answeredPorts() == 0)
+
+	return !fault.handicap.AffectsClients() || !cutsOffClients && m.servesClients()
 }
 
 // isAccepted reports whether an operator has made this node master although it had the fault.

@@ -101,7 +101,8 @@ func (m *Machine) heldFault() localFault {
 func (m *Machine) retreatFaults() []localFault {
 	run := m.state.Run
 	isStarting := run == nil && m.state.State == StateInitializing || run != nil && run.To == RoleMaster && run.Phase != PhaseCancelling
-	if m.state.Role != RoleMaster || !isStarting || m.state.MustReleaseRole || !run.isPromoteToMaster() && len(m.blockingFaults()) == 0 {
+	isPromoting := run.isPromoteToMaster() && run.Phase != PhaseHeld
+	if m.state.Role != RoleMaster || !isStarting || m.state.MustReleaseRole || !isPromoting && len(m.blockingFaults()) == 0 {
 		return nil
 	}
 

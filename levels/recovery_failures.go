@@ -143,10 +143,14 @@ func (m *Machine) trackFaults() {
 // isAnew reports whether what has failed had worked on this master, so that earlier tries say nothing about it: for steadyTime, or at all
 // if it no longer starts.
 func (m *Machine) isAnew(fault *localFault) bool {
-	worked, restart := fault.since.Sub(m.state.Recovery.MasterSince), m.restartOf(fault.unit)
-	wasSteady := worked >= steadyTime && !fault.isRelapse && !fault.check.SinceStart
+	restart := m.restartOf(fault.unit)
+	hasStoppedStarting := fault.since > m.state.Recovery.MasterSince && restart.HasFailed && !restart.IsUnstarted
 
-	return m.state.Run == nil && (wasSteady || worked > 0 && restart.HasFailed && !restart.IsUnstarted)
+	return m.state.Run == nil && (m.wasSteady(fault) || hasStoppedStarting)
+}
+
+func (m *Machine) wasSteady(fault *localFault) bool {
+	return fault.since >= m.state.Recovery.MasterSince.Add(steadyTime) && !fault.isRelapse && !fault.check.SinceStart
 }
 
 // noteGivingUp remembers the faults that may vanish with the role. A standby shows the others for itself.

@@ -207,12 +207,14 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 // letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so clients must
 // certainly suffer from the fault. For a fault that is as old as the mastership, the election was a try, unless it followed a failed move.
 func (m *Machine) letGoTime(fault *localFault) Instant {
-	isOld := fault.since <= m.state.Recovery.MasterSince && m.recall(askedInVain, Fault{}) == nil
-	switch {
-	case !fault.handicap.AffectsClients() || !m.isDown(fault) && fault.check.Kind != checkOfPort:
+	since := m.state.Recovery.MasterSince
+	isOld := fault.since <= since && m.recall(askedInVain, Fault{}) == nil
+	isTried := isOld || m.state.Run != nil || m.recall(letGoFor, fault.Fault) != nil && !m.wasSteady(fault)
+	switch isCertain := m.isDown(fault) || fault.check.Kind == checkOfPort; {
+	case !isCertain, !fault.handicap.AffectsClients(), isTried && m.servesDespite(fault):
 		return never
-	case isOld || m.state.Run != nil || m.recall(letGoFor, fault.Fault) != nil && !m.isAnew(fault):
-		return m.nextTurn(fault)
+	case isTried:
+		return since.Add(roundTime)
 	default:
 		return 0
 	}

@@ -36,17 +36,19 @@ func (m *Machine) isUrgentStop(p *ParticipantState) bool {
 	return m.finishesStop(p) && (isFailover || run.To == RoleMaster) && m.setStopTime(p.Name, Demote) == 0
 }
 
-// setStopTime returns the time that a setting gives the unit to stop, or 0. A restart in place gets that of the longest level.
+// setStopTime returns the time that a setting gives the unit to stop, or 0. A restart in place gets the longest one of demote.
 func (m *Machine) setStopTime(unit string, sequence Sequence) (limit time.Duration) {
-	config := &m.state.Config
+	config, ofSequence := &m.state.Config, m.state.Config.Sequences[sequence].Timeout
 	if run := m.state.Run; run != nil && m.state.Sync == nil {
 		limit = config.Sequences[run.Sequence].Levels[run.level()].Timeout
 	} else {
 		for _, level := range config.Sequences[Demote].Levels {
-			limit = max(limit, level.Timeout)
+			if level.Timeout != 0 {
+				limit = max(limit, level.Timeout, ofSequence)
+			}
 		}
 	}
-	if ofSequence := config.Sequences[sequence].Timeout; ofSequence != defaultTimeout || sequence == Demote && config.Recovery.HasStopTimeout {
+	if ofSequence != defaultTimeout || sequence == Demote && config.Recovery.HasStopTimeout {
 		limit = cmp.Or(limit, ofSequence)
 	}
 

@@ -30,8 +30,9 @@ func (InterruptionObserved) event() {}
 
 // Interruption is a stop, restart or start of services, with the grace after it.
 type Interruption struct {
-	// IsActive is that of the last InterruptionObserved.
+	// IsActive is that of the last InterruptionObserved. HasJob means that systemd is stopping or restarting a unit on request.
 	IsActive bool `json:"active,omitempty"`
+	HasJob   bool `json:"has_job,omitempty"`
 	// Units have not started until their checks have a verdict.
 	Units []string `json:"units,omitempty"`
 	// Until is the end of the grace. Both are 0 without an interruption.
@@ -67,7 +68,7 @@ func (m *Machine) observeStops(members []Member) []Member {
 	}
 	startsDependents := !m.state.Config.Compat.Has(CompatKeepStoppedUnits) || // or the recovery has just restarted what they need
 		slices.ContainsFunc(recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
-	members = slices.Clone(members)
+	recovery.Interruption.HasJob, members = false, slices.Clone(members)
 	for i := range members {
 		member, restart := &members[i], m.restartOf(members[i].Unit)
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
@@ -75,6 +76,7 @@ func (m *Machine) observeStops(members []Member) []Member {
 		case restart.StopReason != "" && (isStopped || restart.StoppingSince != 0 || restart.IsStuck):
 			member.Outcome, member.Reason = OutcomeFailed, restart.StopReason
 		case member.IsRequested:
+			recovery.Interruption.HasJob = true
 			m.noteInterruption(member.Unit)
 		case isStopped && member.WasStoppedAlong && startsDependents && (!isAgain || restart.Attempts < vainRestarts):
 			m.ensureRestart(member.Unit).StartAt = withRequiredUnit
@@ -106,11 +108,10 @@ func (m *Machine) staysStopped(unit string) bool {
 func (m *Machine) followInterruption() {
 	interruption, sync := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption, m.state.Sync
 	isAway := func(unit string) bool {
-		willReturn := func(e MemberView) bool {
-			return e.Unit == unit && (e.Outcome == OutcomeWaiting || e.Outcome == OutcomeDone && !m.staysStopped(unit))
-		}
+		isInWindow := m.now < m.restartOf(unit).StartAt && !m.staysStopped(unit)
+		hasJob := interruption.HasJob && m.hasEnded(unit) // nothing reports the end of a removed unit's job
 
-		return slices.ContainsFunc(m.state.Ended, willReturn) || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
+		return isInWindow || hasJob || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
 	if interruption.IsActive || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {

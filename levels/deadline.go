@@ -108,7 +108,7 @@ func (m *Machine) escalate(i int) {
 
 		return
 	}
-	if participant.StopAttempts == 2 {
+	if m.noteForcedStop(participant, false); participant.StopAttempts == 2 {
 		m.emit(ReportDropped{Reason: fmt.Sprintf("unit %s still runs %v after its forced stop; see: systemctl status %s",
 			participant.Name, secondAttemptLimit, shell.Quote(participant.Name))})
 	}

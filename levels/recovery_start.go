@@ -124,7 +124,7 @@ func (m *Machine) deferBlocked(target Target, units []string) []string {
 	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
 		if m.restartOf(unit).IsStuck {
 			m.ensureRestart(unit).IsUnstarted = true
-			m.markFailed(target, unit, "it survives SIGKILL")
+			m.markFailed(target, unit, string(m.state.Config.Node)+" still runs it after a forced stop")
 
 			return true
 		}

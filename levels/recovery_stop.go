@@ -128,6 +128,13 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 	}
 }
 
+// noteForcedStop marks a member that has outlasted the last attempt to stop it. A promote would wait for it in vain, and so would a move.
+func (m *Machine) noteForcedStop(p *ParticipantState, hasStopped bool) {
+	if p.StopAttempts == 2 && !hasStopped && m.state.Recovery != nil {
+		m.ensureRestart(p.Name).IsStuck = true
+	}
+}
+
 // isHung reports whether a unit is killed instead of stopped: it neither answers nor works, and has no time limit of its own.
 func (m *Machine) isHung(fault *localFault) bool {
 	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0

@@ -121,6 +121,7 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 	participant := &m.state.Run.Participants[i]
 	switch {
 	case participant.StopAttempts > 0 || participant.Outcome != OutcomeRunning:
+		m.noteForcedStop(participant, succeeded(member.Outcome))
 		m.markIdle(i) // already failed or canceled
 	case succeeded(member.Outcome):
 		m.finishParticipant(i, member.Outcome, member.Reason)

@@ -163,6 +163,7 @@ func (m *Machine) noteGivingUp() {
 		if entry.Unit, entry.Term, entry.Lacked = fault.unit, m.state.Term, 0; !fault.isOfMaster() {
 			continue
 		}
+		m.noteLasted(&fault)
 		if entry.RecentUntil = m.now.Add(gaveUpTime); m.needsMove(&fault) {
 			entry.Lacked = fault.handicap
 		}

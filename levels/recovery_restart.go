@@ -132,9 +132,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 		if !fault.check.SinceStart {
 			restart.WarmUps = 0
 		}
-		if restart.Lasted = 0; restart.Attempts > 0 && !restart.HasFailed && !fault.check.SinceStart && fault.Kind != FaultStopped {
-			restart.Lasted = m.now.Sub(restart.At)
-		}
+		m.noteLasted(&fault)
 		restart.Attempts, restart.At, restart.StartAt = restart.Attempts+1, m.now, 0
 		if fault.Kind == FaultCheck {
 			restart.WarmUps, restart.StoppingSince = restart.WarmUps+1, m.now

@@ -173,7 +173,7 @@ type UnitRestart struct {
 	WarmUps int `json:"warm_ups,omitempty"`
 	// At is when the last attempt ended, or when the one in progress began.
 	At Instant `json:"at"`
-	// Lasted is how long the unit had worked before that attempt, if the one before had brought it back.
+	// Lasted is how long the unit had worked before that attempt, if it keeps failing.
 	Lasted time.Duration `json:"lasted,omitempty"`
 	// StartAt is set while something else has stopped the unit. WindowEnd is when the recovery last had to start it after such a stop.
 	StartAt   Instant `json:"start_at,omitempty"`

@@ -181,6 +181,10 @@ func (m *Machine) syncFinished(ev TaskFinished) {
 
 // finishSync records the result of one member. One that did not start is listed with those that have ended.
 func (m *Machine) finishSync(target Target, member Member) {
+	isRestart := slices.Contains(m.state.Sync.Units, member.Unit) && !m.isUnstarted(member.Unit)
+	if i := m.endedIndex(target, member.Unit); isRestart && i >= 0 && m.state.Ended[i].Ended && member.Outcome == OutcomeSkipped {
+		member.Outcome = OutcomeFailed // it has run here, so its clients miss it
+	}
 	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome)
 	if hasRun && member.Outcome == OutcomeFailed && !m.state.Sync.FailedOnly && m.state.Recovery != nil && m.mayRestartUnits() {
 		m.ensureRestart(member.Unit).IsUnstarted = true // it is no longer merely stopped

@@ -127,7 +127,7 @@ func (m *Machine) memberFaults() (faults, idle []localFault) {
 		switch counts := !member.Optional && !m.isOnlyReported(&fault); {
 		case isIdle && (counts || member.Unstarted):
 			idle = append(idle, fault)
-		case counts && member.Outcome != OutcomeWaiting:
+		case counts && (member.Outcome != OutcomeWaiting || m.restartOf(member.Unit).HasFailed): // Restart= must not hide a failed start
 			faults = append(faults, fault)
 		}
 	}

@@ -136,7 +136,8 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 	remembered := standing.Handicap.plus(max(assumed, standing.Lacked))
 	move := plannedMove{to: peer.Node, cause: fault, expected: remembered.plus(standing.Doubted)}
 	move.at, move.isDamped = max(m.now, allowedAt, m.ownFaultTime(peer, fault)), allowedAt != 0 && allowedAt == m.dampedUntil()
-	if standing.Handicap.plus(assumed).plus(standing.Doubted) >= own && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
+	risksClients := standing.Doubted.AffectsClients() && !fault.handicap.AffectsClients()
+	if standing.Handicap.plus(assumed).plus(standing.Doubted) >= own && !risksClients && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
 		move.at = max(move.at, fault.since.Add(doubtTime+fault.timing.RiseLag))
 		if fault.check.isPing() { // clients may be served, so a node that has just booted gets the time for its own verdict
 			move.at = max(move.at, peer.AbleSince.Add(doubtTime+fault.timing.RiseLag))

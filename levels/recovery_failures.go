@@ -141,26 +141,23 @@ func (m *Machine) trackFaults() {
 }
 
 // isAnew reports whether what has failed had worked on this master, so that earlier tries say nothing about it: for steadyTime, or at all
-// if it no longer starts.
+// if it no longer starts, for the first time on this node.
 func (m *Machine) isAnew(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
 	hasStoppedStarting := fault.since > m.state.Recovery.MasterSince && restart.HasFailed && !restart.IsUnstarted
 
-	return m.state.Run == nil && (m.wasSteady(fault) || hasStoppedStarting)
+	return m.state.Run == nil && (m.wasSteady(fault) || hasStoppedStarting && m.recall(gaveUpWith, fault.Fault) == nil)
 }
 
 func (m *Machine) wasSteady(fault *localFault) bool {
 	return fault.since >= m.state.Recovery.MasterSince.Add(steadyTime) && !fault.isRelapse && !fault.check.SinceStart
 }
 
-// noteGivingUp remembers the faults that may vanish with the role. A standby shows the others for itself.
+// noteGivingUp remembers the faults with which this node gives up the role. Those that vanish with the role also count against it.
 func (m *Machine) noteGivingUp() {
-	for _, fault := range m.localFaults() {
-		if m.isReportOnly(&fault) || fault.Kind == FaultMissing || m.isDown(&fault) && !fault.isOfMaster() {
-			continue
-		}
+	for _, fault := range slices.DeleteFunc(m.localFaults(), func(fault localFault) bool { return m.isReportOnly(&fault) }) {
 		entry := m.remember(gaveUpWith, fault.Fault)
-		if entry.Unit, entry.Term, entry.Lacked = fault.unit, m.state.Term, 0; !fault.isOfMaster() {
+		if entry.Unit, entry.Term, entry.Lacked = fault.unit, m.state.Term, 0; !fault.isOfMaster() || fault.Kind == FaultMissing {
 			continue
 		}
 		m.noteLasted(&fault)
@@ -176,7 +173,10 @@ func (m *Machine) noteRun(run *RunState) {
 	case recovery == nil:
 	case run.To == RoleMaster:
 		recovery.ElectedAt, recovery.MasterSince = m.now, m.now
-		m.forget(func(f failure) bool { return f.Kind == gaveUpWith && f.Count > 0 && f.Lacked == 0 }) // no try has shown that it lasts
+		faults := m.faults()
+		m.forget(func(f failure) bool { // nothing has shown that these last
+			return f.Kind == gaveUpWith && f.Count > 0 && f.Lacked == 0 && !slices.ContainsFunc(faults, f.Fault.isSame)
+		})
 		for i := range m.state.Failures {
 			if f := &m.state.Failures[i]; f.Kind == gaveUpWith {
 				f.Count, f.RecentUntil, f.Lacked = 0, 0, 0

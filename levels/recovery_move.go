@@ -145,8 +145,11 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 	} else if (move.expected >= own || standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
 		move.at = never
 	}
-	if remembered >= own && !m.isAnew(fault) {
-		move.at = max(move.at, m.repairTryTime(peer, fault))
+	if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better
+		move.at = max(move.at, fault.since.Add(busyTime))
+		if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil { // or different faults would move the role without end
+			move.at = max(move.at, m.nextTurn(fault))
+		}
 	}
 	if peer.IsLastResort {
 		move.expected = ^Handicap(0)
@@ -159,16 +162,6 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 	move.at = max(move.at, move.retryAt)
 
 	return move
-}
-
-// repairTryTime returns when a peer gets a try that only a repair would make better than this node. A fault with which this node was
-// elected has had it, or two nodes with different faults would hand the role back and forth without end.
-func (m *Machine) repairTryTime(peer *PeerState, fault *localFault) Instant {
-	if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil || fault.since < m.state.Recovery.ElectedAt {
-		return m.nextTurn(fault)
-	}
-
-	return fault.since.Add(busyTime)
 }
 
 // needsMove reports whether clients suffer from the fault, and a restart in place is not the better first try.

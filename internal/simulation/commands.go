@@ -87,6 +87,9 @@ func (s shell) dismissAll() {
 
 func (s shell) switchover(ctx context.Context) error {
 	s.dismiss(cmp.Or(s.world.judge.lastMaster, s.process.machine))
+	if m := s.world.judge.ledger.master; m != nil { // the last lease may be that of a machine without a configuration
+		s.dismiss(m)
+	}
 
 	return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
 }

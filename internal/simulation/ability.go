@@ -259,10 +259,14 @@ func (j *judge) helpless() string {
 
 // candidates returns the healthy machines on which an operator would try to start a service: those with the best copy of the data.
 func (j *judge) candidates(service string) []*machine {
+	return j.withBestData(func(m *machine) bool { return j.isHealthy(m, service) })
+}
+
+func (j *judge) withBestData(passes func(*machine) bool) []*machine {
 	var best []*machine
 	for _, m := range j.world.machines {
 		switch {
-		case !j.isHealthy(m, service):
+		case !passes(m):
 		case len(best) == 0 || m.writes > best[0].writes:
 			best = []*machine{m}
 		case m.writes == best[0].writes:

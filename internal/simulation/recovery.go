@@ -32,6 +32,9 @@ func (w *world) finish() {
 			return
 		}
 		s.candidates, s.done = j.candidates(cmp.Or(j.helpless(), "web")), map[string]election.Term{}
+		if len(s.candidates) == 0 { // the service is stopped, and only a master can start it
+			s.candidates = j.withBestData(func(m *machine) bool { return m.agent() != nil && j.reference().IsEligible(m.name) })
+		}
 		if s.tryCommands(); w.awaitWhole(j.statedTime() / 2) {
 			return
 		}

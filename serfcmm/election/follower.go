@@ -117,7 +117,7 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 		}
 		m.noteReplacement(&message, sender)
 		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
-		sender.newestAt = m.now
+		sender.newestAt, sender.isUnproven = m.now, message.Unproven
 		sender.updateRegister(message)
 		if replaced {
 			m.replaceVoter(sender, message.sender())

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// canVote reports whether another node answers and can save a vote.
+// canVote reports whether another node answers, has a record and can save a vote.
 func (m *Machine) canVote(id NodeID) bool {
-	return m.isPresent(id) && !m.peers[id].cannotSave && m.resignationOf(id) != ResignsUnsaved
+	return m.isPresent(id) && !m.peers[id].isUnproven && !m.peers[id].cannotSave && m.resignationOf(id) != ResignsUnsaved
 }
 
 // missingVotesText names the voters for which an election waits, and says why it needs them.
@@ -68,6 +68,8 @@ func (m *Machine) missingVoterText(v Voter) string {
 	case p == nil:
 		facts = append(facts, "not in the node table")
 	case !m.isPresent(v.Node):
+	case p.isUnproven:
+		facts = append(facts, "has lost its record of the voters")
 	case !m.canVote(v.Node):
 		facts = append(facts, "cannot write its state file")
 	default:

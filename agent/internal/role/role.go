@@ -76,7 +76,11 @@ func (r *Role) holds() mastership.Holds {
 		holds = append(holds, mastership.Hold{Blocks: mastership.Rest, Problem: clusterview.DescribeLeftovers(running)})
 	}
 	if !r.Disk.CanSaveVote() && r.election.Machine.Twin() == "" { // one of such a pair serves without a disk
-		holds = append(holds, mastership.Hold{Blocks: mastership.Stand, Problem: r.Disk.VoteProblem()})
+		hold := mastership.Hold{Blocks: mastership.Stand, Problem: r.Disk.VoteProblem()}
+		if r.View.Role == levels.RoleVice && r.election.Machine.IsPaused() { // it would stop its services, and no other node starts them
+			hold.Keeps = mastership.KeepsMasterOrVice
+		}
+		holds = append(holds, hold)
 	}
 
 	return r.featureHolds(holds)

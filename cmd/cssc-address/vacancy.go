@@ -30,6 +30,7 @@ func probeVacancy(host host, result *addressunit.ProbeResult) error {
 	}
 	hasLink := err == nil && state.connected
 	result.IsHeld, result.HasLink = result.IsHeld || state.present, result.HasLink || hasLink
+	result.Received, result.IsCounted = result.Received+state.received, true
 	if !hasLink || result.User != "" {
 		return nil
 	}

@@ -34,6 +34,9 @@ func (r proberPort) Probe(ctx context.Context, request addressunit.ProbeRequest)
 func (p *process) probe(address string, result *addressunit.ProbeResult) {
 	w, via := p.world, portOf(address)
 	result.HasLink, result.IsHeld = result.HasLink || p.hasCarrier(via), result.IsHeld || p.holds(address)
+	if result.IsCounted = true; p.isOnNetwork(via) { // its clients never rest
+		result.Received += uint64(w.now())
+	}
 	switch user := p.otherHolder(address); {
 	case w.plant == plantFalseAnswer && !p.hasLease(), p.findsStranger(address):
 		result.User = "a stranger"

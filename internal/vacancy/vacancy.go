@@ -30,6 +30,8 @@ type Test struct {
 	failures int
 	// flaw says why this node has not found the master lately. twin is the hardware address with which it last has.
 	flaw, twin string
+	// received is the count of packets in the last result for IsQuiet.
+	received uint64
 }
 
 // Restart begins the count of wrong results anew, for another master.
@@ -94,6 +96,14 @@ func (t *Test) Judge(known agreed.Probe, checks []levels.CheckView, result addre
 	default:
 		return election.FoundVacant, false
 	}
+}
+
+// IsQuiet reports whether the interfaces of the addresses are known to have received no packet since the last call.
+func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
+	before := t.received
+	t.received = result.Received
+
+	return result.IsCounted && result.Received == before
 }
 
 // castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it

@@ -105,3 +105,22 @@ func TestOnlyACheckOfTheNetworkThatCanPassCastsDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnUnchangedCountIsQuiet(t *testing.T) {
+	t.Parallel()
+	var test Test
+	for i, c := range []struct {
+		result addressunit.ProbeResult
+		want   bool
+	}{
+		{addressunit.ProbeResult{IsCounted: true}, true},
+		{addressunit.ProbeResult{IsCounted: true, Received: 3}, false},
+		{addressunit.ProbeResult{IsCounted: true, Received: 3}, true},
+		{addressunit.ProbeResult{}, false},
+		{addressunit.ProbeResult{}, false},
+	} {
+		if got := test.IsQuiet(c.result); got != c.want {
+			t.Errorf("result %d: got %t, want %t", i, got, c.want)
+		}
+	}
+}

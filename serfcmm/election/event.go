@@ -105,13 +105,14 @@ type (
 		IsConfirmed bool
 	}
 	// AddressProbed reports the end of a [Machine.AddressProbe]. HasAddress means that this node has one of the addresses itself, and
-	// IsTwin that the answer has come from the hardware address which the other node is known to have. Leap and Time are those
-	// of FencingConfirmed.
+	// IsTwin that the answer has come from the hardware address which the other node is known to have. IsQuiet means that the
+	// interfaces of the addresses have received no packet since the last probe. Leap and Time are those of FencingConfirmed.
 	AddressProbed struct {
 		ID         uint64
 		Finding    Finding
 		HasAddress bool
 		IsTwin     bool
+		IsQuiet    bool
 		Leap       Term
 		Time       time.Time
 	}

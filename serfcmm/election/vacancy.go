@@ -42,6 +42,8 @@ type vacancy struct {
 	finding              Finding
 	// occupiedAt is the last time at which the addresses were not known to be vacant. doubtFrom omits this node's own masterships.
 	occupiedAt, doubtFrom Instant
+	// countedAt is the beginning of the last probe that had a finding. The last packet for the addresses has arrived after receivedAfter.
+	countedAt, receivedAfter Instant
 	// isTwinAnswering reports that the last answer has come from the other node's hardware.
 	isTwinAnswering bool
 	// probingTwin is the other node while the value on its disk may let it take over, also after a newer value has ended that.
@@ -134,6 +136,12 @@ func (m *Machine) doubtEnd() Instant {
 	return max(m.twinHeardAt(), m.vacancy.doubtFrom).Add(DoubtDelay)
 }
 
+// mayBeDeaf reports whether a doubt outlasts its delay, because the interfaces of the addresses have received nothing since the other node
+// fell silent. Such a node would draw the clients from a sound master, and serve none of them. A client that asks for an address ends that.
+func (m *Machine) mayBeDeaf() bool {
+	return m.doubtEnd() != 0 && m.vacancy.receivedAfter <= max(m.twinHeardAt(), m.vacancy.occupiedAt)
+}
+
 // mayLeadUnsaved reports whether this node needs no disk to be master. Nobody relies on its vote, and the terms of a pair come from
 // the clock.
 func (m *Machine) mayLeadUnsaved() bool { return m.isAlone() || m.Twin() != "" && !m.hasOtherVoters() }
@@ -206,12 +214,16 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 func (m *Machine) noteFinding(ev AddressProbed) {
 	v := &m.vacancy
 	v.finding, v.isTwinAnswering = ev.Finding, ev.IsTwin
+	if !ev.IsQuiet {
+		v.receivedAfter = v.countedAt
+	}
+	v.countedAt = v.probeBegin
 	if v.finding == FoundOccupied && !ev.IsTwin && m.peers[m.Twin()].isOff { // the operator's word outweighs an unknown machine
 		v.finding = FoundDoubtful
 	}
 	switch v.finding {
 	case FoundDoubtful:
-		if m.now >= m.doubtEnd() {
+		if m.now >= m.doubtEnd() && !m.mayBeDeaf() {
 			v.finding = FoundVacant
 		}
 	case FoundNoLink:

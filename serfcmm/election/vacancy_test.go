@@ -18,6 +18,8 @@ type twins struct {
 
 	// hasStranger means that the answers do not come from the other node.
 	hasStranger bool
+	// isQuiet means that no interface receives a packet.
+	isQuiet bool
 }
 
 func newTwins(t *testing.T, suffix string) *twins {
@@ -41,7 +43,7 @@ func (p *twins) probe(length time.Duration, first, second election.Finding) {
 		for id, finding := range map[election.NodeID]election.Finding{"n1": first, "n2": second} {
 			m := p.machines[id]
 			_ = p.step(id, election.AddressProbed{
-				ID: m.AddressProbe(), Finding: finding, HasAddress: m.Lease().Term != 0, IsTwin: !p.hasStranger,
+				ID: m.AddressProbe(), Finding: finding, HasAddress: m.Lease().Term != 0, IsTwin: !p.hasStranger, IsQuiet: p.isQuiet,
 				Time: time.Date(2027, 1, 1, 0, 0, 0, int(p.now), time.UTC),
 			})
 			_ = p.step(id, election.ServingChanged{Serving: m.Lease().Term != 0})

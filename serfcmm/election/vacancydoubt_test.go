@@ -31,6 +31,34 @@ func TestDoubtDelaysATakeoverAndEnds(t *testing.T) {
 	}
 }
 
+func TestDoubtOfANodeThatReceivesNothingEndsWithAPacketOrAStatement(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(p *twins){
+		"packet": func(p *twins) {
+			p.isQuiet = false
+			p.probe(pairLease/2, election.FoundVacant, election.FoundDoubtful)
+			p.isQuiet = true
+		},
+		"statement": func(p *twins) { p.mustStep("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newTwins(t, provenMark)
+			p.isCut = true
+			for p.machines["n2"].AddressProbe() == 0 {
+				p.run(pairTick)
+			}
+			p.probe(pairTick, election.FoundVacant, election.FoundDoubtful) // it counts the packets from before the silence
+			p.isQuiet = true
+			p.probe(2*election.DoubtDelay, election.FoundVacant, election.FoundDoubtful)
+			p.requireMasters("n1")
+			end(p)
+			p.probe(pairLease, election.FoundVacant, election.FoundDoubtful)
+			p.requireMasters("n1 n2")
+		})
+	}
+}
+
 func TestDoubtThatHasEndedOrWasSharedDelaysNothing(t *testing.T) {
 	t.Parallel()
 	for _, isShared := range []bool{false, true} {
@@ -41,7 +69,7 @@ func TestDoubtThatHasEndedOrWasSharedDelaysNothing(t *testing.T) {
 		}
 		p.mustStep("n2", election.ReadinessChanged{Readiness: withoutGateway()})
 		p.run(pairLease)
-		p.isCut = true
+		p.isCut, p.isQuiet = true, true
 		p.probe(pairLease, election.FoundNoLink, election.FoundDoubtful)
 		p.probe(pairLease, election.FoundNoLink, last)
 		p.requireMasters("n2")

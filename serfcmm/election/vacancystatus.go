@@ -39,6 +39,11 @@ func (m *Machine) vacancyText() string {
 	case FoundOccupied:
 		return fmt.Sprintf(advice.AddressOccupied, m.Twin())
 	case FoundDoubtful:
+		if m.now >= m.doubtEnd() {
+			return fmt.Sprintf("%s is silent, but the interface of the master's address receives nothing; check its switch port; "+
+				"this node takes over when a packet arrives", m.Twin())
+		}
+
 		return fmt.Sprintf("%s is silent, but this node might not hear its address; it takes over in %v, or when that doubt ends",
 			m.Twin(), m.timeLeft(m.doubtEnd()))
 	case FoundNoLink:

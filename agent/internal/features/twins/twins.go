@@ -104,7 +104,7 @@ func (f *feature) runProbe(id uint64) {
 		result := probe(ctx)
 
 		return func() {
-			ev := election.AddressProbed{ID: id, HasAddress: result.IsHeld, Leap: voting.Leap(), Time: time.Now()}
+			ev := election.AddressProbed{ID: id, HasAddress: result.IsHeld, IsQuiet: f.test.IsQuiet(result), Leap: voting.Leap(), Time: time.Now()}
 			if f.veto() == "" {
 				ev.Finding, ev.IsTwin = f.test.Judge(f.Register.Stored().Probe, f.View.Checks, result)
 			}

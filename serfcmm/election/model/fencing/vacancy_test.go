@@ -4,6 +4,7 @@ package fencing
 // clocks of the nodes order their claims only by second. Nobody probes for a master's address before that master has added it, so two
 // masters may begin together; the model then requires that exactly one of them gives up. A doubt that has ended is a probe in a separated
 // network, and a master that lets go releases its term. A node whose disk has failed takes over like any other, and forgets that at a boot.
+// A node that receives nothing may wait longer, and a master may release its term at any time, so neither needs a move of its own.
 
 const (
 	claimsBlindly  flaw = "27 a node takes over without a probe"

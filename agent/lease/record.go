@@ -48,7 +48,8 @@ type Record struct {
 	// lease. If the lease is not held, Until - From is the length of the next one, or 0 if unknown.
 	From, Until int64
 	// KillAt is when the guard kills the remaining members. It lies within the kill margin before
-	// Until, so that the agent can do it first. A value of 0 or Forever means never.
+	// Until, so that the agent can do it first. A value of 0 or Forever means never. With an Until of Forever, it is how
+	// long the members may run without an agent.
 	KillAt int64
 
 	// Seq numbers the records of one file, and PID is the process that wrote this one. Write sets

@@ -206,8 +206,8 @@ _two-nodes.md_ has the cases. The limits:
   probe has that effect after 35 s.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them gives up.
-- A master whose agent has crashed cannot give up until systemd has restarted it. After a stop without a handover, the lease ends with
-  _restart_grace_ or a pause, and the vice waits as long if it has heard of the stop.
+- A master without a running agent cannot give up. Its addresses end after _restart_grace_, one lease later if the agent has crashed or
+  hangs, or with a pause. The vice waits as long only if it has heard of a stop.
 - The node that is listed second gives up for any machine that begins to answer while the first is silent, even for a wrongly
   configured third one.
 - At most three addresses are probed, beginning with the first of each network.

@@ -8,6 +8,8 @@ type Options struct {
 	// Lease is the mastership that this node held before the agent restarted in the same boot, or zero. If
 	// it has ended by Now, the first step loses it.
 	Lease Lease
+	// AttendedUntil is what [Machine.AttendedUntil] last returned with that lease, or 0.
+	AttendedUntil Instant
 	// DemoteStarted reports that the demote of that mastership had begun. Vice is the vice that it had named.
 	DemoteStarted bool
 	Vice          NodeID

@@ -50,6 +50,8 @@ type vacancy struct {
 	probingTwin NodeID
 	// claimedUntil ends the time in which this node may be elected without the other one.
 	claimedUntil Instant
+	// attendedUntil is the result of AttendedUntil, or 0 for Forever.
+	attendedUntil Instant
 	// alone is the end of a lost mastership in which the other node was silent. Renewals turn it into overlap. isAloneLonger reports that
 	// it may have begun under an earlier process.
 	alone, overlap Overlap
@@ -61,7 +63,7 @@ func (v *vacancy) start(now Instant) { v.occupiedAt, v.doubtFrom = now, now }
 
 // beginMastership and endMastership follow the role of this node, whose own addresses no probe finds.
 func (v *vacancy) beginMastership()          { v.alone = Overlap{} }
-func (v *vacancy) endMastership(now Instant) { v.occupiedAt = now }
+func (v *vacancy) endMastership(now Instant) { v.occupiedAt, v.attendedUntil = now, 0 }
 
 // allowCampaign lets this node be elected without the other one until the given time.
 func (v *vacancy) allowCampaign(until Instant) { v.claimedUntil = until }
@@ -179,6 +181,7 @@ func (m *Machine) addressProbeTime() Instant {
 }
 
 func (m *Machine) maintainVacancy() {
+	m.maintainAttendance()
 	if m.Twin() != "" && m.clauses().Probe != ProbeUntested {
 		m.vacancy.probingTwin = m.Twin()
 	} else if !m.isMaster() || m.TwinWithoutValue() == "" {

@@ -285,3 +285,37 @@ func TestNextAgentContinuesTheLeaseUntilTheGuardActs(t *testing.T) {
 		}
 	}
 }
+
+// crash replaces the process of n1 after a time without one.
+func (p *twins) crash(gap time.Duration) {
+	m := p.machines["n1"]
+	saved := m.State()
+	p.now = p.now.Add(gap)
+	p.start("n1", election.Options{State: &saved, Lease: m.Lease(), AttendedUntil: m.AttendedUntil(), Serving: true})
+	p.mustStep("n1", election.Ticked{})
+}
+
+func TestMastershipOutlastsCrashesOnlyIfAnAgentKeepsRunning(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, suffix string
+		gap, life    time.Duration
+		survives     bool
+	}{
+		{"restarts", provenMark, 4 * pairLease, pairLease, true},
+		{"late restart", provenMark, 6 * pairLease, pairLease, false},
+		{"crash loop", provenMark, pairLease / 4, pairLease / 4, false},
+		{"pause", provenMark + pauseMark, 2 * pairLease, pairLease / 4, true},
+		{"no takeover", "", 6 * pairLease, pairLease / 4, true},
+	} {
+		p := newTwins(t, c.suffix)
+		term := p.machines["n1"].Lease().Term
+		p.isCut = true
+		for end := p.now.Add(10 * pairLease); p.now < end && p.machines["n1"].Lease().Term == term; p.run(c.life) {
+			p.crash(c.gap)
+		}
+		if got := p.machines["n1"].Lease().Term == term; got != c.survives {
+			t.Errorf("%s: the mastership survives: %t, want %t", c.name, got, c.survives)
+		}
+	}
+}

@@ -30,6 +30,7 @@ func (r *Role) StartElection(vote *election.State) (hasLeft bool) {
 	}
 	if held.Term != 0 && !hasLeft && (isRestored || c.ClusterOfOne()) { // else the services start again, in a term of their own
 		options.Lease, options.Vice = held, election.NodeID(r.View.Vice)
+		options.AttendedUntil = r.election.PreviousAttendance()
 		run := r.Levels.Save().Run
 		options.DemoteStarted = own && run != nil && run.LostLease // a planned demote needs renewals until its end
 	}

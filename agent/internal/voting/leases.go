@@ -34,6 +34,16 @@ func (e *Election) PreviousLease(vote *election.State, isRestored bool) election
 	return e.savedLease(e.records.Master)
 }
 
+// PreviousAttendance is the election's AttendedUntil that an earlier process has recorded with the lease of PreviousLease, or 0.
+func (e *Election) PreviousAttendance() election.Instant {
+	if e.savedLease(e.records.Master).Until != election.Forever {
+		return 0
+	}
+	record, _ := e.records.Master.Last() // savedLease has just read it
+
+	return election.Instant(record.KillAt)
+}
+
 // savedLease is the lease that a record of this boot contains, or zero.
 func (e *Election) savedLease(from Record) election.Lease {
 	if from == nil {
@@ -62,7 +72,7 @@ func (e *Election) recordLease() {
 	switch {
 	case held.Term != 0:
 		next.Held, next.Term = true, uint64(held.Term)
-		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), lease.Forever
+		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), int64(e.Machine.AttendedUntil())
 		if held.Until != election.Forever {
 			next.KillAt = int64(held.Until) - int64(e.Machine.KillMargin())/2
 		}

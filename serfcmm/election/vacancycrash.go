@@ -1,0 +1,40 @@
+package election
+
+// The master of an available pair has a lease without an end, but only its agent can give the addresses up. So the guard ends the services
+// if no agent attends them: one that has crashed for good, hangs, or crashes right after each start. Rule 29.
+
+// AttendedUntil returns when the guard must end a lease without an end, unless a later step says otherwise. It is Forever if no other
+// node could take over. The owner records it after each step, and passes it to the next process in [Options].
+func (m *Machine) AttendedUntil() Instant {
+	if m.vacancy.attendedUntil == 0 {
+		return Forever
+	}
+
+	return m.vacancy.attendedUntil
+}
+
+// inheritAttendance continues the count of the last process.
+func (v *vacancy) inheritAttendance(until Instant) {
+	if until != Forever {
+		v.attendedUntil = until
+	}
+}
+
+// maintainAttendance leaves the next agent restart_grace to start, and a lease to show that it keeps running. Until it has done so, it does
+// not postpone the end, or a crash loop would keep the addresses for ever.
+func (m *Machine) maintainAttendance() {
+	v := &m.vacancy
+	switch isOnTrial := v.attendedUntil != 0 && m.isResumed && m.now < m.since.Add(m.config.Lease/2); {
+	case m.Lease().Until != Forever || !m.trustsProbe():
+		v.attendedUntil = 0
+	case !isOnTrial:
+		v.attendedUntil = max(m.now.Add(max(m.config.RestartGrace, m.config.Lease)+m.config.Lease), m.pausedLease())
+	}
+}
+
+// checkAttendance ends a mastership whose services the guard may have killed.
+func (m *Machine) checkAttendance() {
+	if m.Lease().Until == Forever && m.now >= m.AttendedUntil().Add(-m.KillMargin()) {
+		m.loseMastership("its agent has not been running for longer than restart_grace")
+	}
+}

@@ -50,6 +50,8 @@ type CheckView struct {
 	NeverPassed bool         `json:"never_passed,omitempty"`
 	// Untested means that a check of a port passes without an answer from a machine outside the cluster.
 	Untested bool `json:"untested,omitempty"`
+	// PeerLost means that such a machine answers, but the only other node on that network has stopped doing so.
+	PeerLost bool `json:"peer_lost,omitempty"`
 	// Weight is empty if the kind and the unit decide how much a failure counts.
 	Weight CheckWeight `json:"weight,omitempty"`
 }

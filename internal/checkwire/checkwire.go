@@ -58,8 +58,9 @@ type Result struct {
 	// Failure and SinceStart are those of levels.CheckView.
 	Failure    levels.CheckFailure `json:",omitempty"`
 	SinceStart bool                `json:",omitempty"`
-	// Untested is that of levels.CheckView.
+	// Untested and PeerLost are those of levels.CheckView.
 	Untested bool `json:",omitempty"`
+	PeerLost bool `json:",omitempty"`
 	// Output is one line of plain text.
 	Output string `json:",omitempty"`
 	// ExitStatus is that of the last attempt of a command that has failed, or else 0.

@@ -109,6 +109,7 @@ func (m *Machine) Recall(machines []netip.Addr) {
 // HearNode notes a question of another node's check. A node that is new or greets is told of a machine outside the cluster.
 func (m *Machine) HearNode(hardware string, isGreeting bool) {
 	isNew := m.addNode(hardware)
+	m.hasLostNode = false
 	if (isNew || isGreeting) && m.outsider() != nil {
 		m.sinceTold = tellEvery
 	}
@@ -125,6 +126,7 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	}
 	n.hardware, n.isWatched, n.isHeard, n.isAsked, n.misses = hardware, true, true, false, 0
 	m.hasAnswer, m.isFailing, m.isOpen, m.silence = true, false, false, 0
+	m.hasLostNode = m.hasLostNode && !m.isNode(n)
 	m.countMisses()
 	m.chooseWatched()
 	if now := m.outsider(); now != nil && now != before {
@@ -226,7 +228,9 @@ func (m *Machine) Result() checkwire.Result {
 	case isSilent && m.isSilenceTelling():
 		return checkwire.Result{State: levels.CheckPassing, Failures: 1}
 	default:
-		return checkwire.Result{State: levels.CheckPassing, Untested: isSilent || m.outsider() == nil}
+		isUntested := isSilent || m.outsider() == nil
+
+		return checkwire.Result{State: levels.CheckPassing, Untested: isUntested, PeerLost: !isUntested && m.hasLostNode && len(m.nodes) == 1}
 	}
 }
 

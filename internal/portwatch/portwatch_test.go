@@ -146,7 +146,8 @@ func (w *network) run(length time.Duration) {
 func (w *network) requirePassing(isUntested bool, nodes ...*station) {
 	w.Helper()
 	for _, s := range nodes {
-		if got := s.Result(); s.doubtedAt != 0 || got != (checkwire.Result{State: levels.CheckPassing, Untested: isUntested}) {
+		got := s.Result()
+		if s.doubtedAt != 0 || got != (checkwire.Result{State: levels.CheckPassing, Untested: isUntested, PeerLost: got.PeerLost}) {
 			w.Errorf("%s has %+v, and a doubt after %v; want it to pass, untested: %t", s.ip, got, s.doubtedAt, isUntested)
 		}
 	}
@@ -339,4 +340,22 @@ func TestRecalledMachinesAreAwaited(t *testing.T) {
 			t.Errorf("%v: %+v after %v", recalled, m.Result(), waited)
 		}
 	}
+}
+
+func TestPeerIsLostOnlyWhileItIsSilentOnAWorkingPort(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		master, vice := w.pair(w.machine())
+		for i, c := range []struct{ isMasterCut, isViceCut, want bool }{{}, {true, false, false}, {}, {false, true, true}} {
+			master.isCut, vice.isCut = c.isMasterCut, c.isViceCut
+			if w.run(4 * time.Second); master.Result().PeerLost != c.want {
+				w.Errorf("step %d: got %+v, want a lost peer: %t", i, master.Result(), c.want)
+			}
+			w.run(time.Minute)
+		}
+		vice.Machine, vice.isCut = New(interval, false), false
+		vice.SetCarrier(true)
+		if w.run(2 * time.Second); master.Result().PeerLost {
+			w.Error("the peer is still lost after its boot")
+		}
+	})
 }

@@ -37,6 +37,8 @@ type table struct {
 	gateway netip.Addr
 	// nodes has the hardware addresses from which the check of another node has asked.
 	nodes map[string]bool
+	// hasLostNode means that a node has stopped answering while the port worked, and that none has been heard since.
+	hasLostNode bool
 }
 
 func (t *table) first(matches func(*neighbor) bool) *neighbor {
@@ -101,6 +103,9 @@ func (t *table) countMisses() {
 	for _, n := range t.known {
 		if n.isAsked {
 			n.isAsked, n.misses = false, n.misses+1
+		}
+		if n.isWatched && n.isHeard && n.misses >= unwatchAfter && t.isNode(n) {
+			t.hasLostNode = true
 		}
 		if n.isWatched && !n.isHeard {
 			n.askedAt = 0

@@ -40,6 +40,8 @@ type check struct {
 	isDue bool
 	// isUntested reports that the gateway has not answered the check of a port, watchesOneNode that its last answers were from one node.
 	isUntested, watchesOneNode bool
+	// hasHeardNode reports that another node has ever answered it, hasLostPeer that the other one of two no longer does.
+	hasHeardNode, hasLostPeer bool
 }
 
 func (p *process) dialChecker(context.Context) (net.Conn, error) {
@@ -147,6 +149,7 @@ func (c *checker) report() {
 	for _, k := range c.checks {
 		result := k.verdict.Result()
 		result.Untested = k.isUntested && result.State == levels.CheckPassing
+		result.PeerLost = k.hasLostPeer && !k.isUntested && result.State == levels.CheckPassing
 		results = append(results, result)
 	}
 	if c.sent == nil || !slices.Equal(results, c.sent) {

@@ -106,22 +106,29 @@ func (m *machine) reachesGateway(p port) bool {
 
 // passesPort asks the gateway and the other nodes. A silence that the loss of one node explains is no failure.
 func (k *check) passesPort(s *system) bool {
-	if k.isUntested = !s.reachesGateway(k.port()); !k.isUntested {
-		k.watchesOneNode = false
-
-		return true
-	}
 	answers := 0
 	for _, other := range s.world.machines {
 		if other != s.machine && other.isRunning() && s.settings().IsEligible(other.name) && s.sharesNetworkWith(other, k.port()) {
 			answers++
 		}
 	}
+	k.hasHeardNode = k.hasHeardNode || answers > 0
+	k.hasLostPeer = k.hasHeardNode && answers == 0 && s.world.isPairWithTwoPorts()
+	if k.isUntested = !s.reachesGateway(k.port()); !k.isUntested {
+		k.watchesOneNode = false
+
+		return true
+	}
 	if answers > 0 {
 		k.watchesOneNode = answers == 1
 	}
 
 	return answers > 0 || k.watchesOneNode
+}
+
+// isPairWithTwoPorts reports whether a master may lose one port, and see on the other one whether its peer is there.
+func (w *world) isPairWithTwoPorts() bool {
+	return w.judge.initial.Has("available") && len(portsOf(w.judge.initial)) > 1
 }
 
 // noteCarrier follows a new carrier. The first boot is exempt, so that a history begins with a working cluster.

@@ -63,7 +63,7 @@ func (n *peers) lists(node levels.NodeID) bool { return slices.Contains(n.table,
 func (w *world) noteContacts() {
 	w.judge.checkContacts()
 	w.scheduleGossip()
-	if len(w.faults) > 0 { // otherwise the gateway answers, whatever the neighbors do
+	if len(w.faults) > 0 || w.isPairWithTwoPorts() { // otherwise the gateway answers, and the neighbors decide nothing
 		w.followNetwork()
 	}
 }

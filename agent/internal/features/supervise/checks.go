@@ -219,6 +219,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
+			PeerLost: result.PeerLost && result.State == levels.CheckPassing,
 		}
 	}
 	views = slices.Concat(views, p.clients.faults(), p.spaceFaults())

@@ -207,6 +207,8 @@ func (m *Machine) letGoTime(fault *localFault) Instant {
 	switch isCertain := m.isDown(fault) || fault.check.Kind == checkOfPort; {
 	case !isCertain, !fault.handicap.AffectsClients(), isTried && m.servesDespite(fault):
 		return never
+	case fault.check.isOfReach() && len(m.peers()) == 1 && slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.PeerLost }):
+		return never // the other node is off, or cannot serve the clients that this one still reaches
 	case isTried:
 		return since.Add(roundTime)
 	default:

@@ -1,0 +1,34 @@
+package simulation
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestDeafViceNeverTakesOver reads the journals, because the judge's clients do not follow a node that they cannot reach.
+func TestDeafViceNeverTakesOver(t *testing.T) {
+	const text = "settings address=yes available=yes network=shared nodes=n1,n2\n+5s deaf n2 for=80s\n+70s settle"
+	var trace strings.Builder
+	result := simulate(t, parse(t, text), &trace, plantNone)
+	if len(result.Violations) > 0 || strings.Count(trace.String(), "this node is the master of term") != 1 {
+		t.Errorf("want one mastership; violations: %v\n%s", result.Violations, &trace)
+	}
+}
+
+// TestMasterWithOneOfTwoCablesLetsGoOnlyForANodeThatAnswers reads from the journals whether the first mastership has ended.
+func TestMasterWithOneOfTwoCablesLetsGoOnlyForANodeThatAnswers(t *testing.T) {
+	const settings = "settings address=apart available=yes network=shared nodes=n1,n2\n"
+	for text, letsGo := range map[string]bool{
+		"+5s no-carrier n1 for=70s":                                true,
+		"+5s cut n1 from=n2\n+5s no-carrier n1 for=70s":            true,
+		"+5s power-cut n2\n+5s no-carrier n1 for=70s":              false,
+		"+5s power-cut n2\n+5s no-carrier n1 for=70s\n+5s boot n2": true,
+	} {
+		var trace strings.Builder
+		result := simulate(t, parse(t, settings+text+"\n+60s settle"), &trace, plantNone)
+		journal, _, _ := strings.Cut(trace.String(), "STEP settle")
+		if strings.Contains(journal, "the mastership of term 1 has ended") != letsGo || len(result.Violations) > 0 {
+			t.Errorf("%q: want it to let go: %t; violations: %v\n%s", text, letsGo, result.Violations, journal)
+		}
+	}
+}

@@ -12,6 +12,9 @@ const minProbePause = 250 * time.Millisecond
 // DoubtDelay is how long a doubt delays a takeover. A switch port with classic spanning tree takes 30 s to forward.
 const DoubtDelay = bootTimeout
 
+// trafficWindow tells a client, which repeats its request each second, from a switch that announces itself to a port that gets nothing else.
+const trafficWindow = 3 * time.Second
+
 // ProbeVerdict is what the nodes have found out about the probe while both were healthy.
 type ProbeVerdict uint8
 
@@ -42,8 +45,9 @@ type vacancy struct {
 	finding              Finding
 	// occupiedAt is the last time at which the addresses were not known to be vacant. doubtFrom omits this node's own masterships.
 	occupiedAt, doubtFrom Instant
-	// countedAt is the beginning of the last probe that had a finding. The last packet for the addresses has arrived after receivedAfter.
-	countedAt, receivedAfter Instant
+	// countedAt is the beginning of the last probe that had a finding. The last packet on the interfaces of the addresses has arrived
+	// between packetAfter and packetBefore, and the last two within trafficWindow after trafficAfter.
+	countedAt, packetAfter, packetBefore, trafficAfter Instant
 	// isTwinAnswering reports that the last answer has come from the other node's hardware.
 	isTwinAnswering bool
 	// probingTwin is the other node while the value on its disk may let it take over, also after a newer value has ended that.
@@ -64,6 +68,17 @@ func (v *vacancy) start(now Instant) { v.occupiedAt, v.doubtFrom = now, now }
 // beginMastership and endMastership follow the role of this node, whose own addresses no probe finds.
 func (v *vacancy) beginMastership()          { v.alone = Overlap{} }
 func (v *vacancy) endMastership(now Instant) { v.occupiedAt, v.attendedUntil = now, 0 }
+
+// countPackets notes whether a packet has arrived between the last two probes.
+func (v *vacancy) countPackets(isQuiet bool) {
+	if !isQuiet {
+		if v.countedAt < v.packetBefore.Add(trafficWindow) {
+			v.trafficAfter = v.packetAfter
+		}
+		v.packetAfter, v.packetBefore = v.countedAt, v.probeBegin
+	}
+	v.countedAt = v.probeBegin
+}
 
 // allowCampaign lets this node be elected without the other one until the given time.
 func (v *vacancy) allowCampaign(until Instant) { v.claimedUntil = until }
@@ -138,10 +153,10 @@ func (m *Machine) doubtEnd() Instant {
 	return max(m.twinHeardAt(), m.vacancy.doubtFrom).Add(DoubtDelay)
 }
 
-// mayBeDeaf reports whether a doubt outlasts its delay, because the interfaces of the addresses have received nothing since the other node
+// mayBeDeaf reports whether a doubt outlasts its delay, because the interfaces of the addresses have had no traffic since the other node
 // fell silent. Such a node would draw the clients from a sound master, and serve none of them. A client that asks for an address ends that.
 func (m *Machine) mayBeDeaf() bool {
-	return m.doubtEnd() != 0 && m.vacancy.receivedAfter <= max(m.twinHeardAt(), m.vacancy.occupiedAt)
+	return m.doubtEnd() != 0 && m.vacancy.trafficAfter <= max(m.twinHeardAt(), m.vacancy.occupiedAt)
 }
 
 // mayLeadUnsaved reports whether this node needs no disk to be master. Nobody relies on its vote, and the terms of a pair come from
@@ -217,10 +232,7 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 func (m *Machine) noteFinding(ev AddressProbed) {
 	v := &m.vacancy
 	v.finding, v.isTwinAnswering = ev.Finding, ev.IsTwin
-	if !ev.IsQuiet {
-		v.receivedAfter = v.countedAt
-	}
-	v.countedAt = v.probeBegin
+	v.countPackets(ev.IsQuiet)
 	if v.finding == FoundOccupied && !ev.IsTwin && m.peers[m.Twin()].isOff { // the operator's word outweighs an unknown machine
 		v.finding = FoundDoubtful
 	}

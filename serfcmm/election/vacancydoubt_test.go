@@ -31,13 +31,23 @@ func TestDoubtDelaysATakeoverAndEnds(t *testing.T) {
 	}
 }
 
-func TestDoubtOfANodeThatReceivesNothingEndsWithAPacketOrAStatement(t *testing.T) {
+// receivePacket lets the next doubtful probe of n2 count a packet, and none for a time after it.
+func (p *twins) receivePacket(quiet time.Duration) {
+	for p.machines["n2"].AddressProbe() == 0 {
+		p.run(pairTick)
+	}
+	p.isQuiet = false
+	p.probe(pairTick, election.FoundVacant, election.FoundDoubtful)
+	p.isQuiet = true
+	p.probe(quiet, election.FoundVacant, election.FoundDoubtful)
+}
+
+func TestDoubtOfANodeThatReceivesNothingEndsWithTrafficOrAStatement(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(p *twins){
-		"packet": func(p *twins) {
-			p.isQuiet = false
-			p.probe(pairLease/2, election.FoundVacant, election.FoundDoubtful)
-			p.isQuiet = true
+		"traffic": func(p *twins) {
+			p.receivePacket(time.Second)
+			p.receivePacket(0)
 		},
 		"statement": func(p *twins) { p.mustStep("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}) },
 	} {
@@ -45,12 +55,10 @@ func TestDoubtOfANodeThatReceivesNothingEndsWithAPacketOrAStatement(t *testing.T
 			t.Parallel()
 			p := newTwins(t, provenMark)
 			p.isCut = true
-			for p.machines["n2"].AddressProbe() == 0 {
-				p.run(pairTick)
+			p.receivePacket(time.Second) // the first probe counts those from before the silence
+			for range 3 {
+				p.receivePacket(30 * time.Second)
 			}
-			p.probe(pairTick, election.FoundVacant, election.FoundDoubtful) // it counts the packets from before the silence
-			p.isQuiet = true
-			p.probe(2*election.DoubtDelay, election.FoundVacant, election.FoundDoubtful)
 			p.requireMasters("n1")
 			end(p)
 			p.probe(pairLease, election.FoundVacant, election.FoundDoubtful)

@@ -41,7 +41,7 @@ func (m *Machine) vacancyText() string {
 	case FoundDoubtful:
 		if m.now >= m.doubtEnd() {
 			return fmt.Sprintf("%s is silent, but the interface of the master's address receives nothing; check its switch port; "+
-				"this node takes over when a packet arrives", m.Twin())
+				"this node takes over when packets arrive", m.Twin())
 		}
 
 		return fmt.Sprintf("%s is silent, but this node might not hear its address; it takes over in %v, or when that doubt ends",

@@ -55,7 +55,8 @@ or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networ
 
 *passing*
 	A machine answers, or the loss of one ordinary machine or of other nodes explains the silence. It is _untested_ unless a machine
-	outside the cluster answers, and always on an interface without ARP or without an address of the node.
+	outside the cluster answers, and always on an interface without ARP or without an address of the node. _peer_lost_ adds that the only
+	other node in that network has stopped answering.
 
 *failing*
 	The gateway, or two machines, no longer answer. The first answer ends it.

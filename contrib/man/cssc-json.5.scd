@@ -140,6 +140,7 @@ checks[].failure                               string, optional
 checks[].since_start                           boolean, optional
 checks[].never_passed                          boolean, optional
 checks[].untested                              boolean, optional
+checks[].peer_lost                             boolean, optional
 checks[].weight                                string, optional
 faults[]                                       object, optional
 faults[].kind                                  string
@@ -306,6 +307,7 @@ cluster_checks[].failure                       string, optional
 cluster_checks[].since_start                   boolean, optional
 cluster_checks[].never_passed                  boolean, optional
 cluster_checks[].untested                      boolean, optional
+cluster_checks[].peer_lost                     boolean, optional
 cluster_checks[].weight                        string, optional
 attention[]                                    string
 ```

@@ -65,8 +65,8 @@ func (m *Machine) RecoveryPlan() []RecoveryItem {
 	return plan
 }
 
-// KeepsFailing returns a unit that fails again after each restart or move, or "". Between the failures it is no fault. It counts until it has
-// worked twice as long as the last time.
+// KeepsFailing returns a unit that fails again after each restart or move, or "". Between the failures it is no fault. It counts until
+// it has worked twice as long as the last time.
 func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
 	if m.state.Recovery == nil {
 		return "", 0

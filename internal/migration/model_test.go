@@ -244,7 +244,7 @@ func (w world) nodeSteps(i int) (next []world) {
 
 // start returns the state in which a command has passed its checks on a node.
 func (w world) start(node int, isBack bool) (_ world, isPossible bool) {
-	c := Resume(w.reports(), w.isAgreed)
+	c := Resume(w.reports(), w.plan().Nodes, w.isAgreed)
 	switch {
 	case w.command.isRunning || w.nodes[node].isOff:
 		return w, false

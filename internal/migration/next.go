@@ -3,6 +3,7 @@ package migration
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -61,8 +62,8 @@ type Command struct {
 type Reports map[levels.NodeID]*Report
 
 // Resume returns the command that continues an earlier one, or nil if no node has a record. It finishes a move whose configuration
-// is agreed, and undoes any other.
-func Resume(reports Reports, isApplied bool) *Command {
+// is agreed, and undoes any other. It does not wait for nodes that are no longer listed.
+func Resume(reports Reports, listed []levels.NodeID, isApplied bool) *Command {
 	c := &Command{IsBack: !isApplied, isSwitched: true, isApplied: isApplied}
 	for _, report := range reports {
 		if record := report.Record; record != nil {
@@ -72,6 +73,7 @@ func Resume(reports Reports, isApplied bool) *Command {
 	if c.Plan == nil {
 		return nil
 	}
+	c.Plan.Nodes = lists.Filter(c.Plan.Nodes, func(node levels.NodeID) bool { return slices.Contains(listed, node) })
 	c.isProven = c.isVerified
 
 	return c
@@ -151,7 +153,8 @@ func (c *Command) nextBack(reports Reports) (Step, Outcome) {
 	if node := c.first(reports, func(r *Record) bool { return r.Phase != Restored }); node != "" {
 		return Step{Restore, node}, Unfinished
 	}
-	if node := c.first(reports, func(*Record) bool { return true }); node != "" {
+	// A failover to a node that has missed the way back brings the addresses back. Only the record then stops the old tool again.
+	if node := c.first(reports, func(*Record) bool { return true }); node != "" && len(c.Pending(reports)) == 0 {
 		return Step{Forget, node}, Unfinished
 	}
 

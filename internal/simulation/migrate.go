@@ -176,7 +176,7 @@ func (m *move) prepare() error {
 		plan.Nodes = append(plan.Nodes, levels.NodeID(name))
 	}
 	reports := m.inspect(plan.Nodes)
-	if m.command = migration.Resume(reports, now.Has("address")); m.command != nil {
+	if m.command = migration.Resume(reports, plan.Nodes, now.Has("address")); m.command != nil {
 		m.command.IsBack = m.command.IsBack || m.step.Has("back")
 		if m.command.IsBack && now.Has("address") && history.SettingsOf(m.command.Plan.Previous)["nodes"] != now["nodes"] {
 			return levels.ErrRefused

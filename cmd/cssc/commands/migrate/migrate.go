@@ -166,7 +166,7 @@ func (m *move) prepare(ctx context.Context) (plan []string, err error) {
 	if m.Reports, missing = m.inspect(ctx, listedNodes(m.Cluster)); m.Reports[m.Cluster.Node] == nil {
 		return nil, missing
 	}
-	m.command = migration.Resume(m.Reports, len(m.Current.Addresses) > 0)
+	m.command = migration.Resume(m.Reports, listedNodes(m.Cluster), len(m.Current.Addresses) > 0)
 	switch {
 	case m.command != nil:
 		return m.prepareResumed(ctx)

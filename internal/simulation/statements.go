@@ -68,7 +68,7 @@ func (o *operator) checkStatement(m *machine) {
 		return o.nodes[other.index].absence == nil && other.listener() != nil && other.agent() != nil && m.hasClearLink(other) &&
 			other.savedRecord().Compare(a.record) > 0
 	})
-	if member == nil {
+	if member == nil || m.system.process.peers == nil { // a cluster of one that remembers no other node has no network
 		a.cutAt = w.now()
 	}
 	isElected := m.hasLease() || m.savedRecord().Term > a.record.Term && m.state.vote.Master.Node == election.NodeID(m.name)

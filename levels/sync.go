@@ -50,11 +50,11 @@ func (m *Machine) syncUnit(unit string) error {
 	return nil
 }
 
-// HasNewMembers reports whether a target that has been reached has a member that the machine has never tried to start.
+// HasNewMembers reports whether a target that has been reached has a member that the machine has neither tried to start nor deferred.
 func (m *Machine) HasNewMembers() bool {
 	for target := range m.activeTargets {
 		for _, unit := range m.members[target] {
-			if _, isTried := m.outcomes[memberKey{target, unit}]; !isTried {
+			if _, isTried := m.outcomes[memberKey{target, unit}]; !isTried && !m.hasEnded(unit) {
 				return true
 			}
 		}

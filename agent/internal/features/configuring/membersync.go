@@ -13,7 +13,7 @@ type memberSyncPart struct {
 	// isWanted reports that members were added, which a sync starts, not before at.
 	isWanted bool
 	at       levels.Instant
-	// isCaughtUp reports that the agent has made up for a sync that its previous process may have missed.
+	// isCaughtUp reports that no member is left from a sync that a run has cut short, or that the previous process has missed.
 	isCaughtUp bool
 }
 
@@ -34,13 +34,13 @@ func (m *memberSyncPart) follow(now levels.Instant) {
 	if len(m.Queue) > 0 {
 		return
 	}
-	if m.Startup.IsResumed && !m.isCaughtUp && m.View.Run == nil && !m.View.Syncing {
+	if !m.Startup.MustResume() && !m.isCaughtUp && m.View.Run == nil && !m.View.Syncing {
 		m.isCaughtUp, m.isWanted = true, m.isWanted || m.Levels.HasNewMembers()
 	}
 	if now >= m.deadline() {
 		m.isWanted = false
 		m.PushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
-			m.isWanted, m.at = err != nil, m.Clock().Add(resync.BusyInterval)
+			m.isWanted, m.isCaughtUp, m.at = err != nil, false, m.Clock().Add(resync.BusyInterval)
 		})
 	}
 }

@@ -155,12 +155,12 @@ func (l *loop) applyMembers(found resyncResult) {
 func (l *loop) applyEnded(found resyncResult) {
 	found.Ended = l.Units.WithoutScripts(found.Ended)
 	switch {
-	case len(found.Observed) == 0:
+	case len(found.Observed) == 0, found.wasSyncing && len(found.Ended) == 0:
 	case l.View.Role == levels.RoleMaster && l.Role.Decision().Lost: // the guard may have killed them
 	case found.Tasks != l.Units.Begun:
 		l.Resync.Request()
 	case !sameEnded(found.Ended, l.View.EndedMembers):
-		l.Push(levels.MembersEnded{Members: found.Ended})
+		l.Push(levels.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing})
 	}
 }
 

@@ -20,8 +20,10 @@ func (m *Machine) tick() {
 	if release := m.state.Release; release != nil && !release.isBlocked() && m.now >= release.Deadline {
 		m.roleReleased(RoleReleased{Err: fmt.Sprintf("no response from the election within %v", releaseTimeout)})
 	}
-	if sync := m.state.Sync; sync != nil && m.now >= sync.Task.Deadline {
-		m.syncFinished(TaskFinished{Task: sync.Task.ID, Err: "timed out"})
+	for _, sync := range m.syncs() {
+		if m.now >= sync.Task.Deadline {
+			m.finishTask(TaskFinished{Task: sync.Task.ID, Err: "timed out"})
+		}
 	}
 	run := m.state.Run
 	if run == nil || run.Wake == 0 || m.now < run.Wake {

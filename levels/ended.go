@@ -10,16 +10,16 @@ import (
 // has ended: it has failed unless the stop was requested. A new member that a sync could not start is
 // listed with them and is tried again. The node served without it before, so that is no fault and moves no role.
 
-// ObservedUnits returns the units that should be active, sorted. It returns nil while a run or a
-// sync is in progress, because the units may then change at any time.
+// ObservedUnits returns the units that should be active, sorted. It returns nil while a run is
+// in progress, because the units may then change at any time. During a sync it omits those that have ended.
 func (m *Machine) ObservedUnits() []string {
-	if !m.isAtRest() || m.state.Sync != nil {
+	if !m.isAtRest() {
 		return nil
 	}
 	var units []string
 	for target := range m.activeTargets {
 		for _, unit := range m.members[target] {
-			if m.isObserved(target, unit) {
+			if m.isObserved(target, unit) && (m.state.Sync == nil || !m.hasEnded(unit)) {
 				units = append(units, unit)
 			}
 		}
@@ -42,11 +42,17 @@ func (m *Machine) endedIndex(target Target, unit string) int {
 
 // observeEnded replaces the ended members and reports each new failure.
 func (m *Machine) observeEnded(ev MembersEnded) {
-	if !m.isAtRest() || m.state.Sync != nil {
+	var ended []MemberView
+	switch {
+	case !m.isAtRest(), m.state.Sync != nil && !ev.DuringSync:
 		return // the units may have changed since they were read
+	case ev.DuringSync: // it may have stopped or started the others
+		ended = slices.Clone(m.state.Ended)
+		ev.Members = slices.DeleteFunc(slices.Clone(ev.Members), func(u Member) bool { return u.Outcome != OutcomeFailed || m.hasEnded(u.Unit) })
+	default:
+		ended = m.stillUnstarted(ev.Members)
+		ev.Members = m.observeStops(ev.Members)
 	}
-	ended := m.stillUnstarted(ev.Members)
-	ev.Members = m.observeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
 			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) || m.isUnstarted(member.Unit) {

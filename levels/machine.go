@@ -358,8 +358,8 @@ func (m *Machine) wake() Instant {
 	for i := range m.state.MasterCalls {
 		at = at.Earlier(m.state.MasterCalls[i].Deadline)
 	}
-	if m.state.Sync != nil {
-		at = at.Earlier(m.state.Sync.Task.Deadline)
+	for _, sync := range m.syncs() {
+		at = at.Earlier(sync.Task.Deadline)
 	}
 
 	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake())

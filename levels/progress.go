@@ -55,8 +55,8 @@ func (p UnitProgress) extension(limit time.Duration) time.Duration {
 
 // observeProgress extends the time limits of the units that make progress or are at work, and of those that wait for them.
 func (m *Machine) observeProgress(ev TaskProgressed) {
-	if sync := m.state.Sync; sync != nil && sync.Task.ID == ev.Task {
-		m.extendSync(&sync.Task, ev)
+	if m.selectSync(ev.Task) {
+		m.extendSync(&m.state.Sync.Task, ev)
 
 		return
 	}

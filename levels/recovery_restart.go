@@ -42,7 +42,7 @@ func (m *Machine) ensureRestart(unit string) *UnitRestart {
 func (m *Machine) isRestarting(unit string) bool {
 	restart := m.restartOf(unit)
 
-	return m.state.Sync != nil && restart.StopReason != "" && !restart.HasFailed
+	return m.isSyncing(unit) && restart.StopReason != "" && !restart.HasFailed
 }
 
 func (m *Machine) isRestartable(fault *localFault) bool {
@@ -55,7 +55,7 @@ func (m *Machine) isRestartable(fault *localFault) bool {
 // restartMayHelp reports whether a restart is possible, and none has shown that the fault outlasts it.
 func (m *Machine) restartMayHelp(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
-	wasInVain := restart.HasFailed || restart.IsStuck || restart.Attempts >= vainRestarts && m.state.Sync == nil
+	wasInVain := restart.HasFailed || restart.IsStuck || restart.Attempts >= vainRestarts && !m.isSyncing(fault.unit)
 	outlastsIt := fault.check.SinceStart || wasInVain && m.now < restart.At.Add(repairedTime)
 
 	return m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt
@@ -77,7 +77,7 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	isBlocked := m.blocker(fault.target, fault.unit) != "" && !restart.IsStuck // only another kill shows that it has stopped
 	delay := retryDelay(restart.Attempts)
 	switch {
-	case !m.isRestartable(fault), m.state.Sync != nil, role.Leads() && !m.state.MasterKnown, isBlocked:
+	case !m.isRestartable(fault), m.awaitsSync(fault.target, fault.unit), role.Leads() && !m.state.MasterKnown, isBlocked:
 		return never
 	case fault.Kind == FaultStopped && interruption.IsActive:
 		return never
@@ -120,7 +120,7 @@ func (m *Machine) sharedRestartTime(fault *localFault) Instant {
 
 // beginRestart stops the units that still run, and then starts all of them in the order of their levels.
 func (m *Machine) beginRestart(faults []localFault) {
-	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true}
+	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true, Beside: m.state.Sync}
 	m.state.Sync = sync
 	var running []string
 	var limit time.Duration

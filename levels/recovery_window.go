@@ -106,12 +106,12 @@ func (m *Machine) staysStopped(unit string) bool {
 // followInterruption keeps the grace from running until the units are back, and ends the interruption after it. It must precede each
 // change that can end their start.
 func (m *Machine) followInterruption() {
-	interruption, sync := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption, m.state.Sync
+	interruption := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption
 	isAway := func(unit string) bool {
 		isInWindow := m.now < m.restartOf(unit).StartAt && !m.staysStopped(unit)
 		hasJob := interruption.HasJob && m.hasEnded(unit) // nothing reports the end of a removed unit's job
 
-		return isInWindow || hasJob || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
+		return isInWindow || hasJob || m.isSyncing(unit) ||
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
 	if interruption.IsActive || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {

@@ -18,7 +18,7 @@ func (m *Machine) reloadTime() time.Duration { return max(0, m.state.ReloadUntil
 
 // moveUnitDeadlines moves all time limits on units. Those after a lost lease stay, because the other nodes wait for it.
 func (m *Machine) moveUnitDeadlines(by time.Duration) {
-	if sync := m.state.Sync; sync != nil {
+	for _, sync := range m.syncs() {
 		sync.Task.Deadline = sync.Task.Deadline.Add(by)
 	}
 	run := m.state.Run

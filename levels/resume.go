@@ -15,7 +15,7 @@ func (m *Machine) resume() {
 	if op := m.state.Operation; op != nil && op.SuccessorWait != nil {
 		op.SuccessorWait.Until = max(op.SuccessorWait.Until, m.now.Add(secondAttemptLimit))
 	}
-	if sync := m.state.Sync; sync != nil {
+	for _, sync := range m.syncs() {
 		sync.Task.Deadline = max(sync.Task.Deadline, m.now.Add(secondAttemptLimit))
 		m.emit(m.reissue(sync.Task))
 	}

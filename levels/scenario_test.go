@@ -155,7 +155,7 @@ func (s *scenarioRunner) line(line string) {
 	case "progress":
 		s.step(s.progress(plain, named))
 	case "ended":
-		s.step(MembersEnded{Members: s.endedMembers(named)})
+		s.step(MembersEnded{Members: s.endedMembers(named), DuringSync: first == "during-sync"})
 	case "set":
 		for key, value := range named {
 			s.option(key, []string{value}, &Options{})

@@ -272,6 +272,8 @@ type SyncState struct {
 	Only  string   `json:"only,omitempty"`
 	Queue []Target `json:"queue"`
 	Task  Task     `json:"work"`
+	// Beside is a restart of other units that is in progress too.
+	Beside *SyncState `json:"beside,omitempty"`
 }
 
 // OperationState is the state of the operation in progress.
@@ -347,11 +349,7 @@ func (m *Machine) Save() Snapshot {
 		snapshot.Operation.SuccessorWait = clone(snapshot.Operation.SuccessorWait)
 	}
 	snapshot.Run = cloneRun(m.state.Run)
-	if sync := clone(m.state.Sync); sync != nil {
-		sync.Queue = slices.Clone(sync.Queue)
-		sync.Task.Units = slices.Clone(sync.Task.Units)
-		snapshot.Sync = sync
-	}
+	snapshot.Sync = m.state.Sync.clone()
 
 	return snapshot
 }

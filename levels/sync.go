@@ -82,6 +82,11 @@ func compareSync(a, b Target) int {
 func (m *Machine) syncNext() {
 	sync := m.state.Sync
 	for len(sync.Queue) > 0 || sync.Repeat {
+		if next := sync.Beside; len(sync.Queue) == 0 && next != nil { // the pass over all targets follows the last restart
+			next.NewOnly, next.FailedOnly, next.Repeat = sync.NewOnly && (next.NewOnly || !next.Repeat), false, true
+
+			break
+		}
 		if len(sync.Queue) == 0 {
 			sync.Repeat = false
 			sync.Queue = slices.SortedFunc(maps.Keys(m.activeTargets), compareSync)
@@ -118,7 +123,7 @@ func (m *Machine) syncNext() {
 
 		return
 	}
-	m.state.Sync = nil
+	m.state.Sync = sync.Beside
 }
 
 // syncLimit returns the time limit of the unit in init.

@@ -21,7 +21,7 @@ func Problem[Kind ~string, P any](create func(Kind, string, ...string) P, format
 	}
 	shown, _, _ := strings.Cut(rest, "\n")
 
-	return create(Kind(kind), fill(strings.NewReplacer("{", "", "}", "").Replace(shown)), commands...)
+	return create(Kind(kind), fill(strings.ReplaceAll(strings.ReplaceAll(shown, "{", ""), "}", "")), commands...)
 }
 
 // Failover returns the command that declares nodes off, or accepts a loss of data, or both. Commas separate the nodes.

@@ -25,10 +25,23 @@ func (m *machine) hasGoodDisk() bool {
 
 // trustsProbe reports whether the machine has two_node = "available", and its disk says that a probe has once found the master.
 func (m *machine) trustsProbe() bool {
-	vote := m.state.vote
+	return m.settings().Has("available") && m.savedState().Clauses().Probe != election.ProbeUntested
+}
 
-	return m.settings().Has("available") && vote != nil && vote.Value.Serial != 0 &&
-		agreed.DecodeClauses(vote.Value.Data).Probe != election.ProbeUntested
+// savedState returns the cluster state on the machine's disk, which is zero without a readable one.
+func (m *machine) savedState() *agreed.State {
+	var value election.Value
+	if m.state.vote != nil {
+		value = m.state.vote.Value
+	}
+	if value != m.decodedOf {
+		state, err := agreed.Decode(value)
+		if m.decoded, m.decodedOf = state, value; err != nil {
+			m.decoded = agreed.State{}
+		}
+	}
+
+	return &m.decoded
 }
 
 // servesUnsaved reports whether the machine has a read-only disk, and may be master with it.
@@ -139,13 +152,9 @@ func (j *judge) canVote(voter, candidate *machine) bool {
 
 // knowsItsRemoval reports whether the cluster state on the machine's disk has a later configuration than its file, without the machine.
 func (m *machine) knowsItsRemoval() bool {
-	if m.state.vote == nil {
-		return false
-	}
-	state, err := agreed.Decode(m.state.vote.Value)
-	c := &state.Configuration
+	c := &m.savedState().Configuration
 
-	return err == nil && c.Generation > m.state.applied.Generation && len(c.Addresses) > 0 && len(c.Addresses[m.id()]) == 0
+	return c.Generation > m.state.applied.Generation && len(c.Addresses) > 0 && len(c.Addresses[m.id()]) == 0
 }
 
 // isHealthy reports whether the machine has all that it needs to run a service.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -126,5 +125,5 @@ func (m *machine) knowsSet() bool {
 func (m *machine) knowsNoSet() bool {
 	vote := m.state.vote
 
-	return vote != nil && vote.Value.Serial != 0 && !agreed.DecodeClauses(vote.Value.Data).InSync.IsSet
+	return vote != nil && vote.Value.Serial != 0 && !m.savedState().Clauses().InSync.IsSet
 }

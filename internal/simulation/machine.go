@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
@@ -31,6 +33,9 @@ type machine struct {
 	faults map[fault]time.Duration
 	// parsed caches the loader by directory and text.
 	parsed map[[2]string]config.Config
+	// decoded caches the cluster state for that value of the register.
+	decoded   agreed.State
+	decodedOf election.Value
 	// writes is the number of acknowledged writes in the copy of the database.
 	writes int
 

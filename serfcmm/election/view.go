@@ -127,6 +127,9 @@ type PeerView struct {
 	IsReplaced bool
 }
 
+// Master returns View.Master, without the cost of the texts.
+func (m *Machine) Master() NodeID { return m.masterID }
+
 // View returns a copy of the state.
 func (m *Machine) View() View {
 	v := View{

@@ -114,7 +114,7 @@ func (e *Election) followSave(event election.Event, savesAgain bool) {
 func (e *Election) HasLease() bool { return e.Machine.Lease().Term != 0 }
 
 // Master returns the master that this node knows, or "".
-func (e *Election) Master() levels.NodeID { return levels.NodeID(e.Machine.View().Master) }
+func (e *Election) Master() levels.NodeID { return levels.NodeID(e.Machine.Master()) }
 
 // SendReadiness passes on what has changed. So do the other methods Send….
 func (e *Election) SendReadiness(event election.ReadinessChanged) {

@@ -12,6 +12,7 @@ import (
 type Cluster struct {
 	Nodes   []levels.NodeView
 	Master  levels.NodeID
+	Vice    levels.NodeID
 	Votes   int
 	Version string
 	// ByProbe means that a node takes over from a lost master without a vote.
@@ -23,7 +24,7 @@ type Cluster struct {
 // Of returns the cluster that a status describes.
 func Of(status *levels.Status) Cluster {
 	byProbe := status.Succession != nil && status.Succession.ByProbe
-	c := Cluster{Nodes: status.Nodes, Master: status.Master, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
+	c := Cluster{Nodes: status.Nodes, Master: status.Master, Vice: status.Vice, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
 	for _, service := range status.Services {
 		if status.MasterReady && service.Target.Group == levels.Init.String() {
 			c.OnAllNodes = append(c.OnAllNodes, service.Unit, strings.Replace(service.Unit, names.ResourcePrefix, names.MonitorPrefix, 1))

@@ -38,6 +38,7 @@ const (
 	unready                   // it is starting, could only claim the role, or reports a problem that this release does not know
 	differs                   // its configuration differs, so the election prefers the others
 	unfit                     // it has a fault, or would skip a unit that the master runs
+	heldVice                  // its promote to vice is held, which one to master replaces
 	lessFit                   // its faults are worse than the master's
 	repeated                  // the same, but its answer has named them all to the operator
 	replica                   // a replicated service objects, which only protects a master that works
@@ -54,6 +55,7 @@ func (c class) purposes() Purpose {
 		unready:      Move | Failback | Switchover | Shutdown | Forced | Named,
 		differs:      Failback | Switchover | Shutdown | Forced,
 		unfit:        Redundancy,
+		heldVice:     Redundancy | Failback | Switchover,
 		lessFit:      Move | Failback | Switchover,
 		repeated:     Move,
 		replica:      Failback | Switchover,
@@ -196,6 +198,8 @@ func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacl
 		o.Brief = "is locked"
 	case kind == levels.ProblemCannotVote && c.ByProbe && node.Version == c.Version:
 		o.purposes = unready.purposes()
+	case kind == levels.ProblemHeld && node.Node == c.Vice && node.State == levels.StateUp: // else the election would not have chosen it
+		o.Brief, o.Details, o.purposes = "is held in its promote", explain(node), heldVice.purposes()
 	case mastership.BarsTakeover(kind):
 		o.Brief, o.Hold, o.Details = "takes no role ("+string(kind)+")", node.Trouble, explain(node)
 	case kind == levels.ProblemNotInSync:

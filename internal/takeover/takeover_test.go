@@ -34,6 +34,9 @@ func TestPurposes(t *testing.T) {
 		"not in sync":        {func(s scene) { s.vice.OutOfSync = []string{"db"} }, all},
 		"held, in the agent": {func(s scene) { s.vice.Trouble, s.vice.TroubleKind = "held", levels.ProblemHeld }, all},
 		"held, in a client":  {func(s scene) { s.vice.Problem = levels.NewProblem(levels.ProblemHeld, "held") }, all},
+		"held as the vice": {func(s scene) {
+			s.vice.Node, s.vice.Problem = "vice", levels.NewProblem(levels.ProblemHeld, "held")
+		}, Redundancy | Failback | Switchover},
 		"another one serves": {func(s scene) { s.third.Trouble = levels.StillRuns + "db" }, all},
 		"initializing":       {func(s scene) { s.vice.State = levels.StateInitializing }, planned},
 		"an unknown problem": {func(s scene) { s.vice.Trouble, s.vice.TroubleKind = "new", "new" }, planned},
@@ -53,7 +56,7 @@ func TestPurposes(t *testing.T) {
 		"both, and it failed": {func(s scene) { s.known.Answer, s.known.Broken, s.master.Faults = missing, broken, web }, Move},
 		"the master is cut":   {func(s scene) { s.known.Answer, s.master.Handicap = missing, 255 }, Failback | Switchover | Shutdown},
 	} {
-		cluster, known := Cluster{Master: "n1"}, Evidence{}
+		cluster, known := Cluster{Master: "n1", Vice: "vice"}, Evidence{}
 		for _, node := range []levels.NodeID{"n1", "n2", "n3"} {
 			cluster.Nodes = append(cluster.Nodes, levels.NodeView{
 				Node: node, State: levels.StateUp, Eligible: true, Qualified: true, Vote: true, Alive: true, InStep: true,

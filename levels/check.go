@@ -1,5 +1,7 @@
 package levels
 
+import "slices"
+
 // CheckState is the verdict on a check.
 type CheckState string
 
@@ -103,6 +105,13 @@ func (m *Machine) answeredPorts() (bits uint8) {
 	}
 
 	return bits
+}
+
+// judgesPort reports whether the check is the best evidence of a dead port. A ping is, where no check of a port has a machine to ask.
+func (m *Machine) judgesPort(check *CheckView) bool {
+	hasPortCheck := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.Kind == checkOfPort && !c.Untested })
+
+	return check.Kind == checkOfPort || check.isPing() && !hasPortCheck
 }
 
 // mayShareSilence reports whether the fault is that of a port, and nothing shows that the peer's is better. It may know nobody to ask, or

@@ -155,7 +155,7 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 		move.expected = ^Handicap(0)
 	}
 	if move.letsGo = peer.MayClaim; move.letsGo {
-		move.at = max(move.at, m.letGoTime(fault))
+		move.at = max(move.at, m.letGoTime(peer, fault))
 	} else {
 		move.retryAt = m.retryTime(peer.Node)
 	}
@@ -199,16 +199,18 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 }
 
 // letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so clients must
-// certainly suffer from the fault. For a fault that is as old as the mastership, the election was a try, unless it followed a failed move.
-func (m *Machine) letGoTime(fault *localFault) Instant {
+// certainly suffer from the fault. A twin has had its try if the fault is as old as the mastership, unless that followed a failed move.
+func (m *Machine) letGoTime(peer *PeerState, fault *localFault) Instant {
 	since := m.state.Recovery.MasterSince
-	isOld := fault.since <= since && m.recall(askedInVain, Fault{}) == nil
+	isOld := peer.IsTwin && fault.since <= since && m.recall(askedInVain, Fault{}) == nil
 	isTried := isOld || m.state.Run != nil || m.recall(letGoFor, fault.Fault) != nil && !m.wasSteady(fault)
-	switch isCertain := m.isDown(fault) || fault.check.Kind == checkOfPort; {
+	switch isCertain := m.isDown(fault) || m.judgesPort(&fault.check); {
 	case !isCertain, !fault.handicap.AffectsClients(), isTried && m.servesDespite(fault):
 		return never
 	case fault.check.isOfReach() && len(m.peers()) == 1 && slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.PeerLost }):
 		return never // the other node is off, or cannot serve the clients that this one still reaches
+	case isTried && peer.IsTwin && m.judgesPort(&fault.check) && m.answeredPorts() == 0:
+		return never // if all ports are dead, the twin finds the addresses vacant anyway
 	case isTried:
 		return since.Add(roundTime)
 	default:

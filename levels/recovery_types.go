@@ -145,8 +145,10 @@ type Peer struct {
 	IsLastResort bool `json:"last_resort,omitempty"`
 	// IsInitializing means that its only obstacle is an init that has not ended.
 	IsInitializing bool `json:"initializing,omitempty"`
-	// MayClaim means that it cannot be handed the role, but may take it if this node lets go.
+	// MayClaim means that it cannot be handed the role, but may take it if this node lets go. IsTwin means that it needs a probe
+	// for that, and no vote, so nothing shows whether it runs.
 	MayClaim bool `json:"may_claim,omitempty"`
+	IsTwin   bool `json:"twin,omitempty"`
 	// Faults need no Text.
 	Faults   []Fault  `json:"faults,omitempty"`
 	Standing Standing `json:"standing,omitzero"`

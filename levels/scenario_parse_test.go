@@ -367,8 +367,9 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		words := strings.Split(named[name], ",")
 		has := func(word string) bool { return slices.Contains(words, word) }
 		peer := Peer{
-			Node: NodeID(name), CanTakeOver: !has("locked") && !has("initializing") && !has("unheard"), IsPreferred: has("preferred"),
-			IsInitializing: has("initializing"), MayClaim: has("unheard"),
+			Node: NodeID(name), CanTakeOver: !has("locked") && !has("initializing") && !has("unheard") && !has("vouched"),
+			IsPreferred:    has("preferred"),
+			IsInitializing: has("initializing"), MayClaim: has("unheard") || has("vouched"), IsTwin: has("unheard"),
 			Standing: Standing{GaveUp: has("gave-up"), Yielded: has("yielded"), Unsteady: has("unsteady")},
 		}
 		if has("answered") {

@@ -67,7 +67,12 @@ func (m *Machine) MayClaim(id NodeID) bool {
 		return m.trustsProbe()
 	}
 	hears := func(other NodeID) bool { return other != id && m.isAnswering(other) && !m.IsUnheardBy(other) }
-	votes := m.sumVotes(func(other NodeID) bool { return other == id || hears(other) }) - m.ownVotes()
+	votes := m.sumVotes(hears) - m.ownVotes()
+	for _, v := range m.state.Record.Voters {
+		if v.Node == id && !p.isReplaced(v.ID) { // this process may never have heard it
+			votes += m.votesOf(v)
+		}
+	}
 
 	return m.isElectorate(hears) && m.isQuorum(votes)
 }

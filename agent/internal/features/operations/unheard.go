@@ -43,7 +43,7 @@ func (r *recoveryPart) mayClaim(node levels.NodeID) bool {
 func (r *recoveryPart) markClaimants(peers []levels.Peer) {
 	for i := range peers {
 		if peers[i].MayClaim = r.mayClaim(peers[i].Node); peers[i].MayClaim {
-			peers[i].CanTakeOver = false
+			peers[i].CanTakeOver, peers[i].IsTwin = false, election.NodeID(peers[i].Node) == r.Election.Machine.Twin()
 		}
 	}
 	if slices.ContainsFunc(peers, func(peer levels.Peer) bool { return peer.CanTakeOver }) {

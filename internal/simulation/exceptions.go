@@ -28,6 +28,24 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 		j.except("closed-ports", j.world.countFaults(faultPortClosed) > 1 && j.world.find(isClosed) != nil)
 }
 
+// awaitsOperator reports whether the machine need not serve without a command. Unlike excusesOutage, it leaves the advice to be judged.
+func (j *judge) awaitsOperator(m *machine) bool {
+	isHeld := func(u *unit) bool {
+		return u.hasOutlastedStop && u.isOfMaster && u.system.hasLease() && u.system.run.settings["demote_failure"] == "hold"
+	}
+
+	return j.except("held-stop", j.world.hasUnit(isHeld)) || j.except("had-its-try", j.hasHadItsTry(m))
+}
+
+// hasHadItsTry reports whether a service has lately failed on the machine as master, and another try would interrupt one that works.
+func (j *judge) hasHadItsTry(m *machine) bool {
+	const flapWindow = 10 * time.Minute
+	failedAt, master := j.node(m).events["failed-as-master"], j.world.find((*machine).isMaster)
+
+	return failedAt > 0 && m.system != nil && j.world.now()-failedAt < min(flapWindow, m.system.uptime()) &&
+		master != nil && master != m && j.countServices(master.serves) > 0
+}
+
 func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }
 
 func (j *judge) excusesRival(m *machine) bool {

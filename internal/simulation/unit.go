@@ -79,6 +79,8 @@ type unit struct {
 	isHung bool
 	// stopsSlowly reports that a fault has prolonged its last stop.
 	stopsSlowly bool
+	// hasOutlastedStop reports that it has not started since a stop that took all its time.
+	hasOutlastedStop bool
 	// hasPassed reports that a check has passed since the start.
 	hasPassed bool
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
@@ -154,7 +156,7 @@ func (u *unit) later(delay time.Duration, do func()) {
 
 // start begins the start of a unit that does not run.
 func (u *unit) start() {
-	u.isHung, u.isOverdue, u.isKilled, u.hasPassed = false, false, false, false
+	u.isHung, u.isOverdue, u.isKilled, u.hasPassed, u.hasOutlastedStop = false, false, false, false, false
 	u.startedAt, u.addresses = u.system.world.now(), u.system.systemd.addresses[u.name]
 	u.isOfMaster = u.system.systemd.isOf("master", u.name) && u.name != viceAddressUnit && u.name != monitorUnit
 	u.enter(unitActivating)
@@ -208,7 +210,7 @@ func (u *unit) stop(by stopper) {
 		return
 	}
 	u.system.world.judge.noteStop(u, by)
-	if u.short == "web" && u.system.has(faultWebClosed) && u.system.world.judge.lastMaster == u.system.machine {
+	if u.short == "web" && (u.system.has(faultWebClosed) || u.has(faultErrors)) && u.system.world.judge.lastMaster == u.system.machine {
 		u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
 	}
 	takes := cmp.Or(u.delay(faultSlowStop), u.delay(faultSlowSave), jobTime)
@@ -257,6 +259,7 @@ func (u *unit) kill(by stopper) {
 
 func (u *unit) finishStop() {
 	if u.isSaving = false; !u.has(faultStuck) {
+		u.hasOutlastedStop = u.system.world.now() >= u.stoppedAt+stopTimeout
 		if u.enter(unitInactive); u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {
 			u.start()
 		}

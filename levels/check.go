@@ -107,6 +107,13 @@ func (m *Machine) answeredPorts() (bits uint8) {
 	return bits
 }
 
+// mayBeEmptyNetwork reports whether the check is one of a port that is silent on all nodes, beside one that is answered here.
+func (m *Machine) mayBeEmptyNetwork(check *CheckView) bool {
+	isAnswered := func(peer PeerState) bool { return peer.CanTakeOver && peer.Standing.Answered&m.portBit(check.Name) != 0 }
+
+	return check.Kind == checkOfPort && m.answeredPorts() != 0 && !slices.ContainsFunc(m.peers(), isAnswered)
+}
+
 // judgesPort reports whether the check is the best evidence of a dead port. A ping is, where no check of a port has a machine to ask.
 func (m *Machine) judgesPort(check *CheckView) bool {
 	hasPortCheck := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.Kind == checkOfPort && !c.Untested })

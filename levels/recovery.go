@@ -117,9 +117,9 @@ func (m *Machine) nextTurn(fault *localFault) Instant {
 	return max(m.state.Recovery.MasterSince, fault.since).Add(roundTime / time.Duration(len(m.peers())))
 }
 
-// servesDespite reports whether all clients get something. A silent port beside one that is answered may lead to no client.
+// servesDespite reports whether all clients get something.
 func (m *Machine) servesDespite(fault *localFault) bool {
-	cutsOffClients := fault.handicap.IsUnreachable() && (fault.check.Kind != checkOfPort || m.answeredPorts() == 0)
+	cutsOffClients := fault.handicap.IsUnreachable() && !m.mayBeEmptyNetwork(&fault.check)
 
 	return !fault.handicap.AffectsClients() || !cutsOffClients && m.servesClients()
 }

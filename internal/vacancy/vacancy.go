@@ -69,6 +69,11 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 	}
 }
 
+// IsNewUser reports whether a machine has answered that this node takes neither for the master nor for a stranger.
+func (t *Test) IsNewUser(known agreed.Probe, result addressunit.ProbeResult) bool {
+	return result.User != "" && result.User != t.twin && result.User != known.Stranger
+}
+
 // unansweredText explains a probe that misses a serving master. Only a network in which it has never worked may be unfit for it.
 func unansweredText(known agreed.Probe) string {
 	if known.IsProven {
@@ -91,7 +96,7 @@ func (t *Test) Judge(known agreed.Probe, checks []levels.CheckView, result addre
 		return election.FoundDoubtful, false
 	case !result.HasLink:
 		return election.FoundNoLink, false
-	case t.flaw != "", slices.ContainsFunc(checks, castsDoubt):
+	case t.flaw != "", HasDoubt(checks):
 		return election.FoundDoubtful, false
 	default:
 		return election.FoundVacant, false
@@ -105,6 +110,9 @@ func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
 
 	return result.IsCounted && result.Received == before
 }
+
+// HasDoubt reports whether the checks show that this node might not hear an answer.
+func HasDoubt(checks []levels.CheckView) bool { return slices.ContainsFunc(checks, castsDoubt) }
 
 // castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it
 // can. After a boot or a new carrier, a switch may not forward for half a minute.

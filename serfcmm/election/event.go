@@ -106,13 +106,15 @@ type (
 	}
 	// AddressProbed reports the end of a [Machine.AddressProbe]. HasAddress means that this node has one of the addresses itself, and
 	// IsTwin that the answer has come from the hardware address which the other node is known to have. IsQuiet means that the
-	// interfaces of the addresses have received no packet since the last probe. Leap and Time are those of FencingConfirmed.
+	// interfaces of the addresses have received no packet since the last probe. HasDoubt means that a probe without an answer would
+	// have been doubtful. Leap and Time are those of FencingConfirmed.
 	AddressProbed struct {
 		ID         uint64
 		Finding    Finding
 		HasAddress bool
 		IsTwin     bool
 		IsQuiet    bool
+		HasDoubt   bool
 		Leap       Term
 		Time       time.Time
 	}

@@ -246,7 +246,9 @@ func (m *Machine) noteFinding(ev AddressProbed) {
 			m.endLettingGo()
 		}
 	case FoundOccupied, FoundNothingSure:
-		v.start(m.now)
+		if v.occupiedAt = m.now; !ev.HasDoubt { // else it would begin anew each time, and outlast a master that lets go
+			v.doubtFrom = m.now
+		}
 	case FoundVacant:
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
@@ -36,6 +37,8 @@ type feature struct {
 
 	test   vacancy.Test
 	tester *register.Keeper
+	// stranger asks the master which other machine answers for its addresses.
+	stranger peer.Method[struct{}, string]
 	// testedTerm is the term whose master serves in touch with the other node, or 0. testAt is the time of the next test.
 	testedTerm levels.Term
 	testAt     levels.Instant
@@ -47,6 +50,7 @@ func Add(h *host.Host, prober Prober) {
 		return
 	}
 	f := &feature{Host: h, prober: prober, tester: h.Register.NewKeeper("test of the probe", vacancy.RetryInterval)}
+	f.stranger = peer.Register(h.Peers, peer.Spec{Name: "find-stranger", Access: peer.Members(), Timeout: probeTimeout}, f.findStranger)
 	h.Add(host.Hooks{
 		Follow: f.follow, Deadline: f.deadline, Describe: f.describe, Configured: func() { f.testAt = 0 },
 		Elected: func(election.Event, error) bool { return f.Election.Machine.AddressProbe() != f.probe },
@@ -107,6 +111,7 @@ func (f *feature) runProbe(id uint64) {
 			ev := election.AddressProbed{ID: id, HasAddress: result.IsHeld, IsQuiet: f.test.IsQuiet(result), Leap: voting.Leap(), Time: time.Now()}
 			if f.veto() == "" {
 				ev.Finding, ev.IsTwin = f.test.Judge(f.Register.Stored().Probe, f.View.Checks, result)
+				ev.HasDoubt = vacancy.HasDoubt(f.View.Checks)
 			}
 			_ = f.Election.Step(ev)
 		}
@@ -124,13 +129,37 @@ func (f *feature) healthyTerm() levels.Term {
 	return f.View.Term
 }
 
+// findStranger probes, and has the next test record a machine that answers.
+func (f *feature) findStranger(ctx context.Context, _ levels.NodeID, _ struct{}) (string, error) {
+	probe, err := tasks.Get(ctx, f.Tasks, f.newProbe)
+	if err != nil {
+		return "", err
+	}
+	user := probe(ctx).User
+	if user != "" {
+		err = f.Tasks.Do(ctx, func() { f.testAt = 0 })
+	}
+
+	return user, err
+}
+
+// isStranger reports whether the master gets the same answer, which is then not its own. One of version 0.4 cannot be asked.
+func (f *feature) isStranger(ctx context.Context, master levels.NodeID, result addressunit.ProbeResult) bool {
+	user, err := f.stranger.Call(ctx, master, struct{}{})
+
+	return err == nil && user == result.User
+}
+
 func (f *feature) runTest() {
-	probe, term := f.newProbe(), f.testedTerm
+	probe, term, master := f.newProbe(), f.testedTerm, f.View.Master
+	before, stored := f.test, f.Register.Stored().Probe
 	f.tester.Run(func(ctx context.Context) {
 		result := probe(ctx)
+		isStranger := master != f.Self() && before.IsNewUser(stored, result) && f.isStranger(ctx, master, result)
 		var known, next agreed.Probe
 		err := f.Tasks.Do(ctx, func() {
-			if outage, _ := f.Roster.ReportedOutage(f.View.Master); outage.Text != "" && result.User == "" { // it may lack the address
+			outage, _ := f.Roster.ReportedOutage(f.View.Master)
+			if mayLackAddress := outage.Text != "" && result.User == ""; mayLackAddress || isStranger {
 				f.testAt = f.Clock().Add(vacancy.RetryInterval)
 			} else if f.healthyTerm() == term {
 				var delay time.Duration

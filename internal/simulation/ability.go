@@ -223,7 +223,11 @@ func (j *judge) couldClaim(m *machine) bool {
 	s := m.settings()
 	isProven := m.trustsProbe() || j.isSingleFault && s.Has("available") && !s.Has("blind")
 
-	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
+	isReplaced := j.hasSeen(m, "declared-off") && j.world.find(func(other *machine) bool {
+		return s.Lists(other.name) && !m.isMemberWith(other)
+	}) != nil // the new cluster needs no probe, and would be a second master
+
+	return isProven && !isReplaced && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
 		holder := m.otherHolder(address)
 
 		return holder != nil && (holder.holdsByOldTool() || !j.mustLetGo(holder)) || m.findsStranger(address)

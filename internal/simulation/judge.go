@@ -195,7 +195,7 @@ func (j *judge) isCalm() bool {
 
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
-	j.isSingleFault, j.isHandoverFault, j.isHandingOver = j.isCalm(), j.isHandingOver, false
+	j.isSingleFault, j.isHandoverFault, j.isHandingOver = j.isCalm() && !j.world.operator.mayBePaused(), j.isHandingOver, false
 	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
 	for _, c := range j.clients {
 		c.harm = nil

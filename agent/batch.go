@@ -4,6 +4,7 @@ import (
 	"runtime"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,7 +27,9 @@ func (l *loop) processBatch(now levels.Instant) {
 	l.Publisher.NoteChange(len(batch) > 0) // before the responses, so that WaitPublished waits for them
 	l.Role.UpdateFiles()
 	l.startParticipants(actions)
-	l.View = l.Levels.ViewSummary()
+	if l.View = l.Levels.ViewSummary(); l.View.Syncing { // its tasks suspend the signals of the other units
+		l.Resync.Within(resync.BusyInterval)
+	}
 	for i := range batch {
 		batch[i].Reply(responses[i])
 	}

@@ -109,7 +109,7 @@ func (l *loop) findClients() host.Resync {
 func (l *loop) applyResync(found resyncResult) {
 	pause := resync.IdleInterval
 	unobserved := len(found.Observed) == 0 && l.View.State == levels.StateUp && len(l.Levels.ObservedUnits()) > 0 // a run has ended since
-	if l.View.Run != nil || unobserved || found.Err != nil {
+	if l.View.Run != nil || l.View.Syncing || unobserved || found.Err != nil {
 		pause = resync.BusyInterval
 	}
 	l.Resync.Reset(pause)

@@ -300,6 +300,8 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 		}
 
 		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
+	case result == "exec-condition" && !isOneshot && len(s.triggeredBy) == 0: // a start has followed the stop, and no other will
+		return levels.OutcomeFailed, "its ExecCondition= is not met"
 	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
 	case isOneshot || len(s.triggeredBy) > 0:

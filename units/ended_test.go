@@ -41,6 +41,7 @@ func TestClassifyEnd(t *testing.T) {
 		{"stopped address", "cssc-address@192.0.2.100.service", ended("inactive"), "oneshot", "success", 2, 0, "done stopped on request"},
 		{"stopped", "a.service", ended("inactive"), "exec", "success", onRequest, 0, "done stopped on request"},
 		{"stopped during the delay of a restart", "a.service", ended("inactive"), "exec", "signal", byItself, 0, "done stopped on request"},
+		{"skipped in a restart", "a.service", ended("inactive"), "exec", "exec-condition", onRequest, 0, "failed its ExecCondition= is not met"},
 		{"no main process", "a.service", ended("inactive"), "forking", "success", 0, 0, "done stopped on request"},
 		{"exited by itself", "a.service", ended("inactive"), "simple", "success", byItself, 0, "failed ended by signal 9, and Restart= does not start it again"},
 		{"finished", "a.service", ended("inactive"), "oneshot", "success", byItself, 0, "waiting"},

@@ -22,7 +22,7 @@ import (
 
 const (
 	// portInterval separates the rounds of the probes of ports, and portRetryDelay those that count failures.
-	portInterval   = 10 * time.Second
+	portInterval   = 5 * time.Second
 	portRetryDelay = 500 * time.Millisecond
 	// maxClientPorts bounds the connections of one node in one round.
 	maxClientPorts = 32

@@ -43,13 +43,16 @@ func TestNoReasonPromisesAHeldTakeover(t *testing.T) {
 	t.Parallel()
 	holds := map[levels.ProblemKind]func(*levels.Status){
 		levels.ProblemNotInSync: func(s *levels.Status) { s.Nodes[1].OutOfSync = []string{"db"} },
+		levels.ProblemHeld: func(s *levels.Status) { // the election names no such vice, unless only its promote is held
+			s.Nodes[1].Problem, s.Vice = levels.NewProblem(levels.ProblemHeld, "cause"), ""
+		},
 		levels.ProblemLeftoverUnits: func(s *levels.Status) {
 			s.Nodes[2].Problem = levels.NewProblem(levels.ProblemLeftoverUnits, "still runs db")
 		},
 	}
 	for _, kind := range []levels.ProblemKind{
 		levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated, levels.ProblemConfigNotInstalled,
-		levels.ProblemHeld, levels.ProblemPromoteFailed, levels.ProblemStandInStopped,
+		levels.ProblemPromoteFailed, levels.ProblemStandInStopped,
 	} {
 		holds[kind] = func(s *levels.Status) { s.Nodes[1].Problem = levels.NewProblem(kind, "cause") }
 	}

@@ -27,6 +27,7 @@ func passOverUnheard(peers []levels.Peer, isUnheardBy func(election.NodeID) bool
 func (r *recoveryPart) mayClaim(node levels.NodeID) bool {
 	id, machine, gossip := election.NodeID(node), r.Election.Machine, r.GossipState(node)
 	cannotVote := func(voter levels.NodeID) bool { return r.GossipState(voter).ProblemKind == levels.ProblemCannotVote }
+	isThird := func(n config.Node) bool { return n.Name != node && n.Name != r.Self() && r.Roster.IsHeard(n.Name) }
 	switch {
 	case !machine.MayClaim(id):
 		return false
@@ -34,8 +35,10 @@ func (r *recoveryPart) mayClaim(node levels.NodeID) bool {
 		return machine.IsUnheardBy(id) || cannotVote(node)
 	case !machine.IsUnheardBy(id), slices.ContainsFunc(r.Config().Nodes, func(n config.Node) bool { return n.Vote && cannotVote(n.Name) }):
 		return false
+	case r.Config().Witness.Name == "", slices.ContainsFunc(r.Config().Nodes, isThird): // a witness does not say whom it hears
+		return gossip.Alive
 	default:
-		return r.Facts.WitnessHasCandidate || gossip.Alive && r.Config().Witness.Name == ""
+		return r.Facts.WitnessHasCandidate
 	}
 }
 

@@ -37,13 +37,14 @@ func (j *judge) awaitsOperator(m *machine) bool {
 	return j.except("held-stop", j.world.hasUnit(isHeld)) || j.except("had-its-try", j.hasHadItsTry(m))
 }
 
-// hasHadItsTry reports whether a service has lately failed on the machine as master, and another try would interrupt one that works.
+// hasHadItsTry reports whether a service has lately failed on the machine as master, and another try would interrupt one that runs.
 func (j *judge) hasHadItsTry(m *machine) bool {
 	const flapWindow = 10 * time.Minute
 	failedAt, master := j.node(m).events["failed-as-master"], j.world.find((*machine).isMaster)
 
 	return failedAt > 0 && m.system != nil && j.world.now()-failedAt < min(flapWindow, m.system.uptime()) &&
-		master != nil && master != m && j.countServices(master.serves) > 0
+		master != nil && master != m &&
+		j.countServices(func(service string) bool { return master.system.systemd.unit(unitOf(service)).isActive() }) > 0
 }
 
 func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }

@@ -262,7 +262,9 @@ func (j *judge) checkContacts() {
 // followTrouble notes the state of a machine that gives cssc a reason to act.
 func (j *judge) followTrouble(m *machine) {
 	w, s, record := j.world, m.system, j.node(m)
-	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, (*unit).isOutOfOrder)
+	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, func(u *unit) bool {
+		return u.isOutOfOrder() || u.hasOutlastedStop && m.hasLease()
+	})
 	if isFaulty || len(w.faults) > 0 {
 		j.troubledAt = w.now()
 	}

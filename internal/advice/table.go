@@ -64,6 +64,7 @@ const (
 	PausedMasterIdle      = "the cluster is paused, and %s does not take its role; to let another node take over, run: cssc resume"
 	Rejected              = "%s runs and rejects this node, so the cluster may have continued without it; if this node was removed, run here: systemctl disable --now cssc-agent; otherwise give %[1]s the keyring and cssc.toml of the cluster, or stop what listens on its port"
 	OutdatedKeys          = "%s has other keys and a newer record of the voters, so the cluster has continued without this node; if this node was removed, run here: systemctl disable --now cssc-agent; otherwise copy the keyring of %[1]s to this node, then run: cssc reload%[2]s"
+	StateUnfetched        = "%s has a newer cluster state, which this node cannot fetch; repair the network, or switch %[1]s off and run: %s"
 	LockMasterFirst       = "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s; if that is refused, switch it off"
 	UnlockFirst           = "this node cannot be the master: %s; if it is locked, first run: cssc unlock; for any other cause, run: cssc status"
 	ProbeUntested         = "no probe has found an address of the master yet; to see why, run on %s: cssc status"

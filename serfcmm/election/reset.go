@@ -23,8 +23,13 @@ func (m *Machine) resetVoter(by leap) error {
 		return requestError(resetting, ErrNotNeeded, advice.ResetElsewhere, first, m.wayOutText())
 	case !m.hasRecord() && m.presentFounder() != "" && m.presentFounder() != m.config.Self:
 		return requestError(resetting, ErrNotNeeded, "%s founds the cluster; run the command there", m.presentFounder())
-	case !m.knowsMaster() && m.ownObstacle() == "" && m.catchUp():
-		return requestError(resetting, ErrPending, "this node fetches the cluster state from the nodes that answer")
+	}
+	if !m.knowsMaster() && m.ownObstacle() == "" {
+		if err := m.catchUp(resetting, false); err != nil {
+			return err
+		}
+	}
+	switch {
 	case !m.hasRecord() && m.keeperOfRecord() != "":
 		return requestError(resetting, ErrNotNeeded, advice.ForgetElsewhere, m.keeperOfRecord())
 	case !hadRecord && (m.hasVotes() || m.isMaster()): // the record that it has taken is enough for an election

@@ -119,8 +119,8 @@ func (m *Machine) failOver(ev FencingConfirmed) error {
 	if m.hasOtherMaster() || m.isMaster() && len(ev.Nodes) == 0 {
 		return m.masterRefusal(ev)
 	}
-	if m.catchUp() {
-		return requestError(takingOver, ErrPending, "this node fetches the cluster state from the nodes that answer")
+	if err := m.catchUp(takingOver, ev.AcceptsDataLoss); err != nil {
+		return err
 	}
 	gone, err := m.goneVoters(ev.Nodes)
 	if err != nil {
@@ -156,19 +156,26 @@ func (m *Machine) masterRefusal(ev FencingConfirmed) error {
 	return requestError(takingOver, ErrNotNeeded, "%s is the master", m.masterID)
 }
 
-// catchUp reports whether a node that answers has a newer state, and begins to fetch it.
-func (m *Machine) catchUp() bool {
-	isBehind := !m.isMaster() && slices.ContainsFunc(m.config.Nodes, func(node Node) bool {
+// catchUp returns an error if a node that answers has a newer state, and begins to fetch it. On a one-way link that never succeeds.
+func (m *Machine) catchUp(operation string, acceptsLoss bool) error {
+	i := slices.IndexFunc(m.config.Nodes, func(node Node) bool {
 		p := m.peers[node.ID]
 		isMember := p != nil && m.isPresent(node.ID) && p.cluster == 0
 
 		return isMember && p.features >= featureResignation && m.knowsMore(node)
 	})
-	if isBehind && m.now >= m.catchUpUntil {
+	switch {
+	case i < 0 || m.isMaster():
+		return nil
+	case m.now >= m.catchUpUntil:
 		m.catchUpUntil, m.probeAt = m.now.Add(catchUpTimeout), m.now
+	case m.now >= m.catchUpUntil.Add(-catchUpTimeout/2):
+		ahead := m.config.Nodes[i].ID
+
+		return requestError(operation, ErrPending, advice.StateUnfetched, ahead, advice.Failover(string(ahead), acceptsLoss))
 	}
 
-	return isBehind
+	return requestError(operation, ErrPending, "this node fetches the cluster state from the nodes that answer")
 }
 
 // knowsMore reports whether another node has reported a newer record or register.

@@ -189,6 +189,9 @@ func (j *judge) couldServe(m *machine, service string) bool {
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) {
 		return false
 	}
+	if j.hasSeen(m, "declared-off") && m.state.vote != nil && m.state.vote.ReplacedBy != "" {
+		return false // an operator has founded a cluster in its place, which would not ask it
+	}
 	if j.hasSeen(m, "wiped") && j.ever["require_stopped"] && j.node(m).mayBeHolder {
 		return false // it cannot speak for its former self
 	}
@@ -223,11 +226,7 @@ func (j *judge) couldClaim(m *machine) bool {
 	s := m.settings()
 	isProven := m.trustsProbe() || j.isSingleFault && s.Has("available") && !s.Has("blind")
 
-	isReplaced := j.hasSeen(m, "declared-off") && j.world.find(func(other *machine) bool {
-		return s.Lists(other.name) && !m.isMemberWith(other)
-	}) != nil // the new cluster needs no probe, and would be a second master
-
-	return isProven && !isReplaced && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
+	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
 		holder := m.otherHolder(address)
 
 		return holder != nil && (holder.holdsByOldTool() || !j.mustLetGo(holder)) || m.findsStranger(address)

@@ -33,6 +33,9 @@ func (l *loop) startResync(levels.Instant) {
 		}
 	}
 	found := resyncResult{Query: query, shares: shares, emptyTarget: l.Units.LastEmptyTarget, wasSyncing: l.View.Syncing}
+	if found.wasSyncing {
+		found.synced = l.Levels.SyncedUnits()
+	}
 	limit := query.Limit(c, known)
 	l.Tasks.Run(limit, func(ctx context.Context) tasks.Result {
 		var beside sync.WaitGroup
@@ -74,8 +77,9 @@ type resyncResult struct {
 	shares []host.Resync
 	// emptyTarget is the newest task on an empty target that had begun before the query. The query waits for it.
 	emptyTarget chan struct{}
-	// wasSyncing reports that the query began during a sync, which may have started a lost target since.
+	// wasSyncing reports that the query began during a sync, which may have started a lost target since, or one of synced.
 	wasSyncing bool
+	synced     []string
 	// mustReload and recordErr are the results of RoleFiles.RecordGenerated.
 	mustReload bool
 	recordErr  error
@@ -155,21 +159,22 @@ func (l *loop) applyMembers(found resyncResult) {
 func (l *loop) applyEnded(found resyncResult) {
 	found.Ended = l.Units.WithoutScripts(found.Ended)
 	switch {
-	case len(found.Observed) == 0, found.wasSyncing && len(found.Ended) == 0:
+	case len(found.Observed) == 0:
 	case l.View.Role == levels.RoleMaster && l.Role.Decision().Lost: // the guard may have killed them
 	case found.Tasks != l.Units.Begun:
 		l.Resync.Request()
-	case !sameEnded(found.Ended, l.View.EndedMembers):
-		l.Push(levels.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing})
+	case !sameEnded(found.Ended, l.View.EndedMembers, found.synced):
+		l.Push(levels.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
 	}
 }
 
-// sameEnded compares the ended units with those of the view, which lists a unit once for each target.
-func sameEnded(ended []levels.Member, shown []levels.MemberView) bool {
+// sameEnded compares the ended units with those of the view, which lists a unit once for each target. The ignored ones do not count.
+func sameEnded(ended []levels.Member, shown []levels.MemberView, ignored []string) bool {
+	ended = lists.Filter(ended, func(member levels.Member) bool { return !slices.Contains(ignored, member.Unit) })
 	var known []levels.Member
 	for _, member := range shown {
 		now := levels.Member{Unit: member.Unit, Outcome: member.Outcome, Reason: member.Reason}
-		if member.Component == "" {
+		if member.Component == "" && !slices.Contains(ignored, member.Unit) {
 			known = lists.AppendNew(known, now)
 		}
 	}

@@ -109,7 +109,9 @@ func (m *Machine) answeredPorts() (bits uint8) {
 
 // mayBeEmptyNetwork reports whether the check is one of a port that is silent on all nodes, beside one that is answered here.
 func (m *Machine) mayBeEmptyNetwork(check *CheckView) bool {
-	isAnswered := func(peer PeerState) bool { return peer.CanTakeOver && peer.Standing.Answered&m.portBit(check.Name) != 0 }
+	isAnswered := func(peer PeerState) bool {
+		return peer.CanTakeOver && peer.Standing.Answered&m.portBit(check.Name) != 0
+	}
 
 	return check.Kind == checkOfPort && m.answeredPorts() != 0 && !slices.ContainsFunc(m.peers(), isAnswered)
 }

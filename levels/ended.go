@@ -11,7 +11,7 @@ import (
 // listed with them and is tried again. The node served without it before, so that is no fault and moves no role.
 
 // ObservedUnits returns the units that should be active, sorted. It returns nil while a run is
-// in progress, because the units may then change at any time. During a sync it omits those that have ended.
+// in progress, because the units may then change at any time.
 func (m *Machine) ObservedUnits() []string {
 	if !m.isAtRest() {
 		return nil
@@ -19,7 +19,7 @@ func (m *Machine) ObservedUnits() []string {
 	var units []string
 	for target := range m.activeTargets {
 		for _, unit := range m.members[target] {
-			if m.isObserved(target, unit) && (m.state.Sync == nil || !m.hasEnded(unit)) {
+			if m.isObserved(target, unit) {
 				units = append(units, unit)
 			}
 		}
@@ -42,17 +42,18 @@ func (m *Machine) endedIndex(target Target, unit string) int {
 
 // observeEnded replaces the ended members and reports each new failure.
 func (m *Machine) observeEnded(ev MembersEnded) {
-	var ended []MemberView
-	switch {
-	case !m.isAtRest(), m.state.Sync != nil && !ev.DuringSync:
+	if !m.isAtRest() || m.state.Sync != nil && !ev.DuringSync {
 		return // the units may have changed since they were read
-	case ev.DuringSync: // it may have stopped or started the others
-		ended = slices.Clone(m.state.Ended)
-		ev.Members = slices.DeleteFunc(slices.Clone(ev.Members), func(u Member) bool { return u.Outcome != OutcomeFailed || m.hasEnded(u.Unit) })
-	default:
-		ended = m.stillUnstarted(ev.Members)
-		ev.Members = m.observeStops(ev.Members)
 	}
+	isUnread := func(unit string) bool { return slices.Contains(ev.Synced, unit) || m.isSyncing(unit) }
+	hasStoppedUnit := slices.ContainsFunc(m.state.Ended, func(old MemberView) bool { return m.isRestarting(old.Unit) })
+	ev.Members = slices.DeleteFunc(slices.Clone(ev.Members), func(member Member) bool {
+		mayBeStoppedAlong := hasStoppedUnit && member.Outcome != OutcomeFailed && !m.hasEnded(member.Unit)
+
+		return isUnread(member.Unit) || mayBeStoppedAlong
+	})
+	ended := m.keptEnded(ev.Members, isUnread)
+	ev.Members = m.observeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
 			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) || m.isUnstarted(member.Unit) {
@@ -72,11 +73,13 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 	m.replaceEnded(ended)
 }
 
-// stillUnstarted returns the unstarted members. Only a start tells whether they work, but in a pause none follows. So one that
-// seems to run then is no longer a fault, which would move the role at the end of the pause.
-func (m *Machine) stillUnstarted(inactive []Member) (kept []MemberView) {
+// keptEnded returns the unread and the unstarted members. Only a start tells whether the latter work, but in a pause none follows. So one
+// that seems to run then is no longer a fault, which would move the role at the end of the pause.
+func (m *Machine) keptEnded(inactive []Member, isUnread func(unit string) bool) (kept []MemberView) {
 	for _, old := range m.state.Ended {
-		if m.isUnstarted(old.Unit) {
+		if isUnread(old.Unit) {
+			kept = append(kept, old)
+		} else if m.isUnstarted(old.Unit) {
 			old.Ended = old.Ended && (!m.state.IsPaused || slices.ContainsFunc(inactive, func(now Member) bool { return now.Unit == old.Unit }))
 			kept = append(kept, old)
 		}

@@ -120,11 +120,12 @@ type (
 	// MembersEnded lists those of Machine.ObservedUnits that systemd neither runs nor will start
 	// again, except for units that have finished their task. The outcome is failed, or done if the
 	// unit was stopped on request. A unit in a restart loop has failed too, and one that systemd is
-	// restarting has the outcome waiting. It replaces the previous list, unless it was read during a
-	// sync. Then it only adds the units that have failed.
+	// restarting has the outcome waiting. It replaces the previous list. If it was read during a
+	// sync, it says nothing about Synced, which are the Machine.SyncedUnits of that time.
 	MembersEnded struct {
 		Members    []Member
-		DuringSync bool `json:",omitempty"`
+		DuringSync bool     `json:",omitempty"`
+		Synced     []string `json:",omitempty"`
 	}
 	// TargetLost reports that a lasting target went down although the agent did not stop it.
 	TargetLost struct{ Target Target }

@@ -294,7 +294,11 @@ func (m *Machine) applyObservation(ev Event) {
 	case MembersObserved:
 		m.observeMembers(ev)
 	case MemberSettled:
-		m.handleMemberFinished(ev.Task, ev.Member)
+		if m.selectSync(hasTask(ev.Task)) {
+			m.settleRestart(ev.Member)
+		} else {
+			m.handleMemberFinished(ev.Task, ev.Member)
+		}
 	case TaskFinished:
 		m.skipLegacyTask(ev.Task)
 		m.finishTask(ev)

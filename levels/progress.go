@@ -55,7 +55,7 @@ func (p UnitProgress) extension(limit time.Duration) time.Duration {
 
 // observeProgress extends the time limits of the units that make progress or are at work, and of those that wait for them.
 func (m *Machine) observeProgress(ev TaskProgressed) {
-	if m.selectSync(ev.Task) {
+	if m.selectSync(hasTask(ev.Task)) {
 		m.extendSync(&m.state.Sync.Task, ev)
 
 		return

@@ -77,7 +77,7 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	isBlocked := m.blocker(fault.target, fault.unit) != "" && !restart.IsStuck // only another kill shows that it has stopped
 	delay := retryDelay(restart.Attempts)
 	switch {
-	case !m.isRestartable(fault), m.awaitsSync(fault.target, fault.unit), role.Leads() && !m.state.MasterKnown, isBlocked:
+	case !m.isRestartable(fault), m.awaitsSync(fault), role.Leads() && !m.state.MasterKnown, isBlocked:
 		return never
 	case fault.Kind == FaultStopped && interruption.IsActive:
 		return never

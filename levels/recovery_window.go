@@ -111,7 +111,7 @@ func (m *Machine) followInterruption() {
 		isInWindow := m.now < m.restartOf(unit).StartAt && !m.staysStopped(unit)
 		hasJob := interruption.HasJob && m.hasEnded(unit) // nothing reports the end of a removed unit's job
 
-		return isInWindow || hasJob || m.isSyncing(unit) ||
+		return isInWindow || hasJob || m.isSyncing(unit) || slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return !s.FailedOnly }) ||
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
 	if interruption.IsActive || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {

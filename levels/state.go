@@ -272,7 +272,9 @@ type SyncState struct {
 	Only  string   `json:"only,omitempty"`
 	Queue []Target `json:"queue"`
 	Task  Task     `json:"work"`
-	// Beside is a restart of other units that is in progress too.
+	// Settled are the units of Task that have left Units, because they run again.
+	Settled []string `json:"settled,omitempty"`
+	// Beside is a sync of other units that is in progress too.
 	Beside *SyncState `json:"beside,omitempty"`
 }
 

@@ -24,14 +24,14 @@ func (m *Machine) sync(ev SyncRequested) error {
 		m.syncNext()
 	case m.state.Run != nil:
 		return fmt.Errorf("sync: %w: %v is in progress; repeat the command when it has ended", ErrBusy, m.state.Run.Sequence)
-	case m.state.Sync != nil:
+	case m.selectSync(func(s *SyncState) bool { return !s.FailedOnly || s.Task.Stop }):
 		m.state.Sync.Repeat = true
 		if m.state.Sync.Only != "" { // its only start has been ordered
 			m.state.Sync.Only, m.state.Sync.Queue, m.state.Sync.NewOnly = "", nil, true
 		}
 		m.state.Sync.NewOnly, m.state.Sync.FailedOnly = m.state.Sync.NewOnly && ev.NewOnly, false
 	default:
-		m.state.Sync = &SyncState{Repeat: true, NewOnly: ev.NewOnly}
+		m.state.Sync = &SyncState{Repeat: true, NewOnly: ev.NewOnly, Beside: m.state.Sync}
 		m.syncNext()
 	}
 
@@ -82,11 +82,6 @@ func compareSync(a, b Target) int {
 func (m *Machine) syncNext() {
 	sync := m.state.Sync
 	for len(sync.Queue) > 0 || sync.Repeat {
-		if next := sync.Beside; len(sync.Queue) == 0 && next != nil { // the pass over all targets follows the last restart
-			next.NewOnly, next.FailedOnly, next.Repeat = sync.NewOnly && (next.NewOnly || !next.Repeat), false, true
-
-			break
-		}
 		if len(sync.Queue) == 0 {
 			sync.Repeat = false
 			sync.Queue = slices.SortedFunc(maps.Keys(m.activeTargets), compareSync)
@@ -99,7 +94,8 @@ func (m *Machine) syncNext() {
 		if sync.Only != "" {
 			missing, all = slices.DeleteFunc(slices.Clone(missing), func(unit string) bool { return unit != sync.Only }), false
 		}
-		units := m.deferBlocked(target, missing)
+		isTaken := func(unit string) bool { return sync.Beside.hasUnit(m, unit) }
+		units := m.deferBlocked(target, slices.DeleteFunc(slices.Clone(missing), isTaken))
 		if len(units) == 0 {
 			if m.lostTargets[target] && target.Plain && sync.Only == "" {
 				m.startPlain(target)
@@ -169,19 +165,30 @@ func (m *Machine) syncFinished(ev TaskFinished) {
 	}
 	named := map[string]bool{}
 	for _, member := range ev.Members {
-		named[member.Unit] = true
-		m.finishSync(task.Target, member)
+		if named[member.Unit] = true; !slices.Contains(m.state.Sync.Settled, member.Unit) {
+			m.finishSync(task.Target, member)
+		}
 	}
 	if reason := strings.TrimSpace(ev.Err); reason != "" {
 		m.emit(ReportDropped{Reason: fmt.Sprintf("sync could not start %v: %s", task.Target, reason)})
 	}
 	for _, unit := range task.Units {
-		if !named[unit] {
+		if !named[unit] && !slices.Contains(m.state.Sync.Settled, unit) {
 			m.finishSync(task.Target, Member{Unit: unit, Outcome: OutcomeFailed, Reason: "systemd reported no result"})
 		}
 	}
 	m.recordStarted(task, ev)
+	m.state.Sync.Settled = nil
 	m.syncNext()
+}
+
+// settleRestart ends the restart of a unit that is back before the others of its task, so that it is observed again.
+func (m *Machine) settleRestart(member Member) {
+	if sync := m.state.Sync; !sync.Task.Stop && succeeded(member.Outcome) && len(sync.Units) > 1 && slices.Contains(sync.Units, member.Unit) {
+		m.finishSync(sync.Task.Target, member)
+		sync.Settled = append(slices.Clip(sync.Settled), member.Unit)
+		sync.Units = slices.DeleteFunc(slices.Clone(sync.Units), func(unit string) bool { return unit == member.Unit })
+	}
 }
 
 // finishSync records the result of one member. One that did not start is listed with those that have ended.

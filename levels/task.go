@@ -175,7 +175,7 @@ func (m *Machine) setMemberOutcome(target Target, member Member) {
 // finishTask applies the results of a task. Units without a result have failed. All results are
 // recorded before any policy is applied, so that an abort does not stop units that have finished.
 func (m *Machine) finishTask(ev TaskFinished) {
-	if m.selectSync(ev.Task) {
+	if m.selectSync(hasTask(ev.Task)) {
 		m.syncFinished(ev)
 
 		return

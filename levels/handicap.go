@@ -93,6 +93,15 @@ func isStorage(unit string) bool {
 	return strings.HasSuffix(unit, ".mount") || strings.HasPrefix(unit, names.ResourcePrefix) || strings.HasPrefix(unit, names.MonitorPrefix)
 }
 
+// resourceOf returns the unit of the resource that a monitor is bound to, or "".
+func resourceOf(unit string) string {
+	if name, isMonitor := strings.CutPrefix(unit, names.MonitorPrefix); isMonitor {
+		return names.ResourcePrefix + name
+	}
+
+	return ""
+}
+
 // isService tells the members that clients use from those on which such members depend.
 func isService(unit string) bool { return !isAddress(unit) && !isStorage(unit) }
 

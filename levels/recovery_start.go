@@ -93,6 +93,9 @@ func (m *Machine) blocker(target Target, unit string) string {
 	if step := m.failedStep(); step != nil && m.blocks(SequenceTarget(step.Position), target, unit) {
 		return step.Name
 	}
+	if resource := resourceOf(unit); resource != "" && m.restartOf(resource).IsStuck {
+		return resource
+	}
 	for _, below := range m.state.Ended {
 		isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && (below.Target.Group == target.Group || isOfAllRoles(below.Target))
 		isNeeded := below.Unit != unit && !m.continuesWithout(below.Target, below.Unit) && (isLostStorage || m.isUnstarted(below.Unit))

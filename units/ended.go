@@ -292,6 +292,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
 	stopped := exit > s.activeExit && s.inactiveExit <= s.activeExit
 	isOneshot := value[string](properties, "Type") == "oneshot"
+	isSkipped := result == "exec-condition" || !s.conditionMet && s.conditionAt > s.activeExit
 	isHeldAddress := addressunit.Is(unit) && (isOneshot || s.loadState == "masked") // a masked unit has lost its Type=
 	switch {
 	case s.activeState == "failed":
@@ -300,8 +301,8 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 		}
 
 		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
-	case result == "exec-condition" && !isOneshot && len(s.triggeredBy) == 0: // a start has followed the stop, and no other will
-		return levels.OutcomeFailed, "its ExecCondition= is not met"
+	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && unitType(unit) == "service": // a start has followed the stop
+		return levels.OutcomeFailed, "a condition for its start is not met"
 	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
 	case isOneshot || len(s.triggeredBy) > 0:

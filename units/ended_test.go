@@ -20,6 +20,8 @@ func TestClassifyEnd(t *testing.T) {
 	restarted := &state{activeState: "failed", inactiveExit: 11, activeEnter: 2, activeExit: 10}
 	triggered := ended("inactive")
 	triggered.triggeredBy = []string{"a.socket"}
+	unmet := ended("inactive")
+	unmet.conditionAt = 12
 	const byItself, onRequest = 9, 11
 	for _, c := range []struct {
 		name   string
@@ -41,7 +43,8 @@ func TestClassifyEnd(t *testing.T) {
 		{"stopped address", "cssc-address@192.0.2.100.service", ended("inactive"), "oneshot", "success", 2, 0, "done stopped on request"},
 		{"stopped", "a.service", ended("inactive"), "exec", "success", onRequest, 0, "done stopped on request"},
 		{"stopped during the delay of a restart", "a.service", ended("inactive"), "exec", "signal", byItself, 0, "done stopped on request"},
-		{"skipped in a restart", "a.service", ended("inactive"), "exec", "exec-condition", onRequest, 0, "failed its ExecCondition= is not met"},
+		{"skipped in a restart", "a.service", ended("inactive"), "exec", "exec-condition", onRequest, 0, "failed a condition for its start is not met"},
+		{"skipped by a path", "a.service", unmet, "exec", "success", onRequest, 0, "failed a condition for its start is not met"},
 		{"no main process", "a.service", ended("inactive"), "forking", "success", 0, 0, "done stopped on request"},
 		{"exited by itself", "a.service", ended("inactive"), "simple", "success", byItself, 0, "failed ended by signal 9, and Restart= does not start it again"},
 		{"finished", "a.service", ended("inactive"), "oneshot", "success", byItself, 0, "waiting"},

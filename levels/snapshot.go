@@ -95,6 +95,14 @@ func (m *Machine) MayRunUnitsOf(role Role) bool {
 	return len(m.targetsOfRole(role)) > 0
 }
 
+// StopsMasterUnits reports whether a demote has begun to stop the units of the master. One that started now would outlast the role.
+func (m *Machine) StopsMasterUnits() bool {
+	run := m.state.Run
+
+	return run != nil && run.Sequence == Demote && run.From == RoleMaster &&
+		(run.Index > 0 || slices.ContainsFunc(run.Participants, func(p ParticipantState) bool { return p.Stop }))
+}
+
 // masterReady reports whether the services of the master can be used.
 func (m *Machine) masterReady() bool {
 	if m.state.Role == RoleMaster {

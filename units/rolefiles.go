@@ -17,6 +17,8 @@ import (
 const (
 	// roleFolder contains one empty file for each role whose units may start.
 	roleFolder = "role"
+	// demotingFile lies beside that folder, because any file in it lets the units of both roles start.
+	demotingFile = "demoting"
 	// roleDropIn sorts after the drop-ins of administrators, so that an empty ConditionPathExists= in
 	// one of them does not remove its condition.
 	roleDropIn = "zz-cssc-role.conf"
@@ -51,20 +53,34 @@ func (r RoleFiles) Create() (isNew bool, err error) {
 
 // Set creates or removes the file of a role. Both may be repeated.
 func (r RoleFiles) Set(role levels.Role, exists bool) error {
-	path := filepath.Join(r.folder(), role.String())
-	if !exists {
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("remove the file of the role %v: %w", role, err)
-		}
-
+	switch err := setEmptyFile(filepath.Join(r.folder(), role.String()), exists); {
+	case err == nil:
 		return nil
-	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
-	if err != nil {
+	case exists:
 		return fmt.Errorf("create the file of the role %v, without which systemd starts none of its units: %w", role, err)
+	default:
+		return fmt.Errorf("remove the file of the role %v: %w", role, err)
+	}
+}
+
+// SetDemoting keeps the units of the master from starting, or allows that again. The file of the role says that they may still run.
+func (r RoleFiles) SetDemoting(isDemoting bool) error {
+	if err := setEmptyFile(filepath.Join(cmp.Or(r.RunDir, names.RunDir), demotingFile), isDemoting); err != nil {
+		return fmt.Errorf("tell systemd whether the units of the master may start: %w", err)
 	}
 
-	return file.Close()
+	return nil
+}
+
+func setEmptyFile(path string, exists bool) error {
+	if exists {
+		return os.WriteFile(path, nil, 0o644) //nolint:gosec // it has no content
+	}
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	return nil
 }
 
 // RoleConditions renders a drop-in for each unit that only the targets of the master or the vice
@@ -90,6 +106,8 @@ func RoleConditions(root string, installed *Installed) map[string]string {
 		condition := "ConditionPathExists=" + filepath.Join(names.RunDir, roleFolder, roles[0].String())
 		if len(roles) > 1 {
 			condition = "ConditionPathExistsGlob=" + filepath.Join(names.RunDir, roleFolder, "*")
+		} else if roles[0] == levels.RoleMaster {
+			condition += "\nConditionPathExists=!" + filepath.Join(names.RunDir, demotingFile)
 		}
 		out[unit+".d/"+roleDropIn] = "# Made by cssc-generator: this unit starts only on a node with its role, see cssc-units(7).\n" +
 			"[Unit]\n" + condition + "\n"

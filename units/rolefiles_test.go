@@ -43,7 +43,7 @@ func TestRoleConditions(t *testing.T) {
 		}
 		got[unit] = strings.TrimSpace(condition)
 	}
-	const master = "PathExists=/run/cssc/role/master"
+	const master = "PathExists=/run/cssc/role/master\nConditionPathExists=!/run/cssc/demoting"
 	want := map[string]string{"both.service": "PathExistsGlob=/run/cssc/role/*", "standby.service": "PathExists=/run/cssc/role/vice"}
 	for _, unit := range []string{
 		"db.service", "i@x.service", "real.service", "job.timer", "work.service", "web.socket", "web.service", "group.target", "part.service", "srv-data.mount", "app.slice",

@@ -126,7 +126,7 @@ func TestAddressesAreMembers(t *testing.T) {
 		for name, line := range map[string]string{
 			"cssc-master-2.target.d/50-cssc-address.conf": "Wants=" + unit + "\n",
 			unit + ".d/50-cssc-address.conf":              "Environment=ADDRESS=2001:db8::5/64 INTERFACE= ROLE=master\n",
-			unit + ".d/zz-cssc-role.conf":                 "ConditionPathExists=/run/cssc/role/master\n",
+			unit + ".d/zz-cssc-role.conf":                 "ConditionPathExists=/run/cssc/role/master\nConditionPathExists=!/run/cssc/demoting\n",
 			"cssc-master-1.target":                        unit,
 			"cssc-guard-order.target":                     unit,
 			"cssc-agent.service.d/50-cssc-address.conf":   "Wants=cssc-address.service\n",
@@ -162,7 +162,7 @@ func TestResourcesAreMembers(t *testing.T) {
 			"Wants=cssc-resource@data.service cssc-monitor@data.service\n",
 		"cssc-vice-0.target.d/50-cssc-resource.conf":         "[Unit]\nWants=cssc-resource@nfs.service cssc-monitor@nfs.service\n",
 		"cssc-resource@data.service.d/50-cssc-resource.conf": "[Unit]\nRequires=cssc-resource@vg.service\nAfter=cssc-resource@vg.service\n",
-		"cssc-monitor@data.service.d/zz-cssc-role.conf":      "ConditionPathExists=/run/cssc/role/master\n",
+		"cssc-monitor@data.service.d/zz-cssc-role.conf":      "ConditionPathExists=/run/cssc/role/master\nConditionPathExists=!/run/cssc/demoting\n",
 	} {
 		if got, err := os.ReadFile(filepath.Join(out, name)); !strings.HasSuffix(string(got), want) {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, want)

@@ -135,7 +135,8 @@ elected master starts them again.
 
 A unit of the master's or the vice's targets starts only on a node with that role. systemd skips every other start, whoever requests
 it: *systemctl start* succeeds, and the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with
-the role, *systemctl restart* works as usual.
+the role, *systemctl restart* works as usual, until a *demote* begins to stop the units of the master. From then on, the condition on
+/run/cssc/demoting skips their starts, because they would outlast the role.
 
 The same applies to subunits, and to what a socket, timer or path of the role starts. A unit that both roles want may run in both,
 and a unit that another level also wants may run on every node.

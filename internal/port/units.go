@@ -35,6 +35,7 @@ type Units interface {
 type RoleFiles interface {
 	Create() (isNew bool, err error)
 	Set(role levels.Role, exists bool) error
+	SetDemoting(isDemoting bool) error
 	RecordGenerated() (isNew bool, err error)
 	SetEnvironment(environment []string) error
 	SetNonlocalBind(family string, isAllowed bool) error

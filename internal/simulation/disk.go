@@ -68,7 +68,8 @@ type runFiles struct {
 	config, previousConfig              *config.Config
 	lease, viceLease, fenceRight, pause lease.Record
 	// roles are the files of the roles; nil before their folder exists.
-	roles map[levels.Role]bool
+	roles      map[levels.Role]bool
+	isDemoting bool
 	// term is CSSC_TERM in the environment file.
 	term    levels.Term
 	standby map[string]store.Standby

@@ -137,7 +137,7 @@ func (d *systemd) mayStart(name string) bool {
 	ofMaster, ofVice, roles := d.isOf("master", name), d.isOf("vice", name), d.system.run.roles
 
 	return !ofMaster && !ofVice && !slices.Contains(d.stopped, name) ||
-		ofMaster && roles[levels.RoleMaster] || ofVice && roles[levels.RoleVice]
+		ofMaster && roles[levels.RoleMaster] && (ofVice || !d.system.run.isDemoting) || ofVice && roles[levels.RoleVice]
 }
 
 // noteChange wakes all that wait for a unit.
@@ -216,6 +216,14 @@ const reloadTime = 80 * time.Millisecond
 
 // roleFilesPort writes the files of the roles and the environment file.
 type roleFilesPort struct{ p *process }
+
+func (r roleFilesPort) SetDemoting(isDemoting bool) error {
+	return r.p.do(func() error {
+		r.p.run.isDemoting = isDemoting
+
+		return nil
+	})
+}
 
 // SetNonlocalBind does nothing, because no simulated service binds an address.
 func (roleFilesPort) SetNonlocalBind(string, bool) error { return nil }

@@ -16,6 +16,8 @@ const callConditions = "conditions"
 // roleFiles keeps a file for each role while its units may start here. systemd starts none of them without it.
 type roleFiles struct {
 	port port.RoleFiles
+	// isDemoting is nil unless the state of that file is known.
+	isDemoting *bool
 
 	// exists holds what is known of the files; the others are written at the next update.
 	exists map[levels.Role]bool
@@ -61,6 +63,16 @@ func (r *Role) Revoke(term election.Term) {
 	r.Problems.Check("role files", levels.ProblemStateUnwritable, r.setFile(levels.RoleMaster, false))
 }
 
+func (r *Role) setDemoting(isDemoting bool) (err error) {
+	if known := r.files.isDemoting; known == nil || *known != isDemoting {
+		if r.files.isDemoting, err = nil, r.files.port.SetDemoting(isDemoting); err == nil {
+			r.files.isDemoting = &isDemoting
+		}
+	}
+
+	return err
+}
+
 // UpdateFiles must be called before the first unit of a new role is started.
 func (r *Role) UpdateFiles() {
 	r.Disk.SetMaster(r.Levels.MayRunUnitsOf(levels.RoleMaster))
@@ -68,6 +80,7 @@ func (r *Role) UpdateFiles() {
 	r.updateEnvironment()
 	mayLead := r.MayLead(r.election.Machine.Lease(), r.LeaseClock())
 	r.files.err = errors.Join(
+		r.setDemoting(r.Levels.StopsMasterUnits()),
 		r.setFile(levels.RoleMaster, r.Levels.MayRunUnitsOf(levels.RoleMaster) && mayLead && !r.units.IsLeftToSystemd),
 		r.setFile(levels.RoleVice, r.Levels.MayRunUnitsOf(levels.RoleVice) && !r.units.IsLeftToSystemd),
 	)
@@ -80,7 +93,7 @@ func (r *Role) CheckFiles(mustReload bool) {
 	r.files.mustReload = r.files.mustReload || mustReload
 	r.OpenFiles(true)
 	clear(r.files.exists)
-	r.files.environment = roleEnvironment{}
+	r.files.environment, r.files.isDemoting = roleEnvironment{}, nil
 	r.UpdateFiles()
 	if !r.files.mustReload || r.Tasks.IsRunning(callConditions) {
 		return

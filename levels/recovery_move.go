@@ -55,6 +55,8 @@ func (m *Machine) observePeers(ev PeersObserved) {
 		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt}
 		if peer.CanTakeOver {
 			next.AbleSince = cmp.Or(old.AbleSince, m.now)
+		} else if peer.MayClaim {
+			next.ClaimSince = cmp.Or(old.ClaimSince, m.now)
 		}
 		if len(peer.Faults)+int(peer.Standing.Doubts) < len(old.Faults)+int(old.Standing.Doubts) {
 			next.ImprovedAt = m.now
@@ -213,6 +215,8 @@ func (m *Machine) letGoTime(peer *PeerState, fault *localFault) Instant {
 		return never // if all ports are dead, the twin finds the addresses vacant anyway
 	case isTried:
 		return since.Add(roundTime)
+	case peer.ClaimSince > fault.since.Add(riseTime): // it has just returned, and its answers may be on their way
+		return peer.ClaimSince.Add(riseTime)
 	default:
 		return 0
 	}

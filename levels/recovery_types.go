@@ -161,8 +161,9 @@ type PeerState struct {
 	// ImprovedAt is when it last lost a fault or a doubt. SteadySince is when it became a target for a failback, or 0.
 	ImprovedAt  Instant `json:"improved_at,omitempty"`
 	SteadySince Instant `json:"steady_since,omitempty"`
-	// AbleSince is since when it can take over, or 0.
-	AbleSince Instant `json:"able_since,omitempty"`
+	// AbleSince is since when it can take over, and ClaimSince since when it may claim the role, or 0.
+	AbleSince  Instant `json:"able_since,omitempty"`
+	ClaimSince Instant `json:"claim_since,omitempty"`
 	// Deprecated: only version 0.4 uses it.
 	RefusedAt Instant `json:"refused_at,omitempty"`
 }

@@ -295,6 +295,23 @@ func (p *twins) crash(gap time.Duration) {
 	p.mustStep("n1", election.Ticked{})
 }
 
+// Goal: the time after the guard has ended the services of a hung agent does not count as one with two masters.
+func TestTakeoverFromAHungAgentIsNoOverlap(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	hung, killAt := p.machines["n1"], p.machines["n1"].AttendedUntil()
+	p.start("n1", election.Options{NewVoter: 3, NewCluster: 9}) // it only stands in while the first one gets no step
+	p.isCut = true
+	p.probe(killAt.Sub(p.now), election.FoundVacant, election.FoundOccupied)
+	p.probe(5*pairLease, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n2")
+	p.machines["n1"], p.isCut = hung, false
+	p.probe(3*pairLease, election.FoundOccupied, election.FoundVacant)
+	if overlap := hung.Overlap(); overlap.Until != 0 {
+		t.Errorf("n1 reports two masters for %v", overlap.Until.Sub(overlap.From))
+	}
+}
+
 func TestMastershipOutlastsCrashesOnlyIfAnAgentKeepsRunning(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

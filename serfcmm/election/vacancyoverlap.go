@@ -39,7 +39,8 @@ func (m *Machine) yieldAddress(finding Finding, hasAddress bool) {
 // noteLoss precedes the unplanned end of a mastership.
 func (m *Machine) noteLoss() {
 	if twin := m.Twin(); twin != "" && !m.isCaretaker {
-		m.vacancy.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: min(m.now, m.lease.Until)}
+		until := min(m.now, m.lease.Until, m.AttendedUntil())
+		m.vacancy.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: until}
 		m.vacancy.isAloneLonger = m.isResumed && m.answers[twin].from == 0
 	}
 }

@@ -44,7 +44,8 @@ type vacancy struct {
 	probeBegin, probeEnd Instant
 	finding              Finding
 	// occupiedAt is the last time at which the addresses were not known to be vacant. doubtFrom omits this node's own masterships.
-	occupiedAt, doubtFrom Instant
+	// doubtedAt is the time of the last doubtful probe, or 0.
+	occupiedAt, doubtFrom, doubtedAt Instant
 	// countedAt is the beginning of the last probe that had a finding. The last packet on the interfaces of the addresses has arrived
 	// between packetAfter and packetBefore, and the last two within trafficWindow after trafficAfter.
 	countedAt, packetAfter, packetBefore, trafficAfter Instant
@@ -238,7 +239,7 @@ func (m *Machine) noteFinding(ev AddressProbed) {
 	}
 	switch v.finding {
 	case FoundDoubtful:
-		if m.now >= m.doubtEnd() && !m.mayBeDeaf() {
+		if v.doubtedAt = m.now; m.now >= m.doubtEnd() && !m.mayBeDeaf() {
 			v.finding = FoundVacant
 		}
 	case FoundNoLink:
@@ -246,7 +247,9 @@ func (m *Machine) noteFinding(ev AddressProbed) {
 			m.endLettingGo()
 		}
 	case FoundOccupied, FoundNothingSure:
-		if v.occupiedAt = m.now; !ev.HasDoubt { // else it would begin anew each time, and outlast a master that lets go
+		// A master that lets go returns sooner than a doubt ends, and tries again. So the wait goes on while the doubt lasts.
+		mayHaveLetGo := ev.HasDoubt && v.doubtedAt != 0 && m.now < v.doubtedAt.Add(2*DoubtDelay)
+		if v.occupiedAt = m.now; !mayHaveLetGo {
 			v.doubtFrom = m.now
 		}
 	case FoundVacant:

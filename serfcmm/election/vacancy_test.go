@@ -20,6 +20,8 @@ type twins struct {
 	hasStranger bool
 	// isQuiet means that no interface receives a packet.
 	isQuiet bool
+	// hasDoubt means that a check of the network fails.
+	hasDoubt bool
 }
 
 func newTwins(t *testing.T, suffix string) *twins {
@@ -44,7 +46,7 @@ func (p *twins) probe(length time.Duration, first, second election.Finding) {
 			m := p.machines[id]
 			_ = p.step(id, election.AddressProbed{
 				ID: m.AddressProbe(), Finding: finding, HasAddress: m.Lease().Term != 0, IsTwin: !p.hasStranger, IsQuiet: p.isQuiet,
-				Time: time.Date(2027, 1, 1, 0, 0, 0, int(p.now), time.UTC),
+				HasDoubt: p.hasDoubt, Time: time.Date(2027, 1, 1, 0, 0, 0, int(p.now), time.UTC),
 			})
 			_ = p.step(id, election.ServingChanged{Serving: m.Lease().Term != 0})
 		}

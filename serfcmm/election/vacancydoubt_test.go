@@ -31,6 +31,18 @@ func TestDoubtDelaysATakeoverAndEnds(t *testing.T) {
 	}
 }
 
+func TestLastingDoubtDelaysATakeoverFromTheFirstSilence(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut, p.hasDoubt = true, true
+	p.probe(2*election.DoubtDelay, election.FoundVacant, election.FoundOccupied)
+	p.probe(3*pairLease, election.FoundVacant, election.FoundDoubtful)
+	p.requireMasters("n1")
+	p.probe(election.DoubtDelay, election.FoundVacant, election.FoundOccupied)
+	p.probe(3*pairLease, election.FoundVacant, election.FoundDoubtful)
+	p.requireMasters("n1 n2")
+}
+
 // receivePacket lets the next doubtful probe of n2 count a packet, and none for a time after it.
 func (p *twins) receivePacket(quiet time.Duration) {
 	for p.machines["n2"].AddressProbe() == 0 {

@@ -83,7 +83,7 @@ func (j *judge) ask(c *client) {
 		could := j.couldServe(m, c.service)
 		c.couldBeServed = c.couldBeServed || could
 		switch since := &c.owedSince[i]; {
-		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.excusesOutage(m, c.service) || j.awaitsOperator(m):
+		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.excusesOutage(m, c.service) || j.awaitsOperator(m, c.service):
 			*since = 0
 		case *since == 0:
 			*since = now
@@ -96,7 +96,7 @@ func (j *judge) ask(c *client) {
 	case h == nil:
 	case j.countServices(j.isServed) >= h.served || !j.judgesService() || w.operator.hasWithdrawnNode(h.at):
 		c.harm = nil
-	case j.excusesOutage(h.machine, c.service), j.awaitsOperator(h.machine):
+	case j.excusesOutage(h.machine, c.service), j.awaitsOperator(h.machine, c.service):
 		h.at = max(h.at, now)
 	case now-max(h.at, j.lastStep) > j.statedTime():
 		text := fmt.Sprintf("the %s ended %s on %s, which worked, and it stayed down for %v", h.by, c.service, h.machine.name, j.statedTime())

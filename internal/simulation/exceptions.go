@@ -29,22 +29,22 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 }
 
 // awaitsOperator reports whether the machine need not serve without a command. Unlike excusesOutage, it leaves the advice to be judged.
-func (j *judge) awaitsOperator(m *machine) bool {
+func (j *judge) awaitsOperator(m *machine, service string) bool {
 	isHeld := func(u *unit) bool {
 		return u.hasOutlastedStop && u.isOfMaster && u.system.hasLease() && u.system.run.settings["demote_failure"] == "hold"
 	}
 
-	return j.except("held-stop", j.world.hasUnit(isHeld)) || j.except("had-its-try", j.hasHadItsTry(m))
+	return j.except("held-stop", j.world.hasUnit(isHeld)) || j.except("had-its-try", j.hasHadItsTry(m, service))
 }
 
-// hasHadItsTry reports whether a service has lately failed on the machine as master, and another try would interrupt one that runs.
-func (j *judge) hasHadItsTry(m *machine) bool {
+// hasHadItsTry reports whether a service has lately failed on the machine as master, and a try would interrupt another one.
+func (j *judge) hasHadItsTry(m *machine, service string) bool {
 	const flapWindow = 10 * time.Minute
 	failedAt, master := j.node(m).events["failed-as-master"], j.world.find((*machine).isMaster)
 
 	return failedAt > 0 && m.system != nil && j.world.now()-failedAt < min(flapWindow, m.system.uptime()) &&
-		master != nil && master != m &&
-		j.countServices(func(service string) bool { return master.system.systemd.unit(unitOf(service)).isActive() }) > 0
+		master != nil && master != m && master.reachesClients() &&
+		j.countServices(func(other string) bool { return other != service && master.system.systemd.unit(unitOf(other)).isActive() }) > 0
 }
 
 func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }

@@ -263,7 +263,7 @@ func (j *judge) checkContacts() {
 func (j *judge) followTrouble(m *machine) {
 	w, s, record := j.world, m.system, j.node(m)
 	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, func(u *unit) bool {
-		return u.isOutOfOrder() || u.hasOutlastedStop && m.hasLease()
+		return u.isOutOfOrder() || u.hasOutlastedStop && m.hasLease() && u.isService() && isWanted(s.run.settings, u.short)
 	})
 	if isFaulty || len(w.faults) > 0 {
 		j.troubledAt = w.now()

@@ -41,6 +41,9 @@ func (f *Feature) acquirePermit(id clusterops.RequestID, request levels.Operatio
 
 		return func() {
 			switch {
+			case err == nil && f.Election.Machine.Twin() != "": // it may boot and serve without the node that has the record
+				f.locks.noteWritten(request.Kind, state)
+				f.beginSaved(id)
 			case err == nil:
 				f.locks.noteWritten(request.Kind, state)
 				f.beginPermitted(id)
@@ -81,11 +84,16 @@ func (f *Feature) beginPermitted(id clusterops.RequestID) {
 	}
 }
 
-// beginWithoutRecord begins an operation that the cluster state does not record. A lock is then saved on this node first.
+// beginWithoutRecord begins an operation that the cluster state does not record.
 func (f *Feature) beginWithoutRecord(id clusterops.RequestID, why string) {
 	if why != "" {
 		f.Journal.Log(journal.ClusterOperation, "topic", "no turn", "text", why)
 	}
+	f.beginSaved(id)
+}
+
+// beginSaved saves a lock on this node before it begins.
+func (f *Feature) beginSaved(id clusterops.RequestID) {
 	request, _ := f.permits.waiting[id].Event.(levels.OperationRequested)
 	f.locks.saveAhead(request.Kind, func(err error) {
 		if err != nil {

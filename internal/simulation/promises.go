@@ -28,7 +28,7 @@ func (j *judge) noteStart(u *unit) {
 	if !u.isOfMaster {
 		return
 	}
-	if m.isKeptOut() && j.world.now()-j.node(m).events["had:"+faultStandInStopped] > j.calmTime() &&
+	if m.isKeptOut() && min(j.world.now()-j.node(m).events["had:"+faultStandInStopped], m.system.uptime()) > j.calmTime() &&
 		!j.world.operator.mayBePaused() && !u.isRestarting {
 		j.fail(InvariantObeyed, "stopped-stand-in", m, "starts %s although a script has stopped keepalived", u.name)
 	}

@@ -8,7 +8,7 @@ import (
 
 // A started member stays observed. If its unit ends and systemd does not start it again, the member
 // has ended: it has failed unless the stop was requested. A new member that a sync could not start is
-// listed with them and is tried again. The node served without it before, so that is no fault and moves no role.
+// listed with them and is tried again. The node served without it before, so that is no fault until it is elected.
 
 // ObservedUnits returns the units that should be active, sorted. It returns nil while a run is
 // in progress, because the units may then change at any time.
@@ -111,6 +111,15 @@ func (m *Machine) listEnded(members ...MemberView) {
 // markFailed lists a member as a fault.
 func (m *Machine) markFailed(target Target, unit, reason string) {
 	m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: reason, Ended: true})
+}
+
+// countFailedNewMembers makes faults of the new members that have not started. Clients may have had them from the last master.
+func (m *Machine) countFailedNewMembers() {
+	for _, member := range slices.Clone(m.state.Ended) {
+		if !member.Ended && !m.isUnstarted(member.Unit) {
+			m.markFailed(member.Target, member.Unit, member.Reason)
+		}
+	}
 }
 
 func (m *Machine) hasEnded(unit string) bool {

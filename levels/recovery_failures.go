@@ -173,6 +173,7 @@ func (m *Machine) noteRun(run *RunState) {
 	case recovery == nil:
 	case run.To == RoleMaster:
 		recovery.ElectedAt, recovery.MasterSince = m.now, m.now
+		m.countFailedNewMembers()
 		faults := m.faults()
 		m.forget(func(f failure) bool { // nothing has shown that these last
 			return f.Kind == gaveUpWith && f.Count > 0 && f.Lacked == 0 && !slices.ContainsFunc(faults, f.Fault.isSame)

@@ -96,7 +96,9 @@ func (j *judge) ask(c *client) {
 	case h == nil:
 	case j.countServices(j.isServed) >= h.served || !j.judgesService() || w.operator.hasWithdrawnNode(h.at):
 		c.harm = nil
-	case j.excusesOutage(h.machine, c.service), j.awaitsOperator(h.machine, c.service):
+	case j.awaitsOperator(h.machine, c.service): // so that the operator is asked
+		c.harm = nil
+	case j.excusesOutage(h.machine, c.service):
 		h.at = max(h.at, now)
 	case now-max(h.at, j.lastStep) > j.statedTime():
 		text := fmt.Sprintf("the %s ended %s on %s, which worked, and it stayed down for %v", h.by, c.service, h.machine.name, j.statedTime())

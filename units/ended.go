@@ -199,6 +199,11 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 		return nil, fmt.Errorf("read members: %w", err)
 	}
 
+	for i := range ended {
+		if ended[i].Reason == conditionUnmet && d.keeps(levels.CompatKeepStoppedUnits) { // a script may keep it stopped in that way
+			ended[i].Outcome, ended[i].Reason = levels.OutcomeDone, "stopped on request"
+		}
+	}
 	ended = append(ended, lost...)
 	ended = slices.DeleteFunc(ended, func(member levels.Member) bool { // the history of its restarts says more
 		return member.Outcome == levels.OutcomeWaiting &&
@@ -281,6 +286,8 @@ func (s *session) isInterrupted(ctx context.Context, unit string, st *state) boo
 // hasEnded reports whether the unit is inactive and neither a job nor Restart= will start it.
 func (s *state) hasEnded() bool { return s.down() && !strings.Contains(s.subState, "auto-restart") }
 
+const conditionUnmet = "a condition for its start is not met"
+
 // classifyEnd returns the outcome of a started unit that is no longer active: failed, or done if it
 // was stopped on request. It returns OutcomeWaiting if the unit has finished its task, or will be
 // started when it is needed.
@@ -302,7 +309,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 
 		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
 	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && unitType(unit) == "service": // a start has followed the stop
-		return levels.OutcomeFailed, "a condition for its start is not met"
+		return levels.OutcomeFailed, conditionUnmet
 	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
 	case isOneshot || len(s.triggeredBy) > 0:

@@ -154,6 +154,21 @@ func TestUnitThatWasStoppedWithAnotherOne(t *testing.T) {
 	}
 }
 
+func TestSkippedRestartIsAStopWhereStopsAreKept(t *testing.T) {
+	t.Parallel()
+	for key, want := range map[levels.CompatKey]levels.Outcome{"": levels.OutcomeFailed, levels.CompatKeepStoppedUnits: levels.OutcomeDone} {
+		f := newFake(t)
+		f.target("cssc-init-0.target", map[string]*fakeUnit{
+			"a.service": {state: state{activeState: "inactive", inactiveExit: 1, activeExit: 10}, unitResult: "exec-condition"},
+		})
+		d := newDriver(t, f)
+		d.SetCompat(levels.Compat{key})
+		if members, err := d.Ended(limited(t), []string{"a.service"}); err != nil || len(members) != 1 || members[0].Outcome != want {
+			t.Errorf("with %q: got %+v, %v; want %v", key, members, err, want)
+		}
+	}
+}
+
 func TestOnlyAJobMakesAStopRequested(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)

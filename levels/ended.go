@@ -46,12 +46,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 		return // the units may have changed since they were read
 	}
 	isUnread := func(unit string) bool { return slices.Contains(ev.Synced, unit) || m.isSyncing(unit) }
-	hasStoppedUnit := slices.ContainsFunc(m.state.Ended, func(old MemberView) bool { return m.isRestarting(old.Unit) })
-	ev.Members = slices.DeleteFunc(slices.Clone(ev.Members), func(member Member) bool {
-		mayBeStoppedAlong := hasStoppedUnit && member.Outcome != OutcomeFailed && !m.hasEnded(member.Unit)
-
-		return isUnread(member.Unit) || mayBeStoppedAlong
-	})
+	ev.Members = m.withoutSynced(ev.Members, isUnread)
 	ended := m.keptEnded(ev.Members, isUnread)
 	ev.Members = m.observeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
@@ -71,6 +66,17 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 		}
 	}
 	m.replaceEnded(ended)
+}
+
+// withoutSynced omits the unread members, and those that a restart may have stopped together with its unit.
+func (m *Machine) withoutSynced(members []Member, isUnread func(unit string) bool) []Member {
+	hasStoppedUnit := slices.ContainsFunc(m.state.Ended, func(old MemberView) bool { return m.isRestarting(old.Unit) })
+
+	return slices.DeleteFunc(slices.Clone(members), func(member Member) bool {
+		mayBeStoppedAlong := hasStoppedUnit && member.Outcome != OutcomeFailed && !m.hasEnded(member.Unit)
+
+		return isUnread(member.Unit) || mayBeStoppedAlong
+	})
 }
 
 // keptEnded returns the unread and the unstarted members. Only a start tells whether the latter work, but in a pause none follows. So one

@@ -49,7 +49,9 @@ func (s *SyncState) hasUnit(m *Machine, unit string) bool {
 func (m *Machine) awaitsSync(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
 	mustStop := fault.Kind == FaultCheck || restart.IsStuck || restart.StoppingSince != 0
-	isBelow := func(other MemberView) bool { return m.isSyncing(other.Unit) && m.blocks(other.Target, fault.target, fault.unit) }
+	isBelow := func(other MemberView) bool {
+		return m.isSyncing(other.Unit) && m.blocks(other.Target, fault.target, fault.unit)
+	}
 
 	return m.isSyncing(fault.unit) || slices.ContainsFunc(m.state.Ended, isBelow) ||
 		slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return mustStop || s.Task.Stop })

@@ -41,10 +41,13 @@ func (j *judge) awaitsOperator(m *machine, service string) bool {
 func (j *judge) hasHadItsTry(m *machine, service string) bool {
 	const flapWindow = 10 * time.Minute
 	failedAt, master := j.node(m).events["failed-as-master"], j.world.find((*machine).isMaster)
+	runsOther := func(other string) bool {
+		return other != service && master.system.systemd.unit(unitOf(other)).isActive()
+	}
 
 	return failedAt > 0 && m.system != nil && j.world.now()-failedAt < min(flapWindow, m.system.uptime()) &&
 		master != nil && master != m && master.reachesClients() &&
-		j.countServices(func(other string) bool { return other != service && master.system.systemd.unit(unitOf(other)).isActive() }) > 0
+		j.countServices(runsOther) > 0
 }
 
 func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }

@@ -41,7 +41,7 @@ func (s *SyncState) hasUnit(m *Machine, unit string) bool {
 	}
 	isInTask := slices.Contains(s.Task.Units, unit) || len(s.Task.Units) == 0 && m.wants(s.Task.Target, unit)
 
-	return slices.Contains(s.Units, unit) || s.Units == nil && isInTask || s.Beside.hasUnit(m, unit)
+	return slices.Contains(s.Units, unit) || isInTask && !slices.Contains(s.Settled, unit) || s.Beside.hasUnit(m, unit)
 }
 
 // awaitsSync reports whether the restart for a fault must wait for a sync of that unit, or of one that it follows. Nothing starts beside a

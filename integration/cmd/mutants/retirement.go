@@ -274,7 +274,8 @@ func statements() []mutant {
 			"a successor that is off keeps its vote",
 		},
 		{
-			"statement-without-catch-up", file, "if m.catchUp() {", "if false {",
+			"statement-without-catch-up", file, "if err := m.catchUp(takingOver, ev.AcceptsDataLoss); err != nil {",
+			"if err := error(nil); err != nil {",
 			"a new installation takes over without the cluster state of the witness",
 		},
 		{

@@ -66,7 +66,7 @@ func (m *Machine) receive(message Message) {
 		m.dropMessage(message, "the term is too high")
 
 		return
-	case m.away, m.isFromDeafMaster(message, sender):
+	case m.away, m.isFromDeafPeer(message, sender):
 		return
 	case m.mayBeFromDeafRival(message):
 		m.renewNow()

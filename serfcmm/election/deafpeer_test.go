@@ -17,7 +17,9 @@ func TestOnlyAnUnreachableDeafNodeIsPoweredOff(t *testing.T) {
 		if c.isUnreachable {
 			p.mustStep(c.deaf, election.ReadinessChanged{Readiness: withoutGateway()})
 		}
-		p.isLost = func(message election.Message) bool { return message.To == c.deaf && message.Kind != election.KindRelease }
+		p.isLost = func(message election.Message) bool {
+			return message.To == c.deaf && message.Kind != election.KindRelease
+		}
 		if c.deaf == "n2" {
 			p.releaseTo("n2")
 		}

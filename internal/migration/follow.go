@@ -65,6 +65,11 @@ func (s *Sight) MayHaveSilentHolder() bool {
 	return slices.Contains(s.Others, nil) && !s.Own.IsActive() && !slices.ContainsFunc(s.Others, isActive)
 }
 
+// isHeldElsewhere reports whether cssc has an address on another node. One that has missed the way back may have founded a cluster.
+func (s *Sight) isHeldElsewhere() bool {
+	return slices.ContainsFunc(s.Others, func(r *Report) bool { return r != nil && r.HasAddresses && r.Claims && r.Holds(s.Record.Addresses) })
+}
+
 // Follow returns what makes the old tool of a node match the configuration.
 func Follow(s *Sight) Duty {
 	switch {
@@ -72,6 +77,8 @@ func Follow(s *Sight) Duty {
 		return Wait
 	case s.Own.HasAddresses:
 		return followCSSC(s)
+	case s.Record.Phase == Restored && s.Own.IsActive() && s.isHeldElsewhere():
+		return MustRetire
 	default:
 		return followOldTool(s)
 	}

@@ -51,7 +51,7 @@ type Phase string
 const (
 	// Open: the agent makes the old tool follow the configuration.
 	Open Phase = "open"
-	// Restored: the old tool is as it was. The agent stops it again only if the configuration gets addresses.
+	// Restored: the old tool is as it was. The agent stops it again only if cssc gets addresses, here or on another node.
 	Restored Phase = "restored"
 	// Done: the move has succeeded. The agent leaves the old tool alone, and keeps the record for the way back.
 	Done Phase = "done"

@@ -48,7 +48,7 @@ func (f *Feature) follow(ctx context.Context) {
 
 			continue
 		}
-		if record.Phase == migration.Restored && !f.hasAddresses() { // such a record stays until the next command, perhaps for months
+		if record.Phase == migration.Restored && !f.mayHaveAddresses() { // such a record stays until the next command, perhaps for months
 			async.Sleep(ctx, idleInterval)
 
 			continue
@@ -61,6 +61,14 @@ func (f *Feature) follow(ctx context.Context) {
 }
 
 func (f *Feature) hasAddresses() bool { return f.Config() != nil && len(f.Config().Addresses) > 0 }
+
+// mayHaveAddresses reports whether the configuration of this node lists addresses, or another node runs with a different one.
+func (f *Feature) mayHaveAddresses() bool {
+	differs := func(node levels.NodeView) bool { return node.OtherCluster || node.Alive && !node.InStep }
+	status := f.Status()
+
+	return f.hasAddresses() || status != nil && slices.ContainsFunc(status.Nodes, differs)
+}
 
 // report shows a move that its command has left unfinished, or whose way back this node has missed. It reports whether that is certain.
 func (w *follower) report(ctx context.Context, record *migration.Record) (isCertain bool) {

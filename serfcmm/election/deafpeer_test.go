@@ -6,33 +6,51 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// Goal: a node that receives nothing loses its power only if clients do not reach it, be it the master or the successor in a handover.
-func TestOnlyAnUnreachableDeafNodeIsPoweredOff(t *testing.T) {
+// cutsPower reports whether the node begins a power-off of a running machine within three windows.
+func (p *smallCluster) cutsPower(id election.NodeID) bool {
+	for end := p.now.Add(3 * pairWindow); p.now < end; p.run(pairTick) {
+		if attempt := p.machines[id].Attempt(); attempt.OnlyIfOff {
+			_ = p.step(id, election.AttemptEnded{Attempt: attempt})
+		} else if attempt.ID != 0 {
+			return true
+		}
+	}
+
+	return false
+}
+
+// Goal: a node that receives nothing loses its power only if clients gain by that, and the other node is not the mute one.
+func TestOnlyADeafNodeThatServesWorseIsPoweredOff(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		deaf, sound   election.NodeID
-		isUnreachable bool
-	}{{"n1", "n2", true}, {"n1", "n2", false}, {"n2", "n1", true}} {
-		p := newFencedPair(t, 0)
-		if c.isUnreachable {
-			p.mustStep(c.deaf, election.ReadinessChanged{Readiness: withoutGateway()})
+	fit, broken := election.Readiness{Up: true, Qualified: true}, election.Readiness{Up: true, Qualified: true, Faults: 8}
+	for name, c := range map[string]struct {
+		deaf                                election.Readiness
+		isAnswered, handsOver, writes, want bool
+	}{
+		"clients do not reach it":          {deaf: withoutGateway(), want: true},
+		"as the successor in a handover":   {deaf: withoutGateway(), handsOver: true, want: true},
+		"during a write":                   {deaf: withoutGateway(), writes: true, want: true},
+		"it has no fault":                  {deaf: fit, isAnswered: true},
+		"its service is broken":            {deaf: broken, isAnswered: true, want: true},
+		"the other node may be a mute one": {deaf: broken},
+	} {
+		p, deaf, sound := newFencedPair(t, 0), election.NodeID("n1"), election.NodeID("n2")
+		if c.handsOver {
+			deaf, sound = sound, deaf
 		}
+		p.mustStep(deaf, election.ReadinessChanged{Readiness: c.deaf})
+		p.mustStep(sound, election.ReadinessChanged{Readiness: fit, IsPortAnswered: c.isAnswered})
 		p.isLost = func(message election.Message) bool {
-			return message.To == c.deaf && message.Kind != election.KindRelease
+			return message.To == deaf && message.Kind != election.KindRelease
 		}
-		if c.deaf == "n2" {
-			p.releaseTo("n2")
+		if c.handsOver {
+			p.releaseTo(deaf)
 		}
-		isCut := false
-		for end := p.now.Add(3 * pairWindow); p.now < end && !isCut; p.run(pairTick) {
-			if attempt := p.machines[c.sound].Attempt(); attempt.OnlyIfOff {
-				_ = p.step(c.sound, election.AttemptEnded{Attempt: attempt})
-			} else {
-				isCut = attempt.ID != 0
-			}
+		if c.writes {
+			p.write("")
 		}
-		if isCut != c.isUnreachable {
-			t.Errorf("%+v: it is powered off: %t\n%s", c, isCut, p.machines[c.sound].Describe())
+		if got := p.cutsPower(sound); got != c.want {
+			t.Errorf("%s: it is powered off: %t\n%s", name, got, p.machines[sound].Describe())
 		}
 	}
 }

@@ -119,7 +119,8 @@ func (m *Machine) maintainRight() {
 		g.unconfirmedSince = m.now
 	}
 	allowed := m.allowedSuccessor()
-	isLate := g.unconfirmedSince != 0 && m.now.Sub(g.unconfirmedSince) > m.config.Lease // the end of the right lets the value commit
+	// The end of the right lets a value commit that the successor does not save. That takes its answer, so silence is no reason.
+	isLate := g.unconfirmedSince != 0 && m.answers[named.Node].from.Sub(g.unconfirmedSince) > m.config.Lease
 	isNamed := allowed.Node != "" && allowed == named
 	isKept := isNamed && !g.isReplacing && !isLate
 	isExtended := isKept && m.mayExtendRight(named)

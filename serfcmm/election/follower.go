@@ -296,7 +296,7 @@ func (m *Machine) forgetMaster(why string) {
 // probe asks the nodes that may vote for their state while no master is known. Under a master it asks those that are not
 // in the record, while that has a voter without a name.
 func (m *Machine) probe() {
-	if m.now < m.probeAt || m.knowsMaster() && !m.hasUnnamedVoter() {
+	if m.now < m.probeAt || m.knowsMaster() && !m.hasUnnamedVoter() && !m.mayBeUnheardBy(m.masterID) {
 		return
 	}
 	m.probeAt, m.probedAt = m.now.Add(m.probeEvery()), m.now
@@ -307,7 +307,9 @@ func (m *Machine) probe() {
 		passes = m.mustProbe
 	case m.knowsMaster():
 		passes = func(node Node) bool {
-			return m.votesOrEligible(node) && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) < 0
+			isUnnamed := m.votesOrEligible(node) && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) < 0
+
+			return isUnnamed || m.mayBeUnheardBy(node.ID)
 		}
 	case m.inquiryEnd() != 0, m.now < m.catchUpUntil: // both wait for the state of a node that is ahead, even if it has no vote
 		rejecter := m.rejecter()

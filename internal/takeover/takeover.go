@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -231,8 +232,10 @@ func ofAnswer(node, master *levels.NodeView, problem levels.Problem, isShared bo
 	case isShared:
 		return 0
 	}
-	// The recovery has weighed the faults that it knew, and any node serves better than one that clients do not reach.
-	if slices.ContainsFunc(node.Faults, isOfUnit) || master.Handicap.IsUnreachable() {
+	// The recovery has weighed the faults that it knew, and any node serves better than one that clients do not reach. A last resort lacks
+	// whatever only the master's configuration has.
+	isLastResort := !node.InStep && master.Handicap.AffectsClients() && strings.HasPrefix(problem.Unit, names.UnitPrefix)
+	if slices.ContainsFunc(node.Faults, isOfUnit) || master.Handicap.IsUnreachable() || isLastResort {
 		purposes &^= Move
 	}
 

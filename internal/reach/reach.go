@@ -84,7 +84,10 @@ func (v *Verdict) Step(term levels.Term, tests []Test, record *Record) {
 // IsMastersFault reports whether the port has worked, and is now closed to nodes that do reach the address.
 func (v *Verdict) IsMastersFault() bool { return v.faults >= fall }
 
-// IsSettled reports whether another round with the same tests would change nothing.
-func (v *Verdict) IsSettled() bool {
-	return v.State != "" && (v.failures == 0 || v.failures >= fall) && (v.faults == 0 || v.faults >= fall)
+// IsCounting reports whether rounds have failed, but too few for a verdict.
+func (v *Verdict) IsCounting() bool {
+	return v.failures > 0 && v.failures < fall || v.faults > 0 && v.faults < fall
 }
+
+// IsSettled reports whether another round with the same tests would change nothing.
+func (v *Verdict) IsSettled() bool { return v.State != "" && !v.IsCounting() }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -56,7 +57,8 @@ func (p *clientPart) selectTesters() []levels.NodeView {
 type portsRound struct {
 	*clientPart
 
-	testers []levels.NodeView
+	testers        []levels.NodeView
+	followsFailure bool
 	// request has the ports that no node has reached yet.
 	request portsRequest
 	tests   map[netip.AddrPort][]reach.Test
@@ -64,26 +66,42 @@ type portsRound struct {
 	refusing []string
 }
 
-// run asks one node after the other, until each port was reached. So a healthy cluster needs one request.
+// run asks one node first, so a healthy cluster needs one request. After a failure it asks all at once, since each may use its time limit.
 func (r *portsRound) run(ctx context.Context) {
 	r.request.Targets = r.selectListening(ctx, r.request.Targets)
-	for _, node := range r.testers {
-		if len(r.request.Targets) == 0 {
-			return
-		}
-		answer, err := r.test.Call(ctx, node.Node, r.request)
-		if peer.IsUnknownRequest(err) && node.Version != "" {
+	first := min(1, len(r.testers))
+	if r.followsFailure {
+		first = 0
+	}
+	r.ask(ctx, r.testers[:first])
+	r.ask(ctx, r.testers[first:])
+}
+
+// ask adds the tests of some nodes, and leaves in the request the ports that none has reached.
+func (r *portsRound) ask(ctx context.Context, nodes []levels.NodeView) {
+	if len(r.request.Targets) == 0 {
+		return
+	}
+	answers, errs := make([]portsResponse, len(nodes)), make([]error, len(nodes))
+	var calls sync.WaitGroup
+	for i := range nodes {
+		calls.Go(func() { answers[i], errs[i] = r.test.Call(ctx, nodes[i].Node, r.request) })
+	}
+	calls.Wait()
+	for i, node := range nodes {
+		if peer.IsUnknownRequest(errs[i]) && node.Version != "" {
 			r.refusing = append(r.refusing, node.Version)
 		}
-		r.request.Targets = slices.DeleteFunc(r.request.Targets, func(target netip.AddrPort) bool {
-			test, isTested := answer.Tests[target]
-			if test.Node, test.Failure = node.Node, peer.Clean(test.Failure); isTested {
+		for _, target := range r.request.Targets {
+			if test, isTested := answers[i].Tests[target]; isTested {
+				test.Node, test.Failure = node.Node, peer.Clean(test.Failure)
 				r.tests[target] = append(r.tests[target], test)
 			}
-
-			return isTested && test.Passes()
-		})
+		}
 	}
+	r.request.Targets = slices.DeleteFunc(r.request.Targets, func(target netip.AddrPort) bool {
+		return slices.ContainsFunc(r.tests[target], reach.Test.Passes)
+	})
 }
 
 // selectListening leaves out the ports that refuse the master itself, such as a health port on the loopback interface.

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// portInterval separates the rounds of the probes of ports, and portRetryDelay those that count failures.
+	// portInterval separates the rounds of the probes of ports, and portRetryDelay the beginnings of those that count failures.
 	portInterval   = 5 * time.Second
 	portRetryDelay = 500 * time.Millisecond
 	// maxClientPorts bounds the connections of one node in one round.
@@ -135,10 +135,11 @@ func (p *clientPart) follow(now levels.Instant) {
 }
 
 func (p *clientPart) startRound() {
-	asked := maps.Clone(p.verdicts)
+	asked, begin := maps.Clone(p.verdicts), p.Clock()
 	round := &portsRound{
 		clientPart: p, testers: p.selectTesters(), tests: map[netip.AddrPort][]reach.Test{},
-		request: portsRequest{Term: p.term, Targets: slices.SortedFunc(maps.Keys(asked), netip.AddrPort.Compare)},
+		followsFailure: slices.ContainsFunc(slices.Collect(maps.Values(asked)), (*reach.Verdict).IsCounting),
+		request:        portsRequest{Term: p.term, Targets: slices.SortedFunc(maps.Keys(asked), netip.AddrPort.Compare)},
 	}
 	p.isRunning = true
 	p.Tasks.Go(func(ctx context.Context) {
@@ -150,7 +151,7 @@ func (p *clientPart) startRound() {
 					verdict.Step(p.term, round.tests[target], p.records[target])
 				}
 				if !verdict.IsSettled() {
-					p.dueAt = p.Clock().Add(portRetryDelay)
+					p.dueAt = begin.Add(portRetryDelay)
 				}
 			}
 		})

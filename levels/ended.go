@@ -128,6 +128,15 @@ func (m *Machine) countFailedNewMembers() {
 	}
 }
 
+// noteStartedServices precedes a configuration that stops these services. Clients have had the others, so a failed start is a fault.
+func (m *Machine) noteStartedServices(stopped []string) {
+	for _, unit := range m.state.Config.Recovery.Stopped {
+		if !slices.Contains(stopped, unit) {
+			m.remember(wasStopped, Fault{Name: unit})
+		}
+	}
+}
+
 func (m *Machine) hasEnded(unit string) bool {
 	return slices.ContainsFunc(m.state.Ended, func(ended MemberView) bool { return ended.Unit == unit })
 }

@@ -197,7 +197,7 @@ func (m *Machine) finishSync(target Target, member Member) {
 	if i := m.endedIndex(target, member.Unit); isRestart && i >= 0 && m.state.Ended[i].Ended && member.Outcome == OutcomeSkipped {
 		member.Outcome = OutcomeFailed // it has run here, so its clients miss it
 	}
-	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome)
+	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome) || m.recall(wasStopped, Fault{Name: member.Unit}) != nil
 	if hasRun && member.Outcome == OutcomeFailed && !m.state.Sync.FailedOnly && m.state.Recovery != nil && m.mayRestartUnits() {
 		m.ensureRestart(member.Unit).IsUnstarted = true // it is no longer merely stopped
 		m.markFailed(target, member.Unit, reasonOf(member))

@@ -146,7 +146,7 @@ func (m *machine) worksWith(other *machine) bool {
 func (j *judge) canVote(voter, candidate *machine) bool {
 	isListed := voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name)
 
-	return voter.worksWith(candidate) && j.node(voter).blankAt == 0 && !j.world.operator.nodes[voter.index].mayHaveLeft &&
+	return voter.worksWith(candidate) && j.node(voter).blankAt == 0 && !j.world.operator.nodes[voter.index].mayHaveLeft() &&
 		(isListed || voter.isWitness() && voter.isMemberWith(candidate))
 }
 
@@ -183,7 +183,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 func (j *judge) couldServe(m *machine, service string) bool {
 	o := &j.world.operator
 	if !j.isHealthy(m, service) || o.mayBePaused() || o.hasMissedResume(m) || o.nodes[m.index].lock != lockClear ||
-		o.nodes[m.index].mayHaveLeft || m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
+		o.nodes[m.index].mayHaveLeft() || m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
 		return false
 	}
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) {
@@ -228,8 +228,9 @@ func (j *judge) couldClaim(m *machine) bool {
 
 	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
 		holder := m.otherHolder(address)
+		isAwaited := j.world.operator.nodes[m.index].absence == nil // no master lets go for a node that an operator has declared off
 
-		return holder != nil && (holder.holdsByOldTool() || !j.mustLetGo(holder)) || m.findsStranger(address)
+		return holder != nil && (holder.holdsByOldTool() || !isAwaited || !j.mustLetGo(holder)) || m.findsStranger(address)
 	})
 }
 

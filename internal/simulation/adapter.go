@@ -80,7 +80,7 @@ func (m *machine) lacksAdapter() bool {
 func (j *judge) hidesAdapter(m *machine, status *levels.Status) bool {
 	isLacking := func(other *machine) bool {
 		return other.lacksAdapter() && m.talksTo(other) && m.isMemberWith(other) && m.settings().String() == other.settings().String() &&
-			other.settings().IsEligible(other.name) && !j.world.operator.nodes[other.index].mayHaveLeft &&
+			other.settings().IsEligible(other.name) && !j.world.operator.nodes[other.index].mayHaveLeft() &&
 			slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == other.id() && n.Alive })
 	}
 	if j.world.find(isLacking) == nil {

@@ -40,6 +40,7 @@ func (a advice) String() string { return a.machine.name + "# " + a.step.String()
 func (s *session) adviceIn(text string, m *machine) (list []advice) {
 	toStep := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", "fence on n", "fence on node=n", " n", " on=n", "--", "",
 		"voter ", "voter-", "service start ", "service-start unit=")
+	candidates := slices.DeleteFunc(slices.Clone(s.candidates), func(one *machine) bool { return s.hasLocked(one.name) })
 	for _, match := range commandPattern.FindAllStringSubmatch(text, -1) {
 		fields := strings.Fields(toStep.Replace(match[2] + match[3]))
 		next := advice{
@@ -53,13 +54,14 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 			next.machine = cmp.Or(s.world.machine(nodePattern.FindString(text)), m)
 		case match[1] == "on one that has not":
 			next.machine = cmp.Or(s.world.find(func(m *machine) bool { return m.agent() != nil && s.world.judge.node(m).blankAt == 0 }), m)
-		case (next.step.Has("accept-data-loss") || strings.HasPrefix(match[1], "with")) && !slices.Contains(s.candidates, next.machine):
-			next.machine = append(slices.Clone(s.candidates), m)[0]
+		case (next.step.Has("accept-data-loss") || strings.HasPrefix(match[1], "with")) && !slices.Contains(candidates, next.machine):
+			next.machine = append(slices.Clone(candidates), next.machine)[0]
 		}
 		if next.step.Kind == "unlock" && len(fields) == 1 {
 			next.step.Words = []string{"on=" + next.machine.name}
 		}
-		if next.step.Kind != "failover" || len(fields) > 1 && slices.Contains(s.candidates, next.machine) {
+		isChoice := slices.Contains(candidates, next.machine) || len(candidates) == 0 && len(s.candidates) > 0 && !s.hasLocked(next.machine.name)
+		if next.step.Kind != "failover" || len(fields) > 1 && isChoice {
 			list = append(list, next)
 		}
 	}
@@ -152,5 +154,9 @@ func (s *session) tryCommands() {
 
 // undoesLock reports an unlock of a node that the operator has just locked, as one of several steps that a status has named.
 func (s *session) undoesLock(a advice) bool {
-	return a.step.Kind == "unlock" && strings.Contains(strings.Join(s.tried, "\n"), "force on="+a.step.Option("on")+": done")
+	return a.step.Kind == "unlock" && s.hasLocked(a.step.Option("on"))
+}
+
+func (s *session) hasLocked(node string) bool {
+	return strings.Contains(strings.Join(s.tried, "\n"), "force on="+node+": done")
 }

@@ -139,14 +139,14 @@ func (s shell) shutdown(ctx context.Context) error {
 		node, leaving, request.Kind = "", s.world.machines, levels.OperationClusterShutdown
 		s.world.judge.ledger.allStoppedAt = s.world.now()
 	}
-	leaving = slices.DeleteFunc(slices.Clone(leaving), func(m *machine) bool { return s.nodes[m.index].mayHaveLeft })
 	for _, m := range leaving {
-		s.nodes[m.index].mayHaveLeft = true
+		s.nodes[m.index].shutdowns = append(s.nodes[m.index].shutdowns, s.order)
 	}
 	s.notes = append(s.notes, "tried:"+s.step.Kind)
 	err := s.operate(ctx, node, request)
 	for _, m := range leaving {
-		s.nodes[m.index].mayHaveLeft = s.nodes[m.index].mayHaveLeft && !hadNoEffect(err)
+		orders := &s.nodes[m.index]
+		orders.shutdowns = slices.DeleteFunc(orders.shutdowns, func(one *order) bool { return one == s.order && hadNoEffect(err) })
 	}
 
 	return err
@@ -159,7 +159,7 @@ func (s shell) start(ctx context.Context) error {
 		return err
 	})
 	if err == nil {
-		s.nodes[s.process.index].mayHaveLeft = false
+		s.nodes[s.process.index].shutdowns = nil
 	}
 
 	return err

@@ -37,7 +37,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 		return errNeedsSet
 	}
 	request := levels.ApplyRequest{Force: s.step.Has("force")}
-	if s.world.judge.initial.Has("old_tool") { // the file of a node that lags would add or remove the addresses without a move
+	if s.move != nil { // the file of a node that lags would add or remove the addresses without a move
 		request.Base = new(s.process.state.applied.Generation)
 	}
 	_, err := s.applySettings(ctx, s.changed(changes), request)
@@ -133,7 +133,7 @@ func (s shell) join(ctx context.Context) error {
 	request := levels.JoinRequest{Address: history.AddressOf(member.name), By: requester}
 	mustLeave := m.settings() == nil || s.step.Has("force")
 	if mustLeave {
-		s.nodes[m.index].mayHaveLeft = true
+		s.nodes[m.index].shutdowns = append(s.nodes[m.index].shutdowns, s.order)
 		_ = s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}) // it may be down
 	}
 	if s.step.Has("force") {

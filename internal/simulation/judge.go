@@ -94,6 +94,8 @@ type nodeRecord struct {
 	lostMajorityAt, silentAt time.Duration
 	// troubledAt is when it last had a fault, no majority or a rival.
 	troubledAt time.Duration
+	// keptOutAt is when its stand-in for keepalived was last stopped.
+	keptOutAt time.Duration
 	// blankAt is 0 unless it has lost its state, and has not been in contact with a master for two leases since that time.
 	blankAt time.Duration
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
@@ -268,11 +270,15 @@ func (j *judge) followTrouble(m *machine) {
 	if isFaulty || len(w.faults) > 0 {
 		j.troubledAt = w.now()
 	}
+	if m.isKeptOut() {
+		record.keptOutAt = w.now()
+	}
 	if !isFaulty && s != nil {
 		s.hasSkipped = false
 	}
 	hasRival := m.hasLease() && w.find(func(other *machine) bool { return other != m && other.isMaster() }) != nil
-	if isFaulty || hasRival || w.has(faultStranger) || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
+	hearsNobody := w.has(faultSilentGateway) && m.isCutOff() // as with a dead port
+	if isFaulty || hasRival || hearsNobody || w.has(faultStranger) || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
 		record.troubledAt = w.now()
 	}
 }

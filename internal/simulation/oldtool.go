@@ -204,6 +204,6 @@ func (j *judge) checkOldTool() {
 func (j *judge) isRepaired() bool {
 	return j.world.find(func(m *machine) bool {
 		return len(m.faults) > 0 || j.initial.Lists(m.name) &&
-			(j.hasSeen(m, "wiped") || m.agent() == nil || !j.reference().Lists(m.name) || j.world.operator.nodes[m.index].mayHaveLeft)
+			(j.hasSeen(m, "wiped") || m.agent() == nil || !j.reference().Lists(m.name) || j.world.operator.nodes[m.index].mayHaveLeft())
 	}) == nil
 }

@@ -56,13 +56,15 @@ type nodeOrders struct {
 	lockCommands int
 	// locksOpen counts those that have not returned.
 	locksOpen int
-	// mayHaveLeft reports a shutdown, after which the node was neither booted nor started.
-	mayHaveLeft bool
+	// shutdowns are those that were not refused, and after which the node was neither booted nor started.
+	shutdowns []*order
 	// pausedUntil is the end of a pause whose resume no other node could pass on to this one.
 	pausedUntil time.Duration
 	// absence is nil unless the node was declared off, and has not been in contact with a member since.
 	absence *absence
 }
+
+func (n *nodeOrders) mayHaveLeft() bool { return len(n.shutdowns) > 0 }
 
 func (o *operator) init(w *world) { o.world = w }
 
@@ -92,7 +94,7 @@ func (o *operator) hasMissedResume(m *machine) bool {
 	return o.world.now() < o.nodes[m.index].pausedUntil && m.isCutOff() && m.state.vote != nil && m.state.vote.Pause.End != 0
 }
 
-func (o *operator) noteBoot(m *machine) { o.nodes[m.index].mayHaveLeft = false }
+func (o *operator) noteBoot(m *machine) { o.nodes[m.index].shutdowns = nil }
 
 // doubtLocks follows a step after which any earlier lock may be back or gone.
 func (o *operator) doubtLocks() {

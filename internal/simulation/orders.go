@@ -96,7 +96,7 @@ func (s shell) dismiss(m *machine) { s.order.dismisses[m.index] = true }
 
 // isDismissed reports whether the operator has asked for something that may stop the services of the machine.
 func (o *operator) isDismissed(m *machine) bool {
-	return o.nodes[m.index].mayHaveLeft || m.system != nil && m.system.isPreparing ||
+	return o.nodes[m.index].mayHaveLeft() || m.system != nil && m.system.isPreparing ||
 		slices.ContainsFunc(o.orders, func(one *order) bool { return one.dismisses[m.index] && o.lasts(one) })
 }
 
@@ -114,7 +114,7 @@ func (o *operator) takeBackOrders() {
 	for _, m := range members {
 		if m.settings() == nil {
 			give(m, "join")
-		} else if o.nodes[m.index].mayHaveLeft {
+		} else if o.nodes[m.index].mayHaveLeft() {
 			give(m, "start")
 		}
 	}

@@ -33,8 +33,8 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 	if other == nil || other.system != nil || len(s.Nodes()) != 2 || !s.Lists(other.name) || s.Has("cssc_witness") || m.agent() == nil {
 		return false
 	}
-	isFree := o.nodes[m.index].lock == lockClear && !o.nodes[m.index].mayHaveLeft && !m.system.isPreparing && !m.system.process.hasLeft() &&
-		!m.isKeptOut()
+	isFree := o.nodes[m.index].lock == lockClear && !o.nodes[m.index].mayHaveLeft() && !m.system.isPreparing && !m.system.process.hasLeft() &&
+		!m.isKeptOut() && o.world.now() > j.node(m).keptOutAt+3*time.Second // its check must have passed again
 
 	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
 		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() &&

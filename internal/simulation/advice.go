@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -134,7 +135,8 @@ func (s *session) tryCommands() {
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
-		if err := s.run(next.machine, next.step); err != nil {
+		// The lock of a master is in force while the command still waits for a successor.
+		if err := s.run(next.machine, next.step); err != nil && (next.step.Kind != "lock" || !errors.Is(err, context.DeadlineExceeded)) {
 			if hadNoEffect(err) {
 				j.lastStep = lastStep
 			}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
 // except reports whether an exception applies: a condition under which no product could keep an invariant. It describes the machines
@@ -110,7 +112,7 @@ func (j *judge) lacksServiceByHand(service string) bool {
 
 // hasLatentFault reports whether the machine could not serve, for a reason that shows only when it tries, or never.
 func (m *machine) hasLatentFault(service string) bool {
-	return m.system != nil && (m.system.hidesPort() || slices.ContainsFunc(needsToStart(m.settings(), service), func(name string) bool {
+	return m.system != nil && (m.system.hidesPort() || m.findsStranger(history.MasterAddress) || slices.ContainsFunc(needsToStart(m.settings(), service), func(name string) bool {
 		u := m.system.systemd.unit(name)
 
 		return u != nil && u.has(faultBroken) && (u.state != unitFailed || !m.system.systemd.isOf("init", name))

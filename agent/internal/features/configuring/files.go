@@ -214,7 +214,8 @@ func (p *filePart) follow(now levels.Instant) {
 	} else if p.heldSince == 0 {
 		p.heldSince = now
 	}
-	p.isOverdue = p.isOverdue && p.holdsMaster() || isHeld && now >= p.heldSince.Add(holdTimeout)
+	// Without a quorum no other node can take over, and only a mastership of this one commits the configuration.
+	p.isOverdue = p.isOverdue && p.holdsMaster() && p.Roster.Cluster().View.Quorate || isHeld && now >= p.heldSince.Add(holdTimeout)
 	p.protectRole(&p.Register.Stored().Configuration)
 	c := p.target()
 	if c == nil {

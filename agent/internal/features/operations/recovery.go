@@ -170,6 +170,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 		case len(node.OutOfSync) > 0:
 			heir = cmp.Or(heir, node.Node)
 		case !node.Qualified:
+		case r.hasFailedAsMaster(node.Node) && node.State != levels.StateUp: // it cannot be locked, and names the next step as master
 		case r.hasFailedAsMaster(node.Node):
 			locks = slices.Insert(locks, 0, fmt.Sprintf(advice.LockByForce, node.Node))
 		default:

@@ -51,7 +51,7 @@ func addFeatures(h *host.Host, ports *completePorts, options *Options) (f featur
 	f.replication = replication.New(h, ports.Store)
 	f.checkpoints = checkpoints.New(h) // after replication, for whose writes the clients of a database wait
 	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})
-	f.operations = operations.New(h, ports.System)
+	f.operations = operations.New(h, ports.System, ports.Addresses)
 	f.keys = keys.New(h)
 	f.voters = voters.New(h)
 	f.history = history.New(h, ports.Store)

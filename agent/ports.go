@@ -9,9 +9,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
 	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
 	"github.com/cssc-ha/cssc/agent/internal/features/programs"
-	"github.com/cssc-ha/cssc/agent/internal/features/twins"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -204,4 +204,4 @@ type oldProcesses = migrating.Processes
 type migrationStore = migrating.Store
 
 // addressProber asks cssc-address.service who has the master's addresses.
-type addressProber twins.Prober
+type addressProber addressunit.Prober

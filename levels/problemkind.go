@@ -107,19 +107,20 @@ const (
 
 // Further obstacles to an operation.
 const (
-	ProblemWrongState     ProblemKind = "wrong-state"     // the state of the node does not allow the operation
-	ProblemNoChange       ProblemKind = "no-change"       // the node is already as requested
-	ProblemNotEligible    ProblemKind = "not-eligible"    // the configuration allows the node no role
-	ProblemNotMaster      ProblemKind = "not-master"      // only the master performs the operation
-	ProblemNotReady       ProblemKind = "not-ready"       // the node takes no role now, for a reason that is not known yet
-	ProblemNoSuccessor    ProblemKind = "no-successor"    // no other node can take over
-	ProblemNoAnswer       ProblemKind = "no-answer"       // the node has not answered whether it can take over
-	ProblemUnitDetached   ProblemKind = "unit-detached"   // a unit of the master belongs to no level of the node
-	ProblemUnknownNode    ProblemKind = "unknown-node"    // the node is not in the node table
-	ProblemInhibited      ProblemKind = "inhibited"       // a process holds a shutdown inhibitor
-	ProblemNoSoftReboot   ProblemKind = "no-soft-reboot"  // the systemd of a node has no soft reboot
-	ProblemUnknownRequest ProblemKind = "unknown-request" // the release of the node does not know the request
-	ProblemOther          ProblemKind = "other"           // anything else, such as a text of an earlier release
+	ProblemWrongState      ProblemKind = "wrong-state"      // the state of the node does not allow the operation
+	ProblemNoChange        ProblemKind = "no-change"        // the node is already as requested
+	ProblemNotEligible     ProblemKind = "not-eligible"     // the configuration allows the node no role
+	ProblemNotMaster       ProblemKind = "not-master"       // only the master performs the operation
+	ProblemNotReady        ProblemKind = "not-ready"        // the node takes no role now, for a reason that is not known yet
+	ProblemNoSuccessor     ProblemKind = "no-successor"     // no other node can take over
+	ProblemNoAnswer        ProblemKind = "no-answer"        // the node has not answered whether it can take over
+	ProblemAddressConflict ProblemKind = "address-conflict" // another machine answers for an address of the master
+	ProblemUnitDetached    ProblemKind = "unit-detached"    // a unit of the master belongs to no level of the node
+	ProblemUnknownNode     ProblemKind = "unknown-node"     // the node is not in the node table
+	ProblemInhibited       ProblemKind = "inhibited"        // a process holds a shutdown inhibitor
+	ProblemNoSoftReboot    ProblemKind = "no-soft-reboot"   // the systemd of a node has no soft reboot
+	ProblemUnknownRequest  ProblemKind = "unknown-request"  // the release of the node does not know the request
+	ProblemOther           ProblemKind = "other"            // anything else, such as a text of an earlier release
 )
 
 // Severity returns the severity of the problems of this kind. A kind that is not listed here is a warning.

@@ -55,6 +55,11 @@ type systemHost struct {
 
 // hold keeps an address until ctx ends or its request is withdrawn.
 func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
+	if r.Force {
+		k.forced.Add(1)
+		defer k.forced.Add(-1)
+	}
+
 	return k.withHost(ctx, r, unit, &k.packets, func(ctx context.Context, host host) error {
 		return (&holder{host: host, role: r.Role, force: r.Force, fallback: r.Fallback}).run(ctx)
 	})

@@ -32,6 +32,8 @@ type kernel struct {
 	macvlans macvlans
 	// resetsConnections makes release reset the TCP connections to an address.
 	resetsConnections bool
+	// forced counts the holders with --force.
+	forced atomic.Int32
 
 	mu sync.Mutex
 	// socket carries the changes and the list of addresses. Package netlink would allocate 64 KiB for each reply.

@@ -18,6 +18,7 @@ func (k *kernel) probeAll(ctx context.Context, asked addressunit.ProbeRequest) (
 			result.Doubt = address.IP.Addr().String() + ": " + err.Error()
 		}
 	}
+	result.IsConflict = result.User != "" && k.forced.Load() == 0
 
 	return result
 }

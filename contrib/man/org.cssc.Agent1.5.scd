@@ -535,6 +535,7 @@ forceable (b)
 
 ; kinds: written by go test ./integration -run ProblemKind -update-kinds
 ```
+address-conflict    warning  another machine answers for an address of the master
 address-unresolved  warning  the host name of a node cannot be resolved
 alert-failed        warning  the command or unit of an alert has failed
 awaits-stop         error    the master starts nothing until an earlier one is known to have stopped

@@ -29,6 +29,8 @@ type ProbedAddress struct {
 type ProbeResult struct {
 	// User is the hardware address of another machine that has one of the addresses.
 	User string `json:"user,omitempty"`
+	// IsConflict reports that User would keep a unit like those of this node from adding the address. Version 0.4 does not set it.
+	IsConflict bool `json:"conflict,omitempty"`
 	// Doubt says why the lack of such a machine proves nothing.
 	Doubt string `json:"doubt,omitempty"`
 	// HasLink reports that an interface of the addresses has a carrier, IsHeld that this node has one of them.
@@ -37,6 +39,11 @@ type ProbeResult struct {
 	// Received is the sum of the packets that those interfaces have ever received. It is valid with IsCounted, which 0.4 does not set.
 	Received  uint64 `json:"received,omitempty"`
 	IsCounted bool   `json:"counted,omitempty"`
+}
+
+// Prober is the agent's port to the holder.
+type Prober interface {
+	Probe(ctx context.Context, request ProbeRequest) ProbeResult
 }
 
 // Probe asks the holder. It returns when ctx ends.

@@ -107,6 +107,7 @@ const (
 	SuccessorPortClosed     = "[no-answer] TCP connections to it fail; check that its agent runs and its port is open: {cssc doctor}"
 	SuccessorLacksUnit      = "[unit-detached] %s is at no level there; run there: {cssc attach %[2]s --role %[3]s}"
 	SuccessorLacksLevel     = "[unit-detached] %s is at no level there; run there: {cssc attach %[2]s --role %[3]s --level %[4]v}"
+	SuccessorMeetsConflict  = "[address-conflict] it would not add the master's address, for which another machine answers too (%s); remove the address there"
 	SuccessorFailedBefore   = "[promote-failed] the last promote to master failed there: %s; fix the cause, then run there: {cssc sequence retry promote}"
 	ResumeFirst             = "[paused] the cluster is paused; first run: {cssc resume}"
 	OperationHeld           = "it is held: %s; run: cssc sequence retry, skip or abort"

@@ -39,11 +39,11 @@ func (p *process) probe(address string, result *addressunit.ProbeResult) {
 	}
 	switch user := p.otherHolder(address); {
 	case w.plant == plantFalseAnswer && !p.hasLease(), p.findsStranger(address):
-		result.User = "a stranger"
+		result.User, result.IsConflict = "a stranger", true
 	case w.has(faultProxyARP) && p.isOnNetwork(via):
 		result.Doubt = address + ": the network answers in place of any machine"
 	case user != nil && !p.settings().Has("blind") && !w.has(faultBlind) && (w.plant != plantDeafProbe || p.isLinked(user)):
-		result.User = user.name
+		result.User, result.IsConflict = user.name, true
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
@@ -20,6 +21,7 @@ type Feature struct {
 	*host.Host
 
 	system     port.System
+	prober     addressunit.Prober
 	responses  responseCache
 	clusterOps clusterOpsPart
 	permits    permitPart
@@ -38,8 +40,8 @@ type Feature struct {
 }
 
 // New adds the feature.
-func New(h *host.Host, system port.System) *Feature {
-	f := &Feature{Host: h, system: system}
+func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
+	f := &Feature{Host: h, system: system, prober: prober}
 	f.clusterOps.Feature, f.remotes.Feature, f.recovery.Feature, f.unsaved.Feature = f, f, f, f
 	f.permits.waiting = map[clusterops.RequestID]queuedEvent{}
 	f.locks = lockPart{Feature: f, writer: h.Register.NewKeeper("own lock and permit", register.RetryInterval)}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
@@ -26,6 +27,8 @@ const (
 	takeoverTimeout = 5 * time.Second
 	// sparesTimeout is the same for the others once the vice has nothing in the way, because it takes over then.
 	sparesTimeout = 200 * time.Millisecond
+	// conflictTimeout bounds the probe of the addresses, which may have to wait for arp_rate.
+	conflictTimeout = time.Second
 )
 
 // takeoverRequest asks a node whether it could run the master's services.
@@ -63,6 +66,8 @@ func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationR
 	var requests sync.WaitGroup
 	var broken map[string]string
 	requests.Go(func() { broken, _ = f.Units.Port.Unstartable(ctx, slices.Sorted(maps.Keys(units))) })
+	var conflicts []levels.Problem
+	requests.Go(func() { conflicts = f.findConflicts(ctx, status) })
 	type reply struct {
 		node      levels.NodeID
 		obstacles []levels.Problem
@@ -85,11 +90,33 @@ func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationR
 		}
 	}
 	requests.Wait()
-	for node, known := range answers {
-		answers[node] = takeover.Evidence{Answer: known.Answer, Broken: broken}
+	for _, node := range asked {
+		answers[node] = takeover.Evidence{Answer: slices.Concat(answers[node].Answer, conflicts), Broken: broken}
 	}
 
 	return answers, nil
+}
+
+// findConflicts looks for another machine that answers for an address of this master. No successor would add that address. The probe
+// takes 0.1 s, for which the clients of a dead unit or link do not wait.
+func (f *Feature) findConflicts(ctx context.Context, status *levels.Status) []levels.Problem {
+	request := core.ProbeRequest(f.Config())
+	isDead := func(fault levels.Fault) bool {
+		return fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultStopped
+	}
+	if f.prober == nil || len(request.Addresses) == 0 || slices.ContainsFunc(status.Faults, isDead) || status.Recovery.Standing.Handicap.IsUnreachable() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, conflictTimeout)
+	defer cancel()
+	result := f.prober.Probe(ctx, request)
+	if !result.IsConflict || !result.IsHeld {
+		return nil
+	}
+	obstacle := problems.Of(advice.SuccessorMeetsConflict, result.User)
+	obstacle.Forceable = true
+
+	return []levels.Problem{obstacle}
 }
 
 func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string, units map[string]levels.Target) []levels.Problem {

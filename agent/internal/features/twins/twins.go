@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -23,15 +24,10 @@ import (
 
 const probeTimeout = 5 * time.Second
 
-// Prober is agent.Ports.Addresses.
-type Prober interface {
-	Probe(ctx context.Context, request addressunit.ProbeRequest) addressunit.ProbeResult
-}
-
 type feature struct {
 	*host.Host
 
-	prober Prober
+	prober addressunit.Prober
 	// probe is the ID of the election's last probe.
 	probe uint64
 
@@ -45,7 +41,7 @@ type feature struct {
 }
 
 // Add adds the feature. Without a prober no node takes over.
-func Add(h *host.Host, prober Prober) {
+func Add(h *host.Host, prober addressunit.Prober) {
 	if prober == nil {
 		return
 	}
@@ -94,10 +90,7 @@ func (f *feature) veto() string {
 
 // newProbe returns a probe for a task.
 func (f *feature) newProbe() func(context.Context) addressunit.ProbeResult {
-	request := addressunit.ProbeRequest{Rate: f.Config().ARPRate()}
-	for _, address := range f.Config().ProbedAddresses() {
-		request.Addresses = append(request.Addresses, addressunit.ProbedAddress{IP: address.IP, Interface: address.Interface, MAC: address.MAC})
-	}
+	request := core.ProbeRequest(f.Config())
 
 	return func(ctx context.Context) addressunit.ProbeResult { return f.prober.Probe(ctx, request) }
 }

@@ -23,7 +23,8 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 		},
 		Yielding:   isGivingUpRole(view) || f.IsServedElsewhere,
 		Leaving:    holds.Block(Vote),
-		CannotSave: f.CannotSave, CannotStop: m.followStuck(f), IsPortAnswered: view.Recovery.Standing.Answered != 0,
+		CannotSave: f.CannotSave, CannotStop: m.followStuck(f),
+		IsPortAnswered: view.Recovery.Standing.Answered != 0, IsPortInDoubt: f.IsPortInDoubt,
 	}
 }
 

@@ -114,6 +114,11 @@ func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
 // HasDoubt reports whether the checks show that this node might not hear an answer.
 func HasDoubt(checks []levels.CheckView) bool { return slices.ContainsFunc(checks, castsDoubt) }
 
+// AwaitsVerdict reports whether such a check has begun to fail, and has not failed often enough yet.
+func AwaitsVerdict(checks []levels.CheckView) bool {
+	return slices.ContainsFunc(checks, func(check levels.CheckView) bool { return check.State == levels.CheckPassing && castsDoubt(check) })
+}
+
 // castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it
 // can. After a boot or a new carrier, a switch may not forward for half a minute.
 func castsDoubt(check levels.CheckView) bool {

@@ -280,3 +280,17 @@ func TestSlowSaveIsNoStall(t *testing.T) {
 		}
 	}
 }
+
+// Goal: a vice whose port may be dead leaves the master its power until the check has a verdict, and no longer than a check needs.
+func TestPowerOffWaitsForTheVerdictOnThePort(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	p.mustStep("n2", election.ReadinessChanged{Readiness: election.Readiness{Up: true, Qualified: true}, IsPortInDoubt: true})
+	p.isLost = func(election.Message) bool { return true }
+	if p.run(pairLease + 4*time.Second); p.machines["n2"].Attempt().ID != 0 {
+		t.Fatalf("it does not wait:\n%s", p.machines["n2"].Describe())
+	}
+	if p.run(2 * time.Second); p.machines["n2"].Attempt().ID == 0 {
+		t.Errorf("it waits without an end:\n%s", p.machines["n2"].Describe())
+	}
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/vacancy"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -66,6 +67,7 @@ func (r *Role) readFacts() mastership.Facts {
 		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
 		CannotSave: !r.Disk.CanSaveVote(), IsFencedPair: c.Mastership.TwoNode == config.TwoNodeFence && len(c.Nodes) == 2,
+		IsPortInDoubt: vacancy.AwaitsVerdict(r.View.Checks),
 	}
 }
 

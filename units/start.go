@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"syscall"
 
 	"github.com/godbus/dbus/v5"
 
@@ -334,23 +333,8 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 			outcome, reason = ofSubunits, why
 		}
 	}
-	if outcome == levels.OutcomeFailed && st.activeState == "failed" {
-		w.terminateLeftovers(ctx, s, p.unit)
-	}
 	if outcome != levels.OutcomeWaiting {
 		w.finishPart(p, outcome, reason)
-	}
-}
-
-// terminateLeftovers follows the failed start of a service of the master. Processes of an earlier run, which KillMode= has left, may have
-// its port. They get SIGTERM as in a demote, so that the next start can succeed.
-func (w *starting) terminateLeftovers(ctx context.Context, s *session, unit string) {
-	isOfMaster := isMasterTarget(w.target) && unitType(unit) == "service" && !isGeneratedMember(unit)
-	if !isOfMaster || w.driver.keeps(levels.CompatLeaveProcesses) {
-		return
-	}
-	if left, _ := s.countProcesses(ctx, unit); left > 0 {
-		s.call(ctx, managerObject(), systemdManager+".KillUnit", unit, "all", int32(syscall.SIGTERM))
 	}
 }
 

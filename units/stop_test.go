@@ -134,27 +134,3 @@ func TestFailedStopCommandOfAOneshotService(t *testing.T) {
 		}
 	}
 }
-
-// Goal: the workers of a crashed server do not keep its port for ever. The sessions of a service of all nodes, such as sshd, stay.
-func TestFailedStartEndsLeftoversOfTheMastersService(t *testing.T) {
-	t.Parallel()
-	for target, signals := range map[levels.Target]int{levels.RoleTarget(levels.RoleMaster, 1): 1, level(1): 0} {
-		f := newFake(t)
-		left := []struct {
-			Group   string
-			PID     uint32
-			Command string
-		}{{"/a.service", 7, "worker"}}
-		f.answer = func(member string, _ []any) ([]any, bool, error) {
-			return []any{left}, member == "GetUnitProcesses", nil
-		}
-		f.target(TargetUnit(target), map[string]*fakeUnit{"a.service": {result: "failed", after: "failed"}})
-		members, err := newDriver(t, f).Start(limited(t), levels.StartUnits{Target: target, Units: []string{"a.service"}}, nil)
-		if err != nil || len(members) != 1 || members[0].Outcome != levels.OutcomeFailed {
-			t.Errorf("%v: got %v, %v, want a failed unit", target, members, err)
-		}
-		if f.count("KillUnit") != signals || f.count("KillUnit a.service all 15") != signals {
-			t.Errorf("%v: want %d times SIGTERM, got the requests %q", target, signals, f.log())
-		}
-	}
-}

@@ -696,8 +696,8 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 	that is still mounted. Ignored with *require_stopped*. Set after 0.1 and 0.2.
 
 *leave_processes*
-	A demote, and a failed start on the master, leave the processes that remain in the control group of a stopped service. Ignored with
-	*require_stopped* and *restart_on_demote*. Set after 0.1 and 0.2.
+	A demote leaves the processes that remain in the control group of a stopped service. Ignored with *require_stopped* and
+	*restart_on_demote*. Set after 0.1 and 0.2.
 
 *skip_probes*
 	A resource that runs outside its unit is neither found nor stopped. Ignored with *require_stopped*. Set after 0.1 and 0.2.

@@ -1,10 +1,11 @@
 package election
 
+import "time"
+
 // One of two nodes that receives nothing neither hands over nor votes, and cannot know that it should let go. But its requests would keep
 // the other node from a takeover, so that node drops them. Any message may be lost, so no guarantee depends on this.
 
-// isFromDeafPeer reports whether the message is a request of a node that has answered no probe for a lease. It is false unless this node
-// could serve instead.
+// isFromDeafPeer reports whether the message is a request of a node that does not hear this one, which could serve instead.
 func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 	isUnnoticed := !m.knowsMaster()
 	switch message.Kind { //nolint:exhaustive // the others answer this node, or release it
@@ -14,27 +15,35 @@ func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 	default:
 		return false
 	}
+	isStandby := len(m.config.Nodes) == 2 && m.readiness.Up && m.readiness.Qualified && !m.isMaster() && !m.followsTable()
 	switch {
-	case !isUnnoticed || !m.mayReplaceDeaf(message):
+	case !isUnnoticed || !isStandby:
 		sender.unnoticedSince = 0
 	case sender.unnoticedSince <= sender.reportedAt:
 		sender.unnoticedSince = m.now
 	}
 
-	return sender.unnoticedSince != 0 && m.now.Sub(sender.unnoticedSince) >= m.config.Lease
+	return m.isUnheardFor(message.From, m.config.Lease) && m.mayReplaceDeaf(message)
 }
 
 // mayReplaceDeaf reports whether this node has the evidence for a takeover, and clients could gain by one. A deaf sender looks like a mute
-// receiver, so a third machine must tell them apart. A probe then shows whether the sender serves; only its faults justify a power-off.
+// receiver, so a third machine must tell them apart. Only a dead port justifies a power-off; a probe shows whether the sender serves.
 func (m *Machine) mayReplaceDeaf(message Message) bool {
-	canLead := m.readiness.Up && m.readiness.Qualified && !m.readiness.isUnreachable() && !m.isMaster()
-	isSoundOne := message.Readiness.isUnreachable() || m.isPortAnswered
-	mayPowerOff := m.mayTakeOver() && m.config.isFenceable(message.From) && message.Readiness.servesWorseThan(m.readiness)
+	hasDeadPort := message.Readiness.isUnreachable()
+	mayProbe := m.heedsProbes() && (hasDeadPort || m.isPortAnswered)
+	mayPowerOff := hasDeadPort && m.mayTakeOver() && m.config.isFenceable(message.From)
 
-	return canLead && isSoundOne && (m.heedsProbes() || mayPowerOff)
+	return !m.readiness.isUnreachable() && (mayProbe || mayPowerOff)
 }
 
-// mayBeUnheardBy reports whether a probe must show that the node hears this one.
-func (m *Machine) mayBeUnheardBy(id NodeID) bool {
-	return m.peers[id] != nil && m.peers[id].unnoticedSince != 0
+// isUnheardFor reports whether the node has shown for that long that it does not notice this one. Probes then ask it.
+func (m *Machine) isUnheardFor(id NodeID, length time.Duration) bool {
+	p := m.peers[id]
+
+	return p != nil && p.unnoticedSince > p.reportedAt && m.now.Sub(p.unnoticedSince) >= length
+}
+
+// IsUnheardByMaster reports whether this one of two nodes follows a master that has answered none of its probes for a while.
+func (m *Machine) IsUnheardByMaster() bool {
+	return m.hasOtherMaster() && m.isUnheardFor(m.masterID, minViceLeases*m.config.Lease)
 }

@@ -19,20 +19,19 @@ func (p *smallCluster) cutsPower(id election.NodeID) bool {
 	return false
 }
 
-// Goal: a node that receives nothing loses its power only if clients gain by that, and the other node is not the mute one.
-func TestOnlyADeafNodeThatServesWorseIsPoweredOff(t *testing.T) {
+// Goal: a node that receives nothing loses its power only if clients do not reach it. Otherwise the other node says that it is unheard.
+func TestOnlyAnUnreachableDeafNodeIsPoweredOff(t *testing.T) {
 	t.Parallel()
 	fit, broken := election.Readiness{Up: true, Qualified: true}, election.Readiness{Up: true, Qualified: true, Faults: 8}
 	for name, c := range map[string]struct {
 		deaf                                election.Readiness
 		isAnswered, handsOver, writes, want bool
 	}{
-		"clients do not reach it":          {deaf: withoutGateway(), want: true},
-		"as the successor in a handover":   {deaf: withoutGateway(), handsOver: true, want: true},
-		"during a write":                   {deaf: withoutGateway(), writes: true, want: true},
-		"it has no fault":                  {deaf: fit, isAnswered: true},
-		"its service is broken":            {deaf: broken, isAnswered: true, want: true},
-		"the other node may be a mute one": {deaf: broken},
+		"clients do not reach it":        {deaf: withoutGateway(), want: true},
+		"as the successor in a handover": {deaf: withoutGateway(), handsOver: true, want: true},
+		"during a write":                 {deaf: withoutGateway(), writes: true, want: true},
+		"it has no fault":                {deaf: fit, isAnswered: true},
+		"a service of it is broken":      {deaf: broken, isAnswered: true},
 	} {
 		p, deaf, sound := newFencedPair(t, 0), election.NodeID("n1"), election.NodeID("n2")
 		if c.handsOver {
@@ -51,6 +50,9 @@ func TestOnlyADeafNodeThatServesWorseIsPoweredOff(t *testing.T) {
 		}
 		if got := p.cutsPower(sound); got != c.want {
 			t.Errorf("%s: it is powered off: %t\n%s", name, got, p.machines[sound].Describe())
+		}
+		if !c.want && !p.machines[sound].IsUnheardByMaster() {
+			t.Errorf("%s: the other node does not know that it is unheard", name)
 		}
 	}
 }

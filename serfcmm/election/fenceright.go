@@ -122,8 +122,10 @@ func (m *Machine) maintainRight() {
 	// The end of the right lets a value commit that the successor does not save. That takes its answer, so silence is no reason.
 	isLate := g.unconfirmedSince != 0 && m.answers[named.Node].from.Sub(g.unconfirmedSince) > m.config.Lease
 	isNamed := allowed.Node != "" && allowed == named
-	isKept := isNamed && !g.isReplacing && !isLate
-	isExtended := isKept && m.mayExtendRight(named)
+	// A value that forbids the right counts once it is committed. If this node is deaf, it never is, and the successor must act.
+	awaitsValue := g.isKept && g.unconfirmedSince != 0 && m.mayHaveRight()
+	isKept := (isNamed || awaitsValue) && !g.isReplacing && !isLate
+	isExtended := isKept && isNamed && m.mayExtendRight(named)
 	hasChanged, hasBegun := isKept != g.isKept && m.mayHaveRight(), isExtended && !g.isExtended
 	if hasChanged || hasBegun {
 		m.renewNow()
@@ -197,7 +199,7 @@ func (m *Machine) grantRight(renewal *Message) {
 	}
 	s := m.successor()
 	renewal.Window, g.keptRound = s.Window, renewal.Round
-	if renewal.To == s.Node && m.mayExtendRight(s) {
+	if renewal.To == s.Node && m.mayExtendRight(s) && m.allowedSuccessor() == s {
 		p := m.peers[s.Node]
 		renewal.Extends, g.until = p.serial, max(g.until, p.newestAt.Add(m.config.promiseLength(s.Window)))
 	}

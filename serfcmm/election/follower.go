@@ -296,7 +296,7 @@ func (m *Machine) forgetMaster(why string) {
 // probe asks the nodes that may vote for their state while no master is known. Under a master it asks those that are not
 // in the record, while that has a voter without a name.
 func (m *Machine) probe() {
-	if m.now < m.probeAt || m.knowsMaster() && !m.hasUnnamedVoter() && !m.mayBeUnheardBy(m.masterID) {
+	if m.now < m.probeAt || m.knowsMaster() && !m.hasUnnamedVoter() && !m.isUnheardFor(m.masterID, 0) {
 		return
 	}
 	m.probeAt, m.probedAt = m.now.Add(m.probeEvery()), m.now
@@ -309,7 +309,7 @@ func (m *Machine) probe() {
 		passes = func(node Node) bool {
 			isUnnamed := m.votesOrEligible(node) && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) < 0
 
-			return isUnnamed || m.mayBeUnheardBy(node.ID)
+			return isUnnamed || m.isUnheardFor(node.ID, 0)
 		}
 	case m.inquiryEnd() != 0, m.now < m.catchUpUntil: // both wait for the state of a node that is ahead, even if it has no vote
 		rejecter := m.rejecter()

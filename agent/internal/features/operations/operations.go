@@ -62,6 +62,8 @@ func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 		Admit: f.admit, Stepped: f.noteResult, Perform: f.perform, Gossip: f.clusterOps.publishedOperation, Describe: f.remotes.describe,
 	})
 	h.Add(host.Hooks{Follow: f.recovery.follow, Elected: f.recovery.hasLostPeer, Describe: f.recovery.describe})
+	deafMaster := &deafMasterPart{Feature: f}
+	h.Add(host.Hooks{Elected: deafMaster.hasChanged, Describe: deafMaster.describe})
 	h.Add(host.Hooks{Follow: f.unsaved.follow, Deadline: f.unsaved.deadline, Describe: f.unsaved.describe})
 	h.Add(host.Hooks{Follow: f.reconcileLock, Deadline: f.locks.deadline, Hold: f.locks.hold, Describe: f.locks.describe})
 	h.Add(host.Hooks{Follow: f.recordPresence, Deadline: f.presence.deadline})

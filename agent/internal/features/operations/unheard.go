@@ -5,7 +5,9 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -67,4 +69,22 @@ func (f *Feature) unheardNodes() string {
 	return problems.Names(core.NodeNames(f.Config().Nodes, func(node config.Node) bool {
 		return node.Eligible && node.Name != f.Self() && f.Election.Machine.IsUnheardBy(election.NodeID(node.Name))
 	}))
+}
+
+// deafMasterPart shows a master that does not hear this node. Its own status may be out of reach, and its gossip says that all is well.
+type deafMasterPart struct {
+	*Feature
+
+	isShown bool
+}
+
+func (p *deafMasterPart) hasChanged(election.Event, error) bool {
+	return p.Election.Machine.IsUnheardByMaster() != p.isShown
+}
+
+func (p *deafMasterPart) describe(report *host.Report) {
+	if p.isShown = p.Election.Machine != nil && p.Election.Machine.IsUnheardByMaster(); p.isShown {
+		master := p.Election.Master()
+		report.Found.Put("deaf master", problems.Of(advice.MasterIsDeaf, master, report.Node).WithNode(master))
+	}
 }

@@ -33,7 +33,9 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 // awaitsOperator reports whether the machine need not serve without a command. Unlike excusesOutage, it leaves the advice to be judged.
 func (j *judge) awaitsOperator(m *machine, service string) bool {
 	isHeld := func(u *unit) bool {
-		return u.hasOutlastedStop && u.isOfMaster && u.system.hasLease() && u.system.run.settings["demote_failure"] == "hold"
+		isOverdue := u.hasOutlastedStop || u.state == unitDeactivating && j.world.now() >= u.stoppedAt+stopTimeout
+
+		return isOverdue && u.isOfMaster && u.system.hasLease() && u.system.run.settings["demote_failure"] == "hold"
 	}
 
 	return j.except("held-stop", j.world.hasUnit(isHeld)) || j.except("had-its-try", j.hasHadItsTry(m, service))

@@ -172,7 +172,11 @@ func (m *machine) injectRunning(step history.Step) {
 		p.terminate()
 	case step.Kind == "hang-agent" && p != nil:
 		p.suspend()
-		s.after(hangLimit, func() { p.exit(errKilled) })
+		s.after(hangLimit, func() {
+			if p.exit(errKilled); m.settings().Has("available") { // the hang has used up restart_grace
+				m.world.judge.node(m).troubledAt = m.world.now()
+			}
+		})
 	}
 }
 

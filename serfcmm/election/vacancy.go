@@ -133,7 +133,7 @@ func (m *Machine) twinHeardAt() Instant {
 	switch p := m.peers[m.Twin()]; {
 	case p.cluster != 0, p.hasRecord && m.knowsMaster():
 		return p.lastMessageAt
-	case !p.hasRecord:
+	case !p.hasRecord, m.IsReplaced(m.Twin()) && m.state.Record.find(m.me()) >= 0:
 		return 0
 	case m.isUnsaved() && (m.readiness.isUnreachable() || !p.readiness.isUnreachable()):
 		return min(p.lastMessageAt, m.freeSince.Add(time.Duration(1+m.position(m.config.Self))*m.config.Lease/2))

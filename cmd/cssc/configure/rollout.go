@@ -95,7 +95,7 @@ func (f *rolloutFollower) report(ctx context.Context, document Document, noWait 
 	switch {
 	case len(failed) > 0:
 		return cli.Fail(cli.Attention, fmt.Errorf("%s, but has failed on %s", saved, cli.JoinNodes(failed)),
-			"details: cssc explain "+string(failed[0]), rollbackHint)
+			"details: cssc explain "+string(failed[0]), f.failureHint())
 	case errors.Is(err, context.DeadlineExceeded):
 		return cli.Fail(cli.Timeout,
 			fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
@@ -105,6 +105,15 @@ func (f *rolloutFollower) report(ctx context.Context, document Document, noWait 
 	default:
 		return unserved
 	}
+}
+
+// failureHint follows a change that has failed on a node. A rollback of a start would stop a service that has moved with the role.
+func (f *rolloutFollower) failureHint() string {
+	if f.action == "service start" {
+		return "the role may move for that; to see where the service runs: cssc service list"
+	}
+
+	return rollbackHint
 }
 
 func (f *rolloutFollower) resultLine(last rollout) string {
@@ -276,7 +285,7 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 	return f.WithAgent(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
 		wait := follow.Verdict{Progress: &cli.Progress{App: f.App}, Agent: agent, Done: done, FailedCode: cli.Attention}
 		if !f.isUnchanged {
-			wait.Hints = []string{rollbackHint}
+			wait.Hints = []string{f.failureHint()}
 		}
 		for i := range last.nodes {
 			node := &last.nodes[i]

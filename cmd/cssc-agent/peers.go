@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
@@ -74,6 +75,9 @@ func (p peers) Reconfigure(c config.Config) error { return p.Node.Reconfigure(pe
 // Call sends a request to a node, and converts the errors of serfcmm to those of levels.
 func (p peers) Call(ctx context.Context, node levels.NodeID, request []byte) ([]byte, error) {
 	answer, err := p.Node.Call(ctx, node, request)
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) { // that says nothing about the other node
+		return nil, err
+	}
 	for sentinel, meaning := range map[error]error{
 		serfcmm.ErrUnknownNode: levels.ErrNoSuchNode, serfcmm.ErrAway: levels.ErrUnreachable,
 		serfcmm.ErrUnreached: levels.ErrUnreachable, serfcmm.ErrFull: levels.ErrBusy, serfcmm.ErrTooLarge: levels.ErrInvalid,

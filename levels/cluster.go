@@ -97,7 +97,9 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 		m.beginSuccessorWait(op, m.roleToAwait(op))
 	}
 	// The election may have assigned another role meanwhile: while the release was blocked, or after the lease ended in a demote.
-	isViceAlready := op != nil && op.Kind == OperationSwitchover && m.state.DesiredRole == RoleVice
+	backoff := m.backoff()
+	mayBeVice := op != nil && op.Kind == OperationSwitchover || op == nil && (backoff == nil || !backoff.Active)
+	isViceAlready := mayBeVice && m.state.DesiredRole == RoleVice
 	if !release.isBlocked() && !isViceAlready || m.state.DesiredRole == RoleMaster {
 		m.state.DesiredRole = RoleSpare
 	}

@@ -135,8 +135,7 @@ func (s *session) tryCommands() {
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
-		// The lock of a master is in force while the command still waits for a successor.
-		if err := s.run(next.machine, next.step); err != nil && (next.step.Kind != "lock" || !errors.Is(err, context.DeadlineExceeded)) {
+		if err := s.follow(next); err != nil {
 			if hadNoEffect(err) {
 				j.lastStep = lastStep
 			}
@@ -152,6 +151,16 @@ func (s *session) tryCommands() {
 			break
 		}
 	}
+}
+
+// follow gives the command. The lock of a master is in force while its command still waits for a successor.
+func (s *session) follow(a advice) error {
+	err := s.run(a.machine, a.step)
+	if a.step.Kind == "lock" && errors.Is(err, context.DeadlineExceeded) {
+		return nil
+	}
+
+	return err
 }
 
 // undoesLock reports an unlock of a node that the operator has just locked, as one of several steps that a status has named.

@@ -114,11 +114,14 @@ func (j *judge) lacksServiceByHand(service string) bool {
 
 // hasLatentFault reports whether the machine could not serve, for a reason that shows only when it tries, or never.
 func (m *machine) hasLatentFault(service string) bool {
-	return m.system != nil && (m.system.hidesPort() || m.findsStranger(history.MasterAddress) || slices.ContainsFunc(needsToStart(m.settings(), service), func(name string) bool {
+	isBroken := func(name string) bool {
 		u := m.system.systemd.unit(name)
 
 		return u != nil && u.has(faultBroken) && (u.state != unitFailed || !m.system.systemd.isOf("init", name))
-	}))
+	}
+
+	return m.system != nil &&
+		(m.system.hidesPort() || m.findsStranger(history.MasterAddress) || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken))
 }
 
 // stopsUnheard reports whether all work of the master on the machine is a stop that is stuck, of which the others could not hear.

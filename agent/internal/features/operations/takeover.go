@@ -104,7 +104,8 @@ func (f *Feature) findConflicts(ctx context.Context, status *levels.Status) []le
 	isDead := func(fault levels.Fault) bool {
 		return fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultStopped
 	}
-	if f.prober == nil || len(request.Addresses) == 0 || slices.ContainsFunc(status.Faults, isDead) || status.Recovery.Standing.Handicap.IsUnreachable() {
+	isUrgent := slices.ContainsFunc(status.Faults, isDead) || status.Recovery.Standing.Handicap.IsUnreachable()
+	if f.prober == nil || len(request.Addresses) == 0 || isUrgent {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, conflictTimeout)

@@ -23,8 +23,8 @@ func (r Readiness) servesAnything() bool { return r.Faults < fatalFaults }
 // mayReplace reports whether clients would gain if the node powered off a stuck one. A silence that both notice may be the gateway's,
 // and must not keep a service down.
 func (r Readiness) mayReplace(stuck Readiness) bool {
-	if r.isUnreachable() && stuck.isUnreachable() {
-		r.Faults -= unreachableFaults
+	if r.Faults/unreachableFaults <= stuck.Faults/unreachableFaults {
+		r.Faults %= unreachableFaults
 	}
 
 	return r.servesAnything()

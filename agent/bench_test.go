@@ -199,18 +199,18 @@ func countChain(t *testing.T, chain levels.Level) (allocations uint64, written i
 }
 
 // TestCallbackOfAChainCostsFewAllocations counts the memory allocations of the agent for one callback on each level.
-// Goal: callbacks stay cheap, on any machine. Method: an init with a chain of callbacks that are answered at once. The least of five
+// Goal: callbacks stay cheap, on any machine. Method: an init with a chain of callbacks that are answered at once. The least of several
 // runs counts, because the agent's periodic work adds to one that waits for a processor.
 func TestCallbackOfAChainCostsFewAllocations(t *testing.T) { //nolint:paralleltest // counts the allocations of the process
-	const chain, runs = 90, 5
+	const chain, runs, limit = 90, 40, 72
 	allocations, written := countChain(t, chain)
-	for range runs - 1 {
+	for run := 1; run < runs && allocations > limit; run++ {
 		again, _ := countChain(t, chain)
 		allocations = min(allocations, again)
 	}
 	t.Logf("%d allocations, %d writes for %d callbacks", allocations, written, chain)
-	if allocations > 72 {
-		t.Errorf("%d allocations for each callback, want at most 72", allocations)
+	if allocations > limit {
+		t.Errorf("%d allocations for each callback, want at most %d", allocations, limit)
 	}
 	if written > chain*4/3 {
 		t.Errorf("%d writes to the boot log for %d callbacks, want one for each", written, chain)

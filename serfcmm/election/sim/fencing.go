@@ -229,7 +229,7 @@ func (w *simulation) tookOver(n *node, ended election.AttemptEnded) {
 	switch job, age := &w.fencing.jobs[n.job], time.Duration(w.t-n.heardAt); {
 	case job.attempt != ended.Attempt || job.process != n.startedAt || !job.wasOff:
 		w.fail("F2", "%s takes over without a confirmation of its present attempt", n.id)
-	case job.isAsked:
+	case job.isAsked, n.heard[job.target.index].isStuck: // its resignation may arrive during the attempt
 		w.rare.met(RareStuckPoweredOff)
 	case age > w.plan.Fence && (n.ledAt == 0 || time.Duration(w.t-n.ledAt) > 3*w.plan.Fence*5/4):
 		w.fail("F3", "%s takes over, and no master has heard it for %v", n.id, age)

@@ -284,8 +284,9 @@ promises. A clone with the same name, key, state file and machine ID can give tw
 remove /var/lib/cssc/. Give a clone its own name and *machine-id*(5) before its first start; see *cssc-agent*(8).
 
 *A second cluster.* An agent without a configuration is a cluster of one, and starts the units of the master. *cssc init* on a reinstalled
-first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time. _Do:_ let
-*cssc join* start the agent of a new or replaced machine, or copy one file to all.
+first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time, and a
+takeover on a node that the last other one has removed. _Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one file
+to all. After such a takeover, do not boot the other node with its *cssc.toml*.
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
 on any node, eligible or not, and with *insecure = true* every host. See _operations.md_.

@@ -23,8 +23,7 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 		},
 		Yielding:   isGivingUpRole(view) || f.IsServedElsewhere,
 		Leaving:    holds.Block(Vote),
-		CannotSave: f.CannotSave, CannotStop: m.followStuck(f),
-		IsPortAnswered: view.Recovery.Standing.Answered != 0, IsPortInDoubt: f.IsPortInDoubt,
+		CannotSave: f.CannotSave, CannotStop: m.followStuck(f), IsPortInDoubt: f.IsPortInDoubt,
 	}
 }
 

@@ -26,14 +26,12 @@ func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 	return m.isUnheardFor(message.From, m.config.Lease) && m.mayReplaceDeaf(message)
 }
 
-// mayReplaceDeaf reports whether this node has the evidence for a takeover, and clients could gain by one. A deaf sender looks like a mute
-// receiver, so a third machine must tell them apart. Only a dead port justifies a power-off; a probe shows whether the sender serves.
+// mayReplaceDeaf reports whether this node has the evidence for a takeover, and clients reach it but not the sender. A sender without that
+// fault may serve, although no probe finds it.
 func (m *Machine) mayReplaceDeaf(message Message) bool {
-	hasDeadPort := message.Readiness.isUnreachable()
-	mayProbe := m.heedsProbes() && (hasDeadPort || m.isPortAnswered)
-	mayPowerOff := hasDeadPort && m.mayTakeOver() && m.config.isFenceable(message.From)
+	hasEvidence := m.heedsProbes() || m.mayTakeOver() && m.config.isFenceable(message.From)
 
-	return !m.readiness.isUnreachable() && (mayProbe || mayPowerOff)
+	return hasEvidence && message.Readiness.isUnreachable() && !m.readiness.isUnreachable()
 }
 
 // isUnheardFor reports whether the node has shown for that long that it does not notice this one. Probes then ask it.

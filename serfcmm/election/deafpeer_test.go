@@ -24,21 +24,20 @@ func TestOnlyAnUnreachableDeafNodeIsPoweredOff(t *testing.T) {
 	t.Parallel()
 	fit, broken := election.Readiness{Up: true, Qualified: true}, election.Readiness{Up: true, Qualified: true, Faults: 8}
 	for name, c := range map[string]struct {
-		deaf                                election.Readiness
-		isAnswered, handsOver, writes, want bool
+		deaf                    election.Readiness
+		handsOver, writes, want bool
 	}{
 		"clients do not reach it":        {deaf: withoutGateway(), want: true},
 		"as the successor in a handover": {deaf: withoutGateway(), handsOver: true, want: true},
 		"during a write":                 {deaf: withoutGateway(), writes: true, want: true},
-		"it has no fault":                {deaf: fit, isAnswered: true},
-		"a service of it is broken":      {deaf: broken, isAnswered: true},
+		"it has no fault":                {deaf: fit},
+		"a service of it is broken":      {deaf: broken},
 	} {
 		p, deaf, sound := newFencedPair(t, 0), election.NodeID("n1"), election.NodeID("n2")
 		if c.handsOver {
 			deaf, sound = sound, deaf
 		}
 		p.mustStep(deaf, election.ReadinessChanged{Readiness: c.deaf})
-		p.mustStep(sound, election.ReadinessChanged{Readiness: fit, IsPortAnswered: c.isAnswered})
 		p.isLost = func(message election.Message) bool {
 			return message.To == deaf && message.Kind != election.KindRelease
 		}

@@ -22,9 +22,8 @@ type (
 		// CannotSave reports that the disk has failed a test. CannotStop reports that a stop of the master's services has failed, and
 		// that clients wait for this node.
 		CannotSave, CannotStop bool
-		// IsPortAnswered reports that a machine outside the cluster answers this node on the clients' network. IsPortInDoubt reports that a
-		// check of that network has failed its last attempt, but has no verdict yet.
-		IsPortAnswered, IsPortInDoubt bool
+		// IsPortInDoubt reports that a check of the clients' network has failed its last attempt, but has no verdict yet.
+		IsPortInDoubt bool
 	}
 	// ProgressChanged reports the progress of this node's init. A master sends it to all nodes at once.
 	ProgressChanged struct{ Progress Progress }

@@ -328,7 +328,7 @@ func (n *Node) Changed() <-chan struct{} { return n.changed }
 // PublishState replaces the gossip state of this node. It never blocks. Gossip sends the newest state
 // within a second or two and may skip older ones.
 func (n *Node) PublishState(state levels.GossipState) {
-	state.Node = n.options.Self
+	state.Node, state.Left = n.options.Self, false
 	n.state.Store(&state)
 	async.Wake(n.stateChanged)
 }

@@ -61,11 +61,11 @@ func (p *publishPacer) delayAfter(now time.Time, each time.Duration) time.Durati
 // other nodes accept a leave only together with that state.
 func (n *Node) leaveGossip(ctx context.Context, s *session) {
 	state := *n.state.Load()
-	if !state.State.HasLeft() {
+	if state.Left = true; !state.State.HasLeft() {
 		state.State = levels.StateLeaving
 	}
 	var last sync.WaitGroup
-	if tags, err := tagsOf(state, n.options.Origin); err == nil && state != s.publishedState {
+	if tags, err := tagsOf(state, n.options.Origin); err == nil {
 		last.Go(func() { _ = s.serf.SetTags(tags) }) // an error only means that no node has confirmed it
 	}
 	left := make(chan struct{})

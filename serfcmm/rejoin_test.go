@@ -81,3 +81,27 @@ func TestLostNodeIsNotLeft(t *testing.T) {
 		})
 	}
 }
+
+// Goal: a node that stays down is reported as left, also if its leave meets one of the joins that a new session repeats.
+// Method: it leaves at each millisecond before the first repetition.
+func TestLeaveDuringRepeatedJoin(t *testing.T) {
+	t.Parallel()
+	for delay := time.Second; delay < 1060*time.Millisecond; delay += time.Millisecond {
+		t.Run(delay.String(), func(t *testing.T) {
+			t.Parallel()
+			bubble(t, 3, func(t *testing.T, c *cluster) {
+				t.Helper()
+				c.network.SetConditions(0, 20*time.Millisecond)
+				c.startAll()
+				time.Sleep(delay)
+				c.members["n3"].PublishState(levels.GossipState{State: levels.StateDown, Term: 1})
+				c.must(c.members["n3"].Leave(t.Context()))
+				for _, name := range []string{"n1", "n2"} {
+					if state := c.gossipState("n3", c.members[name].Node); state.Alive || !state.Left || state.State != levels.StateDown {
+						t.Errorf("%s knows n3 as %v, alive %t, left %t; want it down and left", name, state.State, state.Alive, state.Left)
+					}
+				}
+			})
+		})
+	}
+}

@@ -40,6 +40,7 @@ const (
 	tagFaults      = "x" // gets the room that the other tags leave; missing in earlier releases
 	tagSilent      = "z" // silent paths; missing without any
 	tagFindings    = "d" // closed ports and lagging states; missing without any
+	tagFinal       = "e" // the session ends with a leave; missing in earlier releases
 	tagWire        = "n" // newest version of the election messages that the node reads; missing in release 1
 
 	// maxTagLength limits one value, so that all tags fit.
@@ -71,7 +72,7 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 	optional := map[string]string{
 		tagFile: state.FileDigest[:min(len(state.FileDigest), maxDigestLength)], tagQualified: flagLetters("1", state.Qualified),
 		tagProblem: state.Problem, tagProblemKind: string(state.ProblemKind),
-		tagBackoff: flagLetters("1", state.InBackoff), tagServing: flagLetters("1", state.StillServing),
+		tagBackoff: flagLetters("1", state.InBackoff), tagServing: flagLetters("1", state.StillServing), tagFinal: flagLetters("1", state.Left),
 	}
 	maps.DeleteFunc(optional, func(_, value string) bool { return value == "" })
 	maps.Copy(tags, optional)
@@ -156,7 +157,7 @@ func stateOf(member *serf.Member) levels.GossipState {
 	}
 	gossipState.State, _ = levels.ParseNodeState(tags[tagState])
 	gossipState.Role, _ = levels.ParseRole(tags[tagRole])
-	gossipState.Alive, gossipState.Left = memberPresence(member.Status, gossipState.State)
+	gossipState.Alive, gossipState.Left = memberPresence(member.Status, gossipState.State, tags[tagFinal] != "")
 	if term, err := strconv.ParseUint(tags[tagTerm], 10, 64); err == nil {
 		gossipState.Term = levels.Term(term)
 	}
@@ -171,8 +172,8 @@ func stateOf(member *serf.Member) levels.GossipState {
 
 // memberPresence returns whether a node is alive or has left. Serf may deliver the leave of an earlier
 // session, so a leave only counts together with the gossip state leaving or down. It may also ignore a leave
-// soon after a return, and then mistakes a node that is leaving for a failed one.
-func memberPresence(status serf.MemberStatus, state levels.NodeState) (alive, left bool) {
+// soon after a return, or one that meets an exchange of the state, and then mistakes the node for a failed one.
+func memberPresence(status serf.MemberStatus, state levels.NodeState, isFinal bool) (alive, left bool) {
 	switch status {
 	case serf.StatusAlive:
 		return true, false
@@ -181,7 +182,7 @@ func memberPresence(status serf.MemberStatus, state levels.NodeState) (alive, le
 	case serf.StatusLeft:
 		return false, state.HasLeft()
 	case serf.StatusFailed:
-		return false, state == levels.StateLeaving // a node that has just started is down, too
+		return false, isFinal || state == levels.StateLeaving // a node that has just started is down, too
 	case serf.StatusNone:
 	}
 

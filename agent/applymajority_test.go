@@ -42,3 +42,21 @@ func TestPlanKeepsTheMajority(t *testing.T) {
 		c.lives["n3"] = c.nodes["n3"].startAgent()
 	}, withFiles)
 }
+
+// TestSilentNodeIsRemovedWithItsPermit removes a node that has fallen silent during its shutdown, as soon as the status shows that.
+func TestSilentNodeIsRemovedWithItsPermit(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.nodes["n3"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "shut:0")
+		c.request("n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.killAgent("n3")
+		for c.clientStatus("n1").Nodes[2].Alive {
+			time.Sleep(testLease / 20)
+		}
+		begin := time.Now()
+		if c.mustApply("n1", tableOf("", "n1", "n2")); time.Since(begin) >= testLease {
+			t.Errorf("the apply has waited %v for the permit of the node that it removes", time.Since(begin))
+		}
+		c.lives["n3"] = c.nodes["n3"].startAgent()
+	}, withFiles)
+}

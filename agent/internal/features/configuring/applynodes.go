@@ -19,7 +19,7 @@ func (r *applyRun) checkIdle(state *agreed.State) error {
 	operation := state.Operation
 	owner := r.cluster.Find(operation.Owner)
 	isOver := r.cluster.Election.Master == "" && owner.Operation() == levels.OperationUnknown ||
-		!owner.MayAnswer() && !core.IsListed(&r.next, operation.Owner)
+		!owner.Answers() && !core.IsListed(&r.next, operation.Owner)
 	if operation.Owner == "" || isOver {
 		return nil
 	}

@@ -1,7 +1,7 @@
 // Package portwatch decides whom the check of a port asks, and what the answers mean. It is a pure machine.
 //
 // A port that has a carrier may pass nothing. The machine watches two others on that network: one outside the cluster, if possible the
-// gateway, and a second one, if possible another node. Any answer shows that the port works. Silence counts against the port only if
+// gateway, and a second one, if possible another node. Their answers show that the port works. Silence counts against the port only if
 // the loss of one ordinary machine does not explain it.
 //
 // The machine counts questions instead of time, so a checker that is starved or throttled only judges later.
@@ -24,6 +24,8 @@ const (
 	// These count the unanswered questions to watched machines: until an attempt has failed, and until the port has.
 	doubtAfter = 2
 	failAfter  = 12
+	// answerWeight is how many of them one answer makes up for. A port that loses most packets still passes some.
+	answerWeight = 3
 	// lossyFor is the number of questions after a failed attempt in which the port fails only after twice as many. If a fifth of the packets
 	// is lost in each direction, failAfter would be reached every other day.
 	lossyFor = 100
@@ -53,7 +55,7 @@ type Machine struct {
 	hasCarrier bool
 	// hasAnswer reports an answer since the start or the new carrier.
 	hasAnswer, isFailing bool
-	// silence counts the unanswered questions to watched machines since the last answer.
+	// silence counts the unanswered questions to watched machines that no answer has made up for.
 	silence int
 	// isOpen means that the last question has no answer yet, wasToWatched that it went to a watched machine.
 	isOpen, wasToWatched bool
@@ -61,9 +63,11 @@ type Machine struct {
 	questions, sinceTold int
 	// lossyUntil is the number of the question up to which the port is known to lose packets.
 	lossyUntil int
+	// retested has answered the last question without ending the silence, and gets the next one. It is nil otherwise.
+	retested *neighbor
 }
 
-// New returns a machine without a carrier, which asks once per interval while all is well. One that was failing needs an answer to pass.
+// New returns a machine without a carrier, which asks once per interval while all is well. One that was failing needs answers to pass.
 func New(interval time.Duration, wasFailing bool) *Machine {
 	return &Machine{interval: interval, isFailing: wasFailing, table: table{nodes: map[string]bool{}}}
 }
@@ -77,7 +81,7 @@ func (m *Machine) SetCarrier(has bool) {
 		return
 	}
 	m.hasCarrier, m.hasAnswer, m.isOpen, m.silence, m.sinceTold = has, false, false, 0, tellEvery
-	m.isFailing = m.isFailing && has
+	m.isFailing, m.retested = m.isFailing && has, nil
 	for _, n := range m.known {
 		n.isHeard, n.misses, n.askedAt = false, 0, 0
 	}
@@ -121,6 +125,15 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	if n == nil || !m.hasCarrier {
 		return
 	}
+	if m.isFailing || !m.hasAnswer {
+		m.silence = min(m.silence, failAfter)
+	}
+	if m.silence > answerWeight {
+		n.hardware, n.isAsked, n.misses = hardware, false, 0
+		m.silence, m.retested, m.isOpen = m.silence-answerWeight, n, false
+
+		return
+	}
 	if m.Result().Failures > 0 {
 		m.lossyUntil = m.questions + lossyFor
 	}
@@ -141,6 +154,8 @@ func (m *Machine) Next() (Question, bool) {
 	switch other := m.nextOther(); {
 	case !m.hasCarrier:
 		return Question{}, false
+	case m.retested != nil:
+		return m.questionTo(m.retested), true
 	case mustTell && outsider != nil && m.silence == 0:
 		return Question{Target: outsider.ip, IsForAll: true}, true
 	case mustTell && outsider == nil && (watched == nil || m.isTurnOfOthers()):
@@ -180,7 +195,7 @@ func (m *Machine) questionTo(n *neighbor) Question {
 // Asked notes that the question of Next has been sent.
 func (m *Machine) Asked(q Question) {
 	n := m.find(q.Target)
-	m.questions++
+	m.questions, m.retested = m.questions+1, nil
 	if m.isOpen, m.wasToWatched = true, n != nil && n.isWatched; n != nil {
 		n.isAsked, n.askedAt = true, m.questions
 	}
@@ -198,7 +213,11 @@ func (m *Machine) Settle() time.Duration {
 		m.silence++
 	}
 	switch hasWatched := slices.ContainsFunc(m.known, isWatched); {
-	case !isUnanswered, m.isFailing:
+	case m.retested != nil:
+		return 0
+	case !isUnanswered:
+	case m.isFailing: // only answers in a row end that
+		m.silence = max(m.silence, failAfter)
 	case !hasWatched:
 		m.countMisses()
 	case m.isSilenceTelling():

@@ -22,6 +22,8 @@ type station struct {
 	hardware string
 	// isCut means that it is off, or that its port passes nothing.
 	isCut bool
+	// inputLoss is the share of the packets that do not reach it.
+	inputLoss float64
 
 	*Machine
 
@@ -83,7 +85,7 @@ func (w *network) pair(gateway *station, clients ...*station) (master, vice *sta
 }
 
 func (w *network) passes(from, to *station) bool {
-	return from != to && !from.isCut && !to.isCut && w.random.Float64() >= w.loss
+	return from != to && !from.isCut && !to.isCut && w.random.Float64() >= max(w.loss, to.inputLoss)
 }
 
 func (w *network) send(from *station, q Question) {
@@ -303,6 +305,23 @@ func TestLostPacketsAreNoFailure(t *testing.T) {
 		if w.run(10 * time.Minute); master.failedAt != 0 || vice.failedAt != 0 {
 			w.Errorf("the nodes fail after %v and %v", master.failedAt, vice.failedAt)
 		}
+	})
+}
+
+func TestNearlyDeafPortDoesNotPassByLuck(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		master, _ := w.pair(w.machine(), w.machine())
+		master.inputLoss = 0.9
+		w.run(15 * time.Second)
+		for range 300 {
+			if w.run(100 * time.Millisecond); master.Result().State != levels.CheckFailing {
+				w.Fatalf("got %+v at %v, want it to keep failing", master.Result(), w.now)
+			}
+		}
+		master.inputLoss = 0
+		w.run(3 * time.Second)
+		w.run(time.Second)
+		w.requirePassing(false, master)
 	})
 }
 

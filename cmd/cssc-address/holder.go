@@ -55,6 +55,8 @@ type host interface {
 	isPaused() bool
 	// inspect returns the state of the address. The error says why this node cannot have it.
 	inspect() (addressState, error)
+	// countTraffic returns a number that grows when the protocols of the address receive a packet. It follows inspect.
+	countTraffic() (uint64, error)
 	// user probes for the address and returns the hardware address of another machine that claims it, or "".
 	user() (string, error)
 	// ask sends a probe to a hardware address, and heard returns a claim since its last call. Neither waits.

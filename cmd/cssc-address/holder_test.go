@@ -80,6 +80,8 @@ func (n *node) read() (lease.Record, error) { return n.record, nil }
 
 func (n *node) isPaused() bool { return n.time < n.pausedUntil }
 
+func (n *node) countTraffic() (uint64, error) { return n.packets, nil }
+
 func (n *node) inspect() (addressState, error) {
 	if !n.isDeaf {
 		n.packets++

@@ -343,6 +343,10 @@ func (s *systemHost) follow(link *netlink.LinkAttrs) (err error) {
 	return err
 }
 
+func (s *systemHost) countTraffic() (uint64, error) {
+	return s.kernel.traffic.count(&net.Interface{Index: s.parent.Index, Name: s.parent.Name}, s.address.IP.Addr())
+}
+
 func (s *systemHost) user() (string, error) {
 	if s.near == nil {
 		return "", nil

@@ -29,6 +29,7 @@ type kernel struct {
 	clock    lease.Clock
 	reading  atomic.Pointer[clockReading]
 	packets  socketTable
+	traffic  traffic
 	macvlans macvlans
 	// resetsConnections makes release reset the TCP connections to an address.
 	resetsConnections bool
@@ -67,6 +68,7 @@ func openKernel() (*kernel, error) {
 
 	return &kernel{
 		socket: socket, prefixed: map[ifaddr.Entry]int64{}, packets: socketTable{sockets: map[socketKey]*sharedSocket{}},
+		traffic: traffic{counters: map[counterKey]*counter{}},
 	}, nil
 }
 

@@ -31,7 +31,12 @@ func probeVacancy(host host, result *addressunit.ProbeResult) error {
 	}
 	hasLink := err == nil && state.connected
 	result.IsHeld, result.HasLink = result.IsHeld || state.present, result.HasLink || hasLink
-	result.Received, result.IsCounted = result.Received+state.received, true
+	if hasLink && !state.present { // a master is spared the cost
+		if result.Received, err = host.countTraffic(); err != nil {
+			return err
+		}
+		result.IsCounted = true
+	}
 	if !hasLink || result.User != "" {
 		return nil
 	}

@@ -26,7 +26,9 @@ func TestVacancyNeedsALinkAndNoAnswer(t *testing.T) {
 	} {
 		n := &c.network
 		n.t, n.time = t, ms(1)
-		c.want.Received, c.want.IsCounted = 1, true
+		if c.want.HasLink {
+			c.want.Received, c.want.IsCounted = 1, true
+		}
 		var got addressunit.ProbeResult
 		if err := probeVacancy(n, &got); got != c.want || (err != nil) != c.hasDoubt {
 			t.Errorf("%s: got %+v, %v; want %+v, a doubt: %t", c.name, got, err, c.want, c.hasDoubt)

@@ -36,7 +36,7 @@ type ProbeResult struct {
 	// HasLink reports that an interface of the addresses has a carrier, IsHeld that this node has one of them.
 	HasLink bool `json:"has_link"`
 	IsHeld  bool `json:"held"`
-	// Received is the sum of the packets that those interfaces have ever received. It is valid with IsCounted, which 0.4 does not set.
+	// Received changes when an ARP or IP packet has arrived on those interfaces. It is valid with IsCounted, which 0.4 does not set.
 	Received  uint64 `json:"received,omitempty"`
 	IsCounted bool   `json:"counted,omitempty"`
 }

@@ -12,7 +12,7 @@ const minProbePause = 250 * time.Millisecond
 // DoubtDelay is how long a doubt delays a takeover. A switch port with classic spanning tree takes 30 s to forward.
 const DoubtDelay = bootTimeout
 
-// trafficWindow tells a client, which repeats its request each second, from a switch that announces itself to an otherwise silent port.
+// trafficWindow tells a client, which repeats its request each second, from a single packet on an otherwise silent port.
 const trafficWindow = 3 * time.Second
 
 // ProbeVerdict is what the nodes have found out about the probe while both were healthy.

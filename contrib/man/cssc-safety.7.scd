@@ -134,6 +134,9 @@ After a boot, a node asks the listed nodes whether it was retired or removed, be
 or one lease if that is longer. A sole voter waits 35 s, or three leases. A node that rejects this one prolongs the wait,
 which *cssc explain* shows.
 
+It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and gives up its role
+for an answer within 35 s. That takes a common key, and version 0.5 at the removal and on both nodes.
+
 # CHANGES OF THE CLUSTER
 
 The *cluster state* consists of the configuration, the locks, the fingerprints of the keys, the operation in progress, a pause, the in-sync
@@ -284,9 +287,8 @@ promises. A clone with the same name, key, state file and machine ID can give tw
 remove /var/lib/cssc/. Give a clone its own name and *machine-id*(5) before its first start; see *cssc-agent*(8).
 
 *A second cluster.* An agent without a configuration is a cluster of one, and starts the units of the master. *cssc init* on a reinstalled
-first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time, and a
-takeover on a node that the last other one has removed. _Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one file
-to all. After such a takeover, do not boot the other node with its *cssc.toml*.
+first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time.
+_Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one file to all.
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
 on any node, eligible or not, and with *insecure = true* every host. See _operations.md_.

@@ -75,6 +75,8 @@ func (s *State) Replace(r Replacement) error {
 		next.Changes = append(slices.Clone(next.Changes[:maxChanges]), fmt.Sprintf("%d more changes", more))
 	}
 	next.Addresses = withFormer(next.Addresses, previous.Addresses)
+	isListed := func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 }
+	s.noteFormer(r.Removed, isListed)
 	if s.Configuration = next; previous.Generation != 0 {
 		previous.Addresses = nil
 		s.History = bounded(slices.Insert(s.History, 0, previous))
@@ -83,13 +85,25 @@ func (s *State) Replace(r Replacement) error {
 		delete(s.Locks, node)
 	}
 	removed := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Removed, r.Removed))))
-	isListed := func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 }
 	s.Removed = slices.DeleteFunc(removed, isListed)
-	earlier := slices.DeleteFunc(slices.Clone(s.Former), func(node levels.NodeID) bool { return slices.Contains(r.Removed, node) })
-	s.Former = slices.DeleteFunc(slices.Concat(r.Removed, earlier), isListed)
-	s.Former = s.Former[:min(len(s.Former), maxFormerNodes)]
 
 	return nil
+}
+
+// noteFormer precedes the change of the configuration that removes the nodes.
+func (s *State) noteFormer(removed []levels.NodeID, isListed func(levels.NodeID) bool) {
+	earlier := slices.DeleteFunc(slices.Clone(s.Former), func(node levels.NodeID) bool { return slices.Contains(removed, node) })
+	s.Former = slices.DeleteFunc(slices.Concat(removed, earlier), isListed)
+	s.Former = s.Former[:min(len(s.Former), maxFormerNodes)]
+	addresses := map[levels.NodeID]string{}
+	for _, node := range s.Former {
+		if listed := s.Configuration.Addresses[node]; len(listed) > 0 {
+			addresses[node] = listed[0]
+		} else if address := s.FormerAddresses[node]; address != "" {
+			addresses[node] = address
+		}
+	}
+	s.FormerAddresses = addresses
 }
 
 func withFormer(next, previous map[levels.NodeID][]string) map[levels.NodeID][]string {

@@ -20,6 +20,8 @@ type State struct {
 	Removed []levels.NodeID `json:"removed,omitempty"`
 	// Former are the nodes that were removed and not added again, the newest first. They may not know it.
 	Former []levels.NodeID `json:"former,omitempty"`
+	// FormerAddresses has their last addresses, unless version 0.4 has removed them.
+	FormerAddresses map[levels.NodeID]string `json:"former_addresses,omitempty"`
 
 	// Locks has an entry for each listed node that was ever locked.
 	Locks map[levels.NodeID]Lock `json:"locks,omitempty"`

@@ -134,16 +134,19 @@ type votersResponse struct {
 	recordNotice
 
 	Votes map[store.HexID]uint8 `json:"votes"`
+	// IsVoter reports that the node is in that record, and knows of no removal. Version 0.4 does not set it.
+	IsVoter bool `json:"voter,omitempty"`
 }
 
 func (f *Feature) handleVoters(ctx context.Context, _ levels.NodeID, _ struct{}) (votersResponse, error) {
-	seen, err := f.Election.Seen(ctx)
+	seen, err := tasks.Get(ctx, f.Tasks, func() election.State { return f.Election.Machine.State() })
 	answer := votersResponse{
 		recordNotice: recordNotice{Cluster: store.HexID(seen.Cluster), Term: seen.Record.Term, Version: seen.Record.Version},
 		Votes:        map[store.HexID]uint8{},
 	}
 	for _, voter := range seen.Record.Voters {
 		answer.Votes[store.HexID(voter.ID)] = uint8(voter.Votes)
+		answer.IsVoter = answer.IsVoter || voter.ID == seen.Voter && seen.ReplacedBy == ""
 	}
 
 	return answer, err

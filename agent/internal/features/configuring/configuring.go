@@ -52,6 +52,7 @@ type Feature struct {
 	catchUp     catchUpPart
 	oldBehavior oldBehaviorPart
 	admission   admissionPart
+	former      formerPart
 	rollout     rolloutPart
 	calls       calls
 }
@@ -73,7 +74,7 @@ type calls struct {
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports, installing: make(chan struct{}, 1), reloading: make(chan struct{}, 1)}
 	f.files.Feature, f.activation.Feature, f.memberSync.Feature = f, f, f
-	f.catchUp.Feature, f.admission.Feature, f.rollout.Feature = f, f, f
+	f.catchUp.Feature, f.admission.Feature, f.former.Feature, f.rollout.Feature = f, f, f, f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
 	f.oldBehavior = oldBehaviorPart{Feature: f, keeper: h.Register.NewKeeper(topicCompat, compatInterval)}
 	f.registerMethods()
@@ -85,6 +86,9 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{Follow: f.oldBehavior.follow, Deadline: f.oldBehavior.deadline, Describe: f.oldBehavior.describe})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
 	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe, Elected: f.admission.elected})
+	h.Add(host.Hooks{
+		Start: f.former.start, Follow: f.former.follow, Deadline: f.former.deadline, Hold: f.former.hold, Describe: f.former.describe,
+	})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
 

@@ -35,8 +35,8 @@ type Facts struct {
 	IsServedElsewhere bool
 	// CannotSave reports that the last save of the vote, or the last test of its disk, has failed.
 	CannotSave bool
-	// IsPortInDoubt reports that a check of the clients' network has begun to fail.
-	IsPortInDoubt bool
+	// VerdictDelay is that of election.ReadinessChanged.
+	VerdictDelay time.Duration
 }
 
 // Machine holds the role of this node. The zero value is that of a new agent.

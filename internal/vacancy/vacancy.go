@@ -22,6 +22,12 @@ const (
 	RetryInterval = time.Second
 	flawInterval  = 5 * time.Second
 	testInterval  = time.Minute
+
+	// After a fault of the network, an attempt of the port check fails within portNoticeTime, and one of a ping with the default times
+	// within pingNoticeTime. The verdict follows within verdictTime.
+	portNoticeTime = time.Second
+	pingNoticeTime = 2 * time.Second
+	verdictTime    = 5 * time.Second
 )
 
 // Test follows one node's probes while the master serves and both nodes are in touch. The master must find nobody, and the other node
@@ -114,18 +120,35 @@ func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
 // HasDoubt reports whether the checks show that this node might not hear an answer.
 func HasDoubt(checks []levels.CheckView) bool { return slices.ContainsFunc(checks, castsDoubt) }
 
-// AwaitsVerdict reports whether such a check has begun to fail, and has not failed often enough yet.
-func AwaitsVerdict(checks []levels.CheckView) bool {
-	return slices.ContainsFunc(checks, func(check levels.CheckView) bool { return check.State == levels.CheckPassing && castsDoubt(check) })
+// VerdictDelay returns how much longer than the lease those checks need to show that the master's silence is a fault of this node: until
+// their verdict if an attempt has failed, and otherwise until one would have.
+func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration {
+	var notice time.Duration
+	for _, check := range checks {
+		switch {
+		case !isOfNetwork(&check) || check.State != levels.CheckPassing:
+		case castsDoubt(check):
+			return verdictTime
+		case check.Kind == "ping":
+			notice = cmp.Or(notice, pingNoticeTime)
+		case !check.Untested:
+			notice = portNoticeTime
+		}
+	}
+
+	return max(0, notice-lease*3/4) // the lease has begun up to a renewal before the fault
+}
+
+func isOfNetwork(check *levels.CheckView) bool {
+	return check.Unit == "" && (check.Kind == "ping" || check.Kind == "port") && check.Weight != levels.CheckMinor
 }
 
 // castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it
 // can. After a boot or a new carrier, a switch may not forward for half a minute.
 func castsDoubt(check levels.CheckView) bool {
-	isOfNetwork := check.Unit == "" && (check.Kind == "ping" || check.Kind == "port") && check.Weight != levels.CheckMinor
 	isPassing := check.State == levels.CheckPassing && check.Failures == 0
 
-	return isOfNetwork && !isPassing && !check.NeverPassed && check.State != levels.CheckIdle
+	return isOfNetwork(&check) && !isPassing && !check.NeverPassed && check.State != levels.CheckIdle
 }
 
 // Explain says what the tests have found wrong, or is empty.

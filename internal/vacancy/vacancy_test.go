@@ -3,6 +3,7 @@ package vacancy
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/agreed"
@@ -121,6 +122,27 @@ func TestOnlyAnUnchangedCountIsQuiet(t *testing.T) {
 	} {
 		if got := test.IsQuiet(c.result); got != c.want {
 			t.Errorf("result %d: got %t, want %t", i, got, c.want)
+		}
+	}
+}
+
+func TestVerdictDelayOutlastsAShortLease(t *testing.T) {
+	t.Parallel()
+	ping, port := levels.CheckView{Kind: "ping", State: levels.CheckPassing}, levels.CheckView{Kind: "port", State: levels.CheckPassing}
+	untested, doubtful := port, port
+	untested.Untested, doubtful.Failures = true, 1
+	for name, c := range map[string]struct {
+		checks      []levels.CheckView
+		lease, want time.Duration
+	}{
+		"no check":                  {nil, 400 * time.Millisecond, 0},
+		"a port, the default lease": {[]levels.CheckView{ping, port, ping}, 2 * time.Second, 0},
+		"a port, a short lease":     {[]levels.CheckView{port}, 400 * time.Millisecond, 700 * time.Millisecond},
+		"only the ping tells":       {[]levels.CheckView{ping, untested}, 2 * time.Second, 500 * time.Millisecond},
+		"a failed attempt":          {[]levels.CheckView{ping, doubtful}, 2 * time.Second, 5 * time.Second},
+	} {
+		if got := VerdictDelay(c.checks, c.lease); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

@@ -22,8 +22,8 @@ type (
 		// CannotSave reports that the disk has failed a test. CannotStop reports that a stop of the master's services has failed, and
 		// that clients wait for this node.
 		CannotSave, CannotStop bool
-		// IsPortInDoubt reports that a check of the clients' network has failed its last attempt, but has no verdict yet.
-		IsPortInDoubt bool
+		// VerdictDelay postpones the power-off of a silent node, so that this node's checks can show whether its own network has failed.
+		VerdictDelay time.Duration
 	}
 	// ProgressChanged reports the progress of this node's init. A master sends it to all nodes at once.
 	ProgressChanged struct{ Progress Progress }

@@ -14,8 +14,6 @@ import (
 const (
 	// retryDelay is the time between two attempts, unless a right is running out.
 	retryDelay = 5 * time.Second
-	// verdictTime is how long the check of a port needs to fail, which is longer than the default lease.
-	verdictTime = 5 * time.Second
 	// longestDamping limits how long FlapLimit delays a power-off.
 	longestDamping = 30 * time.Second
 )
@@ -145,9 +143,7 @@ func (m *Machine) silentTarget() target {
 	if p := m.peers[other.Node]; !p.isReplaced(other.Voter) {
 		t.at = max(t.at, p.lastMessageAt.Add(m.config.promiseLength(m.config.Lease)))
 	}
-	if m.isPortInDoubt { // the silence may be this node's fault
-		t.at = t.at.Add(verdictTime)
-	}
+	t.at = t.at.Add(m.verdictDelay)
 	t.onlyIfOff = m.now < max(m.dampingEnd(), m.cutTime()) || !m.servesAsWell()
 
 	return t

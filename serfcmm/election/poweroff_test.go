@@ -285,7 +285,7 @@ func TestSlowSaveIsNoStall(t *testing.T) {
 func TestPowerOffWaitsForTheVerdictOnThePort(t *testing.T) {
 	t.Parallel()
 	p := newFencedPair(t, 0)
-	p.mustStep("n2", election.ReadinessChanged{Readiness: election.Readiness{Up: true, Qualified: true}, IsPortInDoubt: true})
+	p.mustStep("n2", election.ReadinessChanged{Readiness: election.Readiness{Up: true, Qualified: true}, VerdictDelay: 5 * time.Second})
 	p.isLost = func(election.Message) bool { return true }
 	if p.run(pairLease + 4*time.Second); p.machines["n2"].Attempt().ID != 0 {
 		t.Fatalf("it does not wait:\n%s", p.machines["n2"].Describe())

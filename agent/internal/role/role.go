@@ -67,7 +67,7 @@ func (r *Role) readFacts() mastership.Facts {
 		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
 		CannotSave: !r.Disk.CanSaveVote(), IsFencedPair: c.Mastership.TwoNode == config.TwoNodeFence && len(c.Nodes) == 2,
-		IsPortInDoubt: vacancy.AwaitsVerdict(r.View.Checks),
+		VerdictDelay: vacancy.VerdictDelay(r.View.Checks, c.Mastership.Lease),
 	}
 }
 

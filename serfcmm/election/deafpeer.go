@@ -7,15 +7,15 @@ import "time"
 
 // isFromDeafPeer reports whether the message is a request of a node that does not hear this one, which could serve instead.
 func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
-	isUnnoticed := !m.knowsMaster()
+	isPair, isUnnoticed := len(m.config.Nodes) == 2, !m.knowsMaster()
 	switch message.Kind { //nolint:exhaustive // the others answer this node, or release it
 	case KindRenew:
-		isUnnoticed = message.Vice != m.config.Self && message.Extends == 0
+		isUnnoticed = message.Vice == "" && message.Extends == 0
 	case KindProbe, KindPreVote:
 	default:
 		return false
 	}
-	isStandby := len(m.config.Nodes) == 2 && m.readiness.Up && m.readiness.Qualified && !m.isMaster() && !m.followsTable()
+	isStandby := m.self().Eligible && m.readiness.Up && m.readiness.Qualified && !m.isMaster() && !m.followsTable()
 	switch {
 	case !isUnnoticed || !isStandby:
 		sender.unnoticedSince = 0
@@ -23,7 +23,7 @@ func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 		sender.unnoticedSince = m.now
 	}
 
-	return m.isUnheardFor(message.From, m.config.Lease) && m.mayReplaceDeaf(message)
+	return isPair && m.isUnheardFor(message.From, m.config.Lease) && m.mayReplaceDeaf(message)
 }
 
 // mayReplaceDeaf reports whether this node has the evidence for a takeover, and clients reach it but not the sender. A sender without that
@@ -41,7 +41,15 @@ func (m *Machine) isUnheardFor(id NodeID, length time.Duration) bool {
 	return p != nil && p.unnoticedSince > p.reportedAt && m.now.Sub(p.unnoticedSince) >= length
 }
 
-// IsUnheardByMaster reports whether this one of two nodes follows a master that has answered none of its probes for a while.
-func (m *Machine) IsUnheardByMaster() bool {
-	return m.hasOtherMaster() && m.isUnheardFor(m.masterID, minViceLeases*m.config.Lease)
+// DeafMaster returns the master, or else the last one, if it keeps sending and has answered none of this node's probes for a while.
+func (m *Machine) DeafMaster() NodeID {
+	id := m.lastMaster
+	if m.knowsMaster() {
+		id = m.masterID
+	}
+	if !m.isUnheardFor(id, minViceLeases*m.config.Lease) || !m.isPresent(id) {
+		return ""
+	}
+
+	return id
 }

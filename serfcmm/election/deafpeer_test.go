@@ -50,7 +50,7 @@ func TestOnlyAnUnreachableDeafNodeIsPoweredOff(t *testing.T) {
 		if got := p.cutsPower(sound); got != c.want {
 			t.Errorf("%s: it is powered off: %t\n%s", name, got, p.machines[sound].Describe())
 		}
-		if !c.want && !p.machines[sound].IsUnheardByMaster() {
+		if !c.want && p.machines[sound].DeafMaster() != deaf {
 			t.Errorf("%s: the other node does not know that it is unheard", name)
 		}
 	}

@@ -75,16 +75,19 @@ func (f *Feature) unheardNodes() string {
 type deafMasterPart struct {
 	*Feature
 
-	isShown bool
+	shown election.NodeID
 }
 
 func (p *deafMasterPart) hasChanged(election.Event, error) bool {
-	return p.Election.Machine.IsUnheardByMaster() != p.isShown
+	return p.Election.Machine.DeafMaster() != p.shown
 }
 
 func (p *deafMasterPart) describe(report *host.Report) {
-	if p.isShown = p.Election.Machine != nil && p.Election.Machine.IsUnheardByMaster(); p.isShown {
-		master := p.Election.Master()
+	if p.Election.Machine == nil {
+		return
+	}
+	if p.shown = p.Election.Machine.DeafMaster(); p.shown != "" {
+		master := levels.NodeID(p.shown)
 		report.Found.Put("deaf master", problems.Of(advice.MasterIsDeaf, master, report.Node).WithNode(master))
 	}
 }

@@ -97,15 +97,11 @@ func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationR
 	return answers, nil
 }
 
-// findConflicts looks for another machine that answers for an address of this master. No successor would add that address. The probe
-// takes 0.1 s, for which the clients of a dead unit or link do not wait.
+// findConflicts looks for another machine that answers for an address of this master. No successor would add that address. A master
+// that clients do not reach would hear no answer.
 func (f *Feature) findConflicts(ctx context.Context, status *levels.Status) []levels.Problem {
 	request := core.ProbeRequest(f.Config())
-	isDead := func(fault levels.Fault) bool {
-		return fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultStopped
-	}
-	isUrgent := slices.ContainsFunc(status.Faults, isDead) || status.Recovery.Standing.Handicap.IsUnreachable()
-	if f.prober == nil || len(request.Addresses) == 0 || isUrgent {
+	if f.prober == nil || len(request.Addresses) == 0 || status.Recovery.Standing.Handicap.IsUnreachable() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, conflictTimeout)

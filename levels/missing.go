@@ -53,6 +53,20 @@ func (m *Machine) missingNow() []MemberView {
 	return members
 }
 
+// missingBelow returns a missing service that holds back an address as a failed one would, or "". The address would keep a node that
+// only probes from serving.
+func (m *Machine) missingBelow(target Target, unit string) string {
+	isServing := func(at Target, other string) bool { return isService(other) && m.runs(at, other) }
+	for _, missing := range m.missingNow() {
+		isNeeded := isAddress(unit) && m.blocks(missing.Target, target, unit) && !m.continuesWithout(missing.Target, missing.Unit)
+		if isNeeded && m.isMaster() && m.mayRestartUnits() && !m.hasMember(isServing) {
+			return missing.Unit
+		}
+	}
+
+	return ""
+}
+
 func succeededToStart(outcome Outcome) bool {
 	return outcome == OutcomeDone || outcome == OutcomeAlready
 }

@@ -106,7 +106,7 @@ func (m *Machine) blocker(target Target, unit string) string {
 		}
 	}
 
-	return ""
+	return m.missingBelow(target, unit)
 }
 
 // blocks reports whether a failure at one target keeps a member of a higher one from starting. An address only needs one service there.

@@ -65,7 +65,7 @@ included. If it belongs to a level itself, it stops with its own level.
 |  has a condition that is not met
 :  skipped
 |  has no unit file
-:  skipped; *cssc status* warns
+:  skipped; *cssc status* warns. A master that runs no other service adds no address above a missing _[[service]]_.
 |  is masked
 :  nothing: it is ignored
 |  failed, timed out, was killed, or needs something that failed

@@ -119,7 +119,8 @@ func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 			causes = append(causes, fault)
 		}
 	}
-	mayTakeOver := peer.CanTakeOver || peer.IsLastResort || peer.MayClaim || peer.IsInitializing && m.state.State == StateInitializing
+	isLastResort := peer.IsLastResort && own.AffectsClients()
+	mayTakeOver := peer.CanTakeOver || isLastResort || peer.MayClaim || peer.IsInitializing && m.state.State == StateInitializing
 	if !mayTakeOver || peer.Standing.Handicap.plus(assumed) >= own {
 		return best
 	}

@@ -145,8 +145,9 @@ func (m *machine) worksWith(other *machine) bool {
 
 func (j *judge) canVote(voter, candidate *machine) bool {
 	isListed := voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name)
+	mayHaveLeft := j.world.operator.nodes[voter.index].mayHaveLeft() || voter.listener() != nil && voter.listener().isLeaving
 
-	return voter.worksWith(candidate) && j.node(voter).blankAt == 0 && !j.world.operator.nodes[voter.index].mayHaveLeft() &&
+	return voter.worksWith(candidate) && j.node(voter).blankAt == 0 && !mayHaveLeft &&
 		(isListed || voter.isWitness() && voter.isMemberWith(candidate))
 }
 

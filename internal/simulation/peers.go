@@ -34,6 +34,8 @@ type peers struct {
 	table       []levels.NodeID
 	keys        []string
 	hasLeft     bool
+	// isLeaving precedes hasLeft by the time that gossip needs.
+	isLeaving bool
 	hasAccepted atomic.Bool
 
 	received chan election.Message
@@ -150,7 +152,9 @@ func (n *peers) GossipStates() []levels.GossipState {
 
 func (n *peers) Leave(ctx context.Context) error {
 	return n.p.do(func() error {
-		if err := n.p.sleep(ctx, leaveTime); err != nil {
+		n.isLeaving = true
+		err := n.p.sleep(ctx, leaveTime)
+		if n.isLeaving = false; err != nil {
 			return err
 		}
 		for _, other := range n.p.world.machines {

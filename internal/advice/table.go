@@ -217,7 +217,7 @@ const (
 	AlertFailed         = "[alert-failed] alert %s failed: %v; to find the cause: {journalctl -b -u %[3]s}; to retry it now: {cssc reload}"
 	HookFailed          = "[hook-failed] on %s, %s; to find the cause, run there: {journalctl -b -u cssc-hooks.service}; to run it again: {systemctl reload cssc-hooks.service}"
 	RouteFailed         = "[unit-warning] on %s, cssc-routes.service reports: %s; it tries again every second; to see what it has added, run there: {ip route show table all proto 201}"
-	FormerNodeLeads     = "[other-cluster] the removed node %s has taken over while this node was off; to follow it, run here: {cssc node add %s}; to serve without it, switch it off for good, then run here: systemctl restart cssc-agent"
+	FormerNodeLeads     = "[other-cluster] the removed node %s has taken over while this node was off; to follow it, run here: {cssc node add %[2]s}; to serve without it, switch it off for good, then run here: systemctl restart cssc-agent"
 	ConfigRejected      = "[config-rejected] the configuration cannot be read, the node goes on with the one before: %v\n{cssc verify}"
 	Removed             = "[config-not-installed] generation %d of the configuration has removed this node; run here: systemctl disable --now cssc-agent\n{cssc config show}"
 	InstallAwaitsStop   = "[config-not-installed] the new configuration waits for the stop of %s; to find the cause: {systemctl status %[2]s}"

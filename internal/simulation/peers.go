@@ -30,12 +30,12 @@ const (
 
 // peers stands for serfcmm.Node.
 type peers struct {
-	p           *process
-	table       []levels.NodeID
-	keys        []string
-	hasLeft     bool
+	p       *process
+	table   []levels.NodeID
+	keys    []string
+	hasLeft bool
 	// isLeaving precedes hasLeft by the time that gossip needs.
-	isLeaving bool
+	isLeaving   bool
 	hasAccepted atomic.Bool
 
 	received chan election.Message

@@ -29,6 +29,11 @@ const (
 	// lossyFor is the number of questions after a failed attempt in which the port fails only after twice as many. If a fifth of the packets
 	// is lost in each direction, failAfter would be reached every other day.
 	lossyFor = 100
+	// An answer after a lost question adds gapWeight to a count of at most maxGaps, and any other one subtracts 1. So the count rises
+	// if more than a third is lost, and hardly for one outage. From doubtfulGaps on, no attempt passes: this node would miss a master.
+	gapWeight    = 2
+	doubtfulGaps = 8
+	maxGaps      = 30
 	// startAfter ends the wait for a single machine after a new carrier. It outlasts the 30 s of a spanning tree.
 	startAfter = 60
 	// otherEvery is the share of the questions that may go to machines that are not watched.
@@ -63,6 +68,9 @@ type Machine struct {
 	questions, sinceTold int
 	// lossyUntil is the number of the question up to which the port is known to lose packets.
 	lossyUntil int
+	// gaps is the count for doubtfulGaps. isInGap means that a question was lost since the last answer.
+	gaps    int
+	isInGap bool
 	// retested has answered the last question without ending the silence, and gets the next one. It is nil otherwise.
 	retested *neighbor
 }
@@ -81,7 +89,7 @@ func (m *Machine) SetCarrier(has bool) {
 		return
 	}
 	m.hasCarrier, m.hasAnswer, m.isOpen, m.silence, m.sinceTold = has, false, false, 0, tellEvery
-	m.isFailing, m.retested = m.isFailing && has, nil
+	m.isFailing, m.retested, m.gaps = m.isFailing && has, nil, 0
 	for _, n := range m.known {
 		n.isHeard, n.misses, n.askedAt = false, 0, 0
 	}
@@ -125,7 +133,7 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	if n == nil || !m.hasCarrier {
 		return
 	}
-	if m.isFailing || !m.hasAnswer {
+	if m.countGap(); m.isFailing || !m.hasAnswer {
 		m.silence = min(m.silence, failAfter)
 	}
 	if m.silence > answerWeight {
@@ -145,6 +153,15 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	if now := m.outsider(); now != nil && now != before {
 		m.sinceTold = tellEvery
 	}
+}
+
+func (m *Machine) countGap() {
+	if m.isInGap {
+		m.gaps = min(m.gaps+gapWeight, maxGaps)
+	} else {
+		m.gaps = max(m.gaps-1, 0)
+	}
+	m.isInGap = false
 }
 
 // Next returns the question to ask now, if there is one.
@@ -212,7 +229,12 @@ func (m *Machine) Settle() time.Duration {
 	if isUnanswered && m.wasToWatched {
 		m.silence++
 	}
-	switch hasWatched := slices.ContainsFunc(m.known, isWatched); {
+	hasWatched := slices.ContainsFunc(m.known, isWatched)
+	m.isInGap = m.isInGap || isUnanswered && (m.wasToWatched || !hasWatched)
+	if !hasWatched && m.sinceTold%stepsPerInterval == 0 { // no answer may ever come
+		m.gaps = max(m.gaps-1, 0)
+	}
+	switch {
 	case m.retested != nil:
 		return 0
 	case !isUnanswered:
@@ -244,7 +266,7 @@ func (m *Machine) Result() checkwire.Result {
 		return checkwire.Result{State: levels.CheckFailing, Output: m.failureText()}
 	case !m.hasAnswer && slices.ContainsFunc(m.known, isWatched):
 		return checkwire.Result{State: levels.CheckUnknown}
-	case isSilent && m.isSilenceTelling():
+	case isSilent && m.isSilenceTelling(), m.gaps >= doubtfulGaps:
 		return checkwire.Result{State: levels.CheckPassing, Failures: 1}
 	default:
 		isUntested := isSilent || m.outsider() == nil

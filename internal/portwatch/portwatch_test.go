@@ -319,9 +319,22 @@ func TestNearlyDeafPortDoesNotPassByLuck(t *testing.T) {
 			}
 		}
 		master.inputLoss = 0
-		w.run(3 * time.Second)
+		w.run(25 * time.Second)
 		w.run(time.Second)
 		w.requirePassing(false, master)
+	})
+}
+
+func TestLossyPortStaysInDoubt(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		_, vice := w.pair(w.machine(), w.machine())
+		vice.inputLoss = 0.7
+		w.run(30 * time.Second)
+		for range 600 {
+			if w.run(100 * time.Millisecond); vice.Result().State == levels.CheckPassing && vice.Result().Failures == 0 {
+				w.Fatalf("got %+v at %v, want a doubt", vice.Result(), w.now)
+			}
+		}
 	})
 }
 

@@ -104,6 +104,7 @@ func (m *Machine) noteReport(report Message, sender *peer) {
 	case isFree && report.Round > m.inquiryRound && report.Round <= m.round:
 		sender.hasNoNewerRecord = true
 		m.endRejection(report.From)
+		m.endRemoval(report)
 	}
 }
 

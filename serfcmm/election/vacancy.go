@@ -297,6 +297,13 @@ func (m *Machine) noteRemoval(ev Rejected) {
 	}
 }
 
+// endRemoval follows an answer without a newer record. The twin gives one only if it lists this node again, and needs its vote then.
+func (m *Machine) endRemoval(report Message) {
+	if report.From == m.Twin() && report.From == m.state.ReplacedBy && report.Cluster == m.state.Cluster {
+		m.state.ReplacedBy, m.dirty = "", true
+	}
+}
+
 // isTwinServing reports whether the last probe has contradicted a statement that the other node is off.
 func (m *Machine) isTwinServing() bool {
 	v := &m.vacancy

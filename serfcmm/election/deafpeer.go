@@ -50,6 +50,9 @@ func (m *Machine) DeafMaster() NodeID {
 	if !m.isUnheardFor(id, minViceLeases*m.config.Lease) || !m.isPresent(id) {
 		return ""
 	}
+	if !m.knowsMaster() && len(m.SilentNodes()) > 0 { // a statement would have to name those too
+		return ""
+	}
 
 	return id
 }

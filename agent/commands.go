@@ -137,6 +137,10 @@ func (a *Agent) ReportStandby(ctx context.Context, component string, report leve
 
 // Failover records an operator's statement that nodes are off and stay off.
 func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
+	if isHandled, err := a.loop.features.configuring.ConfirmFormerOff(ctx, request); isHandled || err != nil {
+		return err
+	}
+
 	return a.loop.features.fencing.Failover(ctx, request)
 }
 

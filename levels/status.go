@@ -20,6 +20,8 @@ type Status struct {
 	// Diagnosis is everything that needs an operator: a held run, the problems of the cluster, and Problems with their kinds.
 	// It is nil only in the status of an earlier release.
 	Diagnosis []Problem `json:"diagnosis,omitzero"`
+	// TakenOverBy is a removed node that has continued the cluster while this one was off. This node takes no role then.
+	TakenOverBy NodeID `json:"taken_over_by,omitempty"`
 	// Election is the phase of this node's election: away, forming, following, pre-voting,
 	// campaigning, leading, ceasing or restoring.
 	Election string `json:"election"`

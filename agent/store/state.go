@@ -37,6 +37,9 @@ type DurableState struct {
 	Qualified bool `json:"qualified"`
 	// LockVersion is the version of this node's lock in the cluster state that Qualified accounts for.
 	LockVersion uint64 `json:"lock_version,omitempty"`
+	// TakenOverBy is a removed node that has continued the cluster without this one, in TakeoverTerm.
+	TakenOverBy  levels.NodeID `json:"taken_over_by,omitempty"`
+	TakeoverTerm levels.Term   `json:"takeover_term,omitempty"`
 	// Run is the number of the newest run.
 	Run levels.RunNumber `json:"run"`
 	// Boots counts the boots in which the agent ran.

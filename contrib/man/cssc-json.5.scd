@@ -201,6 +201,7 @@ nodes[].out_of_sync[]                          string, optional
 nodes[].port_closed                            boolean, optional
 nodes[].state_lags                             boolean, optional
 diagnosis[]                                    object, optional, like nodes[].problem
+taken_over_by                                  string, optional
 election                                       string
 why                                            string, optional
 why_kind                                       string, optional

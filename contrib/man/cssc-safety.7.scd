@@ -135,7 +135,8 @@ or one lease if that is longer. A sole voter waits 35 s, or three leases. A node
 which *cssc explain* shows.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and gives up its role
-for an answer within 35 s. That takes a common key, and version 0.5 at the removal and on both nodes.
+for an answer within 35 s. It remembers such a takeover, and its status names the two ways on. That takes version 0.5 at the removal and on
+both nodes.
 
 # CHANGES OF THE CLUSTER
 
@@ -293,9 +294,9 @@ _Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
 on any node, eligible or not, and with *insecure = true* every host. See _operations.md_.
 
-*A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed address can
-keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never heard that node.
-_Do:_ run the *cssc failover* that the status names.
+*A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed or removed
+address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never heard
+that node. _Do:_ run the *cssc failover* that the status names.
 
 *A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
 

@@ -80,7 +80,7 @@ func (d *State) Append(now levels.Instant, batch []levels.Event) error {
 		if role, ok := event.(levels.RoleChanged); ok && role.Term > d.durable.Term {
 			d.ChangeDurable(func(s *store.DurableState) { s.Term = role.Term })
 		} else if ok && role.Forgotten { // the next cluster counts terms and locks by itself
-			d.ChangeDurable(func(s *store.DurableState) { s.Term, s.LockVersion = 0, 0 })
+			d.ChangeDurable(func(s *store.DurableState) { s.Term, s.LockVersion, s.TakenOverBy, s.TakeoverTerm = 0, 0, "", 0 })
 		}
 		events[i] = store.LoggedEvent{Serial: d.serial + uint64(i) + 1, Now: now, Event: event}
 	}

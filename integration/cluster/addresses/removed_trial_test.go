@@ -33,10 +33,14 @@ func TestTrialRemovedNodeHasTakenOver(t *testing.T) {
 		p, kept, removed := takeOverOnRemovedNode(t)
 		kept.Boot(t)
 		p.awaitHeldBack(kept, removed)
+		statement := "cssc failover --fenced " + removed.Name
+		p.Expect(kept, 4, statement+" --yes", "still answers")
 		removed.PowerCut(t)
-		p.WaitStatusText(kept, restartAgent)
+		kept.PowerCut(t)
+		kept.Boot(t)
+		p.WaitStatusText(kept, statement)
 		p.requireNoStart(kept)
-		harness.Shell(t, kept, restartAgent)
+		harness.AwaitSuccess(t, kept, statement+" --yes")
 		p.awaitOnlyOn(kept)
 	})
 	t.Run("late link", func(t *testing.T) {
@@ -44,6 +48,7 @@ func TestTrialRemovedNodeHasTakenOver(t *testing.T) {
 		p.Isolate(t, kept)
 		kept.Boot(t)
 		harness.AwaitSuccess(t, kept, "systemctl is-active answer.service")
+		harness.Shell(t, kept, restartAgent)
 		p.Heal(t)
 		p.awaitHeldBack(kept, removed)
 		p.follow(kept, removed)
@@ -56,6 +61,7 @@ func takeOverOnRemovedNode(t *testing.T) (p *twins, kept, removed *lab.Node) {
 	p = newStoppedTwins(t)
 	p.Boot(t)
 	kept, removed = p.awaitReady()
+	p.Expect(kept, 4, "cssc node remove --yes "+removed.Name, "would be stopped first")
 	p.ExpectApply(kept, 0, strings.Replace(kept.Run(t, "cssc", "config", "show"), `"available"`, `"hold"`, 1), "--yes")
 	removed.PowerCut(t)
 	harness.AwaitSuccess(t, kept, "cssc node remove --yes "+removed.Name)
@@ -73,14 +79,13 @@ func (p *twins) awaitHeldBack(kept, removed *lab.Node) {
 	p.awaitOnlyOn(removed)
 }
 
-// follow types the command of the status, and waits until the node is the vice.
+// follow does what the status says, and waits until the node is the vice.
 func (p *twins) follow(kept, removed *lab.Node) {
 	p.T.Helper()
 	before := harness.MainPIDs(p.T, removed, "answer.service")
-	command := "cssc node add " + removed.Name + "=" + removed.Address + ":7946"
-	p.WaitStatusText(kept, command)
-	p.Expect(kept, 0, "timeout 30 "+command)
-	p.WaitStatusText(kept, "vice="+kept.Name)
+	kept.WriteFile(p.T, "/etc/cssc/cssc.toml", removed.ReadFile(p.T, "/etc/cssc/cssc.toml"))
+	p.Expect(kept, 0, "cssc reload")
+	harness.AwaitSuccess(p.T, kept, "cssc status | grep vice="+kept.Name) // the agent restarts
 	p.awaitOnlyOn(removed)
 	if harness.MainPIDs(p.T, removed, "answer.service") != before {
 		p.T.Errorf("%s has restarted its service", removed.Name)

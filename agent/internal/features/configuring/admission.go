@@ -114,9 +114,9 @@ func (p *admissionPart) elected(election.Event, error) (needsBatch bool) {
 // publishNotice lets a node with other keys find out whether this one has continued without it.
 func (p *admissionPart) publishNotice() {
 	state := p.Election.Machine.State()
-	next := recordNotice{Cluster: store.HexID(state.Cluster), Term: state.Record.Term, Version: state.Record.Version}
+	next := noticeOf(&state)
 	if network := p.Network(); network != nil && (p.published == nil || *p.published != next) {
-		notice, _ := json.Marshal(next) // it has only numbers
+		notice, _ := json.Marshal(next) // it has only numbers and a flag
 		network.PublishNotice(notice)
 		p.published = &next
 	}
@@ -127,6 +127,17 @@ type recordNotice struct {
 	Cluster store.HexID   `json:"cluster"`
 	Term    election.Term `json:"term"`
 	Version uint32        `json:"version"`
+	// IsVoter reports that the node is in that record, and knows of no removal. Version 0.4 does not set it.
+	IsVoter bool `json:"voter,omitempty"`
+}
+
+func noticeOf(state *election.State) recordNotice {
+	isListed := slices.ContainsFunc(state.Record.Voters, func(v election.Voter) bool { return v.ID == state.Voter })
+
+	return recordNotice{
+		Cluster: store.HexID(state.Cluster), Term: state.Record.Term, Version: state.Record.Version,
+		IsVoter: isListed && state.ReplacedBy == "" && state.OutdatedBy == "",
+	}
 }
 
 // votersResponse is the record of the voters, for a node that is no member.
@@ -134,19 +145,13 @@ type votersResponse struct {
 	recordNotice
 
 	Votes map[store.HexID]uint8 `json:"votes"`
-	// IsVoter reports that the node is in that record, and knows of no removal. Version 0.4 does not set it.
-	IsVoter bool `json:"voter,omitempty"`
 }
 
 func (f *Feature) handleVoters(ctx context.Context, _ levels.NodeID, _ struct{}) (votersResponse, error) {
 	seen, err := tasks.Get(ctx, f.Tasks, func() election.State { return f.Election.Machine.State() })
-	answer := votersResponse{
-		recordNotice: recordNotice{Cluster: store.HexID(seen.Cluster), Term: seen.Record.Term, Version: seen.Record.Version},
-		Votes:        map[store.HexID]uint8{},
-	}
+	answer := votersResponse{recordNotice: noticeOf(&seen), Votes: map[store.HexID]uint8{}}
 	for _, voter := range seen.Record.Voters {
 		answer.Votes[store.HexID(voter.ID)] = uint8(voter.Votes)
-		answer.IsVoter = answer.IsVoter || voter.ID == seen.Voter && seen.ReplacedBy == ""
 	}
 
 	return answer, err

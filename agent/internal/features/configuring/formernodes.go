@@ -2,17 +2,23 @@ package configuring
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
-	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -35,6 +41,11 @@ type formerPart struct {
 	open []*formerNode
 	// waitUntil is 0 once silence no longer delays the candidacy.
 	waitUntil, askUntil levels.Instant
+	// heardAt is the time of the last authenticated answer of a node that has taken over, or 0.
+	heardAt levels.Instant
+	// term and wasMaster are those of the start. A witness that both sides list may pass on a later term.
+	term      election.Term
+	wasMaster bool
 }
 
 type formerNode struct {
@@ -42,21 +53,27 @@ type formerNode struct {
 	address string
 	// askAt is timers.Never during a question.
 	askAt levels.Instant
-	// answer is the last one, or nil.
-	answer *votersResponse
+}
+
+// heir returns the former node that has taken over, or "". Its silence changes nothing, since it may only reboot.
+func (p *formerPart) heir() levels.NodeID { return p.Disk.Durable().TakenOverBy }
+
+func (p *formerPart) saveHeir(node levels.NodeID, term election.Term) {
+	p.Disk.ChangeDurable(func(s *store.DurableState) { s.TakenOverBy, s.TakeoverTerm = node, levels.Term(term) })
+	p.Publisher.NoteChange(true)
 }
 
 func (p *formerPart) start() {
-	if !p.Peers.CanCallAt() || p.Election.HasLease() {
-		return
-	}
 	now, addresses := p.Clock(), p.Register.Stored().FormerAddresses
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
-		if !p.Lists(name) {
+		if p.Peers.CanCallAt() && !p.Lists(name) {
 			p.open = append(p.open, &formerNode{name: name, address: addresses[name], askAt: now})
 		}
 	}
-	p.waitUntil, p.askUntil = now.Add(formerWait), now.Add(formerTimeout)
+	p.askUntil, p.term = now.Add(formerTimeout), p.Election.Machine.State().Record.Term
+	if p.wasMaster = p.Election.HasLease(); !p.wasMaster {
+		p.waitUntil = now.Add(formerWait)
+	}
 }
 
 func (p *formerPart) deadline() levels.Instant {
@@ -69,13 +86,15 @@ func (p *formerPart) deadline() levels.Instant {
 }
 
 func (p *formerPart) follow(now levels.Instant) {
-	if len(p.open) == 0 {
-		return
+	if p.heir() != "" && p.Lists(p.heir()) && levels.Term(p.Election.Machine.State().Record.Term) >= p.Disk.Durable().TakeoverTerm {
+		p.release() // the election knows of the takeover now
 	}
 	if now >= p.waitUntil || p.Election.Master() != "" {
 		p.waitUntil = 0
 	}
-	p.open = slices.DeleteFunc(p.open, func(node *formerNode) bool { return !p.hasTakenOver(node) && (node.answer != nil || now >= p.askUntil) })
+	if now >= p.askUntil && p.heir() == "" {
+		p.open = nil
+	}
 	for _, node := range p.open {
 		if now >= node.askAt {
 			p.ask(node)
@@ -83,32 +102,53 @@ func (p *formerPart) follow(now levels.Instant) {
 	}
 }
 
-// ask keeps the last answer of a node that has fallen silent, since it may only reboot.
+func (p *formerPart) release() {
+	p.open = nil
+	p.saveHeir("", 0)
+}
+
+// ask also takes the notice of a node that has missed a rotation of the keys. Nothing authenticates that, so a master that has only
+// restarted its agent ignores it.
 func (p *formerPart) ask(node *formerNode) {
 	keyring := p.Config().Security.Keyring
 	node.askAt = timers.Never
 	p.Tasks.Run(formerWait, func(ctx context.Context) tasks.Result {
 		answer, err := p.calls.voters.CallAt(ctx, keyring, node.address, struct{}{})
+		otherKeys, isNotice := errors.AsType[*peer.OtherKeysError](err)
+		if isNotice {
+			err = json.Unmarshal(otherKeys.Notice, &answer.recordNotice)
+		}
 
 		return func() {
-			if node.askAt = p.Clock().Add(formerInterval); err == nil {
-				node.answer = &answer
-				p.Publisher.NoteChange(true)
+			isCredible := err == nil && (!isNotice || !p.wasMaster)
+			if node.askAt = p.Clock().Add(formerInterval); isCredible && slices.Contains(p.open, node) {
+				p.noteAnswer(node, answer.recordNotice, !isNotice)
 			}
 		}
 	})
 }
 
-// hasTakenOver reports whether the node votes in a later term of this cluster.
-func (p *formerPart) hasTakenOver(node *formerNode) bool {
-	own, told := p.Election.Machine.State(), node.answer
+func (p *formerPart) noteAnswer(node *formerNode, told recordNotice, isAuthentic bool) {
+	isOfCluster := told.IsVoter && election.ClusterID(told.Cluster) == p.Election.Machine.State().Cluster
+	if hasTakenOver := isOfCluster && (told.Term > p.term || node.name == p.heir()); !hasTakenOver {
+		p.open = slices.DeleteFunc(p.open, func(other *formerNode) bool { return other == node })
+		if node.name == p.heir() {
+			p.saveHeir("", 0)
+		}
 
-	return told != nil && told.IsVoter && election.ClusterID(told.Cluster) == own.Cluster && told.Term > own.Record.Term
+		return
+	}
+	if isAuthentic {
+		p.heardAt = p.Clock()
+	}
+	if p.heir() == "" {
+		p.saveHeir(node.name, told.Term)
+	}
 }
 
 func (p *formerPart) hold() mastership.Hold {
-	switch i := slices.IndexFunc(p.open, p.hasTakenOver); {
-	case i >= 0:
+	switch {
+	case p.heir() != "":
 		return mastership.Hold{
 			Blocks:  mastership.Stand | mastership.Promote | mastership.Serve,
 			Problem: levels.NewProblem(levels.ProblemOtherCluster, levels.TakesNoRole+"a removed node has taken over"),
@@ -121,8 +161,32 @@ func (p *formerPart) hold() mastership.Hold {
 }
 
 func (p *formerPart) describe(report *host.Report) {
-	if i := slices.IndexFunc(p.open, p.hasTakenOver); i >= 0 {
-		node := p.open[i]
-		report.Found.Put("former node", problems.Of(advice.FormerNodeLeads, node.name, shell.Quote(string(node.name)+"="+node.address)))
+	if report.TakenOverBy = p.heir(); p.heir() != "" {
+		report.Found.Put("former node", problems.Of(advice.FormerNodeLeads, p.heir()))
 	}
+}
+
+// ConfirmFormerOff applies an operator's statement to a removed node that has taken over. isHandled means that nothing is left for
+// the election.
+func (f *Feature) ConfirmFormerOff(ctx context.Context, request levels.FailoverRequest) (isHandled bool, _ error) {
+	err := f.Tasks.Try(ctx, func() error {
+		p, named := &f.former, lists.Map(strings.Split(string(request.Fenced), ","), strings.TrimSpace)
+		heir := p.heir()
+		isHandled = heir != "" && !p.Lists(heir)
+		switch {
+		case heir == "":
+			return nil
+		case !slices.Contains(named, string(heir)), isHandled && len(named) > 1:
+			return fmt.Errorf("%w: %s", levels.ErrRefused, problems.Of(advice.FormerNodeLeads, heir).Text)
+		case p.heardAt != 0 && p.Clock().Sub(p.heardAt) < formerWait:
+			return fmt.Errorf("%w: %s or a node that follows it still answers; switch it off first", levels.ErrRefused, heir)
+		}
+		p.release()
+		p.Election.LogRequest(fmt.Sprintf("failover from the removed node %s (%s)", heir, request.Reason), request.By, nil)
+		p.Role.SendReadiness()
+
+		return nil
+	})
+
+	return err == nil && isHandled, err
 }

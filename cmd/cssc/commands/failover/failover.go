@@ -86,6 +86,9 @@ func (s statement) failover(ctx context.Context) error {
 	if s.request.Fenced == "" {
 		return s.acceptDataLoss(ctx)
 	}
+	if _, err := cli.FindNode(s.status, string(s.request.Fenced)); err != nil && s.request.Fenced == s.status.TakenOverBy {
+		return s.endWaitForRemovedNode(ctx)
+	}
 	if namesOwnSuccessor(s.status, s.request.Fenced) {
 		return s.endWaitForSuccessor(ctx)
 	}

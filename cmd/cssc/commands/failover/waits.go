@@ -75,3 +75,17 @@ func (s statement) endWaitForSuccessor(ctx context.Context) error {
 
 	return s.PrintResult(cli.ActionDocument{Action: "failover", Node: string(s.request.Fenced)}, "%s\n", result)
 }
+
+// endWaitForRemovedNode is "cssc failover" on a node that has learned of the takeover by one that it does not list.
+func (s statement) endWaitForRemovedNode(ctx context.Context) error {
+	node := string(s.request.Fenced)
+	plan := []string{
+		fmt.Sprintf("%s takes a role again, without what has changed since the removed node %s took over", s.status.Node, node),
+		fmt.Sprintf("if the agent of %s ever runs again with its present state, there will be two masters", node),
+	}
+	if err := s.send(ctx, "failover from "+node, plan); err != nil {
+		return err
+	}
+
+	return s.PrintResult(cli.ActionDocument{Action: "failover", Node: node}, "%s counts as off for good; new master: cssc status\n", node)
+}

@@ -37,6 +37,8 @@ func (r *applyRun) sortNodes() error {
 		view := &r.cluster.Nodes[i]
 		switch listed := core.IsListed(&r.next, view.Node); {
 		case view.Self, view.Witness:
+		case !listed && view.Answers() && r.now.IsAvailable() && r.state.Probe.IsProven:
+			return fmt.Errorf(advice.TwinStillRuns, levels.ErrRefused, view.Node)
 		case !listed && view.Answers() && r.asked.DryRun:
 			r.running = append(r.running, view.Node)
 		case !listed && view.Answers():

@@ -193,6 +193,9 @@ func (j *judge) couldServe(m *machine, service string) bool {
 	if j.hasSeen(m, "declared-off") && m.state.vote != nil && m.state.vote.ReplacedBy != "" {
 		return false // an operator has founded a cluster in its place, which would not ask it
 	}
+	if j.knowsOfHeir(m) {
+		return false
+	}
 	if j.hasSeen(m, "wiped") && j.ever["require_stopped"] && j.node(m).mayBeHolder {
 		return false // it cannot speak for its former self
 	}

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -37,8 +38,13 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 		!m.isKeptOut() && o.world.now() > j.node(m).keptOutAt+3*time.Second // its check must have passed again
 
 	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
-		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() &&
+		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() && !j.knowsOfHeir(m) &&
 		o.world.now() > other.offAt+2*j.longestLease+time.Second
+}
+
+// knowsOfHeir reports whether the machine was declared off, and has saved that a node which it has removed has taken over.
+func (j *judge) knowsOfHeir(m *machine) bool {
+	return j.hasSeen(m, "declared-off") && bytes.Contains(m.state.durable, []byte(`"taken_over_by"`))
 }
 
 // declareOff records the statement on a machine that the named ones are off. It is also true of one that answers, if that has lost its

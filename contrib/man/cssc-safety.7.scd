@@ -135,8 +135,8 @@ or one lease if that is longer. A sole voter waits 35 s, or three leases. A node
 which *cssc explain* shows.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and gives up its role
-for an answer within 35 s. It remembers such a takeover, and its status names the two ways on. That takes version 0.5 at the removal and on
-both nodes.
+for an answer within 35 s, unless its agent has restarted. It remembers such a takeover, and its status says what to do. That takes
+version 0.5 at the removal and on both nodes.
 
 # CHANGES OF THE CLUSTER
 

@@ -41,11 +41,10 @@ type formerPart struct {
 	open []*formerNode
 	// waitUntil is 0 once silence no longer delays the candidacy.
 	waitUntil, askUntil levels.Instant
-	// heardAt is the time of the last authenticated answer of a node that has taken over, or 0.
-	heardAt levels.Instant
-	// term and wasMaster are those of the start. A witness that both sides list may pass on a later term.
-	term      election.Term
-	wasMaster bool
+	// answeredAt is the time of the last answer of a node that has taken over, or that of the start. heardAt counts only authenticated ones.
+	answeredAt, heardAt levels.Instant
+	// term is that of the start. A witness that both sides list may pass on a later one.
+	term election.Term
 }
 
 type formerNode struct {
@@ -55,7 +54,7 @@ type formerNode struct {
 	askAt levels.Instant
 }
 
-// heir returns the former node that has taken over, or "". Its silence changes nothing, since it may only reboot.
+// heir returns the former node that has taken over, or "". It is saved, since both may reboot.
 func (p *formerPart) heir() levels.NodeID { return p.Disk.Durable().TakenOverBy }
 
 func (p *formerPart) saveHeir(node levels.NodeID, term election.Term) {
@@ -63,17 +62,19 @@ func (p *formerPart) saveHeir(node levels.NodeID, term election.Term) {
 	p.Publisher.NoteChange(true)
 }
 
+// start asks nobody after a restart under a master. This node has not been off, so a statement about it was false.
 func (p *formerPart) start() {
+	if p.Startup.IsRestored && p.View.Master != "" && p.heir() == "" {
+		return
+	}
 	now, addresses := p.Clock(), p.Register.Stored().FormerAddresses
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
 		if p.Peers.CanCallAt() && !p.Lists(name) {
 			p.open = append(p.open, &formerNode{name: name, address: addresses[name], askAt: now})
 		}
 	}
-	p.askUntil, p.term = now.Add(formerTimeout), p.Election.Machine.State().Record.Term
-	if p.wasMaster = p.Election.HasLease(); !p.wasMaster {
-		p.waitUntil = now.Add(formerWait)
-	}
+	p.answeredAt, p.waitUntil, p.askUntil = now, now.Add(formerWait), now.Add(formerTimeout)
+	p.term = p.Election.Machine.State().Record.Term
 }
 
 func (p *formerPart) deadline() levels.Instant {
@@ -86,8 +87,8 @@ func (p *formerPart) deadline() levels.Instant {
 }
 
 func (p *formerPart) follow(now levels.Instant) {
-	if p.heir() != "" && p.Lists(p.heir()) && levels.Term(p.Election.Machine.State().Record.Term) >= p.Disk.Durable().TakeoverTerm {
-		p.release() // the election knows of the takeover now
+	if p.heir() != "" && p.isOverruled(now) {
+		p.release()
 	}
 	if now >= p.waitUntil || p.Election.Master() != "" {
 		p.waitUntil = 0
@@ -102,13 +103,23 @@ func (p *formerPart) follow(now levels.Instant) {
 	}
 }
 
+// isOverruled reports whether the takeover no longer concerns this part: the election knows of it, this side has a master all the same, as
+// after a statement on that one, or the cluster has chosen to serve if nobody answers.
+func (p *formerPart) isOverruled(now levels.Instant) bool {
+	master := p.Election.Master()
+	isKnown := p.Lists(p.heir()) && levels.Term(p.Election.Machine.State().Record.Term) >= p.Disk.Durable().TakeoverTerm
+	hasOtherMaster := master != "" && master != p.Self() && now >= p.askUntil // before that, it may not have heard the answer yet
+	isVacant := p.Config().IsAvailable() && now >= p.answeredAt.Add(formerTimeout)
+
+	return isKnown || hasOtherMaster || isVacant
+}
+
 func (p *formerPart) release() {
 	p.open = nil
 	p.saveHeir("", 0)
 }
 
-// ask also takes the notice of a node that has missed a rotation of the keys. Nothing authenticates that, so a master that has only
-// restarted its agent ignores it.
+// ask also takes the notice of a node that has missed a rotation of the keys. Nothing authenticates that, so it refutes no statement.
 func (p *formerPart) ask(node *formerNode) {
 	keyring := p.Config().Security.Keyring
 	node.askAt = timers.Never
@@ -120,8 +131,7 @@ func (p *formerPart) ask(node *formerNode) {
 		}
 
 		return func() {
-			isCredible := err == nil && (!isNotice || !p.wasMaster)
-			if node.askAt = p.Clock().Add(formerInterval); isCredible && slices.Contains(p.open, node) {
+			if node.askAt = p.Clock().Add(formerInterval); err == nil && slices.Contains(p.open, node) {
 				p.noteAnswer(node, answer.recordNotice, !isNotice)
 			}
 		}
@@ -138,8 +148,8 @@ func (p *formerPart) noteAnswer(node *formerNode, told recordNotice, isAuthentic
 
 		return
 	}
-	if isAuthentic {
-		p.heardAt = p.Clock()
+	if p.answeredAt = p.Clock(); isAuthentic {
+		p.heardAt = p.answeredAt
 	}
 	if p.heir() == "" {
 		p.saveHeir(node.name, told.Term)

@@ -30,8 +30,12 @@ func NotListed(status *levels.Status) (reason Reason, applies bool) {
 		return Reason{}, false
 	}
 	member, add := admissionStep(status)
+	first := ""
+	if status.Voters == 1 && FindNode(status.Nodes, status.Node).Vote { // it has taken over, and its term would depose their master
+		first = advice.ForgetFirst
+	}
 
-	return bad("node", levels.ProblemNotListed, status.Why, fmt.Sprintf("to add it, run on %s: %s", member, add),
+	return bad("node", levels.ProblemNotListed, status.Why, fmt.Sprintf("to add it, %srun on %s: %s", first, member, add),
 		"if it was removed on purpose, run here: systemctl disable --now cssc-agent"), true
 }
 

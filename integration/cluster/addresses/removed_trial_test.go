@@ -48,11 +48,36 @@ func TestTrialRemovedNodeHasTakenOver(t *testing.T) {
 		p.Isolate(t, kept)
 		kept.Boot(t)
 		harness.AwaitSuccess(t, kept, "systemctl is-active answer.service")
-		harness.Shell(t, kept, restartAgent)
 		p.Heal(t)
 		p.awaitHeldBack(kept, removed)
 		p.follow(kept, removed)
 	})
+}
+
+// TestTrialRemovedTwinIsAddedAgain
+//
+// Goal: the removed node of an available pair has served, and given up. The commands of its status add it without a stop of the service.
+func TestTrialRemovedTwinIsAddedAgain(t *testing.T) {
+	t.Parallel()
+	p := newStoppedTwins(t)
+	p.Boot(t)
+	kept, removed := p.awaitReady()
+	removed.PowerCut(t)
+	harness.AwaitSuccess(t, kept, "cssc failover --yes --fenced "+removed.Name)
+	harness.AwaitSuccess(t, kept, "cssc node remove --yes "+removed.Name)
+	kept.PowerCut(t)
+	removed.Boot(t)
+	p.awaitOnlyOn(removed)
+	kept.Boot(t)
+	p.awaitOnlyOn(kept)
+	before := harness.MainPIDs(t, kept, "answer.service")
+	p.Expect(removed, 0, "cssc status || true", "cssc voter forget")
+	p.Expect(removed, 0, "cssc voter forget --yes")
+	p.Expect(kept, 0, "timeout 30 cssc node add "+removed.Name+"="+removed.Address)
+	p.awaitReady()
+	if harness.MainPIDs(t, kept, "answer.service") != before {
+		t.Errorf("%s has restarted its service", kept.Name)
+	}
 }
 
 // takeOverOnRemovedNode removes the vice of a pair with "hold" while it is off. It then serves, and the other node is off.

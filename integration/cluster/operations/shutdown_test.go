@@ -21,13 +21,15 @@ import (
 // TestEveryNodeInOrder requests a rolling reboot on the spare. It reboots the spare, the vice, and the master
 // after a switchover, each after the one before is up; the old master reports the end. Then a shutdown of all
 // nodes switches them off in order, after a service of the master that takes three leases to stop has ended by
-// itself. The times come from the journals, whose clock all nodes share.
+// itself. The times of the reboots come from the journals, whose clock all nodes share; the units record their own stops.
 func TestEveryNodeInOrder(t *testing.T) {
 	t.Parallel()
 	f := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	for _, node := range f.Members() {
-		harness.NodeOf(t, node).InstallUnit("slow.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep 6\n"+
-			"ExecStopPost=/bin/sh -c 'echo %H $SERVICE_RESULT >>/lab/slow'\n[Install]\nWantedBy=cssc-master-0.target\n")
+		installStopRecorder(t, node, "slow", "cssc-master-0.target", 6*time.Second)
+		installStopRecorder(t, node, "standby", "cssc-vice-last.target", 0)
+		installStopRecorder(t, node, "top", "cssc-init-last.target", 0)
+		installStopRecorder(t, node, "base", "cssc-init-0.target", 300*time.Millisecond) // a node that began too early would overtake it
 	}
 	f.Boot(t)
 	before := f.WaitStable()
@@ -57,10 +59,11 @@ func TestEveryNodeInOrder(t *testing.T) {
 		}
 	}
 	t.Logf("all off after %v", time.Since(begin))
-	requireShutOrder(f, after.Master, first, after.Vice)
-	slow, err := os.ReadFile(filepath.Join(f.Shared(), "slow"))
-	if want := after.Master.Name + " success"; err != nil || !strings.HasSuffix(strings.TrimSpace(string(slow)), want) {
-		t.Errorf("the slow service of the masters ended %q (%v), want %q in the end", slow, err, want)
+	want := fmt.Sprintf("%[1]s slow,%[2]s top,%[2]s base,%[3]s standby,%[3]s top,%[3]s base,%[1]s top,%[1]s base,",
+		after.Master.Name, first.Name, after.Vice.Name)
+	stops, err := os.ReadFile(filepath.Join(f.Shared(), "stops"))
+	if got := strings.ReplaceAll(string(stops), " success\n", ","); err != nil || !strings.HasSuffix(got, want) {
+		t.Errorf("the units have stopped as %q (%v), want %q in the end", got, err, want)
 	}
 }
 
@@ -122,24 +125,9 @@ func requireOneByOne(c *harness.Cluster, nodes ...*lab.Node) {
 	}
 }
 
-// requireShutOrder checks that the master's demote ended first, that each standby began its shutdown after the one before had
-// completed its own, and that the master left last.
-func requireShutOrder(c *harness.Cluster, master *lab.Node, standbys ...*lab.Node) {
-	c.T.Helper()
-	last := harness.Latest(c.JournalLines(master, "sequence=demote"))
-	if last.At == 0 {
-		c.T.Errorf("the journal of %s shows no demote", master.Name)
-	}
-	for _, node := range standbys {
-		begun := harness.Latest(c.JournalLines(node, "operation started: operation=1 kind=shutdown"))
-		ended := harness.Latest(c.JournalLines(node, "sequence=shut")) // it logs its new state only after it has told the master
-		c.T.Logf("%s began to stop at %.3f, had stopped at %.3f", node.Name, begun.At, ended.At)
-		if begun.At == 0 || ended.At == 0 || begun.At > ended.At || begun.At < last.At {
-			c.T.Errorf("%s began to stop at %.3f and had stopped at %.3f; %s had stopped at %.3f", node.Name, begun.At, ended.At, last.Node, last.At)
-		}
-		last = ended
-	}
-	if left := harness.Latest(c.JournalLines(master, "state=leaving")); left.At < last.At {
-		c.T.Errorf("the master %s had stopped at %.3f, before %s at %.3f", master.Name, left.At, last.Node, last.At)
-	}
+// installStopRecorder adds a unit that appends its node, its name and its result to the shared file "stops" when it has stopped.
+func installStopRecorder(t *testing.T, node *lab.Node, name, target string, takes time.Duration) {
+	t.Helper()
+	harness.NodeOf(t, node).InstallUnit(name+".service", fmt.Sprintf("[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"+
+		"ExecStop=/bin/sleep %g\nExecStopPost=/bin/sh -c 'echo %%H %%N $SERVICE_RESULT >>/lab/stops'\n[Install]\nWantedBy=%s\n", takes.Seconds(), target))
 }

@@ -231,7 +231,8 @@ the guard must do so. An address of the vice is on at most one node, too.
 
 *A retired node that can ask no other.* Nodes that were declared off still elect a master if they return with a majority of their old
 record and get no answer: the link is dead, or all other nodes that they list are off. A sole voter does so after 35 s. That master
-resigns when a node of the cluster answers with a later term. Nodes of 0.4 do not wait for a node with other keys, and nodes
+resigns when a listed node answers with a later term. Beside a removed node that answers too late, both stay master.
+Nodes of 0.4 do not wait for a node with other keys, and nodes
 of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works, or empty their /var/lib/cssc.
 
 *The newest state after a statement.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A fenced node

@@ -418,6 +418,7 @@ func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 	}
 }
 
+// isOwnFault omits a stop, which is that of the set-up itself: the status may still show it after the next start.
 func isOwnFault(f levels.Fault) bool {
-	return f.Name == component || f.Name == mainUnit || f.Name == spareUnit
+	return f.Kind != levels.FaultStopped && (f.Name == component || f.Name == mainUnit || f.Name == spareUnit)
 }

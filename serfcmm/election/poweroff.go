@@ -6,7 +6,7 @@ import (
 )
 
 // A node powers another one off for one of three reasons: the other one of two voters is silent, the last master asks for it, or it is
-// the new master and waits for a suspect.
+// the new master and waits for a suspect. A master never powers off its silent successor, but asks whether that is off.
 //
 // During an attempt a node neither votes nor is a candidate. A power-off cannot be recalled, and would hit a new master or the node on
 // whose votes that depends.
@@ -27,6 +27,8 @@ type Attempt struct {
 	Cause string
 	// OnlyIfOff forbids to cut the power of a node that has some. Its devices must first report that it is off.
 	OnlyIfOff bool
+	// IsQuestion adds that this report confirms the attempt, and that nothing is switched off or on.
+	IsQuestion bool
 }
 
 // powerOff is the state of this node's attempts.
@@ -46,10 +48,10 @@ type powerOff struct {
 
 // target is a voter that must be powered off. An attempt may begin at the time at.
 type target struct {
-	voter     Identity
-	at        Instant
-	cause     string
-	onlyIfOff bool
+	voter                 Identity
+	at                    Instant
+	cause                 string
+	onlyIfOff, isQuestion bool
 }
 
 // Attempt returns the power-off that must run now. The owner cancels any other one, and reports the end with AttemptEnded.
@@ -114,7 +116,22 @@ func (m *Machine) suspectTarget() target {
 		}
 	}
 
-	return target{at: Forever}
+	return m.successorTarget()
+}
+
+// successorTarget is a silent successor, for whose right every write waits. No right outlasts a loss of power. Any message cancels the
+// question, so the answer cannot be older than the right. Rule 6.
+func (m *Machine) successorTarget() target {
+	if !m.mayHaveRight() || !m.isOwnQuorum() {
+		return target{at: Forever}
+	}
+	other := m.otherVoter()
+	if !m.successor().is(other) || !m.config.isFenceable(other.Node) {
+		return target{at: Forever}
+	}
+	heardAt := max(m.since, m.peers[other.Node].lastMessageAt)
+
+	return target{voter: other, at: heardAt.Add(m.config.Lease), onlyIfOff: true, isQuestion: true}
 }
 
 // stuckVoter returns a node that asks this one to power it off, or the zero value.
@@ -175,7 +192,8 @@ func (m *Machine) attemptTime() Instant {
 func (m *Machine) maintainPowerOff() {
 	t := m.target()
 	isAnswered := m.powerOff.attempt.OnlyIfOff && m.now < t.at // the question to a slow device would keep this node from voting
-	isUnwanted := t.voter.Node != m.powerOff.attempt.Node || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff
+	isOther := t.voter.Node != m.powerOff.attempt.Node || t.isQuestion != m.powerOff.attempt.IsQuestion
+	isUnwanted := isOther || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff
 	if m.isAttempting() && (isUnwanted || isAnswered) {
 		m.cancelAttempt("it would no longer help")
 	}
@@ -187,7 +205,7 @@ func (m *Machine) maintainPowerOff() {
 		m.powerOff.attemptAt = m.now
 	default:
 		m.abandonBallot("this node powers off " + string(t.voter.Node))
-		m.powerOff.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff}
+		m.powerOff.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff, IsQuestion: t.isQuestion}
 		if !t.onlyIfOff {
 			m.note(TopicFencing, "this node powers off %s: %s", t.voter.Node, t.cause)
 		}
@@ -208,7 +226,7 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 	}
 	t := m.target()
 	m.powerOff.attempt = Attempt{}
-	if !ev.IsConfirmed || t.voter.Node != ev.Attempt.Node {
+	if !ev.IsConfirmed || t.voter.Node != ev.Attempt.Node || t.isQuestion != ev.Attempt.IsQuestion {
 		m.noteFailedAttempt(ev.Attempt)
 
 		return
@@ -226,7 +244,7 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 
 func (m *Machine) noteFailedAttempt(failed Attempt) {
 	if m.powerOff.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
-		if m.mayTakeOver() && m.servesAsWell() { // the right may end before the delay
+		if m.mayTakeOver() && m.servesAsWell() && !failed.IsQuestion { // the right may end before the delay
 			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.dampingEnd(), m.cutTime()))
 		}
 

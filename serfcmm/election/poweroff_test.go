@@ -122,6 +122,35 @@ func TestWriteWaitsForSilentSuccessor(t *testing.T) {
 	}
 }
 
+// Goal: a device's report that the silent successor is off ends that wait, unless the successor has been heard since the question.
+func TestReportOfADeviceEndsTheRight(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ isOff, hasReturned, waits bool }{
+		"it is off":       {isOff: true},
+		"it has power":    {waits: true},
+		"it has returned": {isOff: true, hasReturned: true, waits: true},
+	} {
+		p := newFencedPair(t, 0)
+		p.stalled = "n2"
+		p.run(2 * pairLease)
+		question := p.machines["n1"].Attempt()
+		if question.Node != "n2" || !question.IsQuestion {
+			t.Fatalf("%s: got the attempt %+v, want a question about n2", name, question)
+		}
+		if c.hasReturned {
+			p.stalled = ""
+			p.boot("n2")
+			p.run(2 * pairLease)
+			p.stalled = "n2"
+			p.run(2 * pairLease)
+		}
+		p.mustStep("n1", election.AttemptEnded{Attempt: question, IsConfirmed: c.isOff})
+		if wait := p.machines["n1"].SilentSuccessor(); (wait != nil) != c.waits || p.cutsPower("n1") {
+			t.Errorf("%s: got the wait %v, and\n%s", name, wait, p.machines["n1"].Describe())
+		}
+	}
+}
+
 // Goal: both nodes say why the cluster cannot fail over.
 func TestSuccessionNamesTheObstacle(t *testing.T) {
 	t.Parallel()

@@ -129,6 +129,7 @@ func (w *simulation) beginPowerOff(n *node) {
 	target := &w.nodes[w.index(n.attempt.Node)]
 	promise := &w.truth.voters[n.voter].promises[target.index]
 	switch {
+	case n.attempt.IsQuestion: // it switches nothing
 	case w.isMaster(n):
 		w.fail("F1", "the master %s powers off %s", n.id, target.id)
 	case !n.attempt.OnlyIfOff && target.cutsPower(w.t):
@@ -184,6 +185,8 @@ func (w *simulation) runJob(m timedEvent) {
 	w.fencing.pending--
 	job := &w.fencing.jobs[m.arg]
 	switch n := job.from; {
+	case m.gen == jobCutsPower && job.attempt.IsQuestion:
+		job.wasOff = job.target.off
 	case m.gen == jobCutsPower && !job.isCanceled && (job.target.off || !job.attempt.OnlyIfOff):
 		job.wasOff = true
 		w.switchOff(job)

@@ -72,10 +72,10 @@ func (p *attemptPart) askFirst(attempt election.Attempt) {
 		return func() {
 			switch {
 			case p.Election.Machine.Attempt() != attempt:
-			case state == levels.FenceOff:
+			case state == levels.FenceOff && !attempt.IsQuestion:
 				p.begin(attempt)
 			default:
-				_ = p.Election.Step(election.AttemptEnded{Attempt: attempt})
+				_ = p.Election.Step(election.AttemptEnded{Attempt: attempt, IsConfirmed: state == levels.FenceOff})
 			}
 		}
 	})

@@ -37,7 +37,7 @@ func scenarios() []scenario {
 			name: "pair", explore: two, setup: setup{terms: 4, versions: 4, goal: takeoverStep}, quick: number{2, 3},
 			flaws: []flaw{
 				masterFences, anybodyFences, endlessRight, savedRight, silenceIsOff, voteKeepsRight, oldResult, changeAtOnce, pauseAtOnce,
-				replaceAtOnce, commitAtOnce, restartForgets, voteForThird,
+				replaceAtOnce, commitAtOnce, restartForgets, oldReport, voteForThird,
 			},
 		},
 		{

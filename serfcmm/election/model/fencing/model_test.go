@@ -46,6 +46,7 @@ const (
 	commitAtOnce    flaw = "6 a write is committed without the successor"
 	pauseAtOnce     flaw = "6 a pause begins while the right lasts"
 	restartForgets  flaw = "6 a restarted master forgets the right"
+	oldReport       flaw = "6 a report that the successor is off ends a later right"
 	voteForThird    flaw = "7 an election succeeds without the successor"
 	promoteAtOnce   flaw = "8 promote before a quorum has stored the holder"
 	lastMasterOnly  flaw = "9 the last master counts as the holder"

@@ -20,6 +20,8 @@ type pairNode struct {
 	hasAnswered, hasRight, hasGranted bool
 	// isFencing and isConfirmed describe the attempt. hadSuccess is the result that its unit still shows.
 	isFencing, isConfirmed, hadSuccess bool
+	// isReportedOff is the answer of a device to the master that the other node is off, which it has not read yet.
+	isReportedOff bool
 	// offPending is a power-off of this node that its device has accepted.
 	offPending bool
 	// isStale is for the check: the other node has served for a whole window, or committed a write, without this one.
@@ -190,7 +192,7 @@ func (s *pair) mastership(c *setup, i, j id, move pairMove) {
 			t.endRight(i)
 		}
 	}
-	move(true, "$1 releases its term", func(_ *pair, n, _ *pairNode) { n.isMaster, n.hasGranted = false, false })
+	move(true, "$1 releases its term", func(_ *pair, n, _ *pairNode) { n.isMaster, n.hasGranted, n.isReportedOff = false, false, false })
 	move(mayWrite && !n.record.alone && n.record.successor != j, "$1 names $2 as successor", name(j))
 	move(mayWrite && n.record.successor != nobody && (isFree || c.flaw == replaceAtOnce), "$1 names no successor", name(nobody))
 	move(mayWrite && (n.record.alone || n.record.successor == nobody || c.flaw == changeAtOnce), "$1 changes the voters",
@@ -200,11 +202,13 @@ func (s *pair) mastership(c *setup, i, j id, move pairMove) {
 	})
 	move(isFree || c.flaw == pauseAtOnce, "$1 confirms a pause", func(t *pair, _, _ *pairNode) { t.isPaused = true; t.endRight(i) })
 	move(s.nodes[j].isOff, "an operator tells $1 that $2 is off", func(_ *pair, n, _ *pairNode) { n.hasGranted = false })
+	move(s.nodes[j].isOff && n.hasGranted, "a device reports to $1 that $2 is off", func(_ *pair, n, _ *pairNode) { n.isReportedOff = true })
+	move(n.isReportedOff, "$1 reads that report", func(_ *pair, n, _ *pairNode) { n.hasGranted, n.isReportedOff = false, false })
 	move(s.isPaused, "$1 resumes", func(t *pair, _, _ *pairNode) { t.isPaused = false })
-	s.renewals(i, j, move)
+	s.renewals(c, i, j, move)
 }
 
-func (s *pair) renewals(i, j id, move pairMove) {
+func (s *pair) renewals(c *setup, i, j id, move pairMove) {
 	record := s.nodes[i].record
 	plain, withdrawing := pairMessage{to: j, record: record}, pairMessage{to: j, record: record, withdraws: true}
 	move(true, "a renewal of $1 is delayed", func(t *pair, _, _ *pairNode) { t.late = plain })
@@ -215,6 +219,7 @@ func (s *pair) renewals(i, j id, move pairMove) {
 	granting := pairMessage{to: j, record: record, grants: true}
 	grant := func(t *pair, n, o *pairNode) {
 		n.hasGranted, o.isStale, t.late.withdraws = true, false, false // the answer to an earlier round no longer counts
+		n.isReportedOff = n.isReportedOff && c.flaw == oldReport
 		t.dropAnswer(i)
 	}
 	mayGrant := record.successor == j && !record.alone && s.nodes[j].hasAnswered && !s.isPaused

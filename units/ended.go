@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 
@@ -32,6 +33,8 @@ type unitWatch struct {
 	// isReading means that the units are being read. A signal then always makes the result outdated.
 	isReading bool
 	ended     []levels.Member
+	// recheck fires while a unit stops, because no signal tells that it survives SIGKILL.
+	recheck *time.Timer
 }
 
 // coarseState is the part of a unit's state that Ended depends on. A unit with neither field is starting or stopping.
@@ -104,6 +107,19 @@ func (w *unitWatch) forget() {
 	w.current, w.isReading = false, false
 }
 
+// readAgain ends the last reading after a while, and then calls changed.
+func (w *unitWatch) readAgain(changed func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.recheck != nil {
+		w.recheck.Stop()
+	}
+	w.recheck = time.AfterFunc(killTime/2, func() {
+		w.forget()
+		changed()
+	})
+}
+
 // unitSignals matches the changes of all units.
 const unitSignals = "type='signal',sender='" + systemdName + "',path_namespace='" + systemdObject + "/unit'," +
 	"interface='" + propertiesInterface + "',member='PropertiesChanged',arg0='" + unitInterface + "'"
@@ -150,8 +166,8 @@ func (w *unitWatch) isSuspended() bool {
 // and a service that its socket starts again are left out. The unit of an address has also failed if it is active
 // while nothing holds the address.
 //
-// A unit that systemd is stopping or restarting has the outcome waiting. In a restart loop it has failed, also while it is active.
-// An active unit has the outcome of a subunit that should be active and is not.
+// A unit that systemd is stopping or restarting has the outcome waiting, until it survives SIGKILL. In a restart loop it has failed, also
+// while it is active. An active unit has the outcome of a subunit that should be active and is not.
 //
 // From the first call on, Changed also receives when one of the units ends or becomes active.
 func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, error) {
@@ -187,6 +203,8 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 		for unit, st := range states {
 			if st.waitsForRestart() {
 				d.restarts.add(unit)
+			} else if st.activeState == "deactivating" {
+				d.watch.readAgain(d.notifyChanged)
 			}
 		}
 	}
@@ -233,7 +251,9 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	for _, unit := range sortedUnits(whole) {
 		st := whole[unit]
 		if !st.hasEnded() {
-			if s.isInterrupted(ctx, unit, st) {
+			if s.survivesKill(ctx, st) {
+				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})
+			} else if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
 					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it",
 					IsRequested: st.job != 0 && !st.waitsForRestart(), // a unit that has crashed goes down without a job

@@ -234,6 +234,7 @@ func (f *fake) properties(path dbus.ObjectPath) []any {
 		"InactiveExitTimestampMonotonic": uint64(s.inactiveExit),
 		"ActiveEnterTimestampMonotonic":  uint64(s.activeEnter),
 		"ActiveExitTimestampMonotonic":   uint64(s.activeExit),
+		"StateChangeTimestampMonotonic":  uint64(s.changedAt),
 	}
 	out := map[string]dbus.Variant{}
 	for name, value := range values {

@@ -227,6 +227,7 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 			return err
 		}
 	}
+	w.failSurvivors(ctx, s, states)
 
 	return nil
 }

@@ -22,6 +22,8 @@ const (
 	// jobTime is the duration of a start or a stop, killTime that of an exit after SIGKILL.
 	jobTime  = 15 * time.Millisecond
 	killTime = 2 * time.Millisecond
+	// stuckTime is how long after the beginning of its stop a unit is known to survive systemd's SIGKILL.
+	stuckTime = stopTimeout + 15*time.Second
 	// monitorTime is how long the monitor needs to notice that its resource has failed.
 	monitorTime = 3 * time.Second
 )
@@ -126,6 +128,11 @@ func (u *unit) isActive() bool { return u != nil && u.state == unitActive }
 // isOutOfOrder reports whether the unit has failed, hangs, or was stopped by another program.
 func (u *unit) isOutOfOrder() bool {
 	return u.state == unitFailed || u.isRunning() && u.isHung || u.isStoppedByHand
+}
+
+// survivesKill reports whether package units would know that it does. systemd does not kill a resource.
+func (u *unit) survivesKill() bool {
+	return u.state == unitDeactivating && u.has(faultStuck) && u.name != resourceUnit && u.system.world.now() >= u.stoppedAt+stuckTime
 }
 
 // works reports whether the program answers. It is false for nil.
@@ -266,6 +273,7 @@ func (u *unit) finishStop() {
 		u.isRestarting = false
 	} else if !u.isOverdue {
 		u.isOverdue = true
+		u.later(max(0, u.stoppedAt+stuckTime-u.system.world.now()), u.system.systemd.noteChange)
 		u.system.systemd.noteChange()
 	}
 }

@@ -156,6 +156,10 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 		return func() levels.Member { return u.result(levels.OutcomeAlready, "") }
 	case action.Kill:
 		u.kill(byAgent)
+	case u.survivesKill():
+		u.stop(byAgent)
+
+		return func() levels.Member { return u.result(levels.OutcomeFailed, "it survives SIGKILL") }
 	default:
 		wasActive := u.isActive()
 		if u.stop(byAgent); wasActive && u.system.systemd.addresses[u.name] == nil {
@@ -286,6 +290,8 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 			case u.state == unitActive, f.p.world.plant == plantHiddenEnds:
 			case u.state == unitFailed:
 				ended = append(ended, u.result(levels.OutcomeFailed, "exit status 1"))
+			case u.survivesKill():
+				ended = append(ended, u.result(levels.OutcomeFailed, "it survives SIGKILL"))
 			case u.state == unitInactive:
 				ended = append(ended, u.result(levels.OutcomeDone, "stopped on request"))
 			default:

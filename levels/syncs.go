@@ -45,10 +45,10 @@ func (s *SyncState) hasUnit(m *Machine, unit string) bool {
 }
 
 // awaitsSync reports whether the restart for a fault must wait for a sync of that unit, or of one that it follows. Nothing starts beside a
-// stop: a dependency would cancel its job, and the unit would be killed.
+// stop: a dependency would cancel its job, and the unit would be killed. A hung one is killed anyway, so it waits for no start.
 func (m *Machine) awaitsSync(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
-	mustStop := fault.Kind == FaultCheck || restart.IsStuck || restart.StoppingSince != 0
+	mustStop := fault.Kind == FaultCheck && !m.isHung(fault) || restart.IsStuck || restart.StoppingSince != 0
 	isBelow := func(other MemberView) bool {
 		return m.isSyncing(other.Unit) && m.blocks(other.Target, fault.target, fault.unit)
 	}

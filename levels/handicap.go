@@ -131,7 +131,7 @@ func (m *Machine) runs(target Target, unit string) bool {
 func (m *Machine) servesClients() bool {
 	hasAddress, faults, failed := m.hasAddress(), m.localFaults(), m.failedStep()
 	isReachable := m.hasMember(func(target Target, unit string) bool {
-		return isAddress(unit) && (m.runs(target, unit) || !m.activeTargets[target] && m.blocker(target, unit) == "")
+		return isAddress(unit) && (m.runs(target, unit) || !m.activeTargets[target] && m.blocker(target, unit) == "" && m.heldFault().Kind == "")
 	})
 
 	return (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {

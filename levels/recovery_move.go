@@ -105,7 +105,7 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 	return best
 }
 
-// moveTo returns the first move for a fault that the peer does not have, if it would serve better. A standby cannot test the services of
+// moveTo returns the first move for a fault that the peer does not have, if it may serve better. A standby cannot test the services of
 // the master, so it is assumed to share each of their faults that is no reason for a move.
 func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 	best, own, assumed := plannedMove{at: never}, handicapOf(faults), Handicap(0)
@@ -119,13 +119,13 @@ func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 			causes = append(causes, fault)
 		}
 	}
-	isLastResort := peer.IsLastResort && own.AffectsClients()
+	theirs, isLastResort := peer.Standing.Handicap.plus(assumed), peer.IsLastResort && own.AffectsClients()
 	mayTakeOver := peer.CanTakeOver || isLastResort || peer.MayClaim || peer.IsInitializing && m.state.State == StateInitializing
-	if !mayTakeOver || peer.Standing.Handicap.plus(assumed) >= own {
-		return best
-	}
 	for _, cause := range causes {
-		if next := m.weighMove(peer, &cause, assumed, own); next.at < best.at {
+		risksNothing := m.isDown(&cause) && !cause.handicap.IsUnreachable() && !m.servesClients()
+		mayBeBetter := theirs == own || peer.MayClaim // the faults of an unheard node may have ended
+		isWorthTrying := mayTakeOver && (theirs < own || mayBeBetter && risksNothing)
+		if next := m.weighMove(peer, &cause, assumed, own); isWorthTrying && next.at < best.at {
 			best = next
 		}
 	}

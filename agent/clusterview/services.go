@@ -73,7 +73,9 @@ func NextOutage(status *levels.Status, before, reported levels.Outage, isReporte
 	case status.State == levels.StateDown:
 		return levels.Outage{}
 	case status.Role == levels.RoleMaster:
-		outage = status.OwnOutage()
+		if outage = status.OwnOutage(); outage.Text == "" && before.Text != "" && isBlocked(status) {
+			outage = levels.Outage{Kind: levels.OutageFailure, Node: status.Node, Text: levels.DescribeFaults(status.Faults)}
+		}
 	case isReported && reported.Text != "":
 		return reported
 	case !isReported && master >= 0 && !status.Nodes[master].Self: // an earlier release
@@ -91,6 +93,13 @@ func NextOutage(status *levels.Status, before, reported levels.Outage, isReporte
 	default:
 		return before
 	}
+}
+
+// isBlocked reports whether a fault keeps this master from becoming ready. It then explains the outage better than the first cause.
+func isBlocked(status *levels.Status) bool {
+	isOfStart := func(fault levels.Fault) bool { return fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultComponent }
+
+	return !status.MasterReady && slices.ContainsFunc(status.Faults, isOfStart)
 }
 
 // mergeMonitor gives a resource the failure of its monitor. The monitor loses its name, unless it was stopped by itself.

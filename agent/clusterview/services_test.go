@@ -115,3 +115,11 @@ func TestOutageSaysWhatStillHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageNamesWhatBlocksTheNextMaster(t *testing.T) {
+	faults := []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service", Text: "exit status 1"}}
+	held := &levels.Status{View: levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", Faults: faults}}
+	if got, want := Outage(held, "n1: check link:eth0 fails", "", false), "n2: db.service has failed: exit status 1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

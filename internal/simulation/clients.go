@@ -55,10 +55,12 @@ func (j *judge) countServices(is func(service string) bool) int {
 func (c *client) isOwed() bool { return c.harm != nil || slices.Max(c.owedSince[:]) > 0 }
 
 // isPlainChoice reports whether a machine that could serve should. Whether to move the role for a part of the services is a matter for
-// the score.
+// the score. A major check counts as one of them, unless no client is served.
 func (j *judge) isPlainChoice(m *machine) bool {
+	lacksAsMuch := m.has(faultCheckFails) && m.settings()["node_check"] == "major" && j.countServices(j.isServed) > 0
+
 	return m.hasLease() || j.world.find((*machine).isMaster) == nil && (j.hasMajority(m) || j.couldClaim(m)) ||
-		j.countServices(func(service string) bool {
+		!lacksAsMuch && j.countServices(func(service string) bool {
 			return !j.isHealthy(m, service) || service == "web" && m.has(faultWebClosed)
 		}) == 0
 }

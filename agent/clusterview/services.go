@@ -97,7 +97,9 @@ func NextOutage(status *levels.Status, before, reported levels.Outage, isReporte
 
 // isBlocked reports whether a fault keeps this master from becoming ready. It then explains the outage better than the first cause.
 func isBlocked(status *levels.Status) bool {
-	isOfStart := func(fault levels.Fault) bool { return fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultComponent }
+	isOfStart := func(fault levels.Fault) bool {
+		return fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultComponent
+	}
 
 	return !status.MasterReady && slices.ContainsFunc(status.Faults, isOfStart)
 }

@@ -53,7 +53,7 @@ func (s shell) close(err error) {
 func (s shell) notePause(wasSteady bool) {
 	w := s.world
 	master := w.find((*machine).isMaster)
-	if s.process.system.run.settings == nil { // a machine without a configuration has paused only itself
+	if s.process.run.settings == nil { // a machine without a configuration has paused only itself
 		return
 	}
 	if master == nil || slices.ContainsFunc(s.orders, func(one *order) bool { return one != s.order && (one.isUnfinished || s.lasts(one)) }) {

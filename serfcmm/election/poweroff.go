@@ -205,7 +205,9 @@ func (m *Machine) maintainPowerOff() {
 		m.powerOff.attemptAt = m.now
 	default:
 		m.abandonBallot("this node powers off " + string(t.voter.Node))
-		m.powerOff.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff, IsQuestion: t.isQuestion}
+		m.powerOff.attempt = Attempt{
+			ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff, IsQuestion: t.isQuestion,
+		}
 		if !t.onlyIfOff {
 			m.note(TopicFencing, "this node powers off %s: %s", t.voter.Node, t.cause)
 		}

@@ -27,12 +27,11 @@ func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 }
 
 // mayReplaceDeaf reports whether this node has the evidence for a takeover, and clients reach it but not the sender. A sender without that
-// fault may serve although no probe finds it, or may know no machine to test its port with. That is a doubt, and so it ends.
+// fault may serve, although no probe finds it.
 func (m *Machine) mayReplaceDeaf(message Message) bool {
 	hasEvidence := m.heedsProbes() || m.mayTakeOver() && m.config.isFenceable(message.From)
-	hasDoubtEnded := m.heedsProbes() && m.isUnheardFor(message.From, DoubtDelay-minViceLeases*m.config.Lease) // it names its vice for so long
 
-	return (hasEvidence && message.Readiness.isUnreachable() || hasDoubtEnded) && !m.readiness.isUnreachable()
+	return hasEvidence && message.Readiness.isUnreachable() && !m.readiness.isUnreachable()
 }
 
 // isUnheardFor reports whether the node has shown for that long that it does not notice this one. Probes then ask it.

@@ -233,7 +233,7 @@ func targets() []mutant {
 			"a link that keeps failing makes the nodes power each other off",
 		},
 		{
-			"fence-too-late-at-flap-limit", file, "if m.mayTakeOver() && m.servesAsWell() {", "if false {",
+			"fence-too-late-at-flap-limit", file, "if m.mayTakeOver() && m.servesAsWell() && !failed.IsQuestion {", "if false {",
 			"the right ends before the next attempt",
 		},
 		{

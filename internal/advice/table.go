@@ -23,6 +23,7 @@ const (
 	InSyncNodesSilent        = "it is not in sync: acknowledged writes may be only on %s; if that data is gone for good, run: %s"
 	FoundingLosesData        = "%s; bring the other nodes back, or, to continue with the data of this node, run: %s"
 	LossInPause              = "the cluster is paused; first run: cssc resume; or, only if %s is off, run: cssc failover --accept-data-loss --fenced %s"
+	TableLacksMaster         = "%[1]s has another configuration, and its last master %[2]s is not listed here; give both nodes the same cssc.toml, and repeat the command"
 	ResetElsewhere           = "%s has a record of the voters and can give this node a vote as master; if it has no quorum, run there: cssc voter reset%s"
 	ForgetElsewhere          = "%s has a record of the voters, but cannot be the master itself; if all eligible nodes have lost theirs, run there: cssc voter forget"
 	LongPromise              = "%s may not vote for another %v: it promised that to %s for a planned restart or a longer lease; only if %[3]s is off and stays off, run on %[1]s: cssc failover --fenced %[3]s"

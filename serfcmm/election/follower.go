@@ -100,6 +100,7 @@ func (m *Machine) receive(message Message) {
 
 		return
 	}
+	m.noteRival(message, sender)
 	m.dispatch(message, sender)
 	if message.Kind != KindRenew { // whose answer must already have the stamp
 		m.noteStamp(message)
@@ -220,7 +221,7 @@ func (p *peer) update(message Message) {
 	}
 	if message.Kind == KindProbe || message.Kind == KindReport {
 		p.term, p.viceBound = max(p.term, message.Term), max(p.viceBound, message.ViceBound)
-		p.hasSeenMaster = p.hasSeenMaster || message.Master != ""
+		p.hasSeenMaster, p.master = p.hasSeenMaster || message.Master != "", message.Master
 	}
 }
 

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,6 +93,22 @@ func (m *Machine) requireNamed(operation string, gone []Identity) error {
 	}
 
 	return requestError(operation, ErrSilent, "name every node that is silent and off: %s%s", joinNodes(silent, ","), m.wayOutText())
+}
+
+// requireListedMaster refuses a statement on a node whose table lacks the last master of another. It could not tell whether that one
+// is silent.
+func (m *Machine) requireListedMaster(operation string) error {
+	for _, node := range m.config.Nodes {
+		p := m.peers[node.ID]
+		if p == nil || !m.isPresent(node.ID) || p.cluster != 0 {
+			continue
+		}
+		if _, isListed := m.config.node(p.master); !isListed && p.master != "" && p.hash != m.config.Hash {
+			return requestError(operation, ErrNotNeeded, advice.TableLacksMaster, node.ID, p.master)
+		}
+	}
+
+	return nil
 }
 
 // hasVotes reports whether the nodes that answer could elect a master.
@@ -260,7 +277,7 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrServing, "services of the last master %s have not stopped; stop them, or switch that node off",
 			m.stoppingNode())
 	}
-	if err := m.requireNamed(operation, gone); err != nil {
+	if err := cmp.Or(m.requireListedMaster(operation), m.requireNamed(operation, gone)); err != nil {
 		return err
 	}
 	if !m.mayFoundWithData() {

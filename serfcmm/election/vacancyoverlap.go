@@ -21,6 +21,16 @@ func (m *Machine) mayBeFromDeafRival(message Message) bool {
 	return m.Lease().Term != 0 && m.trustsProbe() && isUnasked
 }
 
+// noteRival finds a second master that does not hear this one. Its messages must not end the probes, which alone can settle that.
+func (m *Machine) noteRival(message Message, sender *peer) {
+	switch {
+	case !m.isMaster(), message.Kind != KindRenew && message.Kind != KindProbe:
+		sender.rivalSince = 0
+	case message.Kind == KindRenew && sender.rivalSince == 0:
+		sender.rivalSince = m.now
+	}
+}
+
 // yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
 func (m *Machine) yieldAddress(finding Finding, hasAddress bool) {
 	switch twin := string(m.Twin()); {

@@ -73,6 +73,8 @@ type Member struct {
 	ScriptTime time.Duration `json:"script_time,omitempty"`
 	// IsRequested means that systemd is stopping or starting an ended unit on request, and not because of Restart=.
 	IsRequested bool `json:"requested,omitempty"`
+	// IsStuck means that a stop has failed because the unit has survived systemd's SIGKILL.
+	IsStuck bool `json:"stuck,omitempty"`
 	// WasStoppedAlong means that a unit which this stopped one requires has started again since.
 	WasStoppedAlong bool `json:"stopped_along,omitempty"`
 }

@@ -119,6 +119,9 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 		return i, false
 	}
 	participant := &m.state.Run.Participants[i]
+	if member.IsStuck && m.state.Recovery != nil {
+		m.ensureRestart(member.Unit).IsStuck = true
+	}
 	switch {
 	case participant.StopAttempts > 0 || participant.Outcome != OutcomeRunning:
 		m.noteForcedStop(participant, succeeded(member.Outcome))

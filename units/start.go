@@ -321,7 +321,7 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 	if result == "failed" && st.activeState == "inactive" && w.retrySocket(ctx, s, p, st) {
 		return
 	}
-	if result == "failed" && st.activeState == "failed" && w.retryWithoutOrphans(ctx, s, p) {
+	if (st.activeState == "failed" || st.waitsForRestart()) && w.retryWithoutOrphans(ctx, s, p) {
 		return
 	}
 	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}

@@ -35,6 +35,7 @@ func (w *stopping) failSurvivors(ctx context.Context, s *session, states map[str
 	for _, p := range w.parts {
 		if !p.finished && !w.kill && s.survivesKill(ctx, states[p.unit]) {
 			w.finishPart(p, levels.OutcomeFailed, reasonSurvives)
+			p.member.IsStuck = true
 		}
 	}
 }
@@ -46,7 +47,7 @@ func (w *starting) retryWithoutOrphans(ctx context.Context, s *session, p *part)
 	if !isOwn || p.isTerminated || !slices.Contains(w.only, p.unit) {
 		return false
 	}
-	if count, _ := s.countProcesses(ctx, p.unit); count == 0 {
+	if count, _ := s.countProcesses(ctx, p.unit); count == 0 || !s.hasRunMainCommand(ctx, p.unit) {
 		return false
 	}
 	p.isTerminated = true
@@ -62,4 +63,13 @@ func (w *starting) retryWithoutOrphans(ctx context.Context, s *session, p *part)
 	}
 
 	return err == nil
+}
+
+// hasRunMainCommand reports whether the last start has come as far as ExecStart=. One that fails sooner, as in a test of its files, would
+// also fail without the orphans, which may still serve.
+func (s *session) hasRunMainCommand(ctx context.Context, unit string) bool {
+	const startedAt = 4 // in (sasbttttuii); systemd clears it at each start
+	commands := value[[][]any](s.typeProperties(ctx, unit, "ExecStart"), "ExecStart")
+
+	return slices.ContainsFunc(commands, func(command []any) bool { return len(command) > startedAt && command[startedAt] != uint64(0) })
 }

@@ -29,7 +29,7 @@ func TestOnlyALongWaitAfterSIGKILLIsAFailure(t *testing.T) {
 			continue
 		}
 		members, err = driver.Stop(limited(t), levels.StopUnits{Units: []string{"a.service"}})
-		if err != nil || len(members) != 1 || members[0].Reason != reasonSurvives {
+		if err != nil || len(members) != 1 || !members[0].IsStuck {
 			t.Errorf("%s: its stop returns %+v, %v; want a failure without a wait", name, members, err)
 		}
 	}
@@ -37,12 +37,25 @@ func TestOnlyALongWaitAfterSIGKILLIsAFailure(t *testing.T) {
 
 func TestFailedRestartEndsOnlyTheOrphansOfAMaster(t *testing.T) {
 	t.Parallel()
-	for target, want := range map[levels.Target]levels.Outcome{
-		levels.RoleTarget(levels.RoleMaster, 0): levels.OutcomeDone, level(0): levels.OutcomeFailed,
+	type command struct {
+		Path               string
+		Arguments          []string
+		MayFail            bool
+		StartedOn, Started uint64
+	}
+	master := levels.RoleTarget(levels.RoleMaster, 0)
+	for name, c := range map[string]struct {
+		target  levels.Target
+		started uint64
+		want    levels.Outcome
+	}{
+		"its main command fails": {master, 5, levels.OutcomeDone},
+		"its test fails":         {master, 0, levels.OutcomeFailed},
+		"all nodes run it":       {level(0), 5, levels.OutcomeFailed},
 	} {
 		f, orphans := newFake(t), []unitProcess{{PID: 7}}
-		unit := &fakeUnit{result: "failed", after: "failed"}
-		f.target(TargetUnit(target), map[string]*fakeUnit{"a.service": unit})
+		unit := &fakeUnit{result: "failed", after: "failed", typed: map[string]any{"ExecStart": []command{{Started: c.started}}}}
+		f.target(TargetUnit(c.target), map[string]*fakeUnit{"a.service": unit})
 		f.set(func() {
 			f.answer = func(method string, _ []any) ([]any, bool, error) {
 				if method == "KillUnit" {
@@ -52,9 +65,9 @@ func TestFailedRestartEndsOnlyTheOrphansOfAMaster(t *testing.T) {
 				return []any{orphans}, method == "GetUnitProcesses", nil
 			}
 		})
-		members, err := newDriver(t, f).Start(limited(t), levels.StartUnits{Target: target, Units: []string{"a.service"}}, nil)
-		if err != nil || len(members) != 1 || members[0].Outcome != want {
-			t.Errorf("%v: got %+v, %v; want %v", target, members, err, want)
+		members, err := newDriver(t, f).Start(limited(t), levels.StartUnits{Target: c.target, Units: []string{"a.service"}}, nil)
+		if err != nil || len(members) != 1 || members[0].Outcome != c.want {
+			t.Errorf("%s: got %+v, %v; want %v", name, members, err, c.want)
 		}
 	}
 }

@@ -159,7 +159,9 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 	case u.survivesKill():
 		u.stop(byAgent)
 
-		return func() levels.Member { return u.result(levels.OutcomeFailed, "it survives SIGKILL") }
+		return func() levels.Member {
+			return levels.Member{Unit: u.name, Outcome: levels.OutcomeFailed, Reason: "it survives SIGKILL", IsStuck: true}
+		}
 	default:
 		wasActive := u.isActive()
 		if u.stop(byAgent); wasActive && u.system.systemd.addresses[u.name] == nil {

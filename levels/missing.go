@@ -8,8 +8,13 @@ import (
 // A level skips a member without a usable unit file. If the configuration lists the unit as a service, the node also has a
 // fault, whether or not it has the role now.
 
-// observeMissing replaces the missing services. One that has become available counts as a new member, which a sync starts.
+// observeMissing replaces the missing services. A sync starts one that has become available. It was a fault, so a failed start is one too.
 func (m *Machine) observeMissing(missing []Member) {
+	for _, old := range m.state.Missing {
+		if !slices.ContainsFunc(missing, func(now Member) bool { return now.Unit == old.Unit }) {
+			m.remember(wasStopped, Fault{Name: old.Unit})
+		}
+	}
 	maps.DeleteFunc(m.outcomes, func(key memberKey, last MemberView) bool {
 		isUnit := func(member Member) bool { return member.Unit == key.unit }
 

@@ -26,7 +26,7 @@ const (
 	movedForFault  failureKind = "move"    // it has handed over for some fault
 	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear
 	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
-	wasStopped     failureKind = "stop"    // an operator has just ended the stop of the service, so it is no new member
+	wasStopped     failureKind = "stop"    // the service was kept stopped or was missing until just now, so it is no new member
 	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
 )
 

@@ -122,7 +122,8 @@ func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 	theirs, isLastResort := peer.Standing.Handicap.plus(assumed), peer.IsLastResort && own.AffectsClients()
 	mayTakeOver := peer.CanTakeOver || isLastResort || peer.MayClaim || peer.IsInitializing && m.state.State == StateInitializing
 	for _, cause := range causes {
-		risksNothing := m.isDown(&cause) && !cause.handicap.IsUnreachable() && !m.servesClients()
+		isOfService := cause.handicap >= handicapService && !cause.handicap.IsUnreachable()
+		risksNothing := isOfService && m.isDown(&cause) && !m.servesClients()
 		mayBeBetter := theirs == own || peer.MayClaim // the faults of an unheard node may have ended
 		isWorthTrying := mayTakeOver && (theirs < own || mayBeBetter && risksNothing)
 		if next := m.weighMove(peer, &cause, assumed, own); isWorthTrying && next.at < best.at {

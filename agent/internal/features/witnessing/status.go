@@ -49,6 +49,8 @@ func (f *Feature) describe(node *levels.NodeView) {
 	case f.target.ID == "":
 		if node.Alive = f.mastersVerdict() >= liveness.Answering; !node.Alive {
 			problem("silent", advice.WitnessSilent)
+		} else if slices.ContainsFunc(own.Record.Voters, func(v election.Voter) bool { return v.Node == "" }) {
+			node.Vote, node.VotePending = true, false // without a connection, this node never learns its ID
 		}
 	case f.seen.contact == witness.ContactPending:
 		problem("not seen since the agent started", advice.WitnessUnseen)

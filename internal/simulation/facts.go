@@ -14,7 +14,7 @@ import (
 //	set:KEY, set:KEY=VALUE    the cssc.toml of self
 //	voters:N                  on the newest record
 //	changes:N                 of the master so far; 3 stands for more, too
-//	network:FAULT             a lasting fault of the clients' network
+//	network:FAULT             a lasting fault of the clients' network; network:had:silent-gateway also after its end
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
 //	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck,
 //	                          stopping:slowly; heard-only if its packets reach self, and none return
@@ -29,6 +29,9 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.world.counts.MasterChanges, 3)))
 	for _, kind := range j.world.faults {
 		list = append(list, "network:"+kind)
+	}
+	if j.ever[faultSilentGateway] {
+		list = append(list, "network:had:"+faultSilentGateway)
 	}
 	for key, value := range subject.settings() {
 		list = append(list, "set:"+key, "set:"+key+"="+value)

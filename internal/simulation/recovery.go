@@ -41,6 +41,9 @@ func (w *world) finish() {
 	}
 	if !w.awaitWhole(j.statedTime()) {
 		m, service, lack := j.lack()
+		if m == nil {
+			m, lack = j.lastMaster, "serves only at times"
+		}
 		text := fmt.Sprintf("all is repaired, but %s %s, after all commands that the status names: %v", m.name, lack, s.tried)
 		j.report(InvariantRecovers, m, service, text)
 	}

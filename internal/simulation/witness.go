@@ -221,7 +221,9 @@ func (w *world) renewToken() {
 		return reference.Lists(m.name) && m.settings().WitnessID() == reference.WitnessID()
 	})
 	lacksToken := func(m *machine) bool {
-		return m.settings().Lists(m.name) && reference.Lists(m.name) && !m.couldAuthenticate()
+		connects := reference["no_vote"] != m.name || reference.IsEligible(m.name)
+
+		return connects && m.settings().Lists(m.name) && reference.Lists(m.name) && !m.couldAuthenticate()
 	}
 	if member != nil && w.find(lacksToken) != nil {
 		w.giveToken(member, reference)

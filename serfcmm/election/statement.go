@@ -1,7 +1,6 @@
 package election
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -277,7 +276,10 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrServing, "services of the last master %s have not stopped; stop them, or switch that node off",
 			m.stoppingNode())
 	}
-	if err := cmp.Or(m.requireListedMaster(operation), m.requireNamed(operation, gone)); err != nil {
+	if err := m.requireListedMaster(operation); err != nil {
+		return err
+	}
+	if err := m.requireNamed(operation, gone); err != nil {
 		return err
 	}
 	if !m.mayFoundWithData() {

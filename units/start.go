@@ -321,9 +321,6 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 	if result == "failed" && st.activeState == "inactive" && w.retrySocket(ctx, s, p, st) {
 		return
 	}
-	if (st.activeState == "failed" || st.waitsForRestart()) && w.retryWithoutOrphans(ctx, s, p) {
-		return
-	}
 	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}
 	if st.activeState == "failed" || result == "failed" || st.waitsForRestart() {
 		e.why = s.failureReason(ctx, p.unit, st)

@@ -125,9 +125,8 @@ only when it fails. _services.md_ has further exceptions.
 # A STOP THAT FAILS
 
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Processes that remain in the control group of a
-master's service, as with *KillMode=process*, get SIGTERM, and the handover waits for them. They also get it if *ExecStart=* fails
-beside them in a restart in place, since they may hold its port. A test in *ExecStartPre=* spares them if a typo is the cause.
-*cssc-safety*(7) says what follows if a unit does not stop.
+master's service, as with *KillMode=process*, get SIGTERM, and the handover waits for them. *cssc-safety*(7) says what follows if a unit
+does not stop.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.

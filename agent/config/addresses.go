@@ -47,6 +47,8 @@ type Address struct {
 	MAC string `json:",omitempty"`
 	// Source lets the address be the source of packets beside the node's own address, as "ip address add" does.
 	Source bool `json:",omitempty"`
+	// Group is the [[group]] of the address, or empty.
+	Group string `json:",omitempty"`
 }
 
 // String returns the form in which the hash of the configuration contains the entry. It shows the newer fields only if they are set.
@@ -116,13 +118,13 @@ func (c Config) allViceAddressesFallBack() bool {
 
 // Unit returns the unit that adds the address, such as "cssc-address@192.0.2.100.service" or "cssc-addresses@master.service".
 func (a Address) Unit() string {
-	switch {
+	switch list := strings.TrimPrefix(a.Group+"."+a.Target.String(), "."); {
 	case !a.Shared:
 		return addressunit.Name(a.IP.Addr())
 	case a.Fallback:
-		return addressunit.SharedName(a.Target.String() + "-fallback")
+		return addressunit.SharedName(list + "-fallback")
 	default:
-		return addressunit.SharedName(a.Target.String())
+		return addressunit.SharedName(list)
 	}
 }
 
@@ -321,9 +323,11 @@ func (r *reader) checkAddresses() {
 	}
 }
 
+// vendorPart is the part of a virtual MAC that the name of its macvlan lacks.
+const vendorPart = len("00:00:5e:")
+
 // checkSharing checks the addresses that have a unit or a virtual MAC in common.
 func (r *reader) checkSharing() {
-	const vendorPart = len("00:00:5e:") // the name of the macvlan has only the rest
 	counts, macs := map[string]int{}, map[string]Address{}
 	for _, a := range r.config.Addresses {
 		place := r.serviceAddresses[a.IP.Addr()]

@@ -13,6 +13,7 @@ import (
 
 // check checks the relations between settings after all files are read.
 func (r *reader) check() {
+	r.checkGroups()
 	r.checkLevels()
 	r.checkComponents()
 	r.checkNodes()

@@ -38,11 +38,15 @@ type Config struct {
 	// Fences are the [[fence]] entries, in the order of the files. See also [Config.FenceMethods].
 	Fences  []Fence `json:",omitempty"`
 	Fencing Fencing `json:",omitzero"`
+	// Groups has a configuration for each [[group]], with its name in Group. The entries above are only those without a group, and
+	// the preferred node of a group is the first of its Nodes.
+	Groups []Config `json:",omitempty"`
+	Group  string   `json:",omitempty"`
 	// Hash covers the settings that must be equal on every node. If hashes differ, [Differences]
 	// names the settings from the fingerprints.
 	Hash        string
 	Fingerprint string
-	// Digest covers the bytes of all files.
+	// Digest covers the bytes of all files. That of a group covers only its settings.
 	Digest string
 	// Main is the text of cssc.toml. Settings holds the value of every key in the files except
 	// nodes, services and [local], for [Changes].

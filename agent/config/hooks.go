@@ -70,6 +70,6 @@ func (r *reader) hook(t *table) {
 func (r *reader) addHooksService() {
 	if len(r.config.Hooks) > 0 {
 		r.config.Services = append(r.config.Services,
-			Service{Unit: names.HooksUnit, Target: levels.Target{Group: levels.Init.String(), Level: levels.Last}})
+			Service{Unit: names.UnitOf(r.config.Group, names.HooksUnit), Target: levels.Target{Group: levels.Init.String(), Level: levels.Last}})
 	}
 }

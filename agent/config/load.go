@@ -83,6 +83,9 @@ func (r *reader) parse(paths, texts []string) (Config, error) {
 		r.convertsNumbers = true
 		r.read(paths, texts)
 	}
+	if len(r.problems) == 0 {
+		r.readGroups(paths, texts)
+	}
 	if len(r.problems) > 0 {
 		return Config{}, &InvalidError{Problems: r.problems}
 	}

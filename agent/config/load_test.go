@@ -227,11 +227,11 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"unknown key in an array", "[[component]]\nname = \"a\"\n[[component]]\nname = \"b\"\nunits = \"b.service\"\n",
-			`DIR/cssc.toml:5:1: component[2].units: unknown key; did you mean "unit"? valid choices: name, on_failure, required, restart_on_demote, timeout, unit`,
+			`DIR/cssc.toml:5:1: component[2].units: unknown key; did you mean "unit"? valid choices: group, name, on_failure, required, restart_on_demote, timeout, unit`,
 		},
 		{
 			"unknown table", "[clustre]\nname = \"x\"\n",
-			`DIR/cssc.toml:1:1: clustre: unknown key; did you mean "cluster"? valid choices: address, alert, check, cluster, compat, component, endpoints, fence, fencing, hook, limits, local, mastership, node, resource, role, routing, security, sequence, service, shutdown, witness`,
+			`DIR/cssc.toml:1:1: clustre: unknown key; did you mean "cluster"? valid choices: address, alert, check, cluster, compat, component, endpoints, fence, fencing, group, hook, limits, local, mastership, node, resource, role, routing, security, sequence, service, shutdown, witness`,
 		},
 		{
 			"unknown quoted key", "[cluster]\n\"na me\" = 1\n",

@@ -41,6 +41,10 @@ type reader struct {
 	fences []Problem
 	// witnessPlace is the position of the name of the witness.
 	witnessPlace Problem
+	groups       []groupEntry
+	groupUses    []groupUse
+	// ignoresGroups makes it read the entries of all groups.
+	ignoresGroups bool
 	// early means that the host may not have its name yet.
 	early bool
 	// host is the default name of this node.
@@ -69,15 +73,16 @@ func (r *reader) root(t *table) {
 	t.sub("cluster", r.cluster)
 	t.forEachEntry("node", r.node)
 	t.forEachEntry("witness", r.witness)
+	t.forEachEntry("group", r.group)
 	t.sub("sequence", r.sequences)
-	t.forEachEntry("component", r.component)
-	t.forEachEntry("service", r.service)
-	t.forEachEntry("address", r.address)
-	t.sub("routing", r.routing)
-	t.forEachEntry("resource", r.resource)
-	t.forEachEntry("check", r.healthCheck)
+	t.forEachEntry("component", r.ifOwn(r.component))
+	t.forEachEntry("service", r.ifOwn(r.service))
+	t.forEachEntry("address", r.ifOwn(r.address))
+	t.sub("routing", r.ifOwn(r.routing))
+	t.forEachEntry("resource", r.ifOwn(r.resource))
+	t.forEachEntry("check", r.ifOwn(r.healthCheck))
 	t.forEachEntry("alert", r.alert)
-	t.forEachEntry("hook", r.hook)
+	t.forEachEntry("hook", r.ifOwn(r.hook))
 	t.sub("mastership", r.mastership)
 	t.sub("fencing", r.fencing)
 	t.forEachEntry("fence", r.fence)

@@ -155,7 +155,7 @@ func ServiceUnit(text string) (string, error) {
 		return "", fmt.Errorf("%s is a template; name an instance, like %q", name, prefix+"main"+suffix)
 	case suffix == ".device", suffix == ".scope":
 		return "", fmt.Errorf("systemd cannot start a unit of the type %s; name the service that uses it", suffix[1:])
-	case name == names.HooksUnit:
+	case names.IsInstance(name, names.HooksUnit):
 		return "", errors.New(name + " runs while the configuration has a [[hook]]; change that with cssc apply")
 	case name == names.RoutesUnit:
 		return "", errors.New(name + " runs while the configuration has a table [routing]; change that with cssc apply")
@@ -271,6 +271,7 @@ var (
 func SalvageServices(dir string) []Service {
 	paths, texts, _ := readFiles(dir, nil)
 	r := newReader(nil, "")
+	r.ignoresGroups = true
 	for i, name := range paths {
 		text := strings.ToValidUTF8(texts[i], "?")
 		for _, table := range tableHeaderPattern.Split(inlineServices(text)+text, -1) {

@@ -149,11 +149,12 @@ func flattenList(into map[string]string, entry map[string]any) {
 // password: resource parameters, commands, and parts of URLs.
 func Changes(from, to Config) []string {
 	lines := slices.Concat(nodeChanges(from.Nodes, to.Nodes), witnessChanges(from.Witness, to.Witness),
-		serviceChanges(from.Services, to.Services), fenceChanges(from.Fences, to.Fences))
+		serviceChanges(from.Services, to.Services), groupChanges(from, to), fenceChanges(from.Fences, to.Fences))
 	keys := slices.Concat(sortedKeys(from.Settings), sortedKeys(to.Settings))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
-		if from.Settings[key] != to.Settings[key] {
+		isGroupName := strings.HasPrefix(key, "group.") && strings.HasSuffix(key, ".name")
+		if !isGroupName && from.Settings[key] != to.Settings[key] {
 			lines = append(lines, fmt.Sprintf("%s: %s → %s", key, shownValue(from.Settings, key), shownValue(to.Settings, key)))
 		}
 	}

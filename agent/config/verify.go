@@ -70,6 +70,9 @@ func VerifyComponents(c Config) []Problem {
 			problems = append(problems, Problem{Key: "component.name", Text: "this component can never register: " + text})
 		}
 	}
+	for _, own := range c.Groups {
+		problems = append(problems, VerifyComponents(own)...)
+	}
 
 	return problems
 }

@@ -5,21 +5,53 @@ package activeconfig
 import (
 	"crypto/sha256"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 )
 
 // Load returns the configuration that the agent has saved in runDir. Without one, as at boot, it reads the files in
-// configDir, which the agent is about to load.
+// configDir, which the agent is about to load. Each group loads and saves its part by itself, and a removed one stays until it has stopped.
 func Load(runDir, configDir string) (config.Config, error) {
-	if saved, err := store.New(store.Options{RunDir: runDir}).LoadConfig(); err == nil {
-		return saved, nil
+	c, err := loadSaved(runDir)
+	if err != nil {
+		if c, err = config.LoadEarly(configDir); err != nil {
+			return c, err
+		}
+	}
+	for _, saved := range SavedGroups(runDir) {
+		c.Groups = append(slices.DeleteFunc(c.Groups, func(own config.Config) bool { return own.Group == saved.Group }), saved)
 	}
 
-	return config.LoadEarly(configDir)
+	return c, nil
+}
+
+// LoadMerged is Load with the entries of all groups.
+func LoadMerged(runDir, configDir string) (config.Config, error) {
+	c, err := Load(runDir, configDir)
+
+	return c.Merged(), err
+}
+
+// SavedGroups returns the configurations of the groups that have started in this boot.
+func SavedGroups(runDir string) []config.Config {
+	entries, _ := os.ReadDir(filepath.Join(runDir, names.GroupsName)) // most nodes have none
+
+	return lists.FilterMap(entries, func(entry os.DirEntry) (config.Config, bool) {
+		saved, err := loadSaved(names.DirOf(entry.Name(), runDir))
+
+		return saved, err == nil && saved.Group == entry.Name()
+	})
+}
+
+func loadSaved(runDir string) (config.Config, error) {
+	return store.New(store.Options{RunDir: runDir}).LoadConfig()
 }
 
 // Marker returns the name of an empty unit that cssc-generator writes for this configuration only. If systemd can load it,
@@ -36,7 +68,7 @@ func NeedsGuard(c *config.Config) bool { return c.Levels.Eligible && !c.ClusterO
 
 // Services returns what the [[service]] entries attach on this node.
 func Services(c *config.Config) serviceunit.List {
-	list := serviceunit.List{IsWitness: !c.Levels.Eligible}
+	list := serviceunit.List{Group: c.Group, IsWitness: !c.Levels.Eligible}
 	for _, service := range c.NodeServices() {
 		if service.Stopped {
 			list.Stopped = append(list.Stopped, service.Unit)

@@ -27,11 +27,15 @@ import (
 func Check(ctx context.Context, dir, text string, handedOver ...netip.Addr) (config.Config, error) {
 	c, err := config.Check(dir, text)
 	if err == nil {
-		err = checkAddresses(c, handedOver)
+		err = checkAddresses(c.Merged(), handedOver)
 	}
 	if err == nil {
-		c.Warnings = append(c.Warnings, bindWarnings(c)...)
-		err = checkResources(ctx, &c)
+		merged := c.Merged()
+		for _, own := range c.WithGroups() {
+			merged.Warnings = append(merged.Warnings, bindWarnings(*own)...)
+		}
+		err = checkResources(ctx, &merged)
+		c.Warnings = merged.Warnings
 	}
 	if err != nil || c.ClusterOfOne() {
 		return c, err

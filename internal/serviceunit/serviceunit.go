@@ -46,9 +46,13 @@ type Entry struct {
 
 // List is what a configuration attaches on one node.
 type List struct {
+	// Group is the [[group]] of the targets, or empty.
+	Group   string
 	Entries []Entry
 	// Stopped are the listed units that must not start. They have no entry.
 	Stopped []string
+	// Foreign has the group of each unit that another group lists.
+	Foreign map[string]string
 	// IsWitness means that the node is not eligible. It need not have the units.
 	IsWitness bool
 }

@@ -62,6 +62,10 @@ type Options struct {
 	Log *slog.Logger
 	// Listen opens one network. If it is nil, New uses UDP and TCP sockets. Tests replace it.
 	Listen func(ctx context.Context, address netip.AddrPort) (Transport, error)
+	// Port, unless nil, shares those sockets with the nodes of other groups. Group is the name of this one, and empty for the default
+	// group. A named group derives its keys from KeyringFile, which it must not change; see [Node.FollowKeyring].
+	Port  *SharedPort
+	Group string
 	// Resolve looks up a host name. If it is nil, New uses the system's resolver. Tests replace it.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Source returns the address from which this machine sends to another one. If it is nil, New asks the kernel.

@@ -52,6 +52,8 @@ type Node struct {
 	listenMissing listenFunc
 	// readers are the nodes that read version 2 of the messages, according to gossip. drainEvents updates it.
 	readers atomic.Pointer[map[levels.NodeID]bool]
+	// keyed is the last session that has read the keyring, which may not be open yet. keyringMutex protects it.
+	keyed *session
 	// keyringMutex orders the reads and writes of the keyring file.
 	keyringMutex       sync.Mutex
 	refusesKeyCommands atomic.Bool
@@ -100,6 +102,9 @@ func New(options Options) (*Node, error) {
 	listenFreely := options.Listen
 	if options.Listen == nil {
 		options.Listen, listenFreely = listen, listenMissing
+		if port := options.Port; port != nil {
+			options.Listen, listenFreely = port.listenAs(options.Group, listen), port.listenAs(options.Group, listenMissing)
+		}
 	}
 	if options.Resolve == nil {
 		options.Resolve = systemResolver

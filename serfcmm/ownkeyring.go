@@ -1,6 +1,8 @@
 package serfcmm
 
 import (
+	"crypto/hkdf"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -134,4 +136,29 @@ func (s *session) install(next keyring.Ring) error {
 	s.file = next
 
 	return s.updateSealer()
+}
+
+// readKeyring returns the keys of the node's group. They differ from those of all others, because nothing authenticates a label.
+func (n *Node) readKeyring() (keyring.Ring, error) {
+	ring, err := keyring.Load(n.options.KeyringFile)
+	for i := 0; err == nil && n.options.Group != "" && i < len(ring); i++ {
+		ring[i], err = hkdf.Key(sha256.New, ring[i], nil, "cssc group 1 "+n.options.Group, len(ring[i]))
+	}
+
+	return ring, err
+}
+
+// FollowKeyring makes the node of a group use the keys that the default group has saved.
+func (n *Node) FollowKeyring() error {
+	n.keyringMutex.Lock()
+	defer n.keyringMutex.Unlock()
+	if n.keyed == nil {
+		return nil
+	}
+	next, err := n.readKeyring()
+	if err != nil || isSameRing(next, n.keyed.file) {
+		return err
+	}
+
+	return n.keyed.install(next)
 }

@@ -170,7 +170,7 @@ func (n *Node) loadKeyring(s *session) error {
 	}
 	n.keyringMutex.Lock() // a write of the last session may be in progress
 	defer n.keyringMutex.Unlock()
-	file, err := keyring.Load(n.options.KeyringFile)
+	file, err := n.readKeyring()
 	if err != nil {
 		return err
 	}
@@ -179,6 +179,7 @@ func (n *Node) loadKeyring(s *session) error {
 	if s.ring, err = memberlist.NewKeyring(keys, file[0]); err != nil {
 		return err
 	}
+	n.keyed = s
 
 	return s.updateSealer()
 }

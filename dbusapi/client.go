@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -24,6 +25,8 @@ type ClientOptions struct {
 	Logger *slog.Logger
 	// Interactive lets polkit ask the user for a password. It is meant for commands on a terminal.
 	Interactive bool
+	// Group selects a [[group]], or "default". If it is empty, $CSSC_GROUP does, which is set for the services of a group.
+	Group string
 	// Observer may be nil.
 	Observer CallObserver
 }
@@ -38,6 +41,7 @@ type CallObserver interface {
 // registrations. Safe for concurrent use; Close ends it.
 type Client struct {
 	address     string
+	busName     string
 	log         *slog.Logger
 	interactive bool
 	observer    CallObserver
@@ -85,10 +89,14 @@ type clientLink struct {
 // Connect connects to the bus, or returns ErrNoBus. It does not wait for the agent: without an
 // agent, Register and Done wait, and other calls return ErrNoAgent. ctx bounds only the connecting.
 func Connect(ctx context.Context, options ClientOptions) (*Client, error) {
+	group, isValid := names.ParseGroup(cmp.Or(options.Group, names.OwnGroup()))
+	if !isValid {
+		return nil, fmt.Errorf("%w: group %.80q, want %s", levels.ErrInvalid, group, names.GroupRule)
+	}
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &Client{
 		address: options.Address, log: cmp.Or(options.Logger, slog.New(slog.DiscardHandler)), interactive: options.Interactive,
-		observer: options.Observer, stop: stop,
+		observer: options.Observer, stop: stop, busName: names.BusOf(group),
 		registrationLock: make(chan struct{}, 1), handlerQueue: newHandlerQueue(), changed: make(chan struct{}),
 		registrations: map[registrationKey]*desiredRegistration{}, unwell: map[string]string{}, openInvocations: map[levels.Tag]*openInvocation{},
 		closedTags: newClosedTags(), subscriptions: map[*subscription]bool{},
@@ -144,13 +152,13 @@ func (c *Client) connect(ctx context.Context) (*clientLink, error) {
 	link.conn, link.name = conn, conn.Names()[0]
 	err = conn.AddMatchSignalContext(connectCtx,
 		dbus.WithMatchSender(driverName), dbus.WithMatchInterface(driverName),
-		dbus.WithMatchMember("NameOwnerChanged"), dbus.WithMatchArg(0, BusName))
+		dbus.WithMatchMember("NameOwnerChanged"), dbus.WithMatchArg(0, c.busName))
 	if err != nil {
 		_ = conn.Close()
 
 		return nil, fmt.Errorf("%w: watch for the agent: %w", ErrNoBus, err)
 	}
-	call := conn.BusObject().CallWithContext(connectCtx, driverName+".GetNameOwner", 0, BusName)
+	call := conn.BusObject().CallWithContext(connectCtx, driverName+".GetNameOwner", 0, c.busName)
 	var owner string
 	if err = decodeError(call.Store(&owner)); err != nil && !errors.Is(err, ErrNoAgent) {
 		_ = conn.Close()
@@ -279,7 +287,7 @@ func (l *clientLink) takeCallback(message []byte) bool {
 
 // ownerChanged stores the new owner of the agent's name.
 func (l *clientLink) ownerChanged(signal *dbus.Signal) {
-	if len(signal.Body) != 3 || signal.Body[0] != BusName {
+	if len(signal.Body) != 3 || signal.Body[0] != l.client.busName {
 		return
 	}
 	owner, isText := signal.Body[2].(string)
@@ -335,7 +343,7 @@ func (l *clientLink) manager(ctx context.Context, method string, arguments []any
 	defer cancel()
 	// godbus's Call would drop the flag for interactive authorization.
 	message := busMessage(dbus.TypeMethodCall, headerValues{
-		dbus.FieldDestination: BusName, dbus.FieldPath: dbus.ObjectPath(RootPath),
+		dbus.FieldDestination: l.client.busName, dbus.FieldPath: dbus.ObjectPath(RootPath),
 		dbus.FieldInterface: ManagerInterface, dbus.FieldMember: method,
 	}, arguments...)
 	message.Flags = flags

@@ -54,7 +54,7 @@ func (c *Client) Events(ctx context.Context) (<-chan Event, error) {
 	c.subscriptions[s] = true
 	c.mu.Unlock()
 	if !matched {
-		err = link.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(BusName), dbus.WithMatchPathNamespace(RootPath))
+		err = link.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(c.busName), dbus.WithMatchPathNamespace(RootPath))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

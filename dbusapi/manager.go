@@ -223,8 +223,8 @@ func (s *Server) prepareMasterReady(*call) (preparedCall, error) {
 }
 
 // eventMatch returns the D-Bus match rule for a signal. GetConfig returns it to clients.
-func eventMatch(member string) string {
-	return "type='signal',sender='" + BusName + "',path='" + RootPath + "',interface='" + ManagerInterface + "',member='" + member + "'"
+func (s *Server) eventMatch(member string) string {
+	return "type='signal',sender='" + s.busName + "',path='" + RootPath + "',interface='" + ManagerInterface + "',member='" + member + "'"
 }
 
 func (s *Server) prepareConfig(c *call) (preparedCall, error) {
@@ -233,10 +233,10 @@ func (s *Server) prepareConfig(c *call) (preparedCall, error) {
 		return preparedCall{}, fmt.Errorf("get config: %w", err)
 	}
 	ofBus := map[string]string{
-		"channel":            BusName,
-		"event.master-ready": eventMatch("MasterReady"),
-		"event.disqualified": eventMatch("NodeDisqualified"),
-		"event.qualified":    eventMatch("NodeQualified"),
+		"channel":            s.busName,
+		"event.master-ready": s.eventMatch("MasterReady"),
+		"event.disqualified": s.eventMatch("NodeDisqualified"),
+		"event.qualified":    s.eventMatch("NodeQualified"),
 	}
 	if text, exists := ofBus[key]; exists {
 		return immediateCall([]any{dbus.MakeVariant(text)}), nil

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -23,6 +24,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Address of the bus. If it is empty, $DBUS_SYSTEM_BUS_ADDRESS or else the system bus is used.
 	Address string
+	// Group is the [[group]] that the backend runs, or empty.
+	Group string
 }
 
 // Server owns the name org.cssc.Agent1 and answers the calls to it. All methods are safe for
@@ -32,6 +35,7 @@ type Server struct {
 	backend busport.Backend
 	log     *slog.Logger
 	address string
+	busName string
 	objects *objectTree
 	// privileged is the function privileged. Tests replace it to act as an unprivileged caller.
 	privileged func(uid uint32) bool
@@ -62,6 +66,7 @@ func New(options Options) *Server {
 		backend:        backend,
 		log:            cmp.Or(options.Logger, slog.New(slog.DiscardHandler)),
 		address:        options.Address,
+		busName:        names.BusOf(options.Group),
 		privileged:     privileged,
 		ready:          make(chan struct{}),
 		connected:      make(chan struct{}),
@@ -112,7 +117,7 @@ func (s *Server) serve(ctx context.Context) (served bool, err error) {
 		return false, err
 	}
 	s.readyNow.Do(func() { close(s.ready) })
-	s.log.InfoContext(ctx, "bus name acquired", "name", BusName)
+	s.log.InfoContext(ctx, "bus name acquired", "name", s.busName)
 	select {
 	case <-ctx.Done():
 		s.deactivate(current)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -65,14 +66,20 @@ func (s *session) stop() {
 }
 
 func (s *session) requestName(ctx context.Context) error {
+	name := s.server.busName
+	if name != BusName {
+		if err := s.conn.BusObject().CallWithContext(ctx, driverName+".RequestName", 0, names.GroupBus, uint32(0)).Err; err != nil {
+			return fmt.Errorf("request bus name %s: %w", names.GroupBus, err)
+		}
+	}
 	var reply uint32
 	err := s.conn.BusObject().CallWithContext(ctx, driverName+".RequestName", 0,
-		BusName, uint32(dbus.NameFlagDoNotQueue)).Store(&reply)
+		name, uint32(dbus.NameFlagDoNotQueue)).Store(&reply)
 	switch {
 	case err != nil:
-		return fmt.Errorf("request bus name %s: %w", BusName, err)
+		return fmt.Errorf("request bus name %s: %w", name, err)
 	case dbus.RequestNameReply(reply) != dbus.RequestNameReplyPrimaryOwner:
-		return fmt.Errorf("request bus name %s: %w: stop it first", BusName, ErrNameTaken)
+		return fmt.Errorf("request bus name %s: %w: stop it first", name, ErrNameTaken)
 	default:
 		return nil
 	}

@@ -38,6 +38,8 @@ func Detach(ctx context.Context, name string) error { return Attacher{}.Detach(c
 // Attacher attaches existing units to levels and detaches them. The zero value works on this
 // system. Each call opens its own bus connection.
 type Attacher struct {
+	// Group is the [[group]] of the targets, or empty.
+	Group string
 	// Root is the directory that contains the unit files. Empty means "/".
 	Root string
 	// Address is the system bus of that system, as in [Options].
@@ -48,7 +50,7 @@ type Attacher struct {
 func (a Attacher) with(ctx context.Context, do func(ctx context.Context, s *session) error) error {
 	ctx, cancel := context.WithTimeout(ctx, attachTimeout)
 	defer cancel()
-	l := newLink(Options{Address: a.Address}, systemdName)
+	l := newLink(Options{Address: a.Address, Group: a.Group}, systemdName)
 	l.ready = func(context.Context, *session) error { return nil }
 	s, err := l.connect(ctx)
 	if err != nil {
@@ -74,11 +76,11 @@ func (a Attacher) Attach(ctx context.Context, text string, targets []levels.Targ
 		return nil, fmt.Errorf("attach %s: %w: no level named", name, levels.ErrInvalid)
 	}
 	err = a.with(ctx, func(ctx context.Context, s *session) error {
-		if err := attachable(ctx, s, name, targets); err != nil {
+		if err := cmp.Or(attachable(ctx, s, name, targets), a.checkGroup(name)); err != nil {
 			return err
 		}
 		content := a.attachment(name)
-		content.targets = lists.AppendNew(content.targets, lists.Map(slices.Concat(a.enabledAt(name), targets), TargetUnit)...)
+		content.targets = lists.AppendNew(content.targets, lists.Map(slices.Concat(a.enabledAt(name), targets), s.targetUnit)...)
 		if err := a.enable(name, content.targets); err != nil {
 			return err
 		}
@@ -94,14 +96,14 @@ func (a Attacher) Attach(ctx context.Context, text string, targets []levels.Targ
 	if err != nil {
 		return nil, fmt.Errorf("attach %s: %w", name, err)
 	}
-	starters := findStarters(a.Root)
+	starters := findStarters(a.Root, a.Group)
 
 	return append(starters.texts(name), starters.tree.otherRoles(name)...), nil
 }
 
 // attachable returns an error if the unit cannot be attached or a target does not exist.
 func attachable(ctx context.Context, s *session, name string, targets []levels.Target) error {
-	listed := append([]string{name}, lists.Map(targets, TargetUnit)...)
+	listed := append([]string{name}, lists.Map(targets, s.targetUnit)...)
 	states, err := s.readAll(ctx, listed)
 	if err != nil {
 		return err
@@ -151,7 +153,7 @@ func (a Attacher) enabledAt(name string) []levels.Target {
 	var out []levels.Target
 	for _, path := range a.links() {
 		folder := filepath.Base(filepath.Dir(path))
-		target, own := ParseTargetUnit(strings.TrimSuffix(folder, filepath.Ext(folder)))
+		target, own := parseTarget(strings.TrimSuffix(folder, filepath.Ext(folder)))
 		if own && filepath.Base(path) == name {
 			out = append(out, target)
 		}
@@ -208,7 +210,7 @@ func (a Attacher) Detach(ctx context.Context, text string) error {
 	if err != nil {
 		return fmt.Errorf("detach %s: %w", name, err)
 	}
-	if t := activeListed(a.Root).open(a.Root, searchPath()); !removed && t.listedAt(t.canonical(name)) != nil {
+	if t := activeListed(a.Root, a.Group).open(a.Root, searchPath()); !removed && t.listedAt(t.canonical(name)) != nil {
 		return fmt.Errorf(advice.UnitListed,
 			name, levels.ErrInvalid, shell.Quote(name))
 	}
@@ -229,7 +231,7 @@ func (a Attacher) links() []string {
 		// The only error is a malformed pattern.
 		folders, _ := filepath.Glob(filepath.Join(a.Root, systemFolder, names.UnitPrefix+"*"+targetSuffix+"."+kind))
 		for _, folder := range folders {
-			if _, own := ParseTargetUnit(strings.TrimSuffix(filepath.Base(folder), "."+kind)); !own {
+			if _, own := parseTarget(strings.TrimSuffix(filepath.Base(folder), "."+kind)); !own {
 				continue
 			}
 			entries, _ := os.ReadDir(folder) // an unreadable directory counts as empty

@@ -85,7 +85,7 @@ func (a Attacher) write(name string, content attachment) error {
 func (a Attacher) takeOver(name string, content attachment) error {
 	for range maxTakeovers {
 		var steps []func() error
-		starters := findStarters(a.Root)
+		starters := findStarters(a.Root, a.Group)
 		for _, way := range starters.found[name] {
 			path := starters.tree.systemPath(way.path)
 			mask := filepath.Join(systemFolder, linkName(path))
@@ -174,7 +174,7 @@ func (a Attacher) disabled() []Finding {
 	var out []Finding
 	for _, name := range a.withDropIn() {
 		for _, text := range a.attachment(name).targets {
-			if target, own := ParseTargetUnit(text); own && !exists(filepath.Join(a.Root, systemFolder, text+".wants", name)) {
+			if target, own := parseTarget(text); own && !exists(filepath.Join(a.Root, systemFolder, text+".wants", name)) {
 				out = append(out, Finding{
 					Kind: FindingDisabled, Unit: name,
 					Text: fmt.Sprintf(advice.UnitDisabled, text, attachCommand(name, []levels.Target{target}), shell.Quote(name)),

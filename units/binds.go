@@ -39,7 +39,7 @@ var (
 //
 // Deprecated: Use [Listed.CheckBinds].
 func CheckBinds(root string, addresses []Address) []string {
-	return activeListed(root).CheckBinds(root, addresses)
+	return activeListed(root, "").CheckBinds(root, addresses)
 }
 
 // CheckBinds is [CheckBinds] with the listed units in place of the active ones.
@@ -49,7 +49,7 @@ func (l Listed) CheckBinds(root string, addresses []Address) []string {
 	}
 	installed, targetsOf := l.Scan(root), map[string][]levels.Target{}
 	for _, name := range sortedUnits(installed.Wanted) {
-		if target, _ := ParseTargetUnit(name); !target.Momentary() {
+		if target, _ := parseTarget(name); !target.Momentary() {
 			for _, member := range installed.Wanted[name] {
 				targetsOf[member] = append(targetsOf[member], target)
 			}

@@ -74,7 +74,7 @@ func NewDriver(options Options) *Driver {
 		})
 	}
 	d.link.matches = append(d.link.matches, []dbus.MatchOption{
-		dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(unitObject(names.GuardUnit).path),
+		dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(d.guardPath()),
 		dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, unitInterface),
 	})
 
@@ -131,7 +131,8 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		if !known || !placed || !named || !ended {
 			return
 		}
-		target, isTarget := ParseTargetUnit(unit)
+		target, _ := parseTarget(unit)
+		isTarget := isTargetOf(d.link.options.Group, unit)
 		isOther := !d.jobs.hasTasks() && (d.memberCache.contains(unit) || d.mayBeSubunit(unit))
 		if isTaskTarget := d.jobs.removed(id, unit, result); isOther || !isTaskTarget && isTarget && !target.Momentary() {
 			d.notifyChanged()
@@ -168,11 +169,15 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 	}
 }
 
+func (d *Driver) guardPath() dbus.ObjectPath {
+	return unitObject(names.UnitOf(d.link.options.Group, names.GuardUnit)).path
+}
+
 // guardChanged reports whether a signal says that the guard has become active, or is no longer active.
 func (d *Driver) guardChanged(path dbus.ObjectPath, activeState string) bool {
 	isActive := activeState == "active"
 
-	return path == unitObject(names.GuardUnit).path && d.guardActive.Swap(isActive) != isActive
+	return path == d.guardPath() && d.guardActive.Swap(isActive) != isActive
 }
 
 // argument returns one argument of a signal if it has exactly the type T. dbus.Store would convert
@@ -199,12 +204,12 @@ func (d *Driver) Lost(ctx context.Context, expected []levels.Target) ([]levels.T
 	if err != nil {
 		return nil, fmt.Errorf("read level targets: %w", err)
 	}
-	states, err := s.readSummaries(ctx, lists.Map(expected, TargetUnit))
+	states, err := s.readSummaries(ctx, lists.Map(expected, d.targetUnit))
 	if err != nil {
 		return nil, fmt.Errorf("read level targets: %w", err)
 	}
 
 	return lists.Filter(expected, func(target levels.Target) bool {
-		return states[TargetUnit(target)].down() || states[TargetUnit(target)].activeState == "deactivating"
+		return states[d.targetUnit(target)].down() || states[d.targetUnit(target)].activeState == "deactivating"
 	}), nil
 }

@@ -1,7 +1,6 @@
 package units
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // roleEnvironment is outside of roleFolder, where any file satisfies the condition of a unit of two roles.
@@ -18,7 +16,7 @@ const roleEnvironment = "role.env"
 // SetEnvironment replaces the file from which units read their role. It does not write an unchanged file, and never syncs.
 // After an error the file is gone, so that no unit starts with outdated values.
 func (r RoleFiles) SetEnvironment(environment []string) error {
-	path, text := filepath.Join(cmp.Or(r.RunDir, names.RunDir), roleEnvironment), environmentText(environment)
+	path, text := filepath.Join(r.dir(), roleEnvironment), environmentText(environment)
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil
 	}

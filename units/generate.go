@@ -37,7 +37,10 @@ func Generate(ranges LevelRanges, installed *Installed) Generated {
 	builder := newOrderBuilder(ranges, installed)
 	out := Generated{Files: map[string]string{}, Findings: builder.findings()}
 	for _, r := range builder.specs {
-		out.Files[TargetUnit(r.target)] = builder.render(r)
+		if installed.group != "" {
+			r.description += " in group " + installed.group
+		}
+		out.Files[installed.targetUnit(r.target)] = builder.render(r)
 	}
 	// The reference also keeps the targets loaded with their time stamps. From these a restarted agent sees which momentary
 	// targets it has already started.
@@ -66,7 +69,7 @@ func newOrderBuilder(ranges LevelRanges, installed *Installed) *orderBuilder {
 		g[name] = slices.Clone(installed.Before[name])
 	}
 	for _, r := range w.specs {
-		unit := TargetUnit(r.target)
+		unit := installed.targetUnit(r.target)
 		g.add(edge{names.AgentUnit, unit})
 		for _, member := range installed.Wanted[unit] {
 			g.add(edge{member, unit}) // from the default dependencies of a target
@@ -99,11 +102,11 @@ func (o *orderBuilder) wantedEdges() []edge {
 	var targets, members []edge
 	wants := map[string]map[string]bool{} // target → its members and those of lower levels
 	for _, r := range o.specs {
-		unit := TargetUnit(r.target)
+		unit := o.installed.targetUnit(r.target)
 		below := map[string]bool{}
 		for _, earlier := range r.after {
-			targets = append(targets, edge{TargetUnit(earlier), unit})
-			maps.Copy(below, wants[TargetUnit(earlier)])
+			targets = append(targets, edge{o.installed.targetUnit(earlier), unit})
+			maps.Copy(below, wants[o.installed.targetUnit(earlier)])
 		}
 		for _, member := range o.installed.Wanted[unit] {
 			below[member] = true
@@ -123,7 +126,7 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 		if len(out) >= maxBefore {
 			break
 		}
-		for _, member := range o.installed.Wanted[TargetUnit(later)] {
+		for _, member := range o.installed.Wanted[o.installed.targetUnit(later)] {
 			if e := (edge{unit, member}); !isLevelTarget(member) && !below[member] && !slices.Contains(out, e) {
 				out = append(out, e)
 			}
@@ -134,7 +137,7 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 }
 
 func (o *orderBuilder) render(r targetSpec) string {
-	unit := TargetUnit(r.target)
+	unit := o.installed.targetUnit(r.target)
 	var text strings.Builder
 	text.WriteString("# Made by cssc-generator from " + names.ConfigFile + " and the units that are installed.\n")
 	for _, d := range o.droppedEdges {
@@ -157,7 +160,9 @@ func (o *orderBuilder) render(r targetSpec) string {
 
 // orderTarget returns the name of the target that orders a service of cssc before other units.
 func orderTarget(service string) string {
-	return strings.TrimSuffix(service, ".service") + "-order" + targetSuffix
+	group, plain := names.SplitUnit(service)
+
+	return names.UnitOf(group, strings.TrimSuffix(plain, ".service")+"-order"+targetSuffix)
 }
 
 // renderOrderTarget renders a target by which the service stops after the units at shutdown. With Before= in the service itself,
@@ -184,7 +189,7 @@ func (o *orderBuilder) renderLeave() string {
 }
 
 func (o *orderBuilder) targets() []string {
-	return lists.Map(o.specs, func(r targetSpec) string { return TargetUnit(r.target) })
+	return lists.Map(o.specs, func(r targetSpec) string { return o.installed.targetUnit(r.target) })
 }
 
 // writeNames writes at most eight names on a line.
@@ -219,7 +224,7 @@ func (o *orderBuilder) findings() []Finding {
 	known := o.targets()
 	for _, target := range sortedUnits(o.installed.Wanted) {
 		if !slices.Contains(known, target) {
-			parsed, _ := ParseTargetUnit(target)
+			parsed, _ := parseTarget(target)
 			out = append(out, Finding{
 				Kind: FindingLevel, Unit: strings.Join(o.installed.Wanted[target], " "),
 				Text: fmt.Sprintf("wanted by %s, but there is no level %s: it will never start; see %s",
@@ -250,7 +255,7 @@ func (o *orderBuilder) findings() []Finding {
 // masterUnits returns the targets of the master, and their members in sorted order.
 func (i *Installed) masterUnits(specs []targetSpec) (targets, members []string) {
 	for _, r := range specs {
-		if target := TargetUnit(r.target); isMasterTarget(target) {
+		if target := i.targetUnit(r.target); isMasterTarget(target) {
 			targets, members = append(targets, target), append(members, i.Wanted[target]...)
 		}
 	}

@@ -30,6 +30,8 @@ type Address struct {
 	Label, MAC string
 	// Source lets the address be the source of packets beside the node's own address.
 	Source bool
+	// Group is the [[group]] of the target, or empty.
+	Group string
 }
 
 // addressVariables returns the lines that pass the addresses of a unit to its commands.
@@ -95,11 +97,11 @@ func GenerateAddresses(addresses []Address) map[string]string {
 		if a.Fallback {
 			ofMaster := a.Target
 			role, ofMaster.Group = "vice-or-master", levels.RoleMaster.String()
-			wanted[TargetUnit(ofMaster)] += "Wants=" + a.Unit + "\n"
+			wanted[targetUnitOf(a.Group, ofMaster)] += "Wants=" + a.Unit + "\n"
 		}
 		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role)
 		wanted[names.AgentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
-		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
+		wanted[targetUnitOf(a.Group, a.Target)] += "Wants=" + a.Unit + "\n"
 	}
 	for unit, lines := range wanted {
 		out[unit+".d/"+addressDropIn] = head + "[Unit]\n" + lines

@@ -28,16 +28,17 @@ const (
 // are paths as in [Generated].
 func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration) map[string]string {
 	targets, members := installed.masterUnits(ranges.targetSpecs())
+	unit := names.UnitOf(installed.group, names.GuardUnit)
 	var guard strings.Builder
 	guard.WriteString("# Made by cssc-generator from " + names.ConfigFile + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
-	guard.WriteString("Wants=" + orderTarget(names.GuardUnit) + "\n")
+	guard.WriteString("Wants=" + orderTarget(unit) + "\n")
 	fmt.Fprintf(&guard, "[Service]\nWatchdogSec=%dms\nTimeoutAbortSec=%dms\n",
 		max(lease/watchdogParts, shortestWatchdog).Milliseconds(), max(lease/abortParts, shortestAbort).Milliseconds())
 
 	return map[string]string{
-		orderTarget(names.GuardUnit):          renderOrderTarget(names.GuardUnit, append(targets, lists.Filter(members, mayKill)...)),
-		names.GuardUnit + ".d/" + guardDropIn: guard.String(),
+		orderTarget(unit):          renderOrderTarget(unit, append(targets, lists.Filter(members, mayKill)...)),
+		unit + ".d/" + guardDropIn: guard.String(),
 		names.AgentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + names.ConfigFile +
-			": this node may become master of a larger cluster.\n[Unit]\nWants=" + names.GuardUnit + "\nAfter=" + names.GuardUnit + "\n",
+			": this node may become master of a larger cluster.\n[Unit]\nWants=" + unit + "\nAfter=" + unit + "\n",
 	}
 }

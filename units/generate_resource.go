@@ -21,6 +21,8 @@ type Resource struct {
 	OrderOnly bool
 	// IsIndependent means that it needs no other resource, and that none needs it.
 	IsIndependent bool
+	// Group is the [[group]] of the target, or empty.
+	Group string
 }
 
 // GenerateResources renders what makes the units of the resources members of their targets. Each resource needs the one
@@ -29,7 +31,7 @@ func GenerateResources(resources []Resource) map[string]string {
 	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Unit]\n"
 	out, wanted, last := map[string]string{}, map[string]string{}, map[string]string{}
 	for _, r := range resources {
-		target := TargetUnit(r.Target)
+		target := targetUnitOf(r.Group, r.Target)
 		if before := last[target]; !r.IsIndependent {
 			if last[target] = r.Unit; before != "" {
 				out[r.Unit+".d/"+resourceDropIn] = head + "Requires=" + before + "\nAfter=" + before + "\n"

@@ -1,7 +1,6 @@
 package units
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +21,7 @@ const generatedFile = "generated-members"
 // must then load its units again, which gives them the order and the condition of their levels.
 func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 	output := openTree(r.Root, generatorPath())
+	output.group = r.Group
 	generated := output.levelMembers()
 	var lines []string
 	for _, whole := range sortedUnits(output.partOfIndex()) {
@@ -36,7 +36,7 @@ func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 			lines = append(lines, target+" "+unit)
 		}
 	}
-	path := filepath.Join(cmp.Or(r.RunDir, names.RunDir), generatedFile)
+	path := filepath.Join(r.dir(), generatedFile)
 	before, err := readLines(path)
 	if err != nil || slices.Equal(before, lines) {
 		return false, err
@@ -59,7 +59,7 @@ func readLines(path string) ([]string, error) {
 
 // addGenerated adds the recorded members of other generators. Their unit files cannot be read.
 func (i *Installed) addGenerated(root string) {
-	lines, _ := readLines(filepath.Join(root, names.RunDir, generatedFile))
+	lines, _ := readLines(filepath.Join(root, names.DirOf(i.group, names.RunDir), generatedFile))
 	for _, line := range lines {
 		target, unit, _ := strings.Cut(line, " ")
 		if !isLevelTarget(target) && hasUnitType(unit) {

@@ -195,7 +195,8 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 
 // removeCommand returns the command that takes the unit out of the cluster. cssc detach refuses the unit of a [[service]].
 func removeCommand(unit string) string {
-	if slices.ContainsFunc(activeListed("").Entries, func(entry serviceunit.Entry) bool { return entry.Unit == unit }) {
+	listed := activeListed("", "")
+	if listed.Foreign[unit] != "" || slices.ContainsFunc(listed.Entries, func(entry serviceunit.Entry) bool { return entry.Unit == unit }) {
 		return serviceunit.RemoveCommand(unit)
 	}
 

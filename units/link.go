@@ -39,6 +39,8 @@ type Options struct {
 	Address string
 	// Logger receives the loss and the return of the connection. Nil discards them.
 	Logger *slog.Logger
+	// Group is the [[group]] whose level targets are meant, or empty.
+	Group string
 	// Deprecated: AddressSocket is ignored.
 	AddressSocket string
 }
@@ -71,8 +73,10 @@ type link struct {
 type session struct {
 	// address is the address of the bus.
 	address string
-	conn    *dbus.Conn
-	watch   *watcher
+	// group is that of the options.
+	group string
+	conn  *dbus.Conn
+	watch *watcher
 	// callSlots bounds the batches of calls in flight. Its capacity is maxCallSlots, and it is
 	// never closed.
 	callSlots chan struct{}
@@ -171,7 +175,7 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 
 		return nil, fmt.Errorf("connect to %s: %w", l.options.address(), err)
 	}
-	s := &session{callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), conn: conn, watch: watch}
+	s := &session{callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), group: l.options.Group, conn: conn, watch: watch}
 	if err = l.prepare(connCtx, s); err == nil && !timeout.Stop() {
 		err = fmt.Errorf("connect to %s: %w", s.address, context.DeadlineExceeded)
 	}

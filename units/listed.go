@@ -25,9 +25,9 @@ type Listed serviceunit.List
 // open lists the unit files below root, with the listed units as members of their targets.
 func (l Listed) open(root string, path []string) *tree {
 	t := openTree(root, path)
-	t.absent = map[string][]string{}
+	t.group, t.absent = l.Group, map[string][]string{}
 	for _, entry := range l.Entries {
-		unit, target := t.canonical(entry.Unit), TargetUnit(entry.Target)
+		unit, target := t.canonical(entry.Unit), targetUnitOf(l.Group, entry.Target)
 		if !l.IsWitness || t.loadState(unit) == "loaded" {
 			t.listed[target] = lists.AppendNew(t.listed[target], unit)
 		} else {
@@ -39,12 +39,19 @@ func (l Listed) open(root string, path []string) *tree {
 }
 
 // activeListed returns the units that the generator has attached at the last reload of systemd.
-func activeListed(root string) (l Listed) {
+func activeListed(root, group string) Listed {
+	l := Listed{Group: group, Foreign: map[string]string{}}
 	paths, _ := filepath.Glob(filepath.Join(root, normalOutput, "*.d", serviceDropIn)) // the only error is a malformed pattern
 	for _, path := range paths {
-		target, _ := ParseTargetUnit(strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d"))
+		name := strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")
+		owner, _ := names.SplitUnit(name)
+		target, _ := parseTarget(name)
 		for _, unit := range unitsIn((&tree{root: root}).read(path), wantKinds()...) {
-			l.Entries = append(l.Entries, serviceunit.Entry{Unit: unit, Target: target})
+			if owner == group {
+				l.Entries = append(l.Entries, serviceunit.Entry{Unit: unit, Target: target})
+			} else {
+				l.Foreign[unit] = owner
+			}
 		}
 	}
 
@@ -122,7 +129,7 @@ func (t *tree) attachedAt(unit string) []levels.Target {
 
 func targetsWhere(units []string, matches func(string) bool) (targets []levels.Target) {
 	for _, name := range lists.Filter(units, matches) {
-		target, _ := ParseTargetUnit(name)
+		target, _ := parseTarget(name)
 		targets = append(targets, target)
 	}
 

@@ -110,7 +110,7 @@ func TestOutputForListedUnitsIsNoInput(t *testing.T) {
 		output[filepath.Join(earlyOutput, name)] = "-> " + os.DevNull
 	}
 	root := enabledTree(t, output)
-	if got := activeListed(root); !slices.Equal(got.Entries, listed.Entries) {
+	if got := activeListed(root, ""); !slices.Equal(got.Entries, listed.Entries) {
 		t.Errorf("active: got %v, want %v", got, listed)
 	}
 	if isNew, err := (RoleFiles{Root: root, RunDir: filepath.Join(root, names.RunDir)}).RecordGenerated(); isNew || err != nil {

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -27,7 +28,7 @@ func (a Attacher) Inspect(ctx context.Context, text string) (found serviceunit.S
 		return found, err
 	}
 	err = a.with(ctx, func(ctx context.Context, s *session) error {
-		states, err := activeListed(a.Root).inspect(ctx, s, a.Root, []string{name})
+		states, err := activeListed(a.Root, a.Group).inspect(ctx, s, a.Root, []string{name})
 		found = states[name]
 
 		return err
@@ -43,7 +44,7 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 	}
 	t := l.open(root, loadPath())
 	starters, enabled := t.findStarters(), t.enabledUnits()
-	out := map[string]serviceunit.State{}
+	out, foreign := map[string]serviceunit.State{}, l.foreignUnits(t)
 	for name, st := range states {
 		dependents, err := s.activeDependents(ctx, st)
 		if err != nil {
@@ -51,7 +52,8 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 		}
 		unit := t.canonical(name)
 		out[name] = serviceunit.State{
-			Unit: st.id, Obstacle: obstacleOf(st), IsActive: !st.inactive(), Dependents: dependents, Needs: st.needs,
+			Unit: st.id, Obstacle: cmp.Or(obstacleOf(st), t.crossing(unit, foreign)),
+			IsActive: !st.inactive(), Dependents: dependents, Needs: st.needs,
 			Listed: t.listedAt(unit), Attached: t.attachedAt(unit), IsEnabled: enabled[unit], IsGenerated: t.isGenerated(unit),
 			Starters: slices.Concat(starters.texts(unit), t.otherRoles(unit), t.unstartedSubunits(unit)),
 		}

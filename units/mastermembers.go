@@ -128,7 +128,7 @@ func (s *session) withoutInitMembers(ctx context.Context, former []string) ([]st
 func (s *session) masterTargets(ctx context.Context) ([]string, error) {
 	listed, err := s.loadedUnits(ctx, []string{names.UnitPrefix + levels.PlainTarget("master").String() + "*" + targetSuffix})
 
-	return slices.DeleteFunc(listed, func(name string) bool { return !isMasterTarget(name) }), err
+	return slices.DeleteFunc(listed, func(name string) bool { return !isMasterTarget(name) || !isTargetOf(s.group, name) }), err
 }
 
 // add stores the states of one generation and returns the names of the next one.
@@ -179,7 +179,7 @@ func memberProperties(name string) []string {
 
 // isMasterTarget reports whether a unit is a target of the master role.
 func isMasterTarget(name string) bool {
-	target, ok := ParseTargetUnit(name)
+	target, ok := parseTarget(name)
 
 	return ok && target.Group == levels.RoleMaster.String()
 }

@@ -117,7 +117,7 @@ func (d *Driver) readTargets(ctx context.Context, s *session, listed ...string) 
 	wants := map[string][]string{}
 	all := slices.Clone(listed)
 	for _, name := range listed {
-		target, _ := ParseTargetUnit(name)
+		target, _ := parseTarget(name)
 		wants[name] = members[target]
 		all = append(all, members[target]...)
 	}
@@ -167,9 +167,9 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 // with its unit. ListUnitFiles would read all unit files, which takes PID 1 0.1 s and more.
 func (s *session) targetUnits(ctx context.Context) ([]string, error) {
 	s.readSummary(ctx, []string{names.AgentUnit})
-	listed, err := s.loadedUnits(ctx, []string{names.UnitPrefix + "*" + targetSuffix})
+	listed, err := s.loadedUnits(ctx, []string{names.UnitOf(s.group, names.UnitPrefix+"*"+targetSuffix)})
 
-	return lists.Filter(listed, isLevelTarget), err
+	return lists.Filter(listed, func(name string) bool { return isTargetOf(s.group, name) }), err
 }
 
 func (s *session) allMembers(ctx context.Context) (map[levels.Target][]string, error) {
@@ -183,7 +183,7 @@ func (s *session) allMembers(ctx context.Context) (map[levels.Target][]string, e
 	}
 	members := map[levels.Target][]string{}
 	for _, name := range listed {
-		target, ok := ParseTargetUnit(name)
+		target, ok := parseTarget(name)
 		if units := states[name].members(); ok && len(units) > 0 {
 			members[target] = units
 		}

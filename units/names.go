@@ -33,15 +33,40 @@ func ParseTargetUnit(name string) (target levels.Target, ok bool) {
 	return target, err == nil
 }
 
+// targetUnitOf is TargetUnit for any group, such as "cssc-init-3@db.target".
+func targetUnitOf(group string, target levels.Target) string {
+	return names.UnitOf(group, TargetUnit(target))
+}
+
+// parseTarget is ParseTargetUnit for any group.
+func parseTarget(name string) (target levels.Target, ok bool) {
+	_, plain := names.SplitUnit(name)
+
+	return ParseTargetUnit(plain)
+}
+
 func isLevelTarget(name string) bool {
-	_, ok := ParseTargetUnit(name)
+	_, ok := parseTarget(name)
 
 	return ok
 }
 
+// isTargetOf reports whether a unit is a level target of the group.
+func isTargetOf(group, name string) bool {
+	own, _ := names.SplitUnit(name)
+
+	return own == group && isLevelTarget(name)
+}
+
+func (s *session) targetUnit(target levels.Target) string { return targetUnitOf(s.group, target) }
+func (d *Driver) targetUnit(target levels.Target) string {
+	return targetUnitOf(d.link.options.Group, target)
+}
+func (i *Installed) targetUnit(target levels.Target) string { return targetUnitOf(i.group, target) }
+
 // isOwnUnit reports whether a unit is a level target or one of the services that run them.
 func isOwnUnit(name string) bool {
-	return isLevelTarget(name) || name == names.AgentUnit || name == names.LeaveUnit || name == names.GuardUnit
+	return isLevelTarget(name) || name == names.AgentUnit || name == names.LeaveUnit || names.IsInstance(name, names.GuardUnit)
 }
 
 // UnitName converts user input to a unit name like systemctl does. A path becomes a mount or device

@@ -20,7 +20,7 @@ func (i *Installed) outsideStarts() []Finding {
 	hasSlice := map[levels.Role]bool{}
 	services := map[string]levels.Role{}
 	for _, unit := range sortedUnits(i.Wanted) {
-		target, _ := ParseTargetUnit(unit)
+		target, _ := parseTarget(unit)
 		role, err := levels.ParseRole(target.Group)
 		if err != nil || !role.Leads() {
 			continue

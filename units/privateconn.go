@@ -67,7 +67,7 @@ func (p *PrivateConn) DeliverSignal(_, _ string, signal *dbus.Signal) {
 			return
 		}
 	case systemdManager + ".JobRemoved":
-		if unit, ok := argument[string](signal, 2); !ok || !isMasterTarget(unit) {
+		if unit, ok := argument[string](signal, 2); !ok || !isMasterTarget(unit) || !isTargetOf(p.options.Group, unit) {
 			return
 		}
 	default:
@@ -110,7 +110,7 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 	for _, dial := range dialers {
 		conn, err := within(ctx, dial)
 		if err == nil {
-			p.current = &session{conn: conn, callSlots: make(chan struct{}, maxCallSlots)}
+			p.current = &session{conn: conn, group: p.options.Group, callSlots: make(chan struct{}, maxCallSlots)}
 
 			return p.current, nil
 		}

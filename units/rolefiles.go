@@ -31,10 +31,14 @@ type RoleFiles struct {
 	RunDir string
 	// Root is the root of the unit files and of /proc, for tests.
 	Root string
+	// Group is the [[group]] of the roles, or empty.
+	Group string
 }
 
+func (r RoleFiles) dir() string { return names.DirOf(r.Group, cmp.Or(r.RunDir, names.RunDir)) }
+
 func (r RoleFiles) folder() string {
-	return filepath.Join(cmp.Or(r.RunDir, names.RunDir), roleFolder)
+	return filepath.Join(r.dir(), roleFolder)
 }
 
 // Create creates the directory of the files. It reports whether the directory is new: the generator
@@ -65,7 +69,7 @@ func (r RoleFiles) Set(role levels.Role, exists bool) error {
 
 // SetDemoting keeps the units of the master from starting, or allows that again. The file of the role says that they may still run.
 func (r RoleFiles) SetDemoting(isDemoting bool) error {
-	if err := setEmptyFile(filepath.Join(cmp.Or(r.RunDir, names.RunDir), demotingFile), isDemoting); err != nil {
+	if err := setEmptyFile(filepath.Join(r.dir(), demotingFile), isDemoting); err != nil {
 		return fmt.Errorf("tell systemd whether the units of the master may start: %w", err)
 	}
 
@@ -90,9 +94,9 @@ func setEmptyFile(path string, exists bool) error {
 // is older. Else an upgrade would prevent the restart of a service on the master. The next agent
 // creates the directory and reloads systemd.
 func RoleConditions(root string, installed *Installed) map[string]string {
-	run := filepath.Join(root, names.RunDir)
+	run, dir := filepath.Join(root, names.RunDir), names.DirOf(installed.group, names.RunDir)
 	_, notCreated := os.Stat(filepath.Join(run, roleFolder))
-	if _, err := os.Stat(filepath.Join(run, "config.json")); err == nil && notCreated != nil {
+	if _, err := os.Stat(filepath.Join(run, "config.json")); err == nil && notCreated != nil && installed.group == "" {
 		return nil
 	}
 	out := map[string]string{}
@@ -103,11 +107,11 @@ func RoleConditions(root string, installed *Installed) map[string]string {
 		}
 	}
 	for unit, roles := range bound {
-		condition := "ConditionPathExists=" + filepath.Join(names.RunDir, roleFolder, roles[0].String())
+		condition := "ConditionPathExists=" + filepath.Join(dir, roleFolder, roles[0].String())
 		if len(roles) > 1 {
-			condition = "ConditionPathExistsGlob=" + filepath.Join(names.RunDir, roleFolder, "*")
+			condition = "ConditionPathExistsGlob=" + filepath.Join(dir, roleFolder, "*")
 		} else if roles[0] == levels.RoleMaster {
-			condition += "\nConditionPathExists=!" + filepath.Join(names.RunDir, demotingFile)
+			condition += "\nConditionPathExists=!" + filepath.Join(dir, demotingFile)
 		}
 		out[unit+".d/"+roleDropIn] = "# Made by cssc-generator: this unit starts only on a node with its role, see cssc-units(7).\n" +
 			"[Unit]\n" + condition + "\n"
@@ -167,7 +171,7 @@ func (i *Installed) maskedConditions() []Finding {
 func (i *Installed) roleUnits() (out map[string][]levels.Role, free map[string]bool) {
 	out, free = map[string][]levels.Role{}, map[string]bool{}
 	for _, unit := range append(sortedUnits(i.Wanted), sortedUnits(i.tree.absent)...) {
-		target, _ := ParseTargetUnit(unit)
+		target, _ := parseTarget(unit)
 		role, err := levels.ParseRole(target.Group)
 		for _, member := range i.withStarted(slices.Concat(i.Wanted[unit], i.tree.absent[unit])) {
 			switch {

@@ -9,14 +9,14 @@ type RoleMount struct{ Unit, What, Type, Options string }
 // includes those of /etc/fstab and those behind an automount unit.
 //
 // Deprecated: Use [Listed.RoleMounts].
-func RoleMounts(root string) []RoleMount { return activeListed(root).RoleMounts(root) }
+func RoleMounts(root string) []RoleMount { return activeListed(root, "").RoleMounts(root) }
 
 // RoleMounts is [RoleMounts] with the listed units in place of the active ones.
 func (l Listed) RoleMounts(root string) []RoleMount {
 	installed := &Installed{tree: l.open(root, loadPath())}
 	names := map[string]bool{}
 	for unit, members := range installed.tree.levelMembers() {
-		target, _ := ParseTargetUnit(unit)
+		target, _ := parseTarget(unit)
 		if role, err := levels.ParseRole(target.Group); err != nil || !role.Leads() {
 			continue
 		}

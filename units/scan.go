@@ -36,7 +36,8 @@ type Installed struct {
 	// Unread is the number of known units beyond maxUnitFiles, whose order is not in Before.
 	Unread int
 
-	tree *tree
+	tree  *tree
+	group string
 	// generated are the members that other generators have added.
 	generated       map[string]bool
 	ignoresSubunits bool
@@ -60,7 +61,7 @@ func Scan(root string, generated ...GeneratedMember) *Installed {
 // Scan is [Scan] with the listed units.
 func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 	t := l.open(root, searchPath())
-	found := &Installed{Wanted: t.levelMembers(), Before: map[string][]string{}, tree: t, generated: map[string]bool{}}
+	found := &Installed{Wanted: t.levelMembers(), Before: map[string][]string{}, tree: t, group: l.Group, generated: map[string]bool{}}
 	found.addGenerated(root)
 	queue := []string{names.AgentUnit}
 	for _, target := range sortedUnits(found.Wanted) {
@@ -72,7 +73,7 @@ func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 		}
 	}
 	for _, m := range generated {
-		target := TargetUnit(m.Target)
+		target := found.targetUnit(m.Target)
 		found.Wanted[target] = append(found.Wanted[target], m.Unit)
 		slices.Sort(found.Wanted[target])
 		queue = append(queue, m.Unit)
@@ -118,7 +119,7 @@ func (t *tree) levelTargets() []string {
 	targets := sortedUnits(t.listed)
 	for folder := range t.folders {
 		target := strings.TrimSuffix(folder, filepath.Ext(folder))
-		if isLevelTarget(target) {
+		if isTargetOf(t.group, target) {
 			targets = append(targets, target)
 		}
 	}
@@ -163,7 +164,9 @@ func (i *Installed) read(name string) []string {
 // tree is a listing of the unit search path.
 type tree struct {
 	root string
-	dirs []string
+	// group is the one whose level targets count.
+	group string
+	dirs  []string
 	// files and folders map a name to the directories that contain it, in order of precedence.
 	files, folders map[string][]string
 	// listed maps a level target to the members that [Listed] adds.

@@ -18,8 +18,8 @@ import (
 // If the bus is lost, Start continues on the next connection. The error says that systemd did not
 // answer before ctx ended or refused the request. A failed member is not an error but an outcome.
 func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
-	d.jobs.waitTargetStop(ctx, TargetUnit(action.Target))
-	w := d.newTask("start", TargetUnit(action.Target), action.Units)
+	d.jobs.waitTargetStop(ctx, d.targetUnit(action.Target))
+	w := d.newTask("start", d.targetUnit(action.Target), action.Units)
 	defer d.endTask(w)
 	w.progress = d.progressOf(action.Task)
 	if report != nil {
@@ -65,7 +65,7 @@ func (w *starting) attempt(ctx context.Context, s *session) error {
 // requestKnown requests the target without reading it, if its members are known: services wait for this
 // request. It returns false if it has changed nothing.
 func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool, err error) {
-	target, _ := ParseTargetUnit(w.target)
+	target, _ := parseTarget(w.target)
 	all, stored := w.driver.memberCache.lookup()
 	version := w.driver.memberCache.begin(s)
 	if w.resume || len(w.only) > 0 || all == nil || version.changes != stored.changes || version.conn != stored.conn {

@@ -52,8 +52,8 @@ type startSearch struct {
 }
 
 // findStarters reads the units installed below root, those of generators included.
-func findStarters(root string) *startSearch {
-	return activeListed(root).open(root, loadPath()).findStarters()
+func findStarters(root, group string) *startSearch {
+	return activeListed(root, group).open(root, loadPath()).findStarters()
 }
 
 func (t *tree) findStarters() *startSearch {
@@ -65,8 +65,9 @@ func (t *tree) findStarters() *startSearch {
 	var atBoot []string
 	members := map[levels.Target][]string{}
 	for _, name := range sortedSet(roots) {
-		target, own := ParseTargetUnit(name)
+		target, own := parseTarget(name)
 		switch {
+		case own && !isTargetOf(t.group, name):
 		case own:
 			members[target] = t.wanted(name)
 			for _, member := range members[target] {

@@ -69,7 +69,7 @@ func TestEveryStarterOfMemberIsFound(t *testing.T) {
 			t.Parallel()
 			files := map[string]string{"db.service": "", etc + "cssc-master-3.target.wants/db.service": "-> x"}
 			maps.Copy(files, c.files)
-			got := strings.Join(findStarters(writeTree(t, files)).texts("db.service"), "\n")
+			got := strings.Join(findStarters(writeTree(t, files), "").texts("db.service"), "\n")
 			if !strings.Contains(got, c.want) || (got == "") != (c.want == "") || strings.Contains(got, "\n") {
 				t.Errorf("got %q, want one text with %q", got, c.want)
 			}
@@ -95,7 +95,7 @@ func TestEveryStarterOfMountIsFound(t *testing.T) {
 				"var-lib-db.mount": "[Mount]\nWhere=/var/lib/db\n", etc + "cssc-master-1.target.wants/var-lib-db.mount": "-> x",
 				c.unit: c.text, etc + "multi-user.target.wants/" + c.unit: "-> x",
 			})
-			if got := strings.Join(findStarters(root).texts("var-lib-db.mount"), "\n"); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			if got := strings.Join(findStarters(root, "").texts("var-lib-db.mount"), "\n"); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})

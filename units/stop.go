@@ -37,7 +37,7 @@ func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Me
 	}
 	target := ""
 	if action.Target != (levels.Target{}) {
-		target = TargetUnit(action.Target)
+		target = d.targetUnit(action.Target)
 		d.jobs.waitTargetStop(ctx, target)
 	}
 	w := d.newTask("stop", target, action.Units)
@@ -127,7 +127,7 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 	if len(w.parts) > 0 {
 		return nil
 	}
-	kept := lists.Map(w.retainedFor, TargetUnit)
+	kept := lists.Map(w.retainedFor, s.targetUnit)
 	targets := kept
 	if w.target != "" {
 		targets = append([]string{w.target}, kept...)

@@ -44,7 +44,7 @@ func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, e
 		isUsed := st.active() || unitType(unit) == "slice" && s.mayHaveProcesses(ctx, unit) // units start in an inactive slice, too
 		if isUsed && st.job == 0 {
 			conditions := s.call(ctx, unitObject(unit), propertiesGet, unitInterface, "Conditions")
-			active[unit] = hasRoleCondition(conditions)
+			active[unit] = hasRoleCondition(conditions, names.DirOf(s.group, names.RunDir))
 		}
 	}
 
@@ -52,14 +52,14 @@ func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, e
 }
 
 // hasRoleCondition reads the property Conditions, a(sbbsi). Without an answer it returns false.
-func hasRoleCondition(reply *dbus.Call) bool {
+func hasRoleCondition(reply *dbus.Call, runDir string) bool {
 	for _, condition := range callValue[[][]any](reply) {
 		if len(condition) < 4 {
 			continue
 		}
 		kind, _ := condition[0].(string)
 		path, _ := condition[3].(string)
-		if strings.HasPrefix(kind, "ConditionPathExists") && filepath.Dir(path) == filepath.Join(names.RunDir, roleFolder) {
+		if strings.HasPrefix(kind, "ConditionPathExists") && filepath.Dir(path) == filepath.Join(runDir, roleFolder) {
 			return true
 		}
 	}

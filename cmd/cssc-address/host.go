@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -119,7 +120,7 @@ func (s *systemHost) wait(until int64) {
 func (s *systemHost) read() (lease.Record, error) { return s.beat.read(s.request.Record) }
 
 func (s *systemHost) isPaused() bool {
-	pause := lease.NewFollower(lease.PausePath)
+	pause := lease.NewFollower(filepath.Join(filepath.Dir(s.request.Record), filepath.Base(lease.PausePath)))
 	defer pause.Close()
 	record, err := pause.Inspect()
 

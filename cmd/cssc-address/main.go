@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/program"
 )
 
@@ -97,6 +99,9 @@ func defaultRate() int {
 func (c *command) check(args []string) error {
 	if c.Role == fallbackRole {
 		c.Role, c.Fallback = "vice", true
+	}
+	if group := names.OwnGroup(); group != "" && c.Record == "" {
+		c.Record = filepath.Join(names.DirOf(group, names.RunDir), filepath.Base(recordOf(c.Role)))
 	}
 	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.reload, c.stop, c.probe, c.detach, c.dropPrefixes},
 		func(isSet bool) bool { return !isSet })

@@ -35,7 +35,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case len(args) == 1 && args[0] == "stand-in":
 		err = runStandIn(ctx)
 	case len(args) == 2 && args[0] == "wait":
-		loaded, loadErr := activeconfig.Load(names.RunDir, names.ConfigDir)
+		loaded, loadErr := activeconfig.LoadMerged(names.RunDir, names.ConfigDir)
 		if err = loadErr; err == nil {
 			err = waitForCheck(ctx, loaded.Checks, args[1], stderr)
 		}

@@ -192,7 +192,7 @@ func releasePIDFile(held *os.File, path string) {
 
 // forgetStandIn removes what a stand-in of an earlier configuration has left, so that a new one does not begin as stopped.
 func forgetStandIn() {
-	if loaded, err := activeconfig.Load(names.RunDir, names.ConfigDir); err == nil && !loaded.HasStandIn() {
+	if loaded, err := activeconfig.LoadMerged(names.RunDir, names.ConfigDir); err == nil && !loaded.HasStandIn() {
 		if !readStandIn(standInFile).isRunning {
 			_ = os.Remove(standInFile) // usually there is none
 		}

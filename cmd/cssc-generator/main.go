@@ -61,44 +61,20 @@ func run(args []string, root string, warn io.Writer) int {
 		return 2
 	}
 	loaded, valid := configuration(root, warn)
-	addresses, resources, members := generatedUnits(&loaded)
-	listed := units.Listed(activeconfig.Services(&loaded))
-	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
-	installed.SetCompat(loaded.Levels.Compat)
-	generated := units.Generate(ranges, installed)
-	for _, finding := range generated.Findings {
-		_, _ = fmt.Fprintf(warn, "cssc-generator: %s\n", finding)
+	files, late := machineFiles(root, new(loaded.Merged()))
+	var masks []string
+	for _, own := range loaded.WithGroups() {
+		ofGroup, unneeded := groupFiles(root, own, warn)
+		masks = append(masks, unneeded...)
+		for name, text := range ofGroup { // a section may be repeated, so each group can add its dependencies to a file
+			files[name] += text
+		}
 	}
-	services, masks := listed.Generate(root)
-	maps.Copy(generated.Files, services)
-	maps.Copy(generated.Files, units.RoleConditions(root, installed))
-	maps.Copy(generated.Files, units.StopConditions(installed, listed.Stopped))
-	maps.Copy(generated.Files, units.GenerateAddresses(addresses))
-	maps.Copy(generated.Files, units.GenerateAddressSettings(loaded.ARPRate(), loaded.Levels.Compat.Has(levels.CompatKeepConnections)))
-	processes, unneeded := installed.GenerateAddressProcesses(addresses)
-	maps.Copy(generated.Files, processes)
-	maps.Copy(generated.Files, units.GenerateResources(resources))
-	maps.Copy(generated.Files, units.GenerateWaits(awaitedChecks(loaded)))
-	if _, err := os.Stat(filepath.Join(root, names.StateDir, names.MigrationName)); err == nil || loaded.HasStandIn() {
-		maps.Copy(generated.Files, units.GenerateKeptServices(oldunits.OfKeepalived(root)))
-	}
-	var standIn, late map[string]string
-	if loaded.HasStandIn() {
-		standIn, late = units.GenerateStandIn(root, oldunits.OfKeepalived(root))
-		maps.Copy(generated.Files, standIn)
-	}
-	if len(addresses) > 0 && !loaded.ClusterOfOne() {
-		maps.Copy(generated.Files, units.GenerateEarly())
-	}
-	if activeconfig.NeedsGuard(&loaded) {
-		maps.Copy(generated.Files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
-	}
-	if usesWatchdog(root, &loaded) {
-		generated.Files[units.GuardDeviceDropIn] = units.GenerateGuardDevice()
-	}
-	err := errors.Join(writeMasks(args[1], append(masks, unneeded...)), writeFiles(args[0], generated.Files), writeFiles(args[2], late))
-	if err == nil && valid { // last, because it vouches for the others
-		err = write(filepath.Join(args[0], activeconfig.Marker(&loaded)), markerText)
+	err := errors.Join(writeMasks(args[1], masks), writeFiles(args[0], files), writeFiles(args[2], late))
+	for _, own := range loaded.WithGroups() {
+		if err == nil && valid { // last, because it vouches for the others
+			err = write(filepath.Join(args[0], activeconfig.Marker(own)), markerText)
+		}
 	}
 	if err != nil {
 		_, _ = fmt.Fprintf(warn, "cssc-generator: write unit: %v\n", err)
@@ -109,11 +85,59 @@ func run(args []string, root string, warn io.Writer) int {
 	return 0
 }
 
+// groupFiles returns the targets of one group, and what makes units their members.
+func groupFiles(root string, loaded *config.Config, warn io.Writer) (files map[string]string, masks []string) {
+	addresses, resources, members := generatedUnits(loaded)
+	listed := units.Listed(activeconfig.Services(loaded))
+	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
+	installed.SetCompat(loaded.Levels.Compat)
+	generated := units.Generate(ranges, installed)
+	for _, finding := range generated.Findings {
+		_, _ = fmt.Fprintf(warn, "cssc-generator: %s\n", finding)
+	}
+	files, masks = listed.Generate(root)
+	maps.Copy(files, generated.Files)
+	maps.Copy(files, units.RoleConditions(root, installed))
+	maps.Copy(files, units.StopConditions(installed, listed.Stopped))
+	maps.Copy(files, installed.GenerateGroupVariable())
+	maps.Copy(files, units.GenerateAddresses(addresses))
+	processes, unneeded := installed.GenerateAddressProcesses(addresses)
+	maps.Copy(files, processes)
+	maps.Copy(files, units.GenerateResources(resources))
+	if activeconfig.NeedsGuard(loaded) {
+		maps.Copy(files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
+	}
+
+	return files, append(masks, unneeded...)
+}
+
+// machineFiles returns what a node has once for all groups.
+func machineFiles(root string, loaded *config.Config) (files, late map[string]string) {
+	files = units.GenerateWaits(awaitedChecks(*loaded))
+	maps.Copy(files, units.GenerateAddressSettings(loaded.ARPRate(), loaded.Levels.Compat.Has(levels.CompatKeepConnections)))
+	if _, err := os.Stat(filepath.Join(root, names.StateDir, names.MigrationName)); err == nil || loaded.HasStandIn() {
+		maps.Copy(files, units.GenerateKeptServices(oldunits.OfKeepalived(root)))
+	}
+	if loaded.HasStandIn() {
+		var standIn map[string]string
+		standIn, late = units.GenerateStandIn(root, oldunits.OfKeepalived(root))
+		maps.Copy(files, standIn)
+	}
+	if len(loaded.Addresses) > 0 && activeconfig.NeedsGuard(loaded) {
+		maps.Copy(files, units.GenerateEarly())
+	}
+	if usesWatchdog(root, loaded) {
+		files[units.GuardDeviceDropIn] = units.GenerateGuardDevice()
+	}
+
+	return files, late
+}
+
 // generatedUnits returns the addresses and resources of this node, and their units as members of the targets.
 func generatedUnits(loaded *config.Config) (addresses []units.Address, resources []units.Resource, members []units.GeneratedMember) {
 	for _, r := range loaded.Resources {
 		resources = append(resources, units.Resource{
-			Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible,
+			Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible, Group: loaded.Group,
 			IsIndependent: r.IsOfAllNodes() && loaded.Levels.Components[r.Unit()].OnFailure == levels.PolicyContinue,
 		})
 	}
@@ -121,7 +145,7 @@ func generatedUnits(loaded *config.Config) (addresses []units.Address, resources
 		for _, a := range loaded.Addresses {
 			addresses = append(addresses, units.Address{
 				Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target, Fallback: a.Fallback, Label: a.Label, MAC: a.MAC,
-				Source: a.Source,
+				Source: a.Source, Group: loaded.Group,
 			})
 			for _, target := range a.Targets() {
 				if member := (units.GeneratedMember{Unit: a.Unit(), Target: target}); !slices.Contains(members, member) {

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/sdnotify"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -53,7 +54,7 @@ func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
 		removals: make(chan []string, 1), recordPath: s.record,
 	}
 	w.systemd = newSystemdClient(filepath.Join(w.runDir, "guard-members"), w.now)
-	w.reboots = rebootStore{stateDir: stateDir, runDir: w.runDir}
+	w.reboots = rebootStore{stateDir: names.DirOf(names.OwnGroup(), stateDir), runDir: w.runDir}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 
 	return w, nil

@@ -7,10 +7,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime/debug"
 	"syscall"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/program"
 )
 
@@ -33,7 +35,7 @@ type settings struct {
 func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	var s settings
 	flags := flag.NewFlagSet("cssc-guard", flag.ContinueOnError)
-	flags.StringVar(&s.record, "record", lease.Path, "file with the lease record")
+	flags.StringVar(&s.record, "record", names.DirOf(names.OwnGroup(), names.RunDir)+"/"+filepath.Base(lease.Path), "file with the lease record")
 	flags.StringVar(&s.groups, "groups", "", "root of the control groups (default: detected)")
 	if status, isDone := program.Parse(flags, args, out, errOut); isDone {
 		return status
@@ -63,7 +65,9 @@ func serve(ctx context.Context, s settings) error {
 	defer w.close()
 	g := newGuard(w, w.interval)
 	w.start()
-	startFeeder(w, &g.quietAt, restart)
+	if names.OwnGroup() == "" { // the watchdog belongs to the machine
+		startFeeder(w, &g.quietAt, restart)
+	}
 	g.run(ctx)
 
 	return nil

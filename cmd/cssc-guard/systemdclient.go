@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -69,7 +70,7 @@ type pendingRequests struct {
 
 func newSystemdClient(file string, now func() int64) *systemdClient {
 	open := func() *requestQueue {
-		return &requestQueue{conn: units.NewPrivateConn(units.Options{}), wake: make(chan struct{}, 1)}
+		return &requestQueue{conn: units.NewPrivateConn(units.Options{Group: names.OwnGroup()}), wake: make(chan struct{}, 1)}
 	}
 	c := &systemdClient{listQueue: open(), commandQueue: open(), now: now, file: file, urgent: make(chan struct{}, 1)}
 	list := memberList{}

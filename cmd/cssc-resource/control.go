@@ -61,7 +61,7 @@ func (i *instance) probe(ctx context.Context) resource.Result {
 
 // configured returns the resource from the active configuration, and whether this node can have a role.
 func (c *control) configured() (r config.Resource, isEligible bool, err error) {
-	loaded, err := activeconfig.Load(c.runDir, c.configDir)
+	loaded, err := activeconfig.LoadMerged(c.runDir, c.configDir)
 	if err != nil {
 		return r, false, fmt.Errorf("the configuration is not valid, see \"cssc verify\": %w", err)
 	}

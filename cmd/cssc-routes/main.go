@@ -56,7 +56,7 @@ func main() {
 func serve(ctx context.Context) {
 	var k keeper
 	for began, reported := time.Now(), "-"; ; {
-		loaded, err := activeconfig.Load(names.RunDir, names.ConfigDir)
+		loaded, err := activeconfig.LoadMerged(names.RunDir, names.ConfigDir)
 		if err == nil {
 			err = k.follow(loaded.Routing)
 		}

@@ -103,10 +103,11 @@ func observeForHooks(ctx context.Context, agent *cli.Agent, seen *hooks.Observat
 	defer cancel()
 	seen.Status, _ = agent.Status(limited)
 	seen.IsEnding = ctx.Err() != nil
-	if loaded, err := activeconfig.Load(names.RunDir, names.ConfigDir); err == nil {
+	if all, err := activeconfig.Load(names.RunDir, names.ConfigDir); err == nil {
+		loaded, _ := all.OfGroup(names.OwnGroup())
 		seen.Hooks, seen.Node, seen.Hash, seen.Configured = loaded.Hooks, loaded.Local.Node, loaded.Hash, loaded.Addresses
 	}
-	seen.HasRole = cli.Exists(filepath.Join(names.RunDir, "role", levels.RoleMaster.String()))
+	seen.HasRole = cli.Exists(filepath.Join(names.DirOf(names.OwnGroup(), names.RunDir), "role", levels.RoleMaster.String()))
 	if !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {
 		return
 	}

@@ -27,7 +27,7 @@ func (c Call) Run(output io.Writer, patience time.Duration, late func(error)) er
 	if err != nil {
 		return fmt.Errorf("%w as %s: %w", errNotStarted, c.Hook.User, err)
 	}
-	mark := filepath.Join(names.HooksRunDir, strconv.Itoa(command.Process.Pid))
+	mark := filepath.Join(names.HooksRunDirOf(names.OwnGroup()), strconv.Itoa(command.Process.Pid))
 	_ = os.WriteFile(mark, nil, 0o600) // outside the service there is no directory, and no drill asks
 	done := make(chan error)
 	go func() {

@@ -1,0 +1,111 @@
+package units
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// GenerateGroupVariable renders the drop-ins that tell the services of a group to which one they belong. The keys are paths as in
+// [Generated].
+func (i *Installed) GenerateGroupVariable() map[string]string {
+	if i.group == "" {
+		return nil
+	}
+	out := map[string]string{}
+	for _, unit := range i.withStarted(allUnits(i.Wanted)) {
+		if unitType(unit) == "service" && mayKill(unit) {
+			out[unit+".d/zz-cssc-group.conf"] = "# Made by cssc-generator.\n[Service]\nEnvironment=" + names.GroupVariable + "=" + i.group + "\n"
+		}
+	}
+
+	return out
+}
+
+// foreignMembers returns the group of each unit that is attached to a level of another group.
+func (t *tree) foreignMembers() map[string]string {
+	found := map[string]string{}
+	for folder := range t.folders {
+		target := strings.TrimSuffix(folder, filepath.Ext(folder))
+		if group, _ := names.SplitUnit(target); group != t.group && isLevelTarget(target) {
+			for _, unit := range t.wantedByFiles(target) {
+				found[unit] = group
+			}
+		}
+	}
+
+	return found
+}
+
+// withNeeds returns a unit, and those without which it does not run or that it starts, directly or not.
+func (t *tree) withNeeds(unit string) []string {
+	all := []string{unit}
+	for i := 0; i < min(len(all), maxUnitFiles); i++ {
+		if slices.Contains(bootTargets(), all[i]) || isOwnUnit(all[i]) {
+			continue
+		}
+		options := t.options(all[i])
+		next := slices.Concat(t.wantedByFiles(all[i]), unitsIn(options, "BindsTo", "Requisite", "PartOf"))
+		for _, path := range unitsIn(options, "RequiresMountsFor") {
+			for ; filepath.IsAbs(path) && path != "/"; path = filepath.Dir(path) {
+				mount, _ := UnitName(path)
+				next = append(next, mount)
+			}
+		}
+		if started, ok := t.activates(all[i]); ok {
+			next = append(next, started)
+		}
+		all = lists.AppendNew(all, lists.Map(next, t.canonical)...)
+	}
+
+	return all
+}
+
+// crossing describes why a unit cannot be in the group of the tree, given the groups of other units, or returns "".
+func (t *tree) crossing(unit string, foreign map[string]string) string {
+	if len(foreign) == 0 {
+		return ""
+	}
+	const reason = "and groups may run on different nodes; put both into one group, or remove the dependency"
+	groupOf := func(other string) string { return cmp.Or(foreign[other], names.DefaultGroup) }
+	needs := t.withNeeds(unit)
+	for _, other := range sortedUnits(foreign) {
+		switch {
+		case other == unit:
+			return fmt.Sprintf("it is in the group %s already; remove or detach it there first", groupOf(other))
+		case slices.Contains(needs, other):
+			return fmt.Sprintf("it depends on %s of the group %s, %s", other, groupOf(other), reason)
+		case slices.Contains(t.withNeeds(other), unit):
+			return fmt.Sprintf("%s of the group %s depends on it, %s", other, groupOf(other), reason)
+		}
+	}
+
+	return ""
+}
+
+// foreignUnits adds the listed units of the other groups to foreignMembers.
+func (l Listed) foreignUnits(t *tree) map[string]string {
+	foreign := t.foreignMembers()
+	for unit, group := range l.Foreign {
+		foreign[t.canonical(unit)] = group
+	}
+
+	return foreign
+}
+
+// checkGroup refuses to attach a unit that is tied to another group.
+func (a Attacher) checkGroup(unit string) error {
+	listed := activeListed(a.Root, a.Group)
+	t := listed.open(a.Root, loadPath())
+	if text := t.crossing(t.canonical(unit), listed.foreignUnits(t)); text != "" {
+		return fmt.Errorf("%w: %s", levels.ErrInvalid, text)
+	}
+
+	return nil
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
@@ -68,6 +69,8 @@ type Ports struct {
 	Addresses addressProber
 	// Witness can be nil. Then a [[witness]] never answers.
 	Witness witness.Link
+	// Groups can be nil. Then no [[group]] runs.
+	Groups groupPorts
 	// Notify can be nil.
 	Notify Notifier
 	Clock  Clock
@@ -97,18 +100,24 @@ type Options struct {
 }
 
 // Agent runs the sequences of one node. All methods but Run are safe for concurrent use. They respond while Run runs.
-type Agent struct{ loop *loop }
+type Agent struct {
+	loop *loop
+	// cluster is the agent of the default group, which may be this one. Only that has groups.
+	cluster *Agent
+	groups  *groupRunner
+}
 
 // New returns an agent, which starts with Run.
 func New(options Options) *Agent {
-	if options.Journal == nil {
-		options.Journal = slog.DiscardHandler
-	}
 	if options.Digest == nil {
 		options.Digest = func() string { return "" }
 	}
+	family := &host.Family{}
+	a := &Agent{loop: newLoop(options, "", family)}
+	a.cluster, a.groups = a, &groupRunner{cluster: a, ports: options.Ports.Groups}
+	family.Cluster, family.Forget = a.loop.Host, a.forgetGroups
 
-	return &Agent{loop: newLoop(options)}
+	return a
 }
 
 // Status returns the newest published status, or nil before the first one.
@@ -119,7 +128,13 @@ func (a *Agent) WaitPublished(ctx context.Context) { a.loop.WaitPublished(ctx) }
 
 // Run runs the agent until ctx ends, and then returns nil. Services keep running, and the node keeps its role for the
 // next start of the agent. An error means that the agent could not start, or that an invariant of the machine is broken.
-func (a *Agent) Run(ctx context.Context) error { return a.loop.run(ctx) }
+func (a *Agent) Run(ctx context.Context) error {
+	if a.groups == nil {
+		return a.loop.run(ctx)
+	}
+
+	return a.groups.run(ctx)
+}
 
 // Endless is the remaining time of a lease that does not end.
 const Endless = election.Endless

@@ -13,6 +13,10 @@ import (
 // callbacks: starting a unit would cancel the shutdown of the system, and stopping one would wait for the agent's own
 // stop.
 func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error) {
+	if err := a.requireMachine(operation.Kind); err != nil {
+		return 0, nil, err
+	}
+
 	return a.loop.features.operations.Start(ctx, operation)
 }
 
@@ -25,58 +29,57 @@ func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequest
 func (a *Agent) OperationOn(
 	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
 ) (levels.OperationID, []string, error) {
+	if err := a.requireMachine(operation.Kind); err != nil {
+		return 0, nil, err
+	}
+
 	return a.loop.features.operations.StartOn(ctx, node, operation)
 }
 
 // Reload loads the configuration files and the keyring. If they are not valid, it returns levels.ErrInvalid with every
 // problem, and nothing changes. The reload continues if ctx ends first, because the stop of a removed resource can take long.
 func (a *Agent) Reload(ctx context.Context) error {
-	return a.loop.features.configuring.Reload(ctx)
+	return a.cluster.loop.features.configuring.Reload(ctx)
 }
 
 // Apply is ApplyConfiguration that returns only the plan.
 func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
-	return a.loop.features.configuring.Apply(ctx, request)
+	return a.cluster.loop.features.configuring.Apply(ctx, request)
 }
 
 // ApplyConfiguration replaces the agreed configuration, or with DryRun only checks it. It returns when a quorum has saved the text, and
 // needs no master. The nodes install it afterwards, see Rollout. A dry run adds the warnings of all nodes about resources.
 func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
-	return a.loop.features.configuring.ApplyConfiguration(ctx, request)
+	return a.cluster.loop.features.configuring.ApplyConfiguration(ctx, request)
 }
 
 // PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line.
 func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
-	return a.loop.features.configuring.PlanConfiguration(ctx, request)
+	return a.cluster.loop.features.configuring.PlanConfiguration(ctx, request)
 }
 
 // EndCompat removes the files that keep the behavior of earlier releases from every node, and returns the steps. It returns when the
 // reachable nodes have reloaded; the others follow when they return. by is the requester.
 func (a *Agent) EndCompat(ctx context.Context, by string, isDryRun bool) ([]string, error) {
-	return a.loop.features.configuring.EndCompat(ctx, by, isDryRun)
+	return a.cluster.loop.features.configuring.EndCompat(ctx, by, isDryRun)
 }
 
 // Rollout asks each listed node how far it is with a generation of the configuration.
 func (a *Agent) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {
-	return a.loop.features.configuring.Rollout(ctx, generation)
+	return a.cluster.loop.features.configuring.Rollout(ctx, generation)
 }
 
 // ConfigHistory returns the agreed configuration and the earlier ones. Without a master it returns this node's copy, and before a
 // text is agreed the one that this node has loaded. It never causes an election.
 func (a *Agent) ConfigHistory(ctx context.Context) (levels.ConfigHistory, error) {
-	return a.loop.features.configuring.ConfigHistory(ctx)
+	return a.cluster.loop.features.configuring.ConfigHistory(ctx)
 }
 
 // Join installs the configuration of a cluster, named by the address of a member, and returns the steps. A new member restarts its
 // agent, and is refused while its services run. A node that already belongs to that cluster keeps its vote. There are no
 // steps if it also knows its master.
 func (a *Agent) Join(ctx context.Context, request levels.JoinRequest) (steps []string, err error) {
-	return a.loop.features.configuring.Join(ctx, request)
-}
-
-// ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
-func (a *Agent) ResetVoter(ctx context.Context, by string) error {
-	return a.loop.features.voters.ResetVoter(ctx, by)
+	return a.cluster.loop.features.configuring.Join(ctx, request)
 }
 
 // ForgetCluster makes this node a new one, which may join another cluster.
@@ -92,17 +95,7 @@ func (a *Agent) MergeNode(ctx context.Context, request levels.MergeRequest) erro
 
 // Keys changes the keys of all nodes, if the request says so, and returns them.
 func (a *Agent) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error) {
-	return a.loop.features.keys.Keys(ctx, request)
-}
-
-// Pause keeps the roles and services as they are for a time. It returns when a quorum has stored that.
-func (a *Agent) Pause(ctx context.Context, request levels.PauseRequest) (levels.PauseResult, error) {
-	return a.loop.features.pausing.Pause(ctx, request)
-}
-
-// Resume ends the pause, and reports whether there was one.
-func (a *Agent) Resume(ctx context.Context, by string) (bool, error) {
-	return a.loop.features.pausing.Resume(ctx, by)
+	return a.cluster.loop.features.keys.Keys(ctx, request)
 }
 
 // InSync returns the members of a component's in-sync set as the master confirms them, or none if it has no set.
@@ -135,15 +128,6 @@ func (a *Agent) ReportStandby(ctx context.Context, component string, report leve
 	return a.loop.features.replication.ReportStandby(ctx, component, report)
 }
 
-// Failover records an operator's statement that nodes are off and stay off.
-func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
-	if isHandled, err := a.loop.features.configuring.ConfirmFormerOff(ctx, request); isHandled || err != nil {
-		return err
-	}
-
-	return a.loop.features.fencing.Failover(ctx, request)
-}
-
 // Fence begins a check of the devices on all nodes, a test or a power-on. It returns the ID of the attempt in FenceHistory, or 0
 // for a check.
 func (a *Agent) Fence(ctx context.Context, request levels.FenceRequest) (uint64, error) {
@@ -174,11 +158,13 @@ func (a *Agent) StartService(ctx context.Context, request levels.ServiceRequest)
 
 // Migrate performs a step of cssc migrate on a node. It takes a migration.Request and returns a migration.Report, both as JSON.
 func (a *Agent) Migrate(ctx context.Context, node levels.NodeID, request, by string) (string, error) {
-	return a.loop.features.migrating.Migrate(ctx, node, request, by)
+	return a.cluster.loop.features.migrating.Migrate(ctx, node, request, by)
 }
 
 // MigratingAddresses returns the addresses that another tool may have on this node, because cssc migrate takes them over.
-func (a *Agent) MigratingAddresses() []netip.Addr { return a.loop.features.migrating.Addresses() }
+func (a *Agent) MigratingAddresses() []netip.Addr {
+	return a.cluster.loop.features.migrating.Addresses()
+}
 
 // NodeStatus returns the document of GetStatus of a node. An empty name means this node.
 func (a *Agent) NodeStatus(ctx context.Context, node levels.NodeID) (string, error) {

@@ -6,6 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/configuring"
 	"github.com/cssc-ha/cssc/agent/internal/features/eventlog"
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
+	"github.com/cssc-ha/cssc/agent/internal/features/groups"
 	"github.com/cssc-ha/cssc/agent/internal/features/history"
 	"github.com/cssc-ha/cssc/agent/internal/features/keys"
 	"github.com/cssc-ha/cssc/agent/internal/features/lifecycle"
@@ -65,6 +66,7 @@ func addFeatures(h *host.Host, ports *completePorts, options *Options) (f featur
 	twins.Add(h, ports.Addresses) // after fencing, whose report it completes
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)
+	groups.Add(h)
 	nodewatch.Add(h)
 	standbys.Add(h)
 	programs.Add(h, ports.Programs)

@@ -91,6 +91,8 @@ func (l *loop) wait(ctx context.Context) bool {
 	case <-l.gossip.peers.Changed():
 		l.Roster.NoteGossip()
 		l.Publisher.NoteGossip()
+	case <-l.Woken:
+		l.Publisher.NoteChange(true)
 	case <-l.ports.Units.Changed():
 		l.Resync.NoteChange()
 	case active := <-l.ports.Units.Reloads():

@@ -1,7 +1,9 @@
 package agent
 
 import (
+	"cmp"
 	"context"
+	"log/slog"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -46,9 +48,9 @@ type loop struct {
 }
 
 // newLoop connects the parts, each of which uses only those before it.
-func newLoop(options Options) *loop {
-	l := &loop{Host: &host.Host{}, options: options}
-	log := journal.Writer{Handler: options.Journal, Notes: &journal.Notes{}}
+func newLoop(options Options, group string, family *host.Family) *loop {
+	l := &loop{Host: &host.Host{Group: group, Family: family, Woken: make(chan struct{}, 1)}, options: options}
+	log := journal.Writer{Handler: cmp.Or(options.Journal, slog.DiscardHandler), Notes: &journal.Notes{}}
 	l.ports = complete(options.Ports, log, func() *config.Config { return l.Config() })
 	l.Core = l.newCore(log)
 	ports := &l.ports

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 
+	"github.com/cssc-ha/cssc/agent/internal/features/groups"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/store"
@@ -73,7 +74,7 @@ func (l *loop) performNodeActions(now levels.Instant, actions []levels.Action) {
 func (l *loop) invoke(call levels.Invoke) {
 	up := call.Position.Sequence == levels.Promote || call.Position.Sequence == levels.Init
 	err := l.Election.RequireLease(up && call.Info.Role == levels.RoleMaster, "call a component")
-	if err == nil {
+	if err == nil && call.Registration.Client != groups.Client {
 		err = l.ports.Bus.Invoke(call)
 	}
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/cssc-ha/cssc/agent/internal/features/groups"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
@@ -89,7 +90,7 @@ type resyncResult struct {
 func (l *loop) findClients() host.Resync {
 	var alive map[levels.ClientID]bool
 	var err error
-	clients := l.Levels.Clients()
+	clients := lists.Filter(l.Levels.Clients(), func(client levels.ClientID) bool { return client != groups.Client })
 
 	return host.Resync{Beside: func(ctx context.Context) {
 		if len(clients) > 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -20,6 +21,11 @@ func (l *loop) nextStatus() *levels.Status {
 	report.Outage = report.OutageCause.Text
 	diagnose.DropSplitEffects(report.Status)
 	report.Diagnosis, report.Guarantee = diagnose.Attention(report.Status), diagnose.GuaranteeOf(report.Status)
+	for i := range report.Groups {
+		if problem := grouping.Problem(&report.Groups[i], report.Diagnosis); problem.Text != "" {
+			report.Diagnosis = append(report.Diagnosis, problem)
+		}
+	}
 
 	return report.Status
 }

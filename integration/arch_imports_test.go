@@ -67,7 +67,7 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
-		"internal/compatfiles", "internal/migration", "internal/needs", "internal/outdated", "internal/port", "internal/witness", "x/sys",
+		"internal/compatfiles", "internal/grouping", "internal/migration", "internal/needs", "internal/outdated", "internal/port", "internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
@@ -82,6 +82,7 @@ func rules() map[string]rule {
 		"agent/internal/liveness": {std: slices.Concat(pure, []string{"encoding/binary", "hash/fnv"}), imports: []string{"levels", "agent/config", "serfcmm/election"}},
 
 		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
+		"internal/grouping":       {std: pure, imports: []string{"levels", "internal/mastership", "internal/takeover"}},
 		"internal/mastership/...": {std: pure, imports: []string{"levels", "serfcmm/election"}},
 
 		"internal/port":         {imports: []string{"levels", "serfcmm/election", "agent/config", "agent/store", "internal/compatfiles", "internal/needs", "internal/serviceunit"}},

@@ -135,7 +135,8 @@ func (m *Machine) servesClients() bool {
 	})
 
 	return (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
-		isOfClients := isService(unit) && unit != names.RoutesUnit && unit != names.HooksUnit && (hasAddress || !isOfAllRoles(target))
+		isOfClients := isService(unit) && unit != names.RoutesUnit && !names.IsInstance(unit, names.HooksUnit) &&
+			(hasAddress || !isOfAllRoles(target))
 		isUseless := slices.ContainsFunc(faults, func(f localFault) bool { return f.isSilent() && f.unit == unit }) ||
 			slices.ContainsFunc(m.state.Unwell, func(c UnwellComponent) bool { return c.Registration.Unit == unit })
 		awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))

@@ -67,6 +67,8 @@ const (
 	ProblemReloadNeeded       ProblemKind = "reload-needed"        // the configuration files differ from the active configuration
 	ProblemConfigRejected     ProblemKind = "config-rejected"      // the configuration files cannot be used
 	ProblemConfigNotInstalled ProblemKind = "config-not-installed" // a node could not install the agreed configuration
+	ProblemGroupFailed        ProblemKind = "group-failed"         // a group has an error
+	ProblemGroupDegraded      ProblemKind = "group-degraded"       // a group has a warning
 	ProblemConfigEditSaved    ProblemKind = "config-edit-saved"    // an edit or a lost change was replaced, and a copy is kept
 	ProblemCannotVote         ProblemKind = "cannot-vote"          // a voter cannot save a vote
 	ProblemDiskSlow           ProblemKind = "disk-slow"            // a voter takes too long to save a vote
@@ -130,7 +132,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
-		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped,
+		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed,
 	}, k) {
 		return SeverityError
 	}

@@ -70,6 +70,9 @@ type Status struct {
 	Pause *PauseView `json:"pause,omitempty"`
 	// Holder is set while require_stopped applies.
 	Holder *HolderView `json:"holder,omitempty"`
+	// Group names the [[group]] of this status, and is empty for the default group. Only the status of that one has Groups.
+	Group  string      `json:"group,omitempty"`
+	Groups []GroupView `json:"groups,omitempty"`
 	// Clock is set only in the reply to NodeStatus.
 	Clock *ClockView `json:"clock,omitempty"`
 }

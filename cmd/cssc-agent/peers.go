@@ -25,10 +25,17 @@ type peers struct {
 	*serfcmm.Node
 
 	witness witnessKeys
+	owner   *node
 }
 
-// Keyring returns the peers themselves.
-func (p peers) Keyring() port.Keyring { return p }
+// Keyring returns the peers themselves, or nil for a named group, which has the keys of the cluster.
+func (p peers) Keyring() port.Keyring {
+	if p.owner.group != "" {
+		return nil
+	}
+
+	return p
+}
 
 // machineName returns a digest of the machine ID for state files; it is empty without a machine ID.
 func machineName() string {
@@ -51,17 +58,18 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 		made, err := serfcmm.New(serfcmm.Options{
 			Self: c.Levels.Node, Peers: peerTable(c), Origin: serfcmm.OriginOf(string(id)),
 			KeyringFile: c.Security.Keyring, Insecure: c.Security.Insecure, ListensAlone: true,
-			StateFile: filepath.Join(s.stateDir, "peers.json"), Log: n.log,
+			StateFile: filepath.Join(s.stateDir, "peers.json"), Log: n.log, Port: &n.machine.port, Group: n.group,
 		})
 		if err != nil {
 			return nil, err
 		}
 
+		made.RefuseKeyCommands(n.group != "")
 		n.peerNode.Store(made)
 		keys := witnessKeys{n.witness, c.Security.Keyring}
 		keys.load(nil)
 
-		return port.Connection[agent.PeerRequest](peers{made, keys}), nil
+		return port.Connection[agent.PeerRequest](peers{made, keys, n}), nil
 	}
 }
 
@@ -120,6 +128,7 @@ func (p peers) ChangeKeyring(secret string, plan func(keys []string, offered str
 		err = fmt.Errorf("%w: %s", levels.ErrUnreachable, err.Error())
 	} else if err == nil {
 		p.witness.load(keys)
+		err = p.owner.machine.followKeyring(p.witness.path, keys)
 	}
 
 	return keys, err

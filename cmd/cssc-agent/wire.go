@@ -75,7 +75,7 @@ func serve(ctx context.Context, s settings, complaints io.Writer) error {
 
 // serveNode runs the agent and the components around it.
 func serveNode(ctx context.Context, s settings, handler slog.Handler, level *slog.LevelVar) error {
-	n := newNode(ctx, s, slog.New(handler))
+	n := newNode(ctx, s, slog.New(handler), "", &machine{binders: map[string][]string{}})
 	defer n.end()
 	incarnation, err := n.incarnation(ctx, s)
 	if err != nil {
@@ -89,7 +89,7 @@ func serveNode(ctx context.Context, s settings, handler slog.Handler, level *slo
 	return errors.Join(n.run(), state.Close())
 }
 
-// node holds the components of the process.
+// node holds the components of one group.
 type node struct {
 	ctx              context.Context //nolint:containedctx // ends with the process or the first failed component
 	fail             context.CancelCauseFunc
@@ -97,26 +97,28 @@ type node struct {
 	stop             context.CancelFunc
 	active           sync.WaitGroup
 
-	log    *slog.Logger
-	driver *units.Driver
-	system *units.System
-	server *dbusapi.Server
-	agent  *agent.Agent
+	group   string
+	machine *machine
+	log     *slog.Logger
+	driver  *units.Driver
+	system  *units.System
+	server  *dbusapi.Server
+	backend backend
 	// records are the open lease records.
 	records []*lease.Writer
 	// peerNode is the connection to the other nodes; nil in a cluster of one.
 	peerNode atomic.Pointer[serfcmm.Node]
 	// witness connects to a cssc-witness, if the configuration has one.
 	witness *link.Link
-	// endpointServer serves HTTP, if the configuration enables it.
+	// endpointServer serves HTTP, if the configuration enables it. Only the default group has one.
 	endpointServer *endpoints.Server
 }
 
 // newNode connects to systemd and logind.
-func newNode(ctx context.Context, s settings, log *slog.Logger) *node {
+func newNode(ctx context.Context, s settings, log *slog.Logger, group string, shared *machine) *node {
 	n := &node{
-		log:    log,
-		driver: units.NewDriver(units.Options{Address: s.bus, Logger: log}),
+		log: log, group: group, machine: shared,
+		driver: units.NewDriver(units.Options{Address: s.bus, Logger: log, Group: group}),
 		system: units.NewSystem(units.Options{Address: s.bus, Logger: log}),
 	}
 	n.ctx, n.fail = context.WithCancelCause(ctx)
@@ -155,65 +157,78 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 
 		return c, err
 	}
-	now, loadErr := load() // the agent reports the error
-	state := store.New(store.Options{
-		RunDir: s.runDir, StateDir: s.stateDir, Incarnation: incarnation, Machine: machineName(), HistoryRuns: now.Limits.HistoryRuns,
-		Node: string(now.Levels.Node),
-	})
-	pingTimeout, err := daemon.SdWatchdogEnabled(false)
+	var now *config.Config
+	if loaded, err := load(); err == nil { // else the agent reports the error
+		now = &loaded
+	}
+	options, state, err := n.wireGroup(s, now, incarnation)
 	if err != nil {
+		return nil, err
+	}
+	if options.WatchdogInterval, err = daemon.SdWatchdogEnabled(false); err != nil {
 		n.log.WarnContext(ctx, "watchdog not usable", "error", err)
 	}
+	options.Journal, options.Load, options.Digest = handler, load, func() string { return config.Digest(s.configDir) }
+	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{&n.backend, n.peerNode.Load}, Log: n.log})
+	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.backend.MigratingAddresses() }, n.system, s.runDir}
+	p, foreign := &options.Ports, units.Foreign{System: n.system}
+	p.Bus, p.Endpoints, p.Groups = &busAdapter{n.server, n.endpointServer}, n.endpointServer, groupPorts{n, s, &options}
+	p.Files, p.AskAt, p.Programs = port.ConfigFiles(files), askAt, watchPrograms(s, n.system)
+	p.Notify = notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET")), n.machine}
+	p.Fence, p.Watchdog = fenceUnits{n.system, s.runDir}, watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()}
+	p.OldTools, p.OldProcesses, p.Balanced, p.Migration = foreign, foreign, foreign.VirtualServices, state
+	p.Connect, p.RunsHook, p.Loopback = connect, runsHook, ifaddr.LoopbackCopies
+	p.OldFiles = func(path string) []byte {
+		return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
+	}
+	n.backend.Agent = agent.New(options)
+
+	return state, nil
+}
+
+// wireGroup returns the options with the ports that every group has for itself. now is nil if the files are not valid.
+func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (agent.Options, *store.Store, error) {
+	files := roleFiles{units.RoleFiles{RunDir: s.runDir, Group: n.group}, n.machine}
+	s.runDir, s.stateDir = names.DirOf(n.group, s.runDir), names.DirOf(n.group, s.stateDir)
+	known := cmp.Or(now, &config.Config{})
+	state := store.New(store.Options{
+		RunDir: s.runDir, StateDir: s.stateDir, Incarnation: incarnation, Machine: machineName(), HistoryRuns: known.Limits.HistoryRuns,
+		Node: string(known.Levels.Node),
+	})
 	masterLease, err := n.openLease(s, lease.Path)
 	viceLease, viceErr := n.openLease(s, lease.VicePath)
 	pause, pauseErr := n.openLease(s, lease.PausePath)
 	fenceRight, rightErr := n.openLease(s, lease.FenceRightPath)
 	// A cluster of one has no lease that expires, so it also starts with a full or read-only /run.
-	if err := errors.Join(err, viceErr, pauseErr, rightErr); err != nil && (loadErr != nil || !now.ClusterOfOne()) {
-		return nil, err
+	if err := errors.Join(err, viceErr, pauseErr, rightErr); err != nil && (now == nil || !now.ClusterOfOne()) {
+		return agent.Options{}, nil, err
 	}
 	timer, err := lease.NewTimer()
 	if err != nil {
-		return nil, err
+		return agent.Options{}, nil, err
 	}
-	backend := &backend{}
 	n.witness = link.New(filepath.Join(s.stateDir, names.WitnessKeysName), n.log)
-	n.server = dbusapi.New(dbusapi.Options{Backend: busport.Backend(backend), Logger: n.log, Address: s.bus})
-	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{backend, n.peerNode.Load}, Log: n.log})
-	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.agent.MigratingAddresses() }, n.system, s.runDir}
-	n.agent = agent.New(agent.Options{
-		Ports: agent.Ports{
-			Units: port.Units(n.driver), RoleFiles: port.RoleFiles(units.RoleFiles{RunDir: s.runDir}), System: port.System(n.system),
-			Store: port.Store(state), NewPeers: n.newPeers(s),
-			Lease: masterLease, ViceLease: viceLease, Bus: &busAdapter{n.server, n.endpointServer}, Endpoints: n.endpointServer,
-			FenceRight: fenceRight, Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
-			Files: port.ConfigFiles(files), AskAt: askAt, DialChecker: dialChecker,
-			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
-			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
-			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
-			OldTools: units.Foreign{System: n.system}, OldProcesses: units.Foreign{System: n.system}, Migration: state, Connect: connect,
-			RunsHook: runsHook,
-			Loopback: ifaddr.LoopbackCopies, Balanced: units.Foreign{}.VirtualServices,
-			OldFiles: func(path string) []byte {
-				return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
-			},
-			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
-		},
-		Journal: handler, Version: version, Incarnation: incarnation,
-		Load: load, Digest: func() string { return config.Digest(s.configDir) },
-		FirstTag: firstTag(), BusReady: n.server.Ready(), WatchdogInterval: pingTimeout,
-	})
-	backend.Agent = n.agent
+	n.server = dbusapi.New(dbusapi.Options{Backend: busport.Backend(&n.backend), Logger: n.log, Address: s.bus, Group: n.group})
 
-	return state, nil
+	return agent.Options{
+		Ports: agent.Ports{
+			Units: port.Units(n.driver), RoleFiles: port.RoleFiles(files), System: port.System(n.system), Store: port.Store(state),
+			NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, FenceRight: fenceRight, Pause: pause, Bus: n.server,
+			DialChecker: dialChecker, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
+			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Addresses: addressProber{n.system}, Witness: n.witness,
+		},
+		Version: version, Incarnation: incarnation, FirstTag: firstTag(), BusReady: n.server.Ready(),
+	}, state, nil
 }
 
 // run returns when the agent has stopped or a required component has failed.
 func (n *node) run() error {
 	n.start("serve the bus", n.server.Run)
 	n.start("talk to the witness", n.witness.Run)
-	n.start("serve the HTTP endpoints", n.endpointServer.Run)
-	err := n.agent.Run(n.ctx)
+	if n.endpointServer != nil {
+		n.start("serve the HTTP endpoints", n.endpointServer.Run)
+	}
+	err := n.backend.Run(n.ctx)
 	if failed, ok := errors.AsType[partError](context.Cause(n.ctx)); ok && err == nil {
 		err = failed.error
 	}
@@ -237,11 +252,14 @@ func firstTag() levels.Tag {
 }
 
 // notifier sends service states to systemd, if NOTIFY_SOCKET is set.
-type notifier struct{ pings *sdnotify.Notifier }
+type notifier struct {
+	pings   *sdnotify.Notifier
+	machine *machine
+}
 
 // Notify sends one state. It waits if systemd does not read them.
 func (n notifier) Notify(state string) error {
-	if state == daemon.SdNotifyWatchdog && n.pings.Send(state) {
+	if state == daemon.SdNotifyWatchdog && (n.machine.hasHungGroup() || n.pings.Send(state)) {
 		return nil
 	}
 	_, err := daemon.SdNotify(false, state)
@@ -266,7 +284,7 @@ func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 type backend struct{ *agent.Agent }
 
 func runsHook() bool {
-	marks, _ := os.ReadDir(names.HooksRunDir) // without the service there is no directory
+	marks, _ := filepath.Glob(names.HooksRunDir + "*/*") // the only error is a malformed pattern
 
 	return len(marks) > 0
 }

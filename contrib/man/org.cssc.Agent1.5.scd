@@ -551,6 +551,8 @@ fence-device        warning  a node cannot use a fence device
 fence-left-off      warning  a fenced node may be only suspended, so it is not switched on
 fence-miswired      warning  a fence device does not switch its node, and is not used
 flapping            warning  the master role has moved too often, so the next move is delayed
+group-degraded      warning  a group has a warning
+group-failed        error    a group has an error
 guard-stopped       error    cssc-guard.service does not run
 held                error    a run is held and waits for an operator
 holder-unrecorded   warning  require_stopped is set, and the cluster state does not name the master

@@ -391,3 +391,14 @@ const (
 	DataIncomplete   = "this node has no complete data; restore them, or let another node take over: cssc insync list"
 	PrimaryOutOfSync = "this node is not in the in-sync set; see: cssc insync list; if the set is deleted: man cssc-postgresql"
 )
+
+// Groups.
+const (
+	GroupFailed        = "[group-failed] group %s: %s\n{cssc status --group %[1]s}"
+	GroupDegraded      = "[group-degraded] group %s: %s\n{cssc status --group %[1]s}"
+	GroupNotRunning    = "[group-failed] it does not run on this node: %v; the agent tries again\n{journalctl -b -u cssc-agent}"
+	GroupLags          = "[task-failed] it has not followed its machine: %v; the agent tries again\n{cssc operations}"
+	GroupsNeedAllNodes = "%w: a group is added or removed only while every node answers, and %s does not; start it, or remove it: cssc node remove NODE"
+	AbsentNodeMayHave  = "%w: %s does not answer, and may still have %s in group %s; start it, or remove it: cssc node remove NODE"
+	GroupCannotRemove  = "%w: no other master answers that could take the vote of %s; see: cssc status --group %s"
+)

@@ -36,6 +36,8 @@ type Configuration struct {
 	Changes []string `json:"changes,omitempty"`
 	// Addresses has an entry for each listed node: its address, then its former ones. The history omits it.
 	Addresses map[levels.NodeID][]string `json:"addresses,omitempty"`
+	// Groups has the hash of each group's settings. The history omits it.
+	Groups map[string]string `json:"groups,omitempty"`
 }
 
 // Replacement is a change of the agreed configuration.
@@ -78,7 +80,7 @@ func (s *State) Replace(r Replacement) error {
 	isListed := func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 }
 	s.noteFormer(r.Removed, isListed)
 	if s.Configuration = next; previous.Generation != 0 {
-		previous.Addresses = nil
+		previous.Addresses, previous.Groups = nil, nil
 		s.History = bounded(slices.Insert(s.History, 0, previous))
 	}
 	for _, node := range r.Removed { // the next machine of that name is another one

@@ -22,6 +22,8 @@ type State struct {
 	Former []levels.NodeID `json:"former,omitempty"`
 	// FormerAddresses has their last addresses, unless version 0.4 has removed them.
 	FormerAddresses map[levels.NodeID]string `json:"former_addresses,omitempty"`
+	// Released has what a change has taken from a group, with the name of that group, until every node is known to have followed.
+	Released map[string]string `json:"released,omitempty"`
 
 	// Locks has an entry for each listed node that was ever locked.
 	Locks map[levels.NodeID]Lock `json:"locks,omitempty"`

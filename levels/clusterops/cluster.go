@@ -30,6 +30,8 @@ type Node struct {
 	IsOutOfSync bool
 	// HasReplica reports that a service reports on a copy of its data there, which lets the node catch up without a role.
 	HasReplica bool
+	// NeededFor says what else keeps a rolling reboot from the node now, or is empty.
+	NeededFor string
 	// Incarnation identifies the node's boot. It is empty if unknown.
 	Incarnation string
 	// Stale reports that the node answers directly while gossip still considers it lost. The fields

@@ -233,6 +233,8 @@ func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
 		return ""
 	case node.State != levels.StateUp:
 		return fmt.Sprintf("it is %v", node.State)
+	case node.NeededFor != "" && !m.plan.Force:
+		return node.NeededFor
 	case isSelf && (m.cluster.Master == "" || !m.cluster.Ready):
 		return "the new master is not ready"
 	case isSelf && m.cluster.Unserved != "" && !m.plan.Force:

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -35,6 +36,14 @@ type Host struct {
 	// ApplyConfig makes a configuration the active one. The loop provides it.
 	ApplyConfig func(*config.Config)
 
+	// Group is the name of the [[group]] of this loop, or empty. Woken has capacity 1, see Wake.
+	Group  string
+	Family *Family
+	Woken  chan struct{}
+	// Instance is what a named group tells its machine. Progress says, in its loop, how far it is with the active configuration.
+	Instance atomic.Pointer[grouping.Instance]
+	Progress func() (state levels.RolloutState, detail string)
+
 	// Hooks are in the order in which they were added, which is the order in which they are called.
 	Hooks  []Hooks
 	status peer.Method[struct{}, statusResponse]
@@ -51,6 +60,8 @@ type Facts struct {
 	StopsServices bool
 	// HasLeft reports that this node has left the gossip, IsLeaving that the call to do so has not returned.
 	HasLeft, IsLeaving bool
+	// IsRejected reports that a listed node has answered that it does not list this one.
+	IsRejected bool
 	// WitnessHasCandidate reports that the witness hears another node, and could vote for it.
 	WitnessHasCandidate bool
 	// Restarting is the unit that is being restarted for an operator, or empty.
@@ -71,6 +82,8 @@ type Facts struct {
 type Operations interface {
 	// Start is agent.Agent.Operation. It is for tasks.
 	Start(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error)
+	// StartOn is agent.Agent.OperationOn. It is for tasks.
+	StartOn(ctx context.Context, node levels.NodeID, operation levels.OperationRequested) (levels.OperationID, []string, error)
 	// RequireOthersIdle returns levels.ErrOperationInProgress if another node has one in progress. recorded is that of the cluster state.
 	// It is for tasks.
 	RequireOthersIdle(ctx context.Context, recorded agreed.Operation) error

@@ -57,6 +57,21 @@ func ForgetRequest() election.ForgetRequested {
 	return election.ForgetRequested{Voter: election.VoterID(rand.Uint64() | 1), Cluster: election.ClusterID(rand.Uint64() | 1)}
 }
 
+// Forget steps ForgetRequest, also in a cluster of one, and returns when the result is saved. It is for tasks.
+func (e *Election) Forget(ctx context.Context, by string) error {
+	err := e.Tasks.Try(ctx, func() error {
+		refusal := e.Step(ForgetRequest())
+		e.LogRequest("forget the cluster", by, refusal)
+
+		return ToLevelsError(refusal)
+	})
+	if err != nil {
+		return err
+	}
+
+	return e.WaitSaved(ctx)
+}
+
 // Leap returns a random increase of the term, for a node whose wall clock is implausible.
 func Leap() election.Term { return election.Term(1 + rand.Uint32N(1<<30)) }
 

@@ -65,8 +65,13 @@ func (m Machine) store() *store.Store {
 }
 
 // bootFiles are the files from which an agent resumes within a boot, the snapshot first.
-func (m Machine) bootFiles() []string {
-	return []string{filepath.Join(m.RunDir, "snapshot.json"), filepath.Join(m.RunDir, "events.log")}
+func (m Machine) bootFiles() (files []string) {
+	ofGroups, _ := filepath.Glob(names.DirOf("*", m.RunDir)) // the only error is a malformed pattern
+	for _, dir := range append([]string{m.RunDir}, ofGroups...) {
+		files = append(files, filepath.Join(dir, "snapshot.json"), filepath.Join(dir, "events.log"))
+	}
+
+	return files
 }
 
 // forgetBoot makes the next agent start as after a boot. No agent may run.
@@ -255,7 +260,7 @@ func serviceSteps(state units.AgentServiceState) (steps []string) {
 
 // resetVote makes this machine a new voter that answers only the given cluster, or any if that is 0. No agent may run.
 func (m Machine) resetVote(cluster election.ClusterID) error {
-	if err := os.MkdirAll(m.StateDir, 0o711); err != nil {
+	if err := errors.Join(os.MkdirAll(m.StateDir, 0o711), os.RemoveAll(filepath.Join(m.StateDir, names.GroupsName))); err != nil {
 		return err
 	}
 	files := m.store()

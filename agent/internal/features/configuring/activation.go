@@ -18,7 +18,6 @@ import (
 )
 
 const (
-	guardService = names.GuardUnit
 	callGenerate = "generated units"
 	// repairTimeout is how long a node keeps its role while a prerequisite is missing. It covers a restart of the guard.
 	repairTimeout = 5 * time.Second
@@ -104,13 +103,15 @@ func (p *activationPart) hold() (hold mastership.Hold) {
 	switch {
 	case p.View.Barred != nil: // the back-off is the reason to show
 	case p.guard.isMissing:
-		hold.Problem = levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+guardService+" does not run")
+		hold.Problem = levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+p.guardUnit()+" does not run")
 	case p.units.isMissing:
 		hold.Problem = levels.NewProblem(levels.ProblemUnitsOutdated, levels.TakesNoRole+"its units are of another configuration")
 	}
 
 	return hold
 }
+
+func (f *Feature) guardUnit() string { return names.UnitOf(f.Group, names.GuardUnit) }
 
 // guardState is the answer to a query for the guard.
 type guardState struct {
@@ -140,7 +141,7 @@ func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardStat
 	} else {
 		p.guard = prerequisite{}
 	}
-	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, guardService))
+	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, p.guardUnit()))
 	p.Problems.PutIf(p.units.isOverdue, "generator", problems.Of(advice.UnitsOutdated))
 }
 
@@ -162,7 +163,7 @@ func (p *activationPart) generateUnits() {
 // startGuard asks systemd to start the guard. The next resync shows the result.
 func (p *activationPart) startGuard() {
 	p.Tasks.Run(core.QueryTimeout, func(ctx context.Context) tasks.Result {
-		_, _ = p.Units.StartService(ctx, guardService)
+		_, _ = p.Units.StartService(ctx, p.guardUnit())
 
 		return nil
 	})

@@ -58,7 +58,7 @@ func (p *admissionPart) follow(now levels.Instant) {
 	silent := p.silentNodes()
 	if !slices.Equal(silent, p.silent) {
 		p.silent, p.delay, p.at = silent, minAdmissionDelay, now.Add(minAdmissionDelay)
-		p.isAsking = false
+		p.isAsking, p.Facts.IsRejected = false, p.Facts.IsRejected && len(silent) > 0
 		p.round++
 		p.setRejectedBy(nil)
 	}
@@ -73,7 +73,7 @@ func (p *admissionPart) follow(now levels.Instant) {
 
 		return func() {
 			if round == p.round {
-				p.isAsking = false
+				p.isAsking, p.Facts.IsRejected = false, p.Facts.IsRejected || slices.ContainsFunc(answers, isNotListed)
 				p.setRejectedBy(rejecters(silent, answers))
 			}
 		}

@@ -162,7 +162,9 @@ func describeFile(shared string, c *config.Config) agreed.Configuration {
 		addresses[node.Name] = []string{node.Address}
 	}
 
-	return agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses}
+	return agreed.Configuration{
+		Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses, Groups: groupHashes(c),
+	}
 }
 
 // agreedConfig returns the settings of the agreed text on this node. It returns the active ones if there is no such text, or if it

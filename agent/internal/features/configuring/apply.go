@@ -145,7 +145,7 @@ type applyRun struct {
 // checkMove refuses the first addresses once the old tool of a migration may have returned. An apply outlasts its command.
 func (r *applyRun) checkMove() error {
 	hasTurnedBack := r.wasMoving && !r.Facts.IsMoving.Load() || r.Facts.HasOldServices.Load()
-	if hasTurnedBack && len(r.now.Addresses) == 0 && len(r.next.Addresses) > 0 {
+	if hasTurnedBack && len(r.now.Merged().Addresses) == 0 && len(r.next.Merged().Addresses) > 0 {
 		return fmt.Errorf(advice.MoveTurnedBack, levels.ErrRefused)
 	}
 
@@ -180,7 +180,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	if err != nil {
 		return result, err
 	}
-	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen)); err != nil {
+	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen), r.checkGroups(ctx)); err != nil {
 		return result, err
 	}
 	if err := r.checkMembers(ctx); err != nil {
@@ -299,6 +299,7 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}
 
+		state.Released = r.released()
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
 
 		return state.Replace(change)

@@ -41,12 +41,12 @@ type addressProbeResponse struct {
 }
 
 func hasAddress(c *config.Config, ip netip.Addr) bool {
-	return slices.ContainsFunc(c.Addresses, func(address config.Address) bool { return address.IP.Addr() == ip })
+	return slices.ContainsFunc(c.Merged().Addresses, func(address config.Address) bool { return address.IP.Addr() == ip })
 }
 
 // probeAddresses refuses a new address that is in use, unless the apply is forced. It returns warnings for the plan.
 func (r *applyRun) probeAddresses(ctx context.Context) ([]levels.ConfigStep, error) {
-	request := addressProbeRequest{lists.FilterMap(r.next.Addresses, func(address config.Address) (probedAddress, bool) {
+	request := addressProbeRequest{lists.FilterMap(r.next.Merged().Addresses, func(address config.Address) (probedAddress, bool) {
 		return probedAddress{address.IP, address.Interface}, !hasAddress(&r.now, address.IP.Addr())
 	})}
 	if len(request.Addresses) == 0 {

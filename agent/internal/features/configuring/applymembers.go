@@ -1,9 +1,11 @@
 package configuring
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -35,6 +37,9 @@ type checkResponse struct {
 	Services []serviceEffect `json:"services,omitempty"`
 	// Names is nil in the answer of version 0.4 and earlier.
 	Names *namesAnswer `json:"names,omitempty"`
+	// Groups has the hash of each group. GroupLags means that one has not loaded the active configuration.
+	Groups    map[string]string `json:"groups,omitempty"`
+	GroupLags bool              `json:"group_lags,omitempty"`
 }
 
 // logCheck records the check of a text, which runs the resource and fence agents that it names for their metadata.
@@ -57,7 +62,7 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 	}
 	p, err := f.prepare(ctx, work)
 	if err == nil {
-		err = f.checkNewAddresses(ctx, &p.next)
+		err = cmp.Or(f.checkOwners(&p.next), f.checkNewAddresses(ctx, &p.next))
 	}
 	if err != nil {
 		return checkResponse{}, err
@@ -65,12 +70,17 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 	if answer.Fingerprint, answer.IsActive = p.next.Fingerprint, p.isActive; p.step == agreed.FileKeepEdit {
 		answer.Edit = config.SharedDigest(p.onDisk)
 	}
-	if answer.Services, err = f.checkServices(ctx, &p.next); err != nil {
-		return checkResponse{}, err
+	answer.Groups, answer.GroupLags = groupHashes(&p.next), f.hasLaggingGroup()
+	for _, change := range byGroup(f.Config(), &p.next) {
+		effects, err := f.checkServices(ctx, change)
+		if err != nil {
+			return checkResponse{}, err
+		}
+		answer.Services = append(answer.Services, effects...)
 	}
 	ofAddresses := lists.FilterMap(p.next.Warnings, func(w config.Problem) (string, bool) { return w.Text, w.Key == "address" })
 	answer.Warnings = append(serviceWarnings(f.Config(), &p.next), ofAddresses...)
-	answer.Names = f.findNames(ctx, &p.next)
+	answer.Names = f.findNames(ctx, new(p.next.Merged()))
 
 	return answer, nil
 }
@@ -119,13 +129,19 @@ func (r *applyRun) joinEqual(refusals []peer.Result[checkResponse]) (errs []erro
 }
 
 func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err error) error {
-	switch differing := config.Differences(r.next.Fingerprint, answer.Fingerprint); {
+	differing := config.Differences(r.next.Fingerprint, answer.Fingerprint)
+	if len(differing) == 0 && !maps.Equal(answer.Groups, groupHashes(&r.next)) {
+		differing = []string{"group"}
+	}
+	switch {
 	case node == r.Self():
 		err = problems.Wrap(err, string(node))
 	case peer.IsUnknownRequest(err):
 		err = fmt.Errorf(advice.TooOldForFile, levels.ErrRefused, node)
 	case refusesResourceOfAllNodes(err):
 		err = fmt.Errorf(`%w: %s runs version 0.4 or earlier, which has no resource with role = "all"; upgrade it first`, levels.ErrRefused, node)
+	case refusesGroups(err):
+		err = fmt.Errorf("%w: %s runs version 0.4 or earlier, which has no groups; upgrade it first", levels.ErrRefused, node)
 	case refusesEveryResource(err):
 		err = fmt.Errorf(`%w: %s runs version 0.4, which allows no resource with two_node = "available"; upgrade it first`,
 			levels.ErrRefused, node)

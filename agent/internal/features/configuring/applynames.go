@@ -45,7 +45,7 @@ func (f *Feature) findNames(ctx context.Context, next *config.Config) *namesAnsw
 	if err != nil {
 		return &namesAnswer{Error: err.Error()}
 	}
-	active := needs.Of(f.Config(), f.Self())
+	active := needs.Of(new(f.Config().Merged()), f.Self())
 	found := lists.FilterMap(missing, func(m needs.Missing) (missingName, bool) {
 		return missingName{
 			Entry: peer.Clean(m.Subject()), Reason: peer.Clean(m.Reason),
@@ -62,7 +62,7 @@ func (f *Feature) findNames(ctx context.Context, next *config.Config) *namesAnsw
 func (r *applyRun) reviewNames() ([]levels.ConfigStep, error) {
 	answers := make([]namesAnswer, len(r.members))
 	for i, node := range r.members {
-		before := needs.Of(&r.now, node)
+		before := needs.Of(new(r.now.Merged()), node)
 		isNew := func(need needs.Need) bool { return !needs.Has(before, need.Name) }
 		if answer := r.checks[i].Names; answer != nil {
 			answers[i] = *answer

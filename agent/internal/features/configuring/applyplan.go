@@ -123,7 +123,7 @@ func (r *applyRun) disruptions() []string {
 func (r *applyRun) notices() []string {
 	notices := slices.Concat(r.removal().Warnings(r.seen), membership.OnlyCopyWarnings(r.seen, slices.Concat(r.running, r.removed)))
 	for _, name := range changedResources(&r.now, &r.next) {
-		if slices.ContainsFunc(r.now.Resources, func(old config.Resource) bool { return old.Name == name }) {
+		if slices.ContainsFunc(r.now.Merged().Resources, func(old config.Resource) bool { return old.Name == name }) {
 			notices = append(notices, "resource "+name+" changes: it keeps running as it is, and gets the change at its next start")
 		}
 	}
@@ -148,6 +148,7 @@ func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
 // serviceWarnings describes the services that stop when a node loads the next configuration.
 func serviceWarnings(now, next *config.Config) []string {
 	var warnings []string
+	now, next = new(now.Merged()), new(next.Merged())
 	addresses := compareAddresses(now, next)
 	for _, address := range addresses.removed {
 		warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",

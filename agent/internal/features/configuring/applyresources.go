@@ -34,7 +34,7 @@ type validateResponse struct {
 // resourceWarnings checks the resources and fence devices of a file on every eligible node, and returns lines for the plan. They do not
 // prevent the apply: an agent may miss something that a lower level provides.
 func (f *Feature) resourceWarnings(ctx context.Context, next *config.Config, file []byte) []string {
-	if len(next.Resources)+len(next.Fences) == 0 {
+	if len(next.Merged().Resources)+len(next.Fences) == 0 {
 		return nil
 	}
 	eligible := core.NodeNames(next.Nodes, func(node config.Node) bool { return node.Eligible })
@@ -84,8 +84,8 @@ func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request v
 	f.LogRun(ctx, "validation of resources", "digest", config.SharedDigest(string(request.File)))
 	next, err := f.checkFile(ctx, string(request.File))
 	var found []config.Problem
-	if err == nil && len(next.Resources) > 0 {
-		found, err = f.ports.Files.ValidateResources(ctx, next, changedResources(f.Config(), &next))
+	if err == nil && len(next.Merged().Resources) > 0 {
+		found, err = f.ports.Files.ValidateResources(ctx, next.Merged(), changedResources(f.Config(), &next))
 	}
 	var warnings []string
 	for _, warning := range slices.Concat(next.Warnings, found) {
@@ -102,17 +102,17 @@ func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request v
 
 // changedResources returns the names of the resources that are new or different in next.
 func changedResources(now, next *config.Config) []string {
-	return lists.FilterMap(next.Resources, func(r config.Resource) (string, bool) {
-		return r.Name, !slices.ContainsFunc(now.Resources, func(old config.Resource) bool { return reflect.DeepEqual(old, r) })
+	return lists.FilterMap(next.Merged().Resources, func(r config.Resource) (string, bool) {
+		return r.Name, !slices.ContainsFunc(now.Merged().Resources, func(old config.Resource) bool { return reflect.DeepEqual(old, r) })
 	})
 }
 
 // checkResourceRoles refuses to move a resource to the other role. The nodes load a file independently, so one would start
 // the resource before the other has stopped it.
 func checkResourceRoles(now, next *config.Config) error {
-	for _, r := range next.Resources {
+	for _, r := range next.Merged().Resources {
 		moves := func(old config.Resource) bool { return old.Name == r.Name && old.Target.Group != r.Target.Group }
-		if !now.ClusterOfOne() && slices.ContainsFunc(now.Resources, moves) {
+		if !now.ClusterOfOne() && slices.ContainsFunc(now.Merged().Resources, moves) {
 			return fmt.Errorf("%w: resource %s changes its role to %s, so two nodes could run it at once; "+
 				"remove it with one apply, wait until it has stopped, and add it with the next", levels.ErrRefused, r.Name, r.Role())
 		}

@@ -40,8 +40,9 @@ type serviceEffect struct {
 }
 
 // checkServices describes the changed services on this node. It refuses a unit that the node would need and cannot start.
-func (f *Feature) checkServices(ctx context.Context, next *config.Config) ([]serviceEffect, error) {
-	changes, err := f.serviceChanges(ctx, f.Config(), next)
+func (f *Feature) checkServices(ctx context.Context, group groupChange) ([]serviceEffect, error) {
+	next := group.next
+	changes, err := f.serviceChanges(ctx, group)
 	if err != nil {
 		return nil, err
 	}
@@ -51,13 +52,13 @@ func (f *Feature) checkServices(ctx context.Context, next *config.Config) ([]ser
 		if obstacle := change.obstacle(next); obstacle != "" {
 			refusals = append(refusals, errors.New("service "+change.name+": "+obstacle))
 		}
-		effects = append(effects, change.effect(f.Status()))
+		effects = append(effects, change.effect(f.statusOf(next)))
 	}
 	if len(refusals) > 0 {
 		return nil, fmt.Errorf("%w: %w", levels.ErrRefused, firstOf(refusals))
 	}
 
-	if err := f.checkNeeds(ctx, next); err != nil {
+	if err := f.checkNeeds(ctx, group.now, next); err != nil {
 		return nil, err
 	}
 
@@ -66,8 +67,8 @@ func (f *Feature) checkServices(ctx context.Context, next *config.Config) ([]ser
 
 // checkNeeds refuses a change after which a service would run although it needs a stopped one. systemd would stop it too, and later start
 // it alone. Two units that need each other are exempt, because neither could be stopped first.
-func (f *Feature) checkNeeds(ctx context.Context, next *config.Config) error {
-	services, changed := next.NodeServices(), changedServices(f.Config(), next)
+func (f *Feature) checkNeeds(ctx context.Context, now, next *config.Config) error {
+	services, changed := next.NodeServices(), changedServices(now, next)
 	stopped := slices.DeleteFunc(slices.Clone(services), func(s config.Service) bool { return !s.Stopped })
 	if len(changed) == 0 || len(stopped) == 0 {
 		return nil
@@ -189,8 +190,9 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 
 // serviceLines describes where the changed services run, start and stop. isDisruptive reports that one of them stops somewhere.
 func (r *applyRun) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive bool) {
+	now, next := r.now.Merged().Services, r.next.Merged().Services
 	for _, p := range r.servicePlans() {
-		isNew, isRemoved := len(config.ServicesOf(r.now.Services, p.unit)) == 0, len(config.ServicesOf(r.next.Services, p.unit)) == 0
+		isNew, isRemoved := len(config.ServicesOf(now, p.unit)) == 0, len(config.ServicesOf(next, p.unit)) == 0
 		stopping := p.nodesOf[serviceStops]
 		isDisruptive = isDisruptive || len(stopping) > 0
 		kind := levels.ConfigStepOther
@@ -198,8 +200,9 @@ func (r *applyRun) serviceLines() (steps, warnings []levels.ConfigStep, isDisrup
 			kind = agreed.StepKeepsRunning
 		}
 		// Stopping the copies on the standbys is the purpose of a new entry.
-		isAdoption := isNew && kind == agreed.StepKeepsRunning && !slices.Contains(stopping, r.seen.Master)
-		if len(stopping) == 0 || isAdoption || config.IsStopped(r.next.Services, p.unit) {
+		stopsOnMaster := slices.Contains(stopping, r.seen.Master) && len(config.ServicesOf(r.next.Services, p.unit)) > 0
+		isAdoption := isNew && kind == agreed.StepKeepsRunning && !stopsOnMaster
+		if len(stopping) == 0 || isAdoption || config.IsStopped(next, p.unit) {
 			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
 		} else {
 			warnings = append(warnings, warningStep(kind, p.summary()))
@@ -214,7 +217,7 @@ func (r *applyRun) serviceLines() (steps, warnings []levels.ConfigStep, isDisrup
 		} else if absent != "" {
 			steps = append(steps, plainSteps(p.unit+" is not checked on "+absent+", and may run there until that node has the file")...)
 		}
-		if config.IsStopped(r.next.Services, p.unit) {
+		if config.IsStopped(next, p.unit) {
 			steps = append(steps, plainSteps("a service that needs "+p.unit+" will fail, which may move the master role")...)
 		}
 		for _, text := range p.warnings {

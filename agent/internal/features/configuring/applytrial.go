@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -62,8 +63,8 @@ type trialResponse struct {
 
 // changedChecks returns the checks that are new or different in next.
 func changedChecks(now, next *config.Config) []config.HealthCheck {
-	return lists.Filter(next.Checks, func(check config.HealthCheck) bool {
-		return !slices.ContainsFunc(now.Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) })
+	return lists.Filter(next.Merged().Checks, func(check config.HealthCheck) bool {
+		return !slices.ContainsFunc(now.Merged().Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) })
 	})
 }
 
@@ -143,20 +144,32 @@ func (f *Feature) runTrial(ctx context.Context, _ levels.NodeID, asked trialRequ
 	if err != nil {
 		return answer, err
 	}
-	changes, err := f.serviceChanges(ctx, f.Config(), &next)
-	if err != nil {
-		return answer, err
+	var request checkwire.Request
+	for _, group := range byGroup(f.Config(), &next) {
+		changes, err := f.serviceChanges(ctx, group)
+		if err != nil {
+			return answer, err
+		}
+		loop := f.Host // a new group has no members yet
+		if m, _ := f.Family.Find(group.next.Group); m.Status() != nil {
+			loop = m.Host
+		}
+		type plan struct {
+			orders   []checkwire.Order
+			hasFault bool
+		}
+		planned, err := tasks.Get(ctx, loop.Tasks, func() plan {
+			return plan{trialOrders(loop.Units, group.next, asked.Names, changes), len(loop.View.Faults) > 0}
+		})
+		if err != nil {
+			return answer, err
+		}
+		for _, order := range planned.orders {
+			order.ID, answer.HasFault = uint64(len(request.Orders)), answer.HasFault || planned.hasFault
+			request.Orders = append(request.Orders, order)
+		}
 	}
-	type plan struct {
-		request  checkwire.Request
-		hasFault bool
-	}
-	planned, err := tasks.Query(ctx, f.Tasks, func(reply chan<- plan) {
-		reply <- plan{f.trialOrders(&next, asked.Names, changes), len(f.View.Faults) > 0}
-	})
-	if answer.HasFault = planned.hasFault; err == nil {
-		answer.Checks, err = f.runOrders(ctx, planned.request, func(checkwire.Result) {})
-	}
+	answer.Checks, err = f.runOrders(ctx, request, func(checkwire.Result) {})
 
 	return answer, err
 }
@@ -207,20 +220,19 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 	}
 }
 
-// trialOrders returns the named checks of a configuration that would run on this node now. Their IDs are their indexes.
+// trialOrders returns the named checks of a configuration that would run on this node now.
 // The check of a changed service runs only where the service keeps running.
-func (f *Feature) trialOrders(next *config.Config, named []string, changes []serviceChange) (request checkwire.Request) {
+func trialOrders(units *unitwork.Units, next *config.Config, named []string, changes []serviceChange) (orders []checkwire.Order) {
 	for _, check := range next.NodeChecks() {
-		isMember, mustRun := checker.MustRun(f.Units, check, next)
+		isMember, mustRun := checker.MustRun(units, check, next)
 		if i := slices.IndexFunc(changes, func(c serviceChange) bool { return c.name == check.Unit && len(c.Listed) > 0 }); i >= 0 {
 			mustRun = changes[i].isWanted && changes[i].IsActive
 		}
 		if mustRun && slices.Contains(named, check.Name) {
 			check.Fall, check.Interval, check.StartPeriod = min(check.Fall, maxTrialFall), min(check.Interval, maxTrialInterval), 0
-			order := checkwire.Order{ID: uint64(len(request.Orders)), Check: check, IsMember: isMember, IsTrial: true}
-			request.Orders = append(request.Orders, order)
+			orders = append(orders, checkwire.Order{Check: check, IsMember: isMember, IsTrial: true})
 		}
 	}
 
-	return request
+	return orders
 }

@@ -103,3 +103,8 @@ var unknownResourceRole = regexp.MustCompile(`resource\[\d+\]\.role: unknown val
 func refusesResourceOfAllNodes(err error) bool {
 	return err != nil && unknownResourceRole.MatchString(err.Error())
 }
+
+// refusesGroups recognizes the answer of an earlier release to a [[group]].
+func refusesGroups(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "group: unknown key")
+}

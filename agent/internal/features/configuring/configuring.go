@@ -91,6 +91,13 @@ func New(h *host.Host, ports Ports) *Feature {
 	})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
+	if h.Group == "" {
+		h.Add(host.Hooks{Follow: f.publishAgreed})
+	} else {
+		group := &groupPart{Feature: f}
+		h.Progress = group.progress
+		h.Add(host.Hooks{Follow: group.follow, Deadline: group.deadline, Hold: group.hold, Describe: group.describe})
+	}
 
 	return f
 }
@@ -169,7 +176,7 @@ func (f *Feature) joinResync(query *resync.Query) host.Resync {
 		if needsGuard {
 			ctx, cancel := context.WithTimeout(ctx, core.QueryTimeout)
 			defer cancel()
-			guard.runs, guard.err = f.ports.System.Running(ctx, guardService)
+			guard.runs, guard.err = f.ports.System.Running(ctx, f.guardUnit())
 		}
 	}, Apply: func() {
 		f.Problems.ApplyDigest(digest, f.Config())

@@ -153,7 +153,8 @@ func (f *Feature) prepare(ctx context.Context, work *installation) (p preparedFi
 	if p.next, err = f.checkText(ctx, p.text); err != nil {
 		return p, err
 	}
-	p.isActive = isLoaded && !p.replaces() && p.next.Hash == c.Hash && maps.Equal(p.next.Settings, c.Settings)
+	p.isActive = isLoaded && !p.replaces() && p.next.Hash == c.Hash && maps.Equal(p.next.Settings, c.Settings) &&
+		maps.Equal(groupHashes(&p.next), groupHashes(c))
 	if len(p.next.Nodes) == 0 && !c.ClusterOfOne() {
 		return p, fmt.Errorf("%w: the file lists no node, so this node would run all services alone", levels.ErrRefused)
 	}

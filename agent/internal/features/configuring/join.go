@@ -130,7 +130,7 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 		return nil, err
 	}
 	// The agent restarts next. With its old vote, it would lead a second cluster with the services of this one.
-	if err := f.Election.WaitSaved(ctx); err != nil {
+	if err := cmp.Or(f.Election.WaitSaved(ctx), f.Family.Forget(ctx, request.By)); err != nil {
 		return nil, err
 	}
 	if err := f.ports.Files.WriteCompat(compatfiles.OfMember(answer.Compat)); err != nil {

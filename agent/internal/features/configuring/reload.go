@@ -26,7 +26,11 @@ func (f *Feature) Reload(ctx context.Context) error {
 	result := make(chan error, 1)
 	err := f.Tasks.Enter(ctx, func() {
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
-			_, err := f.reload(ctx)
+			next, _ := f.ports.Load() // reload reports the error
+			err := f.checkOwners(&next)
+			if err == nil {
+				_, err = f.reload(ctx)
+			}
 			result <- err
 
 			return nil

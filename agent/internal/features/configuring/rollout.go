@@ -145,9 +145,9 @@ func (f *Feature) askRollout(ctx context.Context, node *roster.Node, request rol
 }
 
 func (f *Feature) ownRollout(ctx context.Context, _ levels.NodeID, request rolloutRequest) (rolloutResponse, error) {
-	return tasks.Query(ctx, f.Tasks, func(reply chan<- rolloutResponse) {
-		reply <- f.rollout.describe(request.Generation, len(f.Queue) > 0)
-	})
+	answer, err := tasks.Get(ctx, f.Tasks, func() rolloutResponse { return f.rollout.describe(request.Generation, len(f.Queue) > 0) })
+
+	return f.withGroups(ctx, answer), err
 }
 
 // rolloutPart observes the start of the units that an installed configuration adds.

@@ -37,16 +37,19 @@ func changedServices(now, next *config.Config) []string {
 }
 
 // serviceChanges returns what loading the next configuration would change, sorted by name.
-func (f *Feature) serviceChanges(ctx context.Context, now, next *config.Config) ([]serviceChange, error) {
+func (f *Feature) serviceChanges(ctx context.Context, group groupChange) ([]serviceChange, error) {
+	now, next := group.now, group.next
 	names := changedServices(now, next)
 	if len(names) == 0 {
 		return nil, nil
 	}
-	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(next), names)
+	list := activeconfig.Services(next)
+	list.Foreign = group.foreign
+	states, err := f.Units.Port.InspectServices(ctx, list, names)
 	if err != nil {
 		return nil, err
 	}
-	status := f.Status()
+	status := f.statusOf(next)
 	changes := make([]serviceChange, len(names))
 	for i, name := range names {
 		state, entries := states[name], append(config.ServicesOf(now.Services, name), config.ServicesOf(next.Services, name)...)
@@ -75,7 +78,7 @@ func runsTarget(status *levels.Status, target levels.Target) bool {
 
 // stopServices stops the changed services that this node must not run with the next configuration, the highest level first.
 func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) error {
-	changes, err := f.serviceChanges(ctx, now, next)
+	changes, err := f.serviceChanges(ctx, groupChange{now: now, next: next})
 	if err != nil {
 		return fmt.Errorf("reload: change the services: %w", err)
 	}

@@ -75,6 +75,7 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 		}
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
+	f.markNeeded(cluster.Nodes)
 	f.presence.observe(cluster.Nodes)
 	f.stepClusterOps(now, clusterops.ClusterObserved{Cluster: cluster})
 }

@@ -3,6 +3,7 @@ package operations
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -64,6 +65,10 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 	if err != nil {
 		return 0, nil, err
 	}
+	ofGroups, err := f.checkGroups(ctx, operation)
+	if err != nil {
+		return 0, nil, err
+	}
 	from.obstacles = obstacles
 	r := core.Request{Event: operation, LeavesUnits: bypass, Data: from}
 	result, err := f.Ask(ctx, r)
@@ -74,7 +79,7 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 		result, err = f.Ask(ctx, r)
 	}
 	if operation.DryRun && err == nil {
-		result.Plan = f.withReturnWarning(ctx, operation.Kind, append(result.Plan, replicaWarnings(f.Status(), operation.Kind)...))
+		result.Plan = f.withReturnWarning(ctx, operation.Kind, slices.Concat(ofGroups, result.Plan, replicaWarnings(f.Status(), operation.Kind)))
 	}
 
 	return levels.OperationID(result.ID), result.Plan, err

@@ -104,8 +104,8 @@ func (p *failurePart) add(f *feature) {
 
 // take moves the texts of the two services out of those that units have reported.
 func (p *failurePart) take(reported map[string]string) {
-	p.own.Hooks, p.own.Routes = peer.Clean(reported[names.HooksUnit]), peer.Clean(reported[names.RoutesUnit])
-	delete(reported, names.HooksUnit)
+	p.own.Hooks, p.own.Routes = peer.Clean(reported[names.UnitOf(p.Group, names.HooksUnit)]), peer.Clean(reported[names.RoutesUnit])
+	delete(reported, names.UnitOf(p.Group, names.HooksUnit))
 	delete(reported, names.RoutesUnit)
 }
 
@@ -169,15 +169,15 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 }
 
 func (p *failurePart) describe(report *host.Report) {
-	p.own.put(report.Found, p.Self())
+	p.own.put(report.Found, p.Self(), p.Group)
 	for node, other := range p.others {
-		other.put(report.Found, node)
+		other.put(report.Found, node, p.Group)
 	}
 }
 
-func (f failures) put(found *problems.Registry, node levels.NodeID) {
-	if f.Hooks != "" {
-		found.Put("hooks on "+string(node), problems.Of(advice.HookFailed, node, f.Hooks).WithNode(node).WithUnit(names.HooksUnit))
+func (f failures) put(found *problems.Registry, node levels.NodeID, group string) {
+	if unit := names.UnitOf(group, names.HooksUnit); f.Hooks != "" {
+		found.Put("hooks on "+string(node), problems.Of(advice.HookFailed, node, f.Hooks).WithNode(node).WithUnit(unit))
 	}
 	if f.Routes != "" {
 		found.Put("routes on "+string(node), problems.Of(advice.RouteFailed, node, f.Routes).WithNode(node).WithUnit(names.RoutesUnit))

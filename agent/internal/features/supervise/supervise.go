@@ -64,7 +64,7 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 			query.Reporters = append(query.Reporters, names.RoutesUnit)
 		}
 		if len(c.Hooks) > 0 {
-			query.Reporters = append(query.Reporters, names.HooksUnit)
+			query.Reporters = append(query.Reporters, names.UnitOf(f.Group, names.HooksUnit))
 		}
 		query.Reporters = append(query.Reporters, lists.Map(c.Resources, config.Resource.Monitor)...)
 	}

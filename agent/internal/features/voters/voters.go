@@ -46,6 +46,11 @@ func (f *Feature) ForgetCluster(ctx context.Context, by string) error {
 	if err := f.Election.Request(ctx, voting.ForgetRequest(), "forget the cluster", by); err != nil {
 		return err
 	}
+	if f.Group == "" {
+		if err := f.Family.Forget(ctx, by); err != nil {
+			return fmt.Errorf("forget the cluster: %w", err)
+		}
+	}
 
 	return problems.Wrap(f.Election.WaitSaved(ctx), "forget the cluster")
 }

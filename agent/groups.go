@@ -1,0 +1,158 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// groupRestartDelay follows the end of a group's loop by an error.
+const groupRestartDelay = 200 * time.Millisecond
+
+// groupPorts gives each [[group]] its own surroundings.
+type groupPorts interface {
+	// Started returns the groups that have a saved configuration in this boot.
+	Started() []string
+	// Run calls create with the options of the group, and runs that agent until ctx ends. The options need neither Load nor Digest, and
+	// must lack the ports that belong to the machine.
+	Run(ctx context.Context, group string, create func(Options) *Agent) error
+	// Remove ends the guard of a group that has shut down, and deletes its state of this boot. Its vote stays.
+	Remove(ctx context.Context, group string) error
+	// Forget deletes the votes of all groups but the named ones.
+	Forget(except []string) error
+}
+
+// groupRunner runs a loop for each group beside that of the default group.
+type groupRunner struct {
+	cluster *Agent
+	ports   groupPorts
+	// ctx ends with the agent.
+	ctx     context.Context //nolint:containedctx // the loop starts groups at any time
+	running sync.WaitGroup
+	// stops belongs to the loop of the cluster. agents maps the name of a group to its *Agent.
+	stops  map[string]context.CancelCauseFunc
+	agents sync.Map
+}
+
+var errGroupRemoved = errors.New("the group is removed")
+
+// run runs the default group, and returns when all groups have ended.
+func (r *groupRunner) run(ctx context.Context) error {
+	defer r.running.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if r.ctx, r.stops = ctx, map[string]context.CancelCauseFunc{}; r.ports != nil {
+		r.cluster.loop.Add(host.Hooks{
+			Start: func() { r.follow(r.ports.Started()...) }, Follow: func(levels.Instant) { r.follow() },
+			Configured: r.cluster.loop.Family.WakeGroups,
+		})
+	}
+
+	return r.cluster.loop.run(ctx)
+}
+
+// follow starts the listed groups and the given ones, and ends those that are removed and have stopped their units.
+func (r *groupRunner) follow(started ...string) {
+	family, listed := r.cluster.loop.Family, r.cluster.loop.Config().GroupNames()
+	for _, name := range slices.Concat(listed, started) {
+		if _, exists := family.Find(name); !exists && r.ctx.Err() == nil {
+			ctx, stop := context.WithCancelCause(r.ctx)
+			r.stops[name] = stop
+			family.Put(host.Member{Name: name})
+			r.running.Go(func() { r.keep(ctx, name) })
+		}
+	}
+	for _, m := range family.Members() {
+		if m.Host == nil || slices.Contains(listed, m.Name) {
+			continue
+		}
+		if instance := m.Host.Instance.Load(); instance != nil && instance.HasEnded && !instance.Serves {
+			r.stops[m.Name](errGroupRemoved)
+		}
+	}
+}
+
+// keep runs one group until ctx ends. Like an agent, its next loop resumes from the boot log.
+func (r *groupRunner) keep(ctx context.Context, name string) {
+	l := r.cluster.loop
+	var err error
+	for delay := groupRestartDelay; ctx.Err() == nil; delay = min(2*delay, time.Second) {
+		last := err
+		err = r.ports.Run(ctx, name, func(options Options) *Agent {
+			a := r.newGroup(name, options)
+			r.agents.Store(name, a)
+			l.Family.Put(host.Member{Name: name, Host: a.loop.Host, Err: last})
+
+			return a
+		})
+		r.agents.Delete(name)
+		if l.Family.Put(host.Member{Name: name, Err: err}); err != nil {
+			async.Sleep(ctx, delay)
+		}
+	}
+	for errors.Is(context.Cause(ctx), errGroupRemoved) && r.ctx.Err() == nil {
+		if err = r.ports.Remove(r.ctx, name); err == nil {
+			l.Family.Drop(name)
+
+			return
+		}
+		l.Family.Put(host.Member{Name: name, Err: err})
+		async.Sleep(r.ctx, time.Second)
+	}
+}
+
+func (r *groupRunner) newGroup(name string, options Options) *Agent {
+	a, cluster := &Agent{cluster: r.cluster}, r.cluster.loop
+	options.Load = func() (config.Config, error) {
+		if wanted, isListed := cluster.Config().OfGroup(name); isListed {
+			return *wanted, nil
+		}
+
+		return options.Ports.Store.LoadConfig()
+	}
+	options.Digest = func() string { return "" } // the cluster reports edited files
+	options.Ports.Bus = groupBus{options.Ports.Bus, cluster.Family}
+	a.loop = newLoop(options, name, cluster.Family)
+
+	return a
+}
+
+// groupBus passes on what a group and its machine must know of each other.
+type groupBus struct {
+	Bus
+
+	family *host.Family
+}
+
+// Publish also renews the status of the cluster.
+func (b groupBus) Publish(status *levels.Status, notices []levels.Action) {
+	b.Bus.Publish(status, notices)
+	b.family.Cluster.Wake()
+}
+
+// Invoke tells a callback how the machine ends. The shutdown of a group itself never reboots.
+func (b groupBus) Invoke(call levels.Invoke) error {
+	if machine := b.family.Machine.Load(); machine.IsStopping() {
+		call.Noboot = call.Noboot && machine.Shutdown.Mode == levels.ModeNoboot
+	}
+
+	return b.Bus.Invoke(call)
+}
+
+// Group returns the agent of a [[group]] of this node, or nil while it does not run.
+func (a *Agent) Group(name string) *Agent {
+	if name == "" {
+		return a.cluster
+	}
+	found, _ := a.cluster.groups.agents.Load(name)
+	group, _ := found.(*Agent)
+
+	return group
+}

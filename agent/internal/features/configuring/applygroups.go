@@ -1,0 +1,163 @@
+package configuring
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Each node and each group loads a text at its own time, and the masters of two groups know nothing of each other. So a service, an
+// address or a disk gets another group only when no node can have it in the former one: the reachable nodes look at what they have
+// loaded, and the cluster state remembers what the others may have.
+
+// checkOwners refuses a configuration that gives a group what another one still has on this node.
+func (f *Feature) checkOwners(next *config.Config) error {
+	loaded := []*config.Config{f.Config()}
+	for _, m := range f.Family.Members() {
+		if m.Status() != nil {
+			loaded = append(loaded, m.Host.Config())
+		}
+	}
+	wanted := next.Owners()
+	for _, c := range loaded {
+		owners := c.Owners()
+		if thing := movedThing(owners, wanted); thing != "" {
+			return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
+				"remove it with one change, and add it to %s with the next", levels.ErrRefused,
+				thing, config.DescribeGroup(owners[thing]), config.DescribeGroup(wanted[thing]))
+		}
+	}
+
+	return nil
+}
+
+// movedThing returns the first key to which both maps give different groups, or "".
+func movedThing(from, to map[string]string) string {
+	thing, _ := lists.Find(slices.Sorted(maps.Keys(from)), func(thing string) bool {
+		group, stays := to[thing]
+
+		return stays && group != from[thing]
+	})
+
+	return thing
+}
+
+// hasLaggingGroup reports whether a group on this node may have something that the active configuration has taken from it.
+func (f *Feature) hasLaggingGroup() bool {
+	return slices.ContainsFunc(f.Family.Members(), func(m host.Member) bool {
+		wanted, _ := f.Config().OfGroup(m.Name)
+
+		return m.Status() == nil || wanted.Digest != m.Host.Config().Digest
+	})
+}
+
+// groupHashes returns nil without groups.
+func groupHashes(c *config.Config) (hashes map[string]string) {
+	if len(c.Groups) > 0 {
+		hashes = map[string]string{}
+	}
+	for i := range c.Groups {
+		hashes[c.Groups[i].Group] = c.Groups[i].Hash
+	}
+
+	return hashes
+}
+
+// checkGroups refuses what an absent node or the master of a group could not follow.
+func (r *applyRun) checkGroups(ctx context.Context) error {
+	sorted := func(c *config.Config) []string { return slices.Sorted(slices.Values(c.GroupNames())) }
+	changesGroups := !slices.Equal(sorted(&r.now), sorted(&r.next))
+	switch thing := movedThing(r.state.Released, r.next.Owners()); {
+	case changesGroups && len(r.away) > 0:
+		return fmt.Errorf(advice.GroupsNeedAllNodes, levels.ErrRefused, problems.Names(r.away))
+	case thing != "" && len(r.away) > 0:
+		return fmt.Errorf(advice.AbsentNodeMayHave, levels.ErrRefused, problems.Names(r.away), thing, r.state.Released[thing])
+	case changesGroups && r.state.IsPaused():
+		return r.Election.RefuseInPause(ctx)
+	case len(r.removed)+len(r.running) == 0 && slices.Equal(r.now.Election().Nodes, r.next.Election().Nodes):
+		return nil
+	}
+	for _, m := range r.Family.Members() {
+		if err := r.checkVotersOf(ctx, m); err != nil {
+			return fmt.Errorf("group %s: %w", m.Name, err)
+		}
+	}
+
+	return nil
+}
+
+// checkVotersOf refuses a change of the voters that a group could not make.
+func (r *applyRun) checkVotersOf(ctx context.Context, m host.Member) error {
+	if m.Status() == nil {
+		return core.ErrJustStarted
+	}
+	m.Host.WaitPublished(ctx)
+	status := m.Status()
+	if isFounded := status.Term != 0; len(r.removed) > 0 && isFounded && (status.Master == "" || slices.Contains(r.removed, status.Master)) {
+		return fmt.Errorf(advice.GroupCannotRemove, levels.ErrRefused, problems.Names(r.removed), m.Name)
+	}
+
+	return cmp.Or(m.Host.Election.RefuseInPause(ctx), r.removal().Check(status))
+}
+
+// released returns the next value of agreed.State.Released. The master of the default group always has the agreed text.
+func (r *applyRun) released() map[string]string {
+	released, wanted := map[string]string{}, r.next.Owners()
+	lags := func(answer checkResponse) bool {
+		return answer.GroupLags || answer.Generation != r.state.Configuration.Generation
+	}
+	if len(r.away) > 0 || slices.ContainsFunc(r.checks, lags) {
+		maps.Copy(released, r.state.Released)
+	}
+	maps.Copy(released, r.now.Owners())
+	maps.DeleteFunc(released, func(thing, group string) bool {
+		_, stays := wanted[thing]
+
+		return stays || group == ""
+	})
+
+	return released
+}
+
+// groupChange is one group in two configurations.
+type groupChange struct {
+	now, next *config.Config
+	// foreign has the group of each service that another group lists in the second one.
+	foreign map[string]string
+}
+
+// byGroup returns the change of each group, that of now itself first.
+func byGroup(now, next *config.Config) []groupChange {
+	return lists.Map(lists.AppendNew(append([]string{now.Group}, now.GroupNames()...), next.GroupNames()...), func(group string) groupChange {
+		change := groupChange{foreign: map[string]string{}}
+		change.now, _ = now.OfGroup(group)
+		change.next, _ = next.OfGroup(group)
+		for _, other := range lists.Filter(next.WithGroups(), func(c *config.Config) bool { return c.Group != group }) {
+			for _, service := range other.Services {
+				change.foreign[service.Unit] = other.Group
+			}
+		}
+
+		return change
+	})
+}
+
+// statusOf returns the status of a group on this node. For a new one, it predicts the master.
+func (f *Feature) statusOf(c *config.Config) *levels.Status {
+	if m, exists := f.Family.Find(c.Group); exists {
+		return m.Status()
+	}
+	founder, _ := lists.Find(c.Nodes, func(node config.Node) bool { return node.Eligible && node.Vote })
+
+	return &levels.Status{View: levels.View{Node: f.Self(), State: levels.StateJoining, Master: cmp.Or(founder.Name, f.Self())}}
+}

@@ -1,0 +1,144 @@
+// Package groups makes the lock, the shutdown and the start of a machine apply to all its groups. The default group publishes its state
+// (machine.go), and the others follow it by their own operations (follower.go).
+package groups
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/grouping"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Client takes part in the sequences of the default group like a service, so that an operation ends only when the groups have followed.
+// No connection of the bus can have this name.
+const Client levels.ClientID = "groups"
+
+// component is what a status names while a sequence waits for the groups.
+const component = "cssc-groups"
+
+// machinePart belongs to the loop of the default group.
+type machinePart struct {
+	*host.Host
+
+	// open is the invocation that waits for the groups, or 0.
+	open         levels.Tag
+	isRegistered bool
+}
+
+// Add adds the part of the feature that the loop needs.
+func Add(h *host.Host) {
+	if h.Group != "" {
+		p := &follower{Host: h}
+		h.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Hold: p.hold, Describe: p.describe, Perform: p.noteResult})
+
+		return
+	}
+	p := &machinePart{Host: h}
+	h.Add(host.Hooks{Start: p.publish, Follow: p.follow, Perform: p.noteCall, Stepped: p.noteLoss, Describe: p.describe})
+}
+
+// running returns the operation in progress as a request. After a shutdown, that is the shutdown.
+func running(h *host.Host) levels.OperationRequested {
+	view, _ := lists.Find(h.View.Operations, core.IsRunning)
+	if view.Kind != levels.OperationShutdown && !h.View.State.HasLeft() {
+		return levels.OperationRequested{Kind: view.Kind}
+	}
+	request, saved := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine}, h.Levels.Save()
+	if op := saved.Operation; op != nil {
+		request.Mode, request.Reason, request.Force, request.CallbacksOnly = op.Mode, op.Reason, op.Forced, op.CallbacksOnly
+		if request.KeepVoting = op.KeepVoting || op.AwaitsStandbys; op.BySystem && op.Mode != levels.ModeNoboot {
+			request.By = grouping.ByLogind
+		}
+	} else if leave := saved.Leave; leave != nil {
+		request.Mode, request.Reason, request.KeepVoting, request.Force = leave.Mode, leave.Reason, leave.KeepVoting, true
+	}
+
+	return request
+}
+
+func (p *machinePart) publish() {
+	operation, vote, durable := running(p.Host), p.Election.Machine.State(), p.Disk.Durable()
+	entry := p.Register.Stored().Locks[p.Self()]
+	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
+	next := grouping.Machine{
+		IsLocked:  !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
+		IsOutcast: p.Election.Master() == "" && (vote.ReplacedBy != "" || vote.OutdatedBy != "" || p.Facts.IsRejected) || durable.TakenOverBy != "",
+	}
+	if master := p.GossipState(p.Election.Master()); master.Alive {
+		next.AllStop = master.Operation == levels.OperationClusterShutdown
+	}
+	if operation.Kind == levels.OperationShutdown {
+		next.Shutdown = operation
+	}
+	if last := p.Family.Machine.Load(); last == nil || *last != next {
+		p.Family.Machine.Store(&next)
+		p.Family.WakeGroups()
+	}
+}
+
+func (p *machinePart) follow(levels.Instant) {
+	members := p.Family.Members()
+	if len(members) > 0 || len(p.Config().Groups) > 0 {
+		p.publish()
+	}
+	isBehind := func(m host.Member) bool {
+		if m.Host == nil {
+			return true
+		}
+		instance := m.Host.Instance.Load()
+
+		return instance == nil || !grouping.HasFollowed(*p.Family.Machine.Load(), *instance)
+	}
+	if p.open != 0 && !slices.ContainsFunc(members, isBehind) {
+		p.Push(levels.CallbackDone{Tag: p.open, Client: Client, OK: true})
+		p.open = 0
+	}
+	if isWanted := len(members) > 0; isWanted != p.isRegistered && !p.Startup.MustResume() {
+		p.isRegistered = isWanted
+		p.register()
+	}
+}
+
+// register may repeat the registrations of an earlier process, which the levels then refuse.
+func (p *machinePart) register() {
+	if !p.isRegistered {
+		p.Push(levels.ClientVanished{Client: Client})
+
+		return
+	}
+	for _, sequence := range []levels.Sequence{levels.Disqualify, levels.Qualify, levels.Shut} {
+		p.Push(levels.Registered{Registration: levels.Registration{
+			Component: component, Client: Client, Position: levels.Position{Sequence: sequence}, Timeout: p.Config().Shutdown.Timeout,
+		}})
+	}
+}
+
+func (p *machinePart) noteCall(_ levels.Instant, action levels.Action) {
+	if call, isCall := action.(levels.Invoke); isCall && call.Registration.Client == Client {
+		p.open = call.Tag
+	}
+}
+
+func (p *machinePart) noteLoss(_ levels.Instant, request *core.Request, _ core.Response) {
+	if _, isLost := request.Event.(levels.BusLost); isLost {
+		p.isRegistered = false
+	}
+}
+
+func (p *machinePart) describe(report *host.Report) {
+	for _, m := range p.Family.Members() {
+		view := levels.GroupView{Name: m.Name}
+		if status := m.Status(); status != nil {
+			view = grouping.View(status)
+		} else if m.Err != nil {
+			view.Diagnosis = []levels.Problem{problems.Of(advice.GroupNotRunning, m.Err)}
+		}
+		report.Groups = append(report.Groups, view)
+	}
+}

@@ -1,0 +1,165 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// The commands that concern a whole machine. Given to the default group, they apply to all groups.
+
+// inGroups calls a function for this agent, and at the same time for each other group if this is the default one. The first result is
+// that of this agent.
+func (a *Agent) inGroups(do func(*Agent) error) []error {
+	all := []string{a.loop.Group}
+	if a == a.cluster {
+		all = append(all, lists.Map(a.loop.Family.Members(), func(m host.Member) string { return m.Name })...)
+	}
+
+	return async.MapParallel(all, len(all), func(name string) error {
+		switch group := a.Group(name); {
+		case name == a.loop.Group:
+			return do(a)
+		case group == nil || group.Status() == nil:
+			return fmt.Errorf("group %s: %w", name, core.ErrJustStarted)
+		default:
+			return problems.Wrap(do(group), "group "+name)
+		}
+	})
+}
+
+// requireAll returns the errors of inGroups, and says so if the command has taken effect elsewhere.
+func requireAll(results []error) (all error) {
+	for _, err := range results {
+		if all == nil {
+			all = err
+		} else if err != nil && !strings.HasSuffix(err.Error(), cmp.Or(results[0], all).Error()) {
+			all = fmt.Errorf("%w; %s", all, err.Error())
+		}
+	}
+	if all != nil && slices.Contains(results, nil) {
+		return fmt.Errorf("%w; in the other groups the command has taken effect", all)
+	}
+
+	return all
+}
+
+// needlessError is the refusal of a repair by a group that has a working master.
+type needlessError struct{ error }
+
+// repairGroups applies an operator's statement to all groups. If one accepts it, those that do not need it may refuse.
+func (a *Agent) repairGroups(ctx context.Context, repair func(*Agent) error) error {
+	results := a.inGroups(func(group *Agent) error {
+		err := repair(group)
+		if len(a.loop.Family.Members()) > 0 && errors.Is(err, levels.ErrRefused) && group.hasLiveMaster(ctx) {
+			return needlessError{err}
+		}
+
+		return err
+	})
+	own := results[0]
+	results = slices.DeleteFunc(results, func(err error) bool { return errors.As(err, new(needlessError)) })
+	if needless, isNeedless := errors.AsType[needlessError](own); isNeedless && len(results) == 0 {
+		return needless.error
+	}
+
+	return requireAll(results)
+}
+
+func (a *Agent) hasLiveMaster(ctx context.Context) bool {
+	l := a.loop
+	isLive, _ := tasks.Get(ctx, l.Tasks, func() bool {
+		master := l.Election.Master()
+
+		return master == l.Self() || master != "" && l.Roster.IsHeard(master)
+	})
+
+	return isLive
+}
+
+// requireMachine refuses an operation of the machine in a named group. An unlock also ends the back-off after a failure, which each group
+// has by itself.
+func (a *Agent) requireMachine(kind levels.OperationKind) error {
+	if a == a.cluster || kind == levels.OperationSwitchover || kind == levels.OperationQualify {
+		return nil
+	}
+
+	return fmt.Errorf("%v: %w: it applies to all groups of a machine; request it without a group", kind, levels.ErrRefused)
+}
+
+// Pause keeps the roles and services as they are for a time. It returns when a quorum has stored that.
+func (a *Agent) Pause(ctx context.Context, request levels.PauseRequest) (result levels.PauseResult, _ error) {
+	err := requireAll(a.inGroups(func(group *Agent) error {
+		own, err := group.loop.features.pausing.Pause(ctx, request)
+		if group == a {
+			result = own
+		}
+
+		return err
+	}))
+
+	return result, err
+}
+
+// Resume ends the pause, and reports whether there was one.
+func (a *Agent) Resume(ctx context.Context, by string) (bool, error) {
+	var wasPaused atomic.Bool
+	err := requireAll(a.inGroups(func(group *Agent) error {
+		own, err := group.loop.features.pausing.Resume(ctx, by)
+		wasPaused.CompareAndSwap(false, own)
+
+		return err
+	}))
+
+	return wasPaused.Load(), err
+}
+
+// Failover records an operator's statement that nodes are off and stay off. An accepted loss of data applies only to this group.
+func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
+	if isHandled, err := a.loop.features.configuring.ConfirmFormerOff(ctx, request); isHandled || err != nil {
+		return err
+	}
+	if request.Fenced == "" {
+		return a.loop.features.fencing.Failover(ctx, request)
+	}
+
+	return a.repairGroups(ctx, func(group *Agent) error {
+		own := request
+		own.AcceptsDataLoss = request.AcceptsDataLoss && group == a
+
+		return group.loop.features.fencing.Failover(ctx, own)
+	})
+}
+
+// ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
+func (a *Agent) ResetVoter(ctx context.Context, by string) error {
+	return a.repairGroups(ctx, func(group *Agent) error { return group.loop.features.voters.ResetVoter(ctx, by) })
+}
+
+// forgetGroups is host.Family.Forget.
+func (a *Agent) forgetGroups(ctx context.Context, by string) error {
+	if a.groups.ports == nil {
+		return nil
+	}
+	results := a.inGroups(func(group *Agent) error {
+		if group == a {
+			return a.groups.ports.Forget(lists.Map(a.loop.Family.Members(), func(m host.Member) string { return m.Name }))
+		}
+
+		return group.loop.Election.Forget(ctx, by)
+	})
+
+	return cmp.Or(results...)
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/cssc-ha/cssc/serfcmm"
+	"github.com/cssc-ha/cssc/units"
+)
+
+// machine is what the groups of the process share.
+type machine struct {
+	port serfcmm.SharedPort
+	// groups maps the name of each named group to its *node. hung has those whose loops have stopped pinging.
+	groups, hung sync.Map
+
+	mu sync.Mutex
+	// binders are the groups that need ip_nonlocal_bind now, by family.
+	binders map[string][]string
+}
+
+// hasHungGroup makes systemd's watchdog cover all loops.
+func (m *machine) hasHungGroup() bool {
+	for range m.hung.Range {
+		return true
+	}
+
+	return false
+}
+
+// followKeyring gives the groups the keys that the default group has saved, before that confirms them.
+func (m *machine) followKeyring(path string, fingerprints []string) (err error) {
+	for _, value := range m.groups.Range {
+		n := value.(*node)
+		if peerNode := n.peerNode.Load(); peerNode != nil {
+			err = errors.Join(err, peerNode.FollowKeyring())
+			witnessKeys{n.witness, path}.load(fingerprints)
+		}
+	}
+
+	return err
+}
+
+// roleFiles are those of one group.
+type roleFiles struct {
+	units.RoleFiles
+
+	machine *machine
+}
+
+// SetNonlocalBind keeps the setting while any group needs it.
+func (r roleFiles) SetNonlocalBind(family string, isAllowed bool) error {
+	m := r.machine
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.binders[family] = slices.DeleteFunc(m.binders[family], func(group string) bool { return group == r.Group }); isAllowed {
+		m.binders[family] = append(m.binders[family], r.Group)
+	}
+
+	return r.RoleFiles.SetNonlocalBind(family, len(m.binders[family]) > 0)
+}

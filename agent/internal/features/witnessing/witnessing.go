@@ -63,7 +63,7 @@ func (f *Feature) configure() {
 		return
 	}
 	if f.takesPart(c) {
-		next = witness.Target{ID: c.Witness.ID, Address: c.Witness.Address, Hello: witness.Hello{
+		next = witness.Target{ID: c.Witness.ID, Address: c.Witness.Address, Group: f.Group, Hello: witness.Hello{
 			Node: election.NodeID(f.Self()), Witness: election.NodeID(c.Witness.Name),
 			Lease: c.Mastership.Lease, DriftPermille: c.Mastership.ClockErrorPermille,
 		}}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -45,7 +44,7 @@ func requireAll(results []error) (all error) {
 	for _, err := range results {
 		if all == nil {
 			all = err
-		} else if err != nil && !strings.HasSuffix(err.Error(), cmp.Or(results[0], all).Error()) {
+		} else if err != nil {
 			all = fmt.Errorf("%w; %s", all, err.Error())
 		}
 	}

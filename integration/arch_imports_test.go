@@ -130,7 +130,7 @@ func rules() map[string]rule {
 		"internal/migration":  {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels"}},
 		"internal/advice":     {std: pure},
 		"internal/shell":      {std: pure},
-		"internal/names":      {std: []string{}},
+		"internal/names":      {std: []string{"os", "strings"}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode", "net/url"})},
 		"internal/atomicfile": {imports: []string{}},
 		"internal/busconn":    {imports: []string{"godbus"}},

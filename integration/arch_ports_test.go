@@ -83,6 +83,12 @@ func passedPorts(s source, node ast.Node) (values []ast.Expr) {
 				values = append(values, pair.Value)
 			}
 		}
+	case *ast.AssignStmt: // cssc-agent adds the ports of the machine to those of a group
+		for i, left := range node.Lhs {
+			if field, isField := left.(*ast.SelectorExpr); isField && s.folder == "cmd/cssc-agent" && portField.MatchString("agent.Ports."+field.Sel.Name) {
+				values = append(values, node.Rhs[i])
+			}
+		}
 	case *ast.FuncDecl:
 		return returnedPeers(s, node.Type, node)
 	case *ast.FuncLit:
@@ -124,7 +130,7 @@ func TestOwnPortsAreComplete(t *testing.T) {
 			}
 		}
 	}
-	if wired != 7 {
-		t.Errorf("found %d released ports in cssc-agent, want 7; correct passedPorts", wired)
+	if wired != 8 {
+		t.Errorf("found %d released ports in cssc-agent, want 8; correct passedPorts", wired)
 	}
 }

@@ -142,7 +142,7 @@ func (s *session) install(next keyring.Ring) error {
 func (n *Node) readKeyring() (keyring.Ring, error) {
 	ring, err := keyring.Load(n.options.KeyringFile)
 	for i := 0; err == nil && n.options.Group != "" && i < len(ring); i++ {
-		ring[i], err = hkdf.Key(sha256.New, ring[i], nil, "cssc group 1 "+n.options.Group, len(ring[i]))
+		ring[i], err = hkdf.Key(sha256.New, ring[i], nil, "cssc-group 1 "+n.options.Group, len(ring[i]))
 	}
 
 	return ring, err

@@ -143,10 +143,16 @@ func (r *reader) readGroups(paths, texts []string) {
 		r.checkOverlap(entry.place, &c)
 		r.config.Groups = append(r.config.Groups, c)
 	}
-	owners := r.config.Owners()
+	r.checkCheckedUnits()
+}
+
+// checkCheckedUnits refuses the check of a service that another group may run on another node.
+func (r *reader) checkCheckedUnits() {
+	owners, services := r.config.Owners(), r.config.Merged().Services
 	for _, c := range r.config.WithGroups() {
 		for _, check := range c.Checks {
-			if owner, isListed := owners["service "+check.Unit]; isListed && owner != c.Group {
+			owner, isListed := owners["service "+check.Unit]
+			if isListed && owner != c.Group && ServicesOf(services, check.Unit)[0].Role() != RoleAll {
 				entry, _ := r.findGroup(cmp.Or(c.Group, owner))
 				r.relation(entry.place, "check.group", "check %q is of %s, but its service %s is of %s; set group = %q for the check",
 					check.Name, DescribeGroup(c.Group), check.Unit, DescribeGroup(owner), cmp.Or(owner, names.DefaultGroup))

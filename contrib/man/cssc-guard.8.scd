@@ -77,6 +77,9 @@ lists these faults.
 
 # ENVIRONMENT
 
+*CSSC_GROUP*
+	The group whose lease and units it guards. _cssc-guard@.service_ sets it.
+
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*, *LISTEN_PID*, *LISTEN_FDNAMES*
 	Set by systemd, which also stores the descriptor of the hardware watchdog.
 

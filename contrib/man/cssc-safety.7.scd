@@ -20,6 +20,9 @@ With *require_stopped = true* it waits for the retirement instead.
 
 _two-nodes.md_ and _fencing.md_ there say what to configure for two nodes, and for a shared disk.
 
+Each _[[group]]_ has its own master, voters and lease, and this page applies to each of them. *cssc apply* gives a service, an address or a
+disk to another group only when no node can still have it in the former one. Files that are edited by hand bypass that check.
+
 # THE LEASE
 
 A lease is the time for which a master may act without hearing from a majority of the voters again. Each voter that answers *promises* to

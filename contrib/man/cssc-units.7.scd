@@ -43,6 +43,15 @@ keeps running during the change of role. Targets that are active only while thei
 
 The targets without a level also start if they have no units, so that systemd shows the role.
 
+# GROUPS
+
+A _[[group]]_ has its own instance of each target, such as _cssc-master-3@db.target_, of _cssc-guard@.service_ and of
+_cssc-hooks@.service_. The files that this page names in _/run/cssc_ are in _/run/cssc/groups/NAME_. Its services get the variable
+*CSSC_GROUP*, by which *cssc* and the client libraries select the group.
+
+Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends. A unit must not
+depend on a unit of another group.
+
 # ORDER
 
 Levels start one after another. Within a level all units start at the same time, in the order of their own After= and Before=. A unit must

@@ -81,6 +81,24 @@ as _node.name_ or _node.address_.
 *id*
 	16 random hexadecimal digits that name this cluster at the witness. They are no secret. Another *id* or *name* needs another token.
 
+# [[group]]
+
+A group has its own master, and fails over by itself. A _[[service]]_, _[[address]]_, _[[resource]]_, _[[check]]_, _[[hook]]_ or
+_[[component]]_, and the table _[routing]_, belongs to the group that its key *group* names, and without that key to the group "default".
+All other settings apply to every group.
+
+A cluster has at most 16 of these entries, and none beside _[[fence]]_, *watchdog* or *self_fence*. A unit, an address, a disk or the name of
+a check can be in only one group. A check may watch a unit of another group only if that runs on all nodes.
+
+*name*
+	Up to 32 lower-case letters, digits, underscores or hyphens, beginning with a letter. Required.
+
+*prefer*
+	The node that comes first in the group's order of preference. Default: the order of the _[[node]]_ entries.
+
+*failback*
+	Replaces the key of _[mastership]_ for this group.
+
 # [sequence.NAME]
 
 NAME is init, shut, promote, demote, disqualify or qualify.

@@ -392,7 +392,7 @@ const (
 	PrimaryOutOfSync = "this node is not in the in-sync set; see: cssc insync list; if the set is deleted: man cssc-postgresql"
 )
 
-// Groups.
+// Messages about groups.
 const (
 	GroupFailed        = "[group-failed] group %s: %s\n{cssc status --group %[1]s}"
 	GroupDegraded      = "[group-degraded] group %s: %s\n{cssc status --group %[1]s}"

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -141,7 +142,7 @@ func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardStat
 	} else {
 		p.guard = prerequisite{}
 	}
-	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, p.guardUnit()))
+	p.Problems.PutIf(p.guard.isMissing, "guard", problems.Of(advice.GuardStopped, shell.Quote(p.guardUnit())))
 	p.Problems.PutIf(p.units.isOverdue, "generator", problems.Of(advice.UnitsOutdated))
 }
 

@@ -78,7 +78,7 @@ func TestLevelsAreCompletedAsConfigured(t *testing.T) {
 	} {
 		var out, complaints bytes.Buffer
 		sys := clitest.NewApp(&out, &complaints)
-		sys.Levels = func() levels.Config { return config }
+		sys.Levels = func(string) levels.Config { return config }
 		if code := run(append([]string{"__completeNoDesc"}, strings.Split(line, " ")...), sys); code != cli.OK {
 			t.Fatalf("%s: exit status %d: %s", line, code, complaints.String())
 		}

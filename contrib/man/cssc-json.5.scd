@@ -290,6 +290,17 @@ holder.term                                    number, optional
 holder.watchdog_wait_usec                      number, optional
 holder.fence_device                            boolean, optional
 holder.waits_for[]                             string, optional
+group                                          string, optional
+groups[]                                       object, optional
+groups[].name                                  string
+groups[].master                                string
+groups[].vice                                  string
+groups[].term                                  number
+groups[].state                                 string
+groups[].role                                  string
+groups[].serving                               boolean
+groups[].outage                                string, optional
+groups[].diagnosis[]                           object, optional, like nodes[].problem
 clock                                          object, optional
 clock.calendar_usec                            number
 clock.lease                                    number

@@ -28,6 +28,10 @@ progress says why on standard error, in a line of which only the beginning, "not
 *--version*
 	Print the version.
 
+*--group* _NAME_
+	Select a group; *default* is that of the entries without one. Without
+	the option, *$CSSC_GROUP* applies.
+
 *--bus* _ADDRESS_
 	Use this D-Bus address instead of the system bus.
 

@@ -18,7 +18,7 @@ func Attention(status *levels.Status) []levels.Problem {
 		if failed := FailedParticipants(run); len(failed) == 1 && failed[0].Kind == levels.KindMember {
 			held.Unit = failed[0].Name
 		}
-		list = append(list, held.WithNode(status.Node))
+		list = append(list, InGroup(status.Group, held.WithNode(status.Node)))
 	}
 
 	return append(list, Standing(status)...)
@@ -30,8 +30,12 @@ func Standing(status *levels.Status) []levels.Problem {
 	if len(status.LostTargets) > 0 {
 		list = append(list, advise(advice.TargetStopped, targetText(status.LostTargets)).WithNode(status.Node))
 	}
+	list = slices.Concat(list, pauseProblems(status), stoppedProblems(status), clusterProblems(status), ownProblems(status))
+	for i := range list {
+		list[i] = InGroup(status.Group, list[i])
+	}
 
-	return slices.Concat(list, pauseProblems(status), stoppedProblems(status), clusterProblems(status), ownProblems(status))
+	return list
 }
 
 // Local is Attention without the problems of master, quorum and other nodes.
@@ -54,7 +58,10 @@ func IsOfHooksOrRoutes(p levels.Problem) bool {
 func ownProblems(status *levels.Status) []levels.Problem {
 	var list []levels.Problem
 	for _, text := range status.Problems {
-		if at := slices.IndexFunc(status.Diagnosis, func(p levels.Problem) bool { return p.Text == text }); at >= 0 {
+		isSame := func(p levels.Problem) bool {
+			return p.Text == text || p.Text == InGroup(status.Group, levels.Problem{Kind: p.Kind, Text: text}).Text
+		}
+		if at := slices.IndexFunc(status.Diagnosis, isSame); at >= 0 {
 			list = append(list, status.Diagnosis[at])
 
 			continue

@@ -30,10 +30,10 @@ type Record struct {
 	Shortened bool `json:"shortened,omitempty"`
 }
 
-func dial(ctx context.Context, address string) (*Agent, error) {
+func dial(ctx context.Context, address, group string) (*Agent, error) {
 	defer BeginWait(ctx, "the message bus").End()
 	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{
-		Address: address, Observer: callWaits{},
+		Address: address, Group: GroupName(group), Observer: callWaits{},
 		// On a terminal, polkit can ask for a password.
 		Interactive: term.IsTerminal(int(os.Stdin.Fd())),
 	})

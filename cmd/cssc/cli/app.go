@@ -33,15 +33,18 @@ type App struct {
 	Boot func() levels.Instant
 	// Now returns the calendar time.
 	Now   func() time.Time
-	Dial  func(ctx context.Context, address string) (*Agent, error)
+	Dial  func(ctx context.Context, address, group string) (*Agent, error)
 	Units Units
-	// Levels returns the configured levels of this node, or the defaults if the configuration is invalid.
-	Levels func() levels.Config
+	// Levels returns the configured levels of a group on this node, or the defaults if the configuration is invalid.
+	Levels func(group string) levels.Config
 
 	AsJSON    bool
 	IsVerbose bool
 	Address   string
 	Timeout   time.Duration
+	// Group is the selected group, or "" for the default one. IsGroupNamed means that --group has selected it.
+	Group        string
+	IsGroupNamed bool
 }
 
 // Units reads and changes the targets of this node's units, as [units.Attacher] does.
@@ -96,7 +99,7 @@ func (a *App) Limited(ctx context.Context, limit time.Duration) (context.Context
 func (a *App) WithAgent(ctx context.Context, limit time.Duration, work func(context.Context, *Agent) error) error {
 	ctx, cancel := a.Limited(ctx, limit)
 	defer cancel()
-	agent, err := a.Dial(ctx, a.Address)
+	agent, err := a.Dial(ctx, a.Address, a.Group)
 	if err != nil {
 		return err
 	}
@@ -184,13 +187,14 @@ func Exists(path string) bool {
 
 // configuredLevels returns the levels of this node's configuration, or the defaults if it is
 // invalid.
-func configuredLevels() levels.Config {
+func configuredLevels(group string) levels.Config {
 	loaded, err := config.Load(names.ConfigDir)
 	if err != nil {
 		return levels.DefaultConfig("")
 	}
+	own, _ := loaded.OfGroup(group)
 
-	return loaded.Levels
+	return own.Levels
 }
 
 // SystemTimeout limits a request to systemd.

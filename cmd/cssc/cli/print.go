@@ -29,11 +29,11 @@ func (a *App) PrintWarning(text string) {
 
 // labeled formats a message that follows a label and a space.
 func (a *App) labeled(label, text string) string {
-	return Wrapped(Printable(text), len(label)+1, a.Width())
+	return Wrapped(Printable(a.Advice(text)), len(label)+1, a.Width())
 }
 
 // Printf writes to standard output. The caller must make the arguments printable.
-func (a *App) Printf(format string, args ...any) { _, _ = fmt.Fprintf(a.Out, format, args...) }
+func (a *App) Printf(format string, args ...any) { _ = a.Write(a.Advice(fmt.Sprintf(format, args...))) }
 
 // Say prints a line about the progress of a command. With --json it prints nothing.
 func (a *App) Say(format string, args ...any) {
@@ -144,6 +144,7 @@ func (a *App) ConfirmPlan(ctx context.Context, yes bool, what string, plan []str
 	if !a.AsksFirst(yes) {
 		return nil
 	}
+	what += Optional(" in group ", a.Group)
 	a.Printf("%s will do this:\n%sContinue? [y/N] ", a.Paint().Strong(Printable(what)), a.PlanText("  ", plan))
 	line, err := UntilDone(ctx, func() (string, error) { return bufio.NewReader(a.In).ReadString('\n') })
 	switch answer := strings.ToLower(strings.TrimSpace(line)); {

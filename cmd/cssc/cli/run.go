@@ -34,6 +34,7 @@ func NewRoot(a *App, commands ...*cobra.Command) *cobra.Command {
 	root.PersistentFlags().BoolVarP(&a.IsVerbose, "verbose", "v", false, "on a terminal, also print each step of a change")
 	root.PersistentFlags().StringVar(&a.Address, "bus", "", "connect to this D-Bus `ADDRESS` instead of the system bus")
 	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", 0, "give up after this time, such as 90s or 10m")
+	a.addGroupFlag(root)
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -42,7 +43,7 @@ func NewRoot(a *App, commands ...*cobra.Command) *cobra.Command {
 			return Usagef("--timeout %s: must not be negative", a.Timeout)
 		}
 
-		return nil
+		return a.selectGroup(cmd)
 	}
 	root.AddCommand(commands...)
 	checkArguments(commands)
@@ -86,6 +87,9 @@ func (a *App) Finish(ctx context.Context, err error) int {
 	if errors.Is(err, dbusapi.ErrNoAgent) && IsStandaloneBoot(names.RunDir) {
 		text += ": " + diagnose.StandaloneBoot
 		hints = []string{"to rejoin the cluster: reboot, or: systemctl start cssc-agent"}
+	}
+	if errors.Is(err, dbusapi.ErrNoAgent) && a.Group != "" && AskBriefly(ctx, a.InGroup("").Status) != nil {
+		text, hints = "group "+a.Group+" has not started on this node", []string{"to find the cause: journalctl -b -u cssc-agent"}
 	}
 	a.PrintError(text, hints...)
 

@@ -21,8 +21,8 @@ func NewApp(out, errOut io.Writer) *cli.App {
 	return &cli.App{
 		In: strings.NewReader(""), Out: out, Err: errOut, Getenv: func(string) string { return "" },
 		Size: func() (int, int) { return 0, 0 }, Boot: cli.New().Boot, Now: time.Now,
-		Dial:  func(context.Context, string) (*cli.Agent, error) { return nil, dbusapi.ErrNoBus },
-		Units: &Units{}, Levels: func() levels.Config { return levels.DefaultConfig("n1") },
+		Dial:  func(context.Context, string, string) (*cli.Agent, error) { return nil, dbusapi.ErrNoBus },
+		Units: &Units{}, Levels: func(string) levels.Config { return levels.DefaultConfig("n1") },
 	}
 }
 

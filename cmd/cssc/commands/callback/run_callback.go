@@ -146,7 +146,7 @@ func (o *runOptions) positions() ([]levels.Position, error) {
 
 // runCallbacks registers the callbacks and serves them until ctx ends.
 func runCallbacks(ctx context.Context, a *cli.App, options runOptions, wanted []dbusapi.Registration, command []string) error {
-	service, err := a.Dial(ctx, a.Address)
+	service, err := a.Dial(ctx, a.Address, a.Group)
 	if err != nil {
 		return err
 	}
@@ -227,7 +227,7 @@ func (r *callbackRunner) answer(life, call context.Context, invoked dbusapi.Invo
 // completeComponent offers the configured components, then the registered ones.
 func completeComponent(a *cli.App) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		configured := a.Levels().Components
+		configured := a.Levels(a.Group).Components
 		names := slices.Sorted(maps.Keys(configured))
 		list := lists.Map(names, func(name string) cli.Completion {
 			return cli.Completion{Word: name, About: fmt.Sprintf("configured, required at %d levels", len(configured[name].Required))}

@@ -38,7 +38,7 @@ func runHooksCommand(a *cli.App) *cobra.Command {
 // runHooks follows the state of this node until ctx ends, and then runs the commands for stop. SIGUSR1 repeats those of the
 // current state, and SIGUSR2 those of them that have failed.
 func runHooks(ctx context.Context, a *cli.App) error {
-	agent, err := a.Dial(ctx, a.Address)
+	agent, err := a.Dial(ctx, a.Address, a.Group)
 	if err != nil {
 		return err
 	}

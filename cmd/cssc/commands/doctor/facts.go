@@ -67,7 +67,7 @@ func facts(ctx context.Context, a *cli.App) checks.Facts {
 func checkOperations(ctx context.Context, a *cli.App) (isDenied bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cli.CallTimeout)
 	defer cancel()
-	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: a.Address})
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: a.Address, Group: cli.GroupName(a.Group)})
 	if err != nil {
 		return false, err
 	}

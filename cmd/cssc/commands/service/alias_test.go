@@ -13,7 +13,7 @@ func TestServiceIsFoundByAnyOfItsNames(t *testing.T) {
 	a.Units = &clitest.Units{
 		Aliases: map[string]string{"sshd.service": "ssh.service", "www.service": "web.service", "mysql.service": "mariadb.service"},
 	}
-	a.Levels = func() (c levels.Config) {
+	a.Levels = func(string) (c levels.Config) {
 		c.Recovery.Listed, c.Recovery.Stopped = map[levels.Target][]string{{}: {"sshd.service", "web.service"}}, []string{"mysql.service"}
 
 		return c

@@ -283,7 +283,7 @@ func ownName(ctx context.Context, a *cli.App, unit string) string {
 
 // listedName returns the name by which a [[service]] lists the unit of an argument, or else the argument.
 func listedName(ctx context.Context, a *cli.App, argument string) string {
-	recovery := a.Levels().Recovery
+	recovery := a.Levels(a.Group).Recovery
 	listed := slices.Concat(append(slices.Collect(maps.Values(recovery.Listed)), recovery.Stopped)...)
 	unit, err := edit.ServiceUnit("", argument)
 	if err != nil || len(listed) == 0 || slices.Contains(listed, unit) {

@@ -1,0 +1,152 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/units"
+)
+
+const (
+	// machineCommands concern a whole machine or the cluster. They ignore $CSSC_GROUP, and refuse --group.
+	machineCommands = "alert,apply,completion,config,fence,group,help,import,init,join,keys,lock,merge,migrate,node add,node remove," +
+		"reboot,reload,shutdown,start,token,version,voter forget,witness"
+	// spreadingCommands apply to all groups if the default group gets them. So does failover --fenced.
+	spreadingCommands = "pause,resume,unlock,voter reset"
+)
+
+// InGroup returns a copy whose connections, units and advice are those of a group. "" is the default group.
+func (a *App) InGroup(group string) *App {
+	other := *a
+	if attacher, isReal := a.Units.(units.Attacher); isReal {
+		attacher.Group = group
+		other.Units = attacher
+	}
+	other.Group = group
+
+	return &other
+}
+
+// GroupName returns what operators call a group.
+func GroupName(group string) string { return cmp.Or(group, names.DefaultGroup) }
+
+func (a *App) addGroupFlag(root *cobra.Command) {
+	root.PersistentFlags().Func("group", "select the group with this `NAME` (default $CSSC_GROUP)", func(text string) error {
+		group, _ := names.ParseGroup(text) // selectGroup checks it
+		*a = *a.InGroup(group)
+		a.IsGroupNamed = true
+
+		return nil
+	})
+	SetCompletion(root, "group", CompleteGroups(a, names.DefaultGroup))
+}
+
+// CompleteGroups offers some words, and the names of the groups.
+func CompleteGroups(a *App, words ...string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, given []string, begun string) ([]string, cobra.ShellCompDirective) {
+		status := cmp.Or(AskBriefly(cmd.Context(), a.InGroup("").Status), &levels.Status{})
+
+		return CompleteFixed(slices.Concat(words, groupNames(status.Groups))...)(cmd, given, begun)
+	}
+}
+
+func groupNames(groups []levels.GroupView) []string {
+	return lists.Map(groups, func(view levels.GroupView) string { return view.Name })
+}
+
+// selectGroup applies $CSSC_GROUP, and refuses a group that does not exist, or to which the command would not keep.
+func (a *App) selectGroup(cmd *cobra.Command) error {
+	isIn := func(list string) bool {
+		return slices.ContainsFunc(strings.Split(list, ","), func(name string) bool {
+			return strings.HasPrefix(cmd.CommandPath()+" ", "cssc "+name+" ")
+		})
+	}
+	switch {
+	case a.IsGroupNamed && isIn(machineCommands):
+		return Misuse(cmd, "it concerns a whole machine or the cluster, not one group", "omit --group")
+	case a.IsGroupNamed && a.Group == "" && (isIn(spreadingCommands) || cmd.Flags().Changed("fenced")):
+		return Misuse(cmd, "it cannot be limited to the default group", "to apply it to all groups, omit --group")
+	case !a.IsGroupNamed && cmd.HasParent() && !isIn(machineCommands+",unlock"):
+		group, _ := names.ParseGroup(a.Getenv(names.GroupVariable))
+		*a = *a.InGroup(group)
+	}
+	if a.Group == "" || cmd.Name() == cobra.ShellCompRequestCmd {
+		return nil
+	}
+
+	return a.checkGroup(cmd.Context())
+}
+
+// checkGroup believes the files first, so that the commands of a group do not depend on the default group.
+func (a *App) checkGroup(ctx context.Context) error {
+	source := map[bool]string{true: "--group", false: "$" + names.GroupVariable}[a.IsGroupNamed]
+	if !names.IsGroup(a.Group) {
+		return Usagef("%s %.80q: want %s", source, a.Group, names.GroupRule)
+	}
+	if loaded, _ := config.Load(names.ConfigDir); slices.Contains(loaded.GroupNames(), a.Group) {
+		return nil
+	}
+	if status, err := a.InGroup("").Status(ctx); err == nil && !slices.Contains(groupNames(status.Groups), a.Group) {
+		return Fail(Refused, fmt.Errorf("%s %s: the cluster has no such group", source, a.Group),
+			"the groups are: "+strings.Join(append([]string{names.DefaultGroup}, groupNames(status.Groups)...), ", "),
+			"to add it: cssc group add "+a.Group)
+	}
+
+	return nil
+}
+
+// OtherGroups returns the groups that a command covers beside that of the status: none if one is selected.
+func (a *App) OtherGroups(status *levels.Status) []levels.GroupView {
+	if a.IsGroupNamed {
+		return nil
+	}
+
+	return status.Groups
+}
+
+// GroupAnswer is what one group has answered.
+type GroupAnswer[T any] struct {
+	Group string
+	Value T
+	Err   error
+}
+
+// AskGroups calls a function with the invocation and the status of each group, and returns the answers in the same order.
+func AskGroups[T any](ctx context.Context, a *App, groups []levels.GroupView, ask func(*App, *levels.Status) (T, error)) []GroupAnswer[T] {
+	const atOnce = 8 // each may open maxAsked connections
+
+	return async.MapParallel(groupNames(groups), atOnce, func(name string) (answer GroupAnswer[T]) {
+		own := a.InGroup(name)
+		status, err := own.Status(ctx)
+		if err == nil {
+			answer.Value, err = ask(own, status)
+		}
+		answer.Group, answer.Err = name, own.GroupError(err)
+
+		return answer
+	})
+}
+
+// GroupError names the group in an error and its advice, for a command that covers several.
+func (a *App) GroupError(err error) error {
+	if err == nil || a.Group == "" {
+		return err
+	}
+	code, hints := Classify(err)
+
+	return Fail(code, fmt.Errorf("group %s: %w", a.Group, err), lists.Map(hints, a.Advice)...)
+}
+
+// Advice makes the commands in a text select the group. Printf and PrintError do that by themselves.
+func (a *App) Advice(text string) string { return advice.InGroup(a.Group, text) }

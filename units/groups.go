@@ -99,8 +99,8 @@ func (l Listed) foreignUnits(t *tree) map[string]string {
 	return foreign
 }
 
-// checkGroup refuses to attach a unit that is tied to another group.
-func (a Attacher) checkGroup(unit string) error {
+// CheckGroup refuses a unit that is tied to another group. The unit need not exist yet.
+func (a Attacher) CheckGroup(unit string) error {
 	listed := activeListed(a.Root, a.Group)
 	t := listed.open(a.Root, loadPath())
 	if text := t.crossing(t.canonical(unit), listed.foreignUnits(t)); text != "" {

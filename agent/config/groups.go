@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -81,7 +82,12 @@ func (r *reader) ifOwn(read func(*table)) func(*table) {
 func (r *reader) checkGroups() {
 	c := &r.config
 	for _, use := range r.groupUses {
-		if _, isListed := r.findGroup(use.name); !isListed {
+		switch _, isListed := r.findGroup(use.name); {
+		case isListed:
+		case use.place.File == names.PostgreSQLDropIn || strings.HasPrefix(use.place.File, names.DRBDDropInPrefix):
+			r.relation(use.place, use.place.Key, "group %.80q holds replicated data, so its [[group]] must stay; to take them out, see "+
+				"GROUPS in cssc-postgresql(8) or cssc-drbd(8)", use.name)
+		default:
 			r.relation(use.place, use.place.Key, "there is no group %.80q; correct the name, or add a [[group]] with it", use.name)
 		}
 	}

@@ -94,7 +94,7 @@ func rules() map[string]rule {
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
-		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/release", "internal/textfile", "cobra", "x/term"}},
+		"internal/replicated":   {imports: []string{"levels", "dbusapi", "units", "internal/release", "internal/textfile", "cobra", "x/term"}},
 		"internal/outdated":     {imports: []string{"levels", "internal/addressunit"}},
 		"internal/compatfiles":  {imports: []string{"serfcmm/keyring"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},

@@ -26,7 +26,7 @@ func adoptCommand() *cobra.Command {
 			if c.Name, err = parseName(args[0]); err != nil {
 				return err
 			}
-			c.Mount = cleanPath(c.Mount)
+			c.Mount, c.Group = cleanPath(c.Mount), s.group
 
 			return s.adopt(ctx, &c, mayOverwrite)
 		}),
@@ -38,7 +38,7 @@ func adoptCommand() *cobra.Command {
 }
 
 func (s *session) adopt(ctx context.Context, c *config, mayOverwrite bool) error {
-	if err := cmp.Or(s.choosePeer(c), checkInstallable(ctx, c)); err != nil {
+	if err := cmp.Or(c.Group.CheckSole(ctx, c.Name.component()), s.choosePeer(c), checkInstallable(ctx, c)); err != nil {
 		return err
 	}
 	isRepeated, err := isSetUp(ctx, c, "")

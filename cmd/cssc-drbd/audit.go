@@ -35,6 +35,9 @@ func (s *supervisor) prepare(ctx context.Context) (err error) {
 	if s.config, err = loadConfig(s.name.String()); err != nil {
 		return err
 	}
+	if err = s.config.checkGroup(s.group); err != nil {
+		return err
+	}
 	if err = errors.Join(atomicfile.Remove(s.name.permitPath()), os.MkdirAll(names.DRBDStateDir, directoryMode)); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -62,12 +64,25 @@ func (n diskName) removeMarks() error {
 // permitPath exists while DRBD may take the peer as fenced.
 func (n diskName) permitPath() string { return names.DRBDRunDir + "/" + string(n) + ".alone" }
 
+var groupPattern = regexp.MustCompile(`(?m)^group = "([\w-]+)"`)
+
+// group returns the group whose promotions wait for the disk. That one must also hear of an error in the disk's own file.
+func (n diskName) group() replicated.Group {
+	text, _ := os.ReadFile(n.dropInPath()) // checkGroup notices the loss of a file that names one
+	if match := groupPattern.FindSubmatch(text); match != nil {
+		return replicated.Group(match[1])
+	}
+
+	return ""
+}
+
 // config is what DRBD's own configuration does not say.
 type config struct {
-	Name    diskName      `json:"n"           toml:"-"`
-	Peer    levels.NodeID `json:"p"           toml:"peer"`
-	Mount   string        `json:"m"           toml:"mount"`
-	Options string        `json:"o,omitempty" toml:"options,omitempty"`
+	Name    diskName         `json:"n"           toml:"-"`
+	Peer    levels.NodeID    `json:"p"           toml:"peer"`
+	Mount   string           `json:"m"           toml:"mount"`
+	Options string           `json:"o,omitempty" toml:"options,omitempty"`
+	Group   replicated.Group `json:"g,omitempty" toml:"group,omitempty"`
 }
 
 func loadConfig(text string) (c config, err error) {
@@ -80,7 +95,17 @@ func loadConfig(text string) (c config, err error) {
 		return c, fmt.Errorf("%s: %w", c.Name.configPath(), err)
 	}
 
-	return c, c.check()
+	return c, cmp.Or(c.check(), c.checkGroup(c.Name.group()))
+}
+
+// checkGroup refuses an edited group, whose master knows nothing of the in-sync set.
+func (c *config) checkGroup(active replicated.Group) error {
+	if c.Group == active {
+		return nil
+	}
+
+	return fmt.Errorf("%s names the group %s, but the disk runs in the group %s, by %s; undo that change, restart %s, and see GROUPS in "+
+		"cssc-drbd(8)", c.Name.configPath(), c.Group, active, c.Name.dropInPath(), c.Name.unit())
 }
 
 func (c *config) check() error {
@@ -111,7 +136,7 @@ Description=Replicated disk %s
 Documentation=man:cssc-drbd(8)
 DefaultDependencies=no
 After=%s
-Before=cssc-master-0.target umount.target
+Before=%s umount.target
 Conflicts=umount.target
 
 [Mount]
@@ -120,8 +145,8 @@ Where=%s
 Options=%s
 
 [Install]
-WantedBy=cssc-master-0.target
-`, writtenBy, c.Name, c.Name.unit(), devicePath(minor), literal(c.Mount), literal(c.Options))
+WantedBy=%[4]s
+`, writtenBy, c.Name, c.Name.unit(), c.Group.Target("master-0"), devicePath(minor), literal(c.Mount), literal(c.Options))
 }
 
 const writtenBy = "# Written by cssc-drbd(8)."
@@ -130,7 +155,7 @@ const writtenBy = "# Written by cssc-drbd(8)."
 func (c *config) save(minor int) error {
 	dropIn := fmt.Sprintf("%s\n[[component]]\nname = %q\nrequired = [\"init:0\", \"promote:0\"]\n", writtenBy, c.Name.component())
 	err := errors.Join(os.MkdirAll(c.Mount, directoryMode),
-		writeFile(c.mountUnitPath(), c.mountUnitText(minor), publicMode), writeFile(c.Name.dropInPath(), dropIn, publicMode))
+		writeFile(c.mountUnitPath(), c.mountUnitText(minor), publicMode), writeFile(c.Name.dropInPath(), dropIn+c.Group.Line(), publicMode))
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,10 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// masterPath exists while the units of the master may run.
-const masterPath = names.RunDir + "/role/master"
+// mayServe reports whether the units of the group's master may run.
+func (s *supervisor) mayServe() bool {
+	return mayExist(names.DirOf(string(s.group), names.RunDir) + "/role/master")
+}
 
 // openCall returns the invocation that waits for an answer, or nil, and a status that is at least as new.
 func (s *supervisor) openCall() (*dbusapi.Invocation, *levels.Status) {
@@ -41,8 +43,8 @@ func isLeading(status *levels.Status) bool {
 // mustRelease reports whether the master's services have ended. A status without a master does not say so: the agent may have restarted.
 //
 // In a shutdown the agent may leave the services to systemd, which stops them after the answer. The end of this program then releases.
-func mustRelease(call *dbusapi.Invocation, status *levels.Status) bool {
-	if mayExist(masterPath) {
+func (s *supervisor) mustRelease(call *dbusapi.Invocation, status *levels.Status) bool {
+	if s.mayServe() {
 		return call != nil && call.Sequence == levels.Demote
 	}
 
@@ -77,7 +79,7 @@ func (s *supervisor) beginRelease(ctx context.Context, call *dbusapi.Invocation)
 		return
 	}
 	var stops [][]string
-	if call != nil && call.Sequence == levels.Demote && mayExist(masterPath) {
+	if call != nil && call.Sequence == levels.Demote && s.mayServe() {
 		stops = remainingStops(s.status.Load())
 	}
 	result, minor, mountPoint := make(chan error, 1), s.resource.minor, s.config.Mount

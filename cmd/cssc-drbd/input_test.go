@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/BurntSushi/toml"
+
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
@@ -184,6 +186,7 @@ func TestTokenIsChecked(t *testing.T) {
 	}
 	for _, change := range []func(*token){
 		func(t *token) { t.Name = "../x" }, func(t *token) { t.Name = "all" }, func(t *token) { t.Mount = "/" },
+		func(t *token) { t.Group = "db\n" },
 		func(t *token) { t.Mount = "srv" }, func(t *token) { t.Mount = "/a\nb" }, func(t *token) { t.Options = "ro\\" },
 	} {
 		invalid := valid
@@ -191,6 +194,31 @@ func TestTokenIsChecked(t *testing.T) {
 		text, _ = replicated.EncodeToken(invalid)
 		if _, err := decodeToken(text); err == nil {
 			t.Errorf("%+v is accepted", invalid)
+		}
+	}
+}
+
+func TestDiskFollowsItsGroup(t *testing.T) {
+	t.Parallel()
+	address := netip.MustParseAddrPort("192.0.2.1:7788")
+	for group, want := range map[replicated.Group]struct{ target, flag, line string }{
+		"":   {"cssc-master-0.target", "", ""},
+		"db": {"cssc-master-0@db.target", " --group db", "group = \"db\"\n"},
+	} {
+		first := config{Name: "data", Peer: "n1", Mount: "/srv", Group: group}
+		text, _ := replicated.EncodeToken(token{config: first, link: link{Local: address, Remote: address}, Size: 1})
+		joined, err := decodeToken(text)
+		if saved, _ := toml.Marshal(joined.config); err != nil || string(saved) != "peer = \"n1\"\nmount = \"/srv\"\n"+want.line {
+			t.Errorf("%s: %v, saved as\n%s", group, err, saved)
+		}
+		if unit := joined.mountUnitText(1); !strings.Contains(unit, "Before="+want.target) || !strings.HasSuffix(unit, "WantedBy="+want.target+"\n") {
+			t.Errorf("%s: got\n%s", group, unit)
+		}
+		if got := strings.Join(joined.serviceCommand("add"), " "); got != "cssc service add"+want.flag+" -- srv.mount" {
+			t.Errorf("%s: got %q", group, got)
+		}
+		if joined.checkGroup(group) != nil || joined.checkGroup("web") == nil || groupPattern.MatchString(group.Line()) != (group != "") {
+			t.Errorf("%s is not told from other groups", group)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/program"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -34,7 +35,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func output(ctx context.Context, args ...string) (string, error) {
 	var stderr bytes.Buffer
 	command := exec.CommandContext(ctx, args[0], args[1:]...)
-	command.Stderr = &stderr
+	command.Stderr, command.Env = &stderr, append(os.Environ(), names.GroupVariable+"=") // only the disk selects a group
 	stdout, err := command.Output()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w: %s", shell.Quote(args...), err, strings.Join(strings.Fields(stderr.String()+" "+string(stdout)), " "))

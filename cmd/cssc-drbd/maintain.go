@@ -124,9 +124,9 @@ func removeCommand() *cobra.Command {
 					return fmt.Errorf("%s is still in sync; remove the disk there first: %w", c.Peer, err)
 				}
 			}
-			cluster, err := activeconfig.Load(names.RunDir, names.ConfigDir)
+			cluster, err := activeconfig.LoadMerged(names.RunDir, names.ConfigDir)
 			if err == nil && slices.ContainsFunc(cluster.Services, func(s agentconfig.Service) bool { return s.Unit == c.mountUnit() }) {
-				err = execute(ctx, []string{"cssc", "service", "remove", "--yes", "--", c.mountUnit()}) // the master's link keeps it mounted
+				err = execute(ctx, c.serviceCommand("remove", "--yes")) // the master's link keeps it mounted
 			}
 			if err != nil {
 				return err

@@ -36,6 +36,7 @@ func serveCommand() *cobra.Command {
 // supervisor connects the machine with the kernel and the agent.
 type supervisor struct {
 	name   diskName
+	group  replicated.Group
 	config config
 	// resource is nil until prepare has succeeded, which is not tried again before prepareAt.
 	resource  *resource
@@ -72,11 +73,12 @@ func serve(ctx context.Context, name string) (err error) {
 	if s.name, err = parseName(name); err != nil {
 		return err
 	}
+	s.group = s.name.group()
 	s.found.Store(&findings{})
 	s.report.Store(&replicated.Report{})
 	s.isPrepared(ctx)
 	s.agent, err = replicated.Connect(ctx, s.log, replicated.Service{
-		Component: s.name.component(), Units: []string{s.name.unit(), s.config.mountUnit()},
+		Component: s.name.component(), Units: []string{s.name.unit(), s.config.mountUnit()}, Group: s.group,
 		OnStatus: func(status *levels.Status) { s.status.Store(status); async.Wake(s.wake) },
 		OnCall:   func(_ replicated.Call, invocation dbusapi.Invocation) { s.call.Store(&invocation); async.Wake(s.wake) },
 	})
@@ -196,7 +198,7 @@ func (s *supervisor) observe(ctx context.Context, call *dbusapi.Invocation, stat
 		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: s.name.isMarked(), IsUnsafe: s.found.Load().unsafe != "",
 		IsUnflushed: mayExist(s.name.unflushedPath()), IsReleasing: s.followRelease(ctx),
 	}
-	facts.IsHandover, facts.MustRelease = s.isHandover && s.calledTerm == facts.Term, mustRelease(call, status)
+	facts.IsHandover, facts.MustRelease = s.isHandover && s.calledTerm == facts.Term, s.mustRelease(call, status)
 	kernel, err := readState(s.resource.minor)
 	facts.Kernel, facts.IsDiskBusy, facts.DiskProgress = kernel.Kernel, kernel.isBusy, kernel.counters
 	if !facts.IsPrimary || facts.Term != 0 && facts.Disk == mirror.UpToDate {
@@ -292,7 +294,7 @@ func (s *supervisor) quit(ctx context.Context) error {
 	if s.release != nil {
 		<-s.release //nolint:errcheck // it was canceled
 	}
-	if !mayExist(masterPath) { // a shutdown stops this unit before the status shows the end of the role
+	if !s.mayServe() { // a shutdown stops this unit before the status shows the end of the role
 		if err := releaseDevice(ctx, s.log, s.resource.minor, s.config.Mount); err != nil {
 			return err
 		}

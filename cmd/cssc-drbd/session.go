@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -28,24 +29,40 @@ type session struct {
 	command *cobra.Command
 	client  *dbusapi.Client
 	status  *levels.Status
+	group   replicated.Group
 }
 
+// withSession runs a command whose first argument names a disk. Its group is that of --group, or else the one that it has already.
 func withSession(work func(ctx context.Context, s *session, args []string) error) func(*cobra.Command, []string) error {
 	return func(command *cobra.Command, args []string) error {
-		const advice = "this needs a running node of a cluster, see: cssc doctor"
-		ctx := command.Context()
+		name, _ := parseName(args[0]) // the work reports the error
+		group := name.group()
+		if flag := command.Flag("group"); flag != nil && flag.Changed {
+			_ = group.Set(flag.Value.String()) // the flag has checked it
+		} else if flag != nil && !mayExist(name.dropInPath()) {
+			group = replicated.Group(names.OwnGroup())
+		}
 
-		return replicated.WithStatus(ctx, advice, func(client *dbusapi.Client, status *levels.Status) error {
-			if err := loadModule(ctx); err != nil {
-				return err
-			}
-
-			return work(ctx, &session{command, client, status}, args)
-		})
+		return inGroup(command, group, func(ctx context.Context, s *session) error { return work(ctx, s, args) })
 	}
 }
 
-func (s *session) say(format string, args ...any) { replicated.Say(s.command, format, args...) }
+func inGroup(command *cobra.Command, group replicated.Group, work func(context.Context, *session) error) error {
+	const advice = "this needs a running node of a cluster, see: cssc doctor"
+	ctx := command.Context()
+
+	return replicated.WithStatus(ctx, group, advice, func(client *dbusapi.Client, status *levels.Status) error {
+		if err := loadModule(ctx); err != nil {
+			return err
+		}
+
+		return work(ctx, &session{command, client, status, group})
+	})
+}
+
+func (s *session) say(format string, args ...any) {
+	replicated.Say(s.command, s.group.Advise(format), args...)
+}
 
 func (s *session) isMaster() bool { return s.status.Master == s.status.Node }
 
@@ -86,7 +103,7 @@ func checkInstallable(ctx context.Context, c *config) error {
 		return errors.New("drbd.service would connect the disk behind the back of the cluster; run: systemctl disable drbd.service")
 	}
 
-	return nil
+	return c.Group.CheckUnit(c.mountUnit())
 }
 
 // install starts this program last, because its report lets the node join the in-sync set.
@@ -117,6 +134,9 @@ func (s *session) install(ctx context.Context, c *config) error {
 		return err
 	}
 	_ = s.client.Sync(ctx) // else the agent finds the new member at its next resync
+	if c.Group != "" {
+		s.say("Add its services and addresses with --group %s, so that they move with the disk.", c.Group)
+	}
 
 	return nil
 }
@@ -127,7 +147,7 @@ func (s *session) listMount(ctx context.Context, c *config) error {
 	if s.isMaster() {
 		return nil
 	}
-	err := execute(ctx, []string{"cssc", "service", "add", "--yes", "--level", "0", "--", c.mountUnit()})
+	err := execute(ctx, c.serviceCommand("add", "--yes", "--level", "0"))
 	if err != nil && len(replicated.HostsOf(s.status)) > 2 {
 		s.say("Warning: a master that boots with a failed disk will wait for an operator. To prevent that, copy %s to the other "+
 			"eligible nodes, reload systemd there, and repeat this command. The cause: %v", c.mountUnitPath(), err)
@@ -136,6 +156,15 @@ func (s *session) listMount(ctx context.Context, c *config) error {
 	}
 
 	return err
+}
+
+// serviceCommand returns a command of cssc for the mount.
+func (c *config) serviceCommand(args ...string) []string {
+	if c.Group != "" {
+		args = append(args, "--group", c.Group.String())
+	}
+
+	return slices.Concat([]string{"cssc", "service"}, args, []string{"--", c.mountUnit()})
 }
 
 // await shows the state of this node until it is in sync.

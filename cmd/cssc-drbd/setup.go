@@ -30,6 +30,7 @@ func (c *config) addFlags(command *cobra.Command) {
 	flags.StringVar(&c.Mount, "mount", "", "the `DIRECTORY` on which the master mounts the file system")
 	flags.StringVar(&c.Options, "options", "", "the mount options")
 	flags.StringVar((*string)(&c.Peer), "peer", "", "the `NODE` with the other copy, if more than two are eligible")
+	flags.Var(&c.Group, "group", "the group whose master mounts it")
 	_ = command.MarkFlagRequired("mount") // the flag exists
 }
 
@@ -62,7 +63,7 @@ func setupCommand() *cobra.Command {
 			if d.Name, err = parseName(args[0]); err != nil {
 				return err
 			}
-			d.device, d.Mount = args[1], cleanPath(d.Mount)
+			d.device, d.Mount, d.Group = args[1], cleanPath(d.Mount), s.group
 
 			return s.setUp(ctx, &d)
 		}),
@@ -78,7 +79,8 @@ func setupCommand() *cobra.Command {
 func cleanPath(path string) string { return cmp.Or(strings.TrimRight(path, "/"), path) }
 
 func (s *session) setUp(ctx context.Context, d *newDisk) error {
-	if err := cmp.Or(s.requireMaster(), s.choosePeer(&d.config), checkInstallable(ctx, &d.config)); err != nil {
+	err := cmp.Or(d.Group.CheckSole(ctx, d.Name.component()), s.requireMaster(), s.choosePeer(&d.config), checkInstallable(ctx, &d.config))
+	if err != nil {
 		return err
 	}
 	isRepeated, err := isSetUp(ctx, &d.config, d.device)
@@ -176,11 +178,7 @@ func (s *session) checkFirst(ctx context.Context, c *config) error {
 }
 
 func (s *session) createSet(ctx context.Context, name diskName) error {
-	if _, err := s.client.AddInSync(ctx, name.component(), s.status.Term); err != nil {
-		return fmt.Errorf("create the in-sync set: %w", err)
-	}
-
-	return nil
+	return replicated.CreateSet(ctx, s.client, s.status, name.component())
 }
 
 func (d *newDisk) checkContent(ctx context.Context) error {
@@ -276,9 +274,9 @@ func joinCommand() *cobra.Command {
 	var text string
 	command := &cobra.Command{
 		Use: "join DEVICE", Short: "Keep the second copy on a device of this node", Args: cobra.ExactArgs(1),
-		RunE: withSession(func(ctx context.Context, s *session, args []string) error {
+		RunE: func(command *cobra.Command, args []string) error {
 			if text == "" {
-				text = replicated.AskToken(s.command.InOrStdin(), s.command.ErrOrStderr())
+				text = replicated.AskToken(command.InOrStdin(), command.ErrOrStderr())
 			}
 			t, err := decodeToken(text)
 			if err != nil {
@@ -286,8 +284,8 @@ func joinCommand() *cobra.Command {
 			}
 			target.device = args[0]
 
-			return s.join(ctx, &t, &target)
-		}),
+			return inGroup(command, t.Group, func(ctx context.Context, s *session) error { return s.join(ctx, &t, &target) })
+		},
 	}
 	target.addFlags(command.Flags())
 	command.Flags().StringVar(&text, "token", "", "the token that setup has printed (default: read it from standard input)")

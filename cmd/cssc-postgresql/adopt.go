@@ -32,7 +32,7 @@ func adoptCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "adopt", Short: "Continue with the restored or upgraded data of this node, which must be the master", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return withSetup(command, func(s *setup) error { return s.adopt(command.Context(), &where, command.Flags().NFlag() > 0) })
+			return withSetup(command, savedGroup(), func(s *setup) error { return s.adopt(command.Context(), &where, command.Flags().NFlag() > 0) })
 		},
 	}
 	where.addFlags(command.Flags())
@@ -45,7 +45,7 @@ func copyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "copy", Short: "Replace the data of this standby by a new copy", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return withSetup(command, func(s *setup) error { return s.orderCopy(command.Context()) })
+			return withSetup(command, savedGroup(), func(s *setup) error { return s.orderCopy(command.Context()) })
 		},
 	}
 }

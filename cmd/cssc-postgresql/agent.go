@@ -32,7 +32,7 @@ func connectAgent(ctx context.Context, log *slog.Logger, send func(replica.Event
 	}
 
 	return replicated.Connect(ctx, log, replicated.Service{
-		Component: component, Units: []string{mainUnit, spareUnit}, HasReaders: true,
+		Component: component, Units: []string{mainUnit, spareUnit}, Group: unitGroup(), HasReaders: true,
 		OnStatus: func(status *levels.Status) { send(viewOf(status)) },
 		OnCall: func(call replicated.Call, invocation dbusapi.Invocation) {
 			send(invoked{replica.Called{Call: calls[call], Term: uint64(invocation.Info.Term)}, invocation})

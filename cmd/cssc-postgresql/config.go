@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
@@ -47,6 +48,8 @@ type shared struct {
 	MaxLag           int64         `json:"l" toml:"max_lag"`
 	StandbyTimeout   time.Duration `json:"s" toml:"standby_timeout"`
 	HangTimeout      time.Duration `json:"h" toml:"hang_timeout"`
+
+	Group replicated.Group `json:"g,omitempty" toml:"group,omitempty"`
 }
 
 // standbyOptions hold for one node. The file omits their defaults, so that version 0.3 reads it.

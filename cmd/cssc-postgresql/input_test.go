@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/BurntSushi/toml"
+
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
@@ -33,6 +35,7 @@ func TestInvalidConfigIsRefused(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		validConfig + "\nmode = \"fast\"":                    `mode is "fast"`,
+		validConfig + "\ngroup = '../db'":                    "not the name of a group",
 		validConfig + "\nmod = 1":                            `unknown key "mod"`,
 		validConfig + "\nstandby_timeout = 2":                `at least "1s"`,
 		validConfig + "\nmax_lag = 0":                        "max_lag is 0",
@@ -206,6 +209,21 @@ func TestSharedMemoryMustFitTheMachine(t *testing.T) {
 	}{{"3", "try", meminfo, true}, {"4", "off", meminfo, false}, {"1", "on", meminfo, true}, {"2", "on", meminfo, false}, {"9", "on", "", true}} {
 		if got := lackOfMemory(c.size, c.hugePages, c.meminfo); (got == "") != c.fits {
 			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestOnlyANamedGroupIsSavedAndPassedOn(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]replicated.Group{"": "", `group = "default"`: "", `group = "db"`: "db"} {
+		c, err := parseConfig([]byte(validConfig + "\n" + line))
+		saved, _ := toml.Marshal(c)
+		if again, _ := parseConfig(saved); err != nil || again.Group != want || strings.Contains(string(saved), "group") != (want != "") {
+			t.Errorf("%q: %v, saved as\n%s", line, err, saved)
+		}
+		text, _ := (&token{c.shared, "secret"}).encode()
+		if got, err := decodeToken(text); err != nil || got.Group != want {
+			t.Errorf("%q: the token has %+v, %v", line, got, err)
 		}
 	}
 }

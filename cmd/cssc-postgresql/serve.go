@@ -106,6 +106,10 @@ func (s *supervisor) prepare(ctx context.Context) (installed *installation, err 
 	if installed, err = loadInstallation(); err != nil {
 		return nil, err
 	}
+	if installed.Group != unitGroup() {
+		return nil, fmt.Errorf("%s names the group %s, but the unit runs in the group %s; undo that change, and see GROUPS in cssc-postgresql(8)",
+			configPath, installed.Group, unitGroup())
+	}
 	installed.environment = s.environment
 
 	return installed, installed.writePassfile()

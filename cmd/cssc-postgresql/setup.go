@@ -39,12 +39,17 @@ func initCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "init", Short: "Let the cluster run the database of this node, which must be the master", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return withSetup(command, func(s *setup) error { return s.initialize(command.Context(), &where, settings) })
+			if !command.Flags().Changed("group") {
+				settings.Group = cmp.Or(savedGroup(), unitGroup())
+			}
+
+			return withSetup(command, settings.Group, func(s *setup) error { return s.initialize(command.Context(), &where, settings) })
 		},
 	}
 	flags := command.Flags()
 	where.addFlags(flags)
 	settings.addFlags(flags)
+	flags.Var(&settings.Group, "group", "the group whose master runs the primary")
 	flags.IntVar(&where.version, "pg-version", 0, "the major version of PostgreSQL, if several are installed")
 	flags.IntVar(&settings.Port, "port", 0, "the port on all nodes (default: that of postgresql.conf)")
 	flags.StringVar((*string)(&settings.Mode), "mode", string(settings.Mode), "synchronous, strict or asynchronous")
@@ -68,7 +73,7 @@ func joinCommand() *cobra.Command {
 				return err
 			}
 
-			return withSetup(command, func(s *setup) error { return s.join(command.Context(), &where, &t, options) })
+			return withSetup(command, t.Group, func(s *setup) error { return s.join(command.Context(), &where, &t, options) })
 		},
 	}
 	where.addFlags(command.Flags())
@@ -86,10 +91,10 @@ type setup struct {
 	status  *levels.Status
 }
 
-func withSetup(command *cobra.Command, work func(*setup) error) error {
+func withSetup(command *cobra.Command, group replicated.Group, work func(*setup) error) error {
 	const advice = "set up the cluster first, with cssc init and cssc join"
 
-	return replicated.WithStatus(command.Context(), advice, func(client *dbusapi.Client, status *levels.Status) error {
+	return replicated.WithStatus(command.Context(), group, advice, func(client *dbusapi.Client, status *levels.Status) error {
 		return work(&setup{command, client, status})
 	})
 }
@@ -98,6 +103,9 @@ func (s *setup) say(format string, args ...any) { replicated.Say(s.command, form
 
 func (s *setup) initialize(ctx context.Context, where *location, settings shared) error {
 	self := s.status.Node
+	if err := cmp.Or(settings.Group.CheckSole(ctx, component), checkUnits(ctx, settings.Group)); err != nil {
+		return err
+	}
 	if s.status.Master != self || !s.status.MasterReady {
 		return fmt.Errorf("init takes the database of the ready master, which %s is not; see: cssc status; "+
 			"if the data are on this node, first run: cssc switchover --to %[1]s", self)
@@ -119,8 +127,8 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	if err = errors.Join(i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
 		return err
 	}
-	if _, err = s.client.AddInSync(ctx, component, s.status.Term); err != nil {
-		return fmt.Errorf("create the in-sync set: %w", err)
+	if err = replicated.CreateSet(ctx, s.client, s.status, component); err != nil {
+		return err
 	}
 	if err = i.stopOtherUnits(ctx); err != nil {
 		return err
@@ -135,6 +143,9 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	s.say("PostgreSQL %d runs on %s, port %d. On each standby, run:", i.Version, self, i.Port)
 	s.say("  cssc-postgresql join --token %s", text)
 	s.say("Keep the token secret: it contains the password for replication. To print it again: cssc-postgresql token")
+	if i.Group != "" {
+		s.say("Add its address with --group %s, so that it moves with the primary.", i.Group)
+	}
 
 	return err
 }
@@ -161,7 +172,7 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 	}
 	i.shared, i.password = settings, rand.Text()
 	if old, password, err := loadConfig(); err == nil {
-		if i.standbyOptions = old.standbyOptions; old != i.config {
+		if i.standbyOptions, old.Group = old.standbyOptions, i.Group; old != i.config {
 			return fmt.Errorf("this node is set up with other settings; edit %s instead", configPath)
 		}
 		i.password = password
@@ -173,6 +184,10 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 func (s *setup) join(ctx context.Context, where *location, t *token, options standbyOptions) error {
 	self := s.status.Node
 	if set := s.status.ReplicationOf(component); set == nil || !set.HasSet {
+		if t.Group != "" || len(s.status.Groups) > 0 {
+			return fmt.Errorf("the token is for the group %s, which runs no PostgreSQL; on the primary, run: cssc-postgresql token", t.Group)
+		}
+
 		return errors.New("the cluster runs no PostgreSQL; on the node with the data, run: cssc-postgresql init")
 	}
 	if s.status.Role == levels.RoleMaster || s.status.Role == levels.RoleNone || !s.status.Qualified {
@@ -184,7 +199,7 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		return err
 	}
 	i.shared, i.standbyOptions, i.password = t.shared, s.keepOptions(options), t.Password
-	if err = errors.Join(i.validateLag(), s.checkExclusion(i), i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
+	if err = errors.Join(i.validateLag(), s.checkExclusion(i), checkUnits(ctx, i.Group), i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
 		return err
 	}
 	if err = s.reachPrimary(ctx, i); err != nil {
@@ -357,10 +372,10 @@ func whileStopped(ctx context.Context, change func() error) error {
 
 // activate lets the agent start the unit with the saved configuration, and waits for its result.
 func (s *setup) activate(ctx context.Context, i *installation) error {
-	if err := replaceFile(componentPath, []byte(componentText), publicMode, true); err != nil {
+	if err := replaceFile(componentPath, []byte(componentText+i.Group.Line()), publicMode, true); err != nil {
 		return err
 	}
-	if err := errors.Join(i.requireMounts(), i.keepEnvironment(ctx)); err != nil {
+	if err := errors.Join(i.requireMounts(), i.keepEnvironment(ctx), redirectUnits(i.Group)); err != nil {
 		return err
 	}
 	if err := systemctl(ctx, "enable", mainUnit, spareUnit); err != nil {

@@ -89,6 +89,9 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 *--peer* _NODE_
 	For *setup*, *adopt* and *relink*: the node with the other copy. Needed only if more than two nodes are eligible.
 
+*--group* _GROUP_
+	For *setup* and both runs of *adopt*: the group whose master mounts it. Default: *CSSC_GROUP*, or the default group.
+
 *--format*
 	For *setup*: make a new ext4 file system.
 
@@ -102,6 +105,14 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 *--address* _IP_, *--peer-address* _IP_, *--port* _PORT_
 	For *setup* and *relink*: the two ends of the replication link. Default: the addresses of the nodes in the cluster, and 7788 plus the number of the
 	DRBD device; *relink* keeps the port. The link is authenticated, but not encrypted.
+
+# GROUPS
+
+The master and the in-sync set of a disk are those of one group, which the token carries. *setup* and *adopt* need the master of every
+other group to confirm that it has no disk _NAME_. A group cannot be removed while it has a disk.
+
+To move a disk, wait until it is in sync, and make one node the master of both groups. Run *remove* and then *drbdadm up* _NAME_ on both
+nodes, and *adopt* it with *--group*. A disk whose group was edited in one of its files is not served.
 
 # SETTINGS OF DRBD
 
@@ -160,10 +171,11 @@ kernel.panic or use a watchdog, so that the node reboots.
 	The resource. Each node has its own version.
 
 /etc/cssc-drbd/_NAME_.toml, /etc/cssc/conf.d/cssc-drbd-_NAME_.toml
-	The peer and the mount point, and the component for which each promotion waits.
+	The peer, the mount point and the group, and the component for which each promotion waits.
 
 /etc/systemd/system/_DIRECTORY_.mount
-	The mount, such as srv-data.mount, which cssc-master-0.target wants. The second node also adds it as a service of the cluster.
+	The mount, such as srv-data.mount, which cssc-master-0.target or its instance for the group wants.
+	The second node also adds it as a service of the cluster.
 
 /var/lib/cssc-drbd/_NAME_.failed
 	The mark of a disk that has failed.

@@ -79,6 +79,9 @@ For *init*:
 *--pg-version* _VERSION_
 	The major version, if several are installed. *adopt* takes it, too.
 
+*--group* _GROUP_
+	The group whose master runs the primary. Default: that of an earlier set-up, or *CSSC_GROUP*, or the default group.
+
 *--port* _PORT_
 	The port on all nodes. Default: that of postgresql.conf.
 
@@ -134,6 +137,17 @@ A change takes effect when the unit restarts. Version 0.3 does not start with *m
 *data_directory*, *config_file*, *bin_directory*
 	The paths on this node.
 
+*group*
+	Absent for the default group. With another value than that of the set-up, the server does not start.
+
+# GROUPS
+
+The roles and the in-sync set are those of one group, which the token carries. *init* needs the master of every other group to confirm
+that it has no such set. The group cannot be removed while /etc/cssc/conf.d/cssc-postgresql.toml names it on any node.
+
+To move the database, wait until all servers are in sync, and make the primary's node the master of both groups. End the replication on
+all servers as in EXAMPLES, with *--group* for *cssc*. Then run *init --group* on that node, *join* on the others, and move the address.
+
 # SETTINGS OF THE SERVER
 
 The server's main configuration file is generated, and includes *config_file*. That file may change these defaults:
@@ -182,7 +196,10 @@ in a drop-in of both units.
 	The settings, and the password of the role _cssc_.
 
 /etc/cssc/conf.d/cssc-postgresql.toml
-	Makes the agent restart the unit at each demote.
+	Makes the agent restart the unit at each demote. Delete it when the replication has ended for good.
+
+/etc/systemd/system/cssc-postgresql\*.service.d/50-group.conf
+	Makes *systemctl enable* link the units to the targets of their group.
 
 /etc/systemd/system/cssc-postgresql\*.service.d/50-mounts.conf
 	Makes the units wait for the file systems that held the data at *init* or *join*. Add later ones with *RequiresMountsFor=*.

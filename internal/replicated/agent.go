@@ -24,6 +24,7 @@ type Service struct {
 	// Component names the registrations and the in-sync set. Units are those in which the adapter runs.
 	Component string
 	Units     []string
+	Group     Group
 	// HasReaders means that standbys serve readers. Otherwise Report.Standby is not sent, by which they would count as stale.
 	HasReaders bool
 	// OnStatus gets each status that is read, in order.
@@ -58,11 +59,11 @@ func NewLogger() *slog.Logger {
 
 // Connect connects to the system bus.
 func Connect(ctx context.Context, log *slog.Logger, service Service) (*Agent, error) {
-	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Logger: log})
+	client, err := service.Group.connect(ctx, log)
 	if err != nil {
 		return nil, err
 	}
-	writer, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Logger: log})
+	writer, err := service.Group.connect(ctx, log)
 	if err != nil {
 		return nil, errors.Join(err, client.Close())
 	}

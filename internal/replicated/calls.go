@@ -129,7 +129,7 @@ func (a *Agent) handle(ctx context.Context, call Call, invocation dbusapi.Invoca
 func (a *Agent) Done(ctx context.Context, invocation dbusapi.Invocation, failure string) {
 	var result error
 	if failure != "" && invocation.Sequence != levels.Init {
-		result = errors.New(failure)
+		result = errors.New(a.service.Group.Advise(failure))
 	}
 	a.answer(ctx, invocation, result)
 }
@@ -137,7 +137,7 @@ func (a *Agent) Done(ctx context.Context, invocation dbusapi.Invocation, failure
 // Fail answers an invocation with a failure, which holds an init until [Agent.Continue]. It is for an adapter whose units would not fail,
 // but wait.
 func (a *Agent) Fail(ctx context.Context, invocation dbusapi.Invocation, failure string) {
-	a.answer(ctx, invocation, errors.New(failure))
+	a.answer(ctx, invocation, errors.New(a.service.Group.Advise(failure)))
 }
 
 func (a *Agent) answer(ctx context.Context, invocation dbusapi.Invocation, result error) {

@@ -49,8 +49,11 @@ func Say(command *cobra.Command, format string, args ...any) {
 }
 
 // WithStatus runs the work of a command that needs the agent. advice ends the error if that does not answer.
-func WithStatus(ctx context.Context, advice string, work func(*dbusapi.Client, *levels.Status) error) error {
-	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{})
+func WithStatus(ctx context.Context, group Group, advice string, work func(*dbusapi.Client, *levels.Status) error) error {
+	if group != "" {
+		advice = "check that the agent runs, and that the cluster has the group " + group.String()
+	}
+	client, err := group.connect(ctx, nil)
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
@@ -59,6 +62,9 @@ func WithStatus(ctx context.Context, advice string, work func(*dbusapi.Client, *
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
+	if err = work(client, status); err != nil && group != "" {
+		return errors.New(group.Advise(err.Error()))
+	}
 
-	return work(client, status)
+	return err
 }

@@ -31,7 +31,7 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 		a.reportStandby(ctx, r.Standby)
 		var problem error
 		if r.Problem != "" {
-			problem = errors.New(r.Problem)
+			problem = errors.New(a.service.Group.Advise(r.Problem))
 		}
 		if r.Problem != reported && a.client.ReportHealth(ctx, a.service.Component, problem) == nil {
 			reported = r.Problem

@@ -74,20 +74,28 @@ func list(s settings, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "CLUSTER\tID\tMASTER\tTERM\tLAST CONTACT")
 	for _, token := range tokens {
-		master, term, contact := "-", "-", "never"
-		if saved, _ := dir.loadVote(token.ID); saved != nil {
-			master, term = cmp.Or(string(saved.State.Master.Node), "-"), strconv.FormatUint(uint64(saved.State.Record.Term), 10)
+		name := plaintext.Line(token.Cluster)
+		listVote(table, dir, name, token.ID, "")
+		for _, group := range dir.groups(token.ID) {
+			listVote(table, dir, name+"/"+group, token.ID, group)
 		}
-		if info, err := os.Stat(dir.path(token.ID, voteFile)); err == nil {
-			contact = info.ModTime().Format(time.DateTime)
-		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", plaintext.Line(token.Cluster), token.ID, plaintext.Line(master), term, contact)
 	}
 
 	return table.Flush()
 }
 
-// remove deletes the token and the vote of a cluster.
+func listVote(table io.Writer, dir stateDir, name, id, group string) {
+	master, term, contact := "-", "-", "never"
+	if saved, _ := dir.loadVote(id, group); saved != nil {
+		master, term = cmp.Or(string(saved.State.Master.Node), "-"), strconv.FormatUint(uint64(saved.State.Record.Term), 10)
+	}
+	if info, err := os.Stat(dir.votePath(id, group)); err == nil {
+		contact = info.ModTime().Format(time.DateTime)
+	}
+	_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", name, id, plaintext.Line(master), term, contact)
+}
+
+// remove deletes the token and the votes of a cluster.
 func remove(s settings, out io.Writer) error {
 	dir, tokens, err := readDir(s.dir)
 	if err != nil {

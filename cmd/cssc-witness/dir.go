@@ -9,12 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
@@ -23,6 +25,8 @@ const (
 	lockFile  = "lock"
 	tokenFile = "token.json"
 	voteFile  = "vote"
+	// groupVotePrefix precedes the name of a group.
+	groupVotePrefix = voteFile + "@"
 )
 
 // stateDir is the path of the state directory.
@@ -53,8 +57,27 @@ func openDir(path string, creates bool) (stateDir, error) {
 	return ".", nil
 }
 
-func (d stateDir) path(names ...string) string {
-	return filepath.Join(append([]string{string(d)}, names...)...)
+func (d stateDir) path(parts ...string) string {
+	return filepath.Join(append([]string{string(d)}, parts...)...)
+}
+
+func (d stateDir) votePath(id, group string) string {
+	if group == "" {
+		return d.path(id, voteFile)
+	}
+
+	return d.path(id, groupVotePrefix+group)
+}
+
+// groups returns the named groups of a cluster that have a vote file.
+func (d stateDir) groups(id string) []string {
+	entries, _ := os.ReadDir(d.path(id)) // a connection for a group looks for its file again
+
+	return lists.FilterMap(entries, func(entry fs.DirEntry) (string, bool) {
+		group, isVote := strings.CutPrefix(entry.Name(), groupVotePrefix)
+
+		return group, isVote && names.IsGroup(group)
+	})
 }
 
 // lock keeps a second witness from giving the same votes, until the file is closed.

@@ -112,7 +112,12 @@ func (w *server) handle(ctx context.Context, raw net.Conn) {
 	w.mu.Unlock()
 	switch {
 	case err == nil:
-		c.serve(conn, token)
+		if g, err := c.findGroup(ctx, conn.Group()); err == nil {
+			g.serve(conn, token)
+		} else {
+			conn.Close()
+			w.complain(ctx, "cannot vote in a group", "cluster", token.Cluster, "id", token.ID, "group", conn.Group(), "error", err)
+		}
 	case c != nil:
 		w.complain(ctx, "connection not authenticated; if the key is wrong, run on a node: cssc witness token",
 			"cluster", token.Cluster, "id", token.ID, "from", raw.RemoteAddr().String(), "error", err)

@@ -50,8 +50,8 @@ func identify(file *os.File) (string, error) {
 func checksum(body []byte) []byte { return fmt.Appendf(nil, "%08x", crc32.ChecksumIEEE(body)) }
 
 // loadVote returns nil without a file.
-func (d stateDir) loadVote(id string) (*witness.Saved, error) {
-	file, err := os.Open(d.path(id, voteFile))
+func (d stateDir) loadVote(id, group string) (*witness.Saved, error) {
+	file, err := os.Open(d.votePath(id, group))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // a missing file is not an error
 	} else if err != nil {
@@ -76,8 +76,8 @@ func (d stateDir) loadVote(id string) (*witness.Saved, error) {
 }
 
 // saveVote replaces the vote atomically, and syncs it.
-func (d stateDir) saveVote(id string, saved *witness.Saved) error {
-	path := d.path(id, voteFile)
+func (d stateDir) saveVote(id, group string, saved *witness.Saved) error {
+	path := d.votePath(id, group)
 	_ = os.Remove(path + ".new") // if that fails, so does the next call
 	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

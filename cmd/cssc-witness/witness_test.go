@@ -63,8 +63,14 @@ type node struct {
 
 func startNode(t *testing.T, id, address string, key keyring.Key) *node {
 	t.Helper()
+
+	return startGroup(t, id, "", address, key)
+}
+
+func startGroup(t *testing.T, id, group, address string, key keyring.Key) *node {
+	t.Helper()
 	n := &node{Link: link.New(filepath.Join(t.TempDir(), "memory"), slog.New(slog.DiscardHandler)), t: t}
-	n.target = witness.Target{ID: id, Hello: witness.Hello{Node: "n1", Witness: "w", Lease: 2 * time.Second}}
+	n.target = witness.Target{ID: id, Group: group, Hello: witness.Hello{Node: "n1", Witness: "w", Lease: 2 * time.Second}}
 	n.SetKeyring(keyring.Ring{key})
 	n.moveTo(address)
 	background(t, func(ctx context.Context) { _ = n.Run(ctx) })
@@ -154,15 +160,15 @@ func TestOnlyTheWrittenFileCountsAsTheVote(t *testing.T) {
 	t.Parallel()
 	dir, id := stateDir(t.TempDir()), witness.NewID()
 	path := dir.path(id, voteFile)
-	if err := errors.Join(os.Mkdir(dir.path(id), 0o700), dir.saveVote(id, &witness.Saved{Saves: 7, Data: []byte{0xff}})); err != nil {
+	if err := errors.Join(os.Mkdir(dir.path(id), 0o700), dir.saveVote(id, "", &witness.Saved{Saves: 7, Data: []byte{0xff}})); err != nil {
 		t.Fatal(err)
 	}
-	if saved, err := dir.loadVote(id); err != nil || saved.Saves != 7 || saved.Data[0] != 0xff {
+	if saved, err := dir.loadVote(id, ""); err != nil || saved.Saves != 7 || saved.Data[0] != 0xff {
 		t.Fatalf("got %+v, %v", saved, err)
 	}
 	backup, err := os.ReadFile(path)
 	for later := backup; err == nil && bytes.Equal(later, backup); { // files of one clock tick have the same time of birth
-		if err = dir.saveVote(id, &witness.Saved{Saves: 7, Data: []byte{0xff}}); err == nil {
+		if err = dir.saveVote(id, "", &witness.Saved{Saves: 7, Data: []byte{0xff}}); err == nil {
 			later, err = os.ReadFile(path)
 		}
 	}
@@ -173,7 +179,7 @@ func TestOnlyTheWrittenFileCountsAsTheVote(t *testing.T) {
 		if err := os.WriteFile(path, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if saved, err := dir.loadVote(id); saved != nil || !errors.Is(err, want) {
+		if saved, err := dir.loadVote(id, ""); saved != nil || !errors.Is(err, want) {
 			t.Errorf("got %+v, %v; want %v", saved, err, want)
 		}
 	}

@@ -16,6 +16,9 @@ cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this mac
 A witness gives two nodes a third vote, like Corosync's quorum device. Unlike a voting-only node, it lacks the cluster's key. It needs neither
 root nor systemd, and votes for any number of clusters on one TCP port. It opens no connection.
 
+It votes in every group of a cluster, with the same token. A group can be added only while the witness answers. Version 0.4 votes only in the
+default group.
+
 Do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
 
 # COMMANDS
@@ -29,10 +32,10 @@ Do not run it on a node, or on the host of one. It needs a disk that keeps what 
 
 *list*
 	Shows the name and the ID of each cluster, the last master with its term, and when a node was last connected, to within a minute.
-	Clusters may have the same name.
+	Clusters may have the same name. Each group has a further line, _CLUSTER_/_GROUP_.
 
 *remove*
-	Deletes the token and the vote of the cluster with that name or ID. First run *cssc witness remove* on a node.
+	Deletes the token and the votes of the cluster with that name or ID. First run *cssc witness remove* on a node.
 
 Root runs each command as the owner of _DIR_.
 
@@ -55,7 +58,7 @@ Root runs each command as the owner of _DIR_.
 The token has a key that can only vote, and does not reveal the cluster's key. Connections use TLS 1.3, and both sides check the other's
 key.
 
-The witness *learns* the names of the cluster and its voters, the lease, the roles, what each node states in elections, a pause, and the
+The witness *learns* the names of the cluster, its groups and its voters, the lease, the roles, what each node states in elections, a pause, and the
 size, time and checksum of each change. It stores the cluster state encrypted under a key that it lacks, but could test guesses of the whole
 state against its unkeyed checksum. It *cannot* read or change that state or the configuration, change who votes, become master, or request
 anything of a node.
@@ -79,7 +82,7 @@ file is a copy, or if a node has seen a later save.
 
 It can miss the rollback of a snapshot. A node that has not seen a later save can then be elected without the changes since the snapshot. It
 is a second master if the first one is cut off and has a long lease, as in a pause, or if that node was removed meanwhile. So after a
-rollback, delete the files _DIR_/\*/vote before the witness starts.
+rollback, delete the files _DIR_/\*/vote\* before the witness starts.
 
 # FILES
 
@@ -89,7 +92,11 @@ _DIR_/_ID_/token.json
 _DIR_/_ID_/vote
 	Its vote and its encrypted state. Each save replaces the file, so it needs some free space.
 
-/var/lib/cssc/witness-keys.json
+_DIR_/_ID_/vote@_GROUP_
+	The same for a group. It stays when the group is removed. Beyond 128 such files, the longest unused one is deleted; if its group
+	returns, the master gives a new vote.
+
+/var/lib/cssc/witness-keys.json, /var/lib/cssc/groups/_GROUP_/witness-keys.json
 	On each node: the count of the saves, and former keys of a witness that has missed a rotation.
 
 # EXIT STATUS

@@ -74,6 +74,8 @@ type Status struct {
 	IsRestored bool `json:"restored,omitempty"`
 	// HearsSeveral reports that more than one node is connected. A witness of 0.4 does not say that.
 	HearsSeveral bool `json:"several,omitempty"`
+	// KnowsGroups reports that it keeps a voter for each group. A witness of 0.4 does not.
+	KnowsGroups bool `json:"groups,omitempty"`
 }
 
 // Disk is the result of the witness's last save.

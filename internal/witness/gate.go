@@ -25,6 +25,8 @@ type Gate struct {
 	Name   election.NodeID
 	Config election.Config
 	Keys   *Keys
+	// Group is that of the election. All groups have the same keys.
+	Group string
 
 	// offered is the last value that was sent unasked. It is not sent again before offerAt.
 	offered election.Stamp
@@ -35,9 +37,9 @@ type Gate struct {
 func (g *Gate) Outgoing(m election.Message) Frame {
 	m.Summary, m.SummaryCause, m.Hash, m.Progress, m.MasterChanges = "", "", "", election.Progress{}, nil
 	m.Readiness = election.Readiness{Qualified: m.Readiness.Qualified}
-	proofs := Proofs{Number: g.Keys.prove(numberClaim(&m)), Stamp: g.Keys.prove(stampClaim(m.Cluster, m.Stamp))}
+	proofs := Proofs{Number: g.prove(numberClaim(&m)), Stamp: g.prove(stampClaim(m.Cluster, m.Stamp))}
 	if len(m.Votes) > 0 {
-		proofs.Votes = g.Keys.prove(votesClaim(&m))
+		proofs.Votes = g.prove(votesClaim(&m))
 	}
 
 	return Frame{Kind: KindMessage, Message: m, Proofs: proofs}
@@ -79,13 +81,13 @@ func (g *Gate) Incoming(f *Frame, own *election.State) (_ election.Message, isAd
 
 func (g *Gate) copyProven(m *election.Message, f *Frame) {
 	said := &f.Message
-	if g.Keys.isProven(numberClaim(said), f.Proofs.Number) {
+	if g.isProven(numberClaim(said), f.Proofs.Number) {
 		m.Record = said.Record
-		if len(said.Votes) > 0 && g.Keys.isProven(votesClaim(said), f.Proofs.Votes) {
+		if len(said.Votes) > 0 && g.isProven(votesClaim(said), f.Proofs.Votes) {
 			m.Votes = said.Votes
 		}
 	}
-	if g.Keys.isProven(stampClaim(said.Cluster, said.Stamp), f.Proofs.Stamp) {
+	if g.isProven(stampClaim(said.Cluster, said.Stamp), f.Proofs.Stamp) {
 		m.Stamp = said.Stamp
 	}
 }
@@ -106,21 +108,21 @@ func (g *Gate) MustOffer(now election.Instant, said *election.Message, own *elec
 func (g *Gate) Seal(own *election.State, pause election.Pause, pauseLeft time.Duration) Frame {
 	stamp := own.Value.Stamp
 	head, _ := json.Marshal(pause) // has only numbers and texts
-	data := g.Keys.seals[0].Seal(append(head, '\n'), nil, []byte(own.Value.Data), writeClaim(own.Cluster, stamp))
+	data := g.Keys.seals[0].Seal(append(head, '\n'), nil, []byte(own.Value.Data), g.bind(writeClaim(own.Cluster, stamp)))
 
 	return Frame{Kind: KindValue, Value: &Value{
-		Cluster: own.Cluster, Stamp: stamp, Proof: g.Keys.prove(stampClaim(own.Cluster, stamp)), PauseLeft: pauseLeft, Data: data,
+		Cluster: own.Cluster, Stamp: stamp, Proof: g.prove(stampClaim(own.Cluster, stamp)), PauseLeft: pauseLeft, Data: data,
 	}}
 }
 
 // Open returns a value that a node has sealed with that stamp.
 func (g *Gate) Open(v *Value) (_ election.ValueFetched, isAuthentic bool) {
-	if !g.Keys.isProven(stampClaim(v.Cluster, v.Stamp), v.Proof) {
+	if !g.isProven(stampClaim(v.Cluster, v.Stamp), v.Proof) {
 		return election.ValueFetched{}, false
 	}
 	_, sealed, _ := bytes.Cut(v.Data, []byte{'\n'})
 	for _, key := range g.Keys.seals {
-		if data, err := key.Open(nil, nil, sealed, writeClaim(v.Cluster, v.Stamp)); err == nil {
+		if data, err := key.Open(nil, nil, sealed, g.bind(writeClaim(v.Cluster, v.Stamp))); err == nil {
 			value := election.Value{Stamp: v.Stamp, Data: string(data)}
 
 			return election.ValueFetched{Cluster: v.Cluster, Value: value, PauseLeft: v.PauseLeft}, true

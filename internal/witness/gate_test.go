@@ -181,3 +181,19 @@ func FuzzFrames(f *testing.F) {
 		r.voter.Receive(r.now, 1, &frame)
 	})
 }
+
+func TestProofsAndSealsCountOnlyInTheirGroup(t *testing.T) {
+	t.Parallel()
+	from, to, groups := newGate("n1", "the key of the cluster"), newGate("n2", "the key of the cluster"), []string{"", "db", "dbs"}
+	for _, from.Group = range groups {
+		for _, to.Group = range groups {
+			m, _ := to.Incoming(new(honestReport(from)), &election.State{})
+			value := from.Seal(stateWith(5), election.Pause{}, 0).Value
+			value.Proof = honestReport(to).Proofs.Stamp // so that only the seal decides
+			_, opens := to.Open(value)
+			if want := from.Group == to.Group; opens != want || (m.Record.Term != 0) != want || (m.Stamp.Serial != 0) != want {
+				t.Errorf("from %q to %q: got %+v; the value opens: %t", from.Group, to.Group, m, opens)
+			}
+		}
+	}
+}

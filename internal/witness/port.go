@@ -5,7 +5,7 @@ import "time"
 // Target is the witness to which a node connects. The zero value means none.
 type Target struct {
 	ID, Address string
-	// Group selects one of the cluster's voters at the witness. It is "" for the default group.
+	// Group selects one of the cluster's voters at the witness. It is "" for the default group. A link serves only one.
 	Group string
 	// Hello has no mark; the connection adds it.
 	Hello Hello

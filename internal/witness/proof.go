@@ -58,11 +58,20 @@ func proofOf(key, claim []byte) Proof {
 	return Proof(mac.Sum(nil))
 }
 
-func (k *Keys) prove(claim []byte) Proof { return proofOf(k.proofs[0], claim) }
+// bind makes a claim worthless in other groups. Its cluster would not do: a node without a record accepts any.
+func (g *Gate) bind(claim []byte) []byte {
+	if g.Group == "" {
+		return claim
+	}
 
-func (k *Keys) isProven(claim []byte, proof Proof) bool {
-	return slices.ContainsFunc(k.proofs, func(key []byte) bool {
-		want := proofOf(key, claim)
+	return append([]byte("g"+g.Group+" "), claim...)
+}
+
+func (g *Gate) prove(claim []byte) Proof { return proofOf(g.Keys.proofs[0], g.bind(claim)) }
+
+func (g *Gate) isProven(claim []byte, proof Proof) bool {
+	return slices.ContainsFunc(g.Keys.proofs, func(key []byte) bool {
+		want := proofOf(key, g.bind(claim))
 
 		return hmac.Equal(want[:], proof[:])
 	})

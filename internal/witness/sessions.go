@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// maxSessions limits the connections of one cluster.
+// maxSessions limits the connections of one voter.
 const maxSessions = 128
 
 // Session identifies a connection. The owner never uses a number twice.

@@ -43,7 +43,7 @@ type Delivery struct {
 	Frame Frame
 }
 
-// Voter is the witness of one cluster. It is not safe for concurrent use.
+// Voter is the witness of one group of a cluster. It is not safe for concurrent use.
 type Voter struct {
 	options Options
 	now     election.Instant
@@ -62,7 +62,7 @@ type Voter struct {
 
 // NewVoter returns a voter without sessions.
 func NewVoter(options Options) *Voter {
-	v := &Voter{options: options, now: options.Now}
+	v := &Voter{options: options, now: options.Now, reported: Status{KnowsGroups: true}}
 	if saved := options.Saved; saved != nil {
 		v.proofs, v.saves, v.newest = saved.Proofs, saved.Saves, saved.State
 		v.newest.Value.Data, v.savedVoter, v.newestProofs = string(saved.Data), saved.State.Voter, saved.Proofs
@@ -111,7 +111,7 @@ func (v *Voter) Tick(now election.Instant) *Output {
 
 // Status returns what the witness says about itself.
 func (v *Voter) Status() Status {
-	status := Status{Mark: Mark{Voter: v.savedVoter, Saves: v.saves}, Disk: v.disk, IsRestored: v.options.IsRestored}
+	status := Status{Mark: Mark{Voter: v.savedVoter, Saves: v.saves}, Disk: v.disk, IsRestored: v.options.IsRestored, KnowsGroups: true}
 	if v.machine != nil {
 		status.Cluster, status.HearsSeveral = v.machine.State().Cluster, v.hearsSeveral()
 	}

@@ -72,3 +72,10 @@ func (c *Conn) Close() { _ = c.tls.NetConn().Close() }
 
 // RemoteAddr returns the address of the other side.
 func (c *Conn) RemoteAddr() net.Addr { return c.tls.RemoteAddr() }
+
+// Group returns the group that the node has named in the handshake.
+func (c *Conn) Group() string {
+	_, group, _ := parseServerName(c.tls.ConnectionState().ServerName)
+
+	return group
+}

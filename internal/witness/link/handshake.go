@@ -13,12 +13,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
 const (
 	protocol = "cssc-witness/1"
-	// nameSuffix follows the ID in the name of the server.
+	// nameSuffix ends the name of the server.
 	nameSuffix       = ".witness.invalid"
 	handshakeTimeout = 5 * time.Second
 	// noSecret yields the key with which a witness says that it does not know the ID. It authenticates neither side.
@@ -30,6 +31,17 @@ var (
 	ErrUnknown  = errors.New("the witness has no token for this cluster")
 	ErrWrongKey = errors.New("the other side has another key")
 )
+
+// serverName has the ID, and then the group if that is not the default one. So a witness of 0.4 finds no token for a group.
+func serverName(target witness.Target) string {
+	return strings.TrimSuffix(target.ID+"."+target.Group, ".") + nameSuffix
+}
+
+func parseServerName(name string) (id, group string, isValid bool) {
+	id, group, hasGroup := strings.Cut(strings.TrimSuffix(name, nameSuffix), ".")
+
+	return id, group, witness.IsID(id) && (!hasGroup || names.IsGroup(group))
+}
 
 // certificate returns a certificate that only carries the key. Neither side reads its names or dates.
 func certificate(key ed25519.PrivateKey) (*tls.Certificate, error) {
@@ -65,7 +77,7 @@ func Accept(ctx context.Context, raw net.Conn, find func(id string) (witness.Tok
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			isKnown := false
-			if id := strings.TrimSuffix(hello.ServerName, nameSuffix); witness.IsID(id) {
+			if id, _, isValid := parseServerName(hello.ServerName); isValid {
 				token, isKnown = find(id)
 			}
 			if !isKnown {
@@ -123,7 +135,7 @@ func Dial(ctx context.Context, target witness.Target, secrets []witness.Secret) 
 	}
 	var used witness.Secret
 	conn, err := handshake(ctx, tls.Client(raw, &tls.Config{
-		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, ServerName: target.ID + nameSuffix,
+		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, ServerName: serverName(target),
 		InsecureSkipVerify: true, // VerifyConnection pins the key
 		VerifyConnection: func(state tls.ConnectionState) error {
 			for _, used = range secrets {

@@ -1,6 +1,7 @@
 package configuring
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,9 @@ import (
 
 // checkWitness refuses a new witness that a node could not use, and a replacement that would cost the majority.
 func (r *applyRun) checkWitness() error {
+	if err := r.checkWitnessForGroups(); err != nil {
+		return err
+	}
 	next, active := r.next.Witness, r.Config().Witness
 	isNode := func(name levels.NodeID) bool { return r.cluster.Find(name).Node != "" && !r.cluster.Find(name).Witness }
 	switch {
@@ -29,12 +33,42 @@ func (r *applyRun) checkWitness() error {
 	if old := diagnose.NodeNames(r.seen.Nodes, isOld); len(old) > 0 {
 		return fmt.Errorf("%w: a witness needs version 0.4 or later on every node; first upgrade %s", levels.ErrRefused, problems.Names(old))
 	}
-	// Each node leaves the former witness as soon as it loads the file.
-	left, all := takeover.Cluster{Nodes: r.seen.Nodes, Votes: r.seen.Votes}.VotesWithout(active.Name)
-	if active.Name != "" && 2*left <= all {
-		absent := diagnose.NodeNames(r.seen.Nodes, func(node levels.NodeView) bool { return node.Vote && !node.Alive && !node.Witness })
+	err := checkMajorityWithout(active.Name, r.seen)
+	for _, m := range r.Family.Members() {
+		if status := m.Status(); status != nil && status.Master != "" {
+			err = cmp.Or(err, problems.Wrap(checkMajorityWithout(active.Name, status), "group "+m.Name))
+		}
+	}
 
-		return fmt.Errorf(advice.WitnessNeeded, levels.ErrRefused, active.Name, problems.Names(absent))
+	return err
+}
+
+// checkMajorityWithout refuses to replace a witness whose vote is needed. Each node leaves it as soon as it loads the file.
+func checkMajorityWithout(witness levels.NodeID, status *levels.Status) error {
+	left, all := takeover.Cluster{Nodes: status.Nodes, Votes: status.Votes}.VotesWithout(witness)
+	if witness != "" && 2*left <= all {
+		absent := diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool { return node.Vote && !node.Alive && !node.Witness })
+
+		return fmt.Errorf(advice.WitnessNeeded, levels.ErrRefused, witness, problems.Names(absent))
+	}
+
+	return nil
+}
+
+// checkWitnessForGroups refuses a new group whose founding would wait for the witness.
+func (r *applyRun) checkWitnessForGroups() error {
+	isNew := func(group string) bool { return !slices.Contains(r.now.GroupNames(), group) }
+	switch next, seen := r.next.Witness, diagnose.Witness(r.seen); {
+	case next.Name == "" || !slices.ContainsFunc(r.next.GroupNames(), isNew):
+		return nil
+	case next != r.now.Witness:
+		return fmt.Errorf("%w: a new group starts only when the witness answers; set up the witness %s with one change, "+
+			"and add the group with the next", levels.ErrRefused, next.Name)
+	case !seen.Alive || seen.Problem.Kind == levels.ProblemNoWitness || len(diagnose.MissingWitnessLinks(r.seen)) > 0:
+		return fmt.Errorf(advice.GroupNeedsWitness, levels.ErrRefused, next.Name)
+	case r.Facts.IsWitnessOld.Load():
+		return fmt.Errorf("%w: the witness %s runs version 0.4, which cannot vote in a group; first upgrade the witness, and restart it",
+			levels.ErrRefused, next.Name)
 	}
 
 	return nil

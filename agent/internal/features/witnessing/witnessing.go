@@ -34,7 +34,7 @@ type observation struct {
 
 // New adds the feature.
 func New(h *host.Host, link witness.Link) *Feature {
-	f := &Feature{Host: h, link: link}
+	f := &Feature{Host: h, link: link, gate: witness.Gate{Group: h.Group}}
 	h.Add(host.Hooks{Start: f.configure, Configured: f.configure, Follow: f.follow, Hold: f.hold})
 	h.Roster.DescribeWitness = f.describe
 
@@ -135,6 +135,9 @@ func (f *Feature) Handle(event *witness.Event) (hasChanged bool) {
 	hasChanged = hasChanged || next != f.seen
 	f.seen = next
 	f.Facts.WitnessHasCandidate = next.contact == witness.ContactOpen && next.status.HearsSeveral && next.status.Disk == witness.DiskWorks
+	if isOld := next.contact == witness.ContactOpen && !next.status.KnowsGroups; f.Facts.IsWitnessOld.Swap(isOld) != isOld {
+		f.Family.WakeGroups()
+	}
 
 	return hasChanged
 }

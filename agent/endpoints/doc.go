@@ -10,6 +10,8 @@
 // checked in the same way as before every action that only a master may perform. The other checks use
 // only the published status. /live checks that the agent's event loop responds.
 //
+// ?group=NAME makes a check use the status, lease and loop of that group. /metrics has all groups.
+//
 // [Server.Run] listens on the address given by [Server.Listen]. If the address is not available, the server
 // retries and reports a problem.
 //

@@ -99,7 +99,7 @@ func (g *gossipSink) SetGaugeWithLabels(key []string, value float32, _ []metrics
 func (g *gossipSink) AddSampleWithLabels(key []string, value float32, labels []metrics.Label) {
 	if strings.Join(key, ".") == probeKey {
 		pauses := int64(g.pauses())
-		paused := time.Duration(pauses - g.subtracted.Swap(pauses))
+		paused := time.Duration(max(0, pauses-g.subtracted.Swap(pauses))) // the sum falls when a group ends
 		g.probes.Observe(max(0, float64(value)-1000*paused.Seconds()) / 1000)
 
 		return

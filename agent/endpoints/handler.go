@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -52,6 +53,20 @@ func newHandler(source Source, m *metricSet) *handler {
 
 // ServeHTTP answers GET and HEAD requests for the served paths.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	group, mayExist := selectedGroup(h.source, r)
+	own := *h
+	if own.source = sourceOf(h.source, group); !mayExist {
+		own.source = absentGroup{}
+		known := append([]string{names.DefaultGroup}, listedGroups(h.source)...)
+		own.answer(w, r, http.StatusNotFound, "no such group; use ?group=NAME with one of: "+strings.Join(known, ", "))
+
+		return
+	}
+	own.serveGroup(w, r, group)
+}
+
+// serveGroup needs a handler whose source is that of the group.
+func (h *handler) serveGroup(w http.ResponseWriter, r *http.Request, group string) {
 	path := r.URL.Path
 	switch {
 	case !isServed(path):
@@ -59,12 +74,14 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		w.Header().Set("Allow", "GET, HEAD")
 		h.answer(w, r, http.StatusMethodNotAllowed, "only GET and HEAD are allowed")
+	case path == pathMetrics:
+		h.within(w, r, h.metrics, h.metricSet.serve)
+	case group != "" && h.source.Status() == nil:
+		h.respond(w, r, checkResult{why: "group " + group + " does not run on this node"})
 	case path == pathMaster:
 		h.serveMaster(w, r)
 	case path == pathLive:
 		h.within(w, r, h.live, h.serveLive)
-	case path == pathMetrics:
-		h.within(w, r, h.metrics, h.metricSet.serve)
 	default:
 		h.respond(w, r, check(path, h.source.Status(), false))
 	}
@@ -121,10 +138,11 @@ func (h *handler) respond(w http.ResponseWriter, r *http.Request, result checkRe
 
 // document is the response for clients that accept application/json.
 type document struct {
-	OK   bool   `json:"ok"`
-	Text string `json:"text"`
-	Node string `json:"node,omitempty"`
-	Role string `json:"role,omitempty"`
+	OK    bool   `json:"ok"`
+	Text  string `json:"text"`
+	Group string `json:"group,omitempty"`
+	Node  string `json:"node,omitempty"`
+	Role  string `json:"role,omitempty"`
 	// Master is empty if no master is known.
 	Master string `json:"master,omitempty"`
 	Term   uint64 `json:"term,omitempty"`
@@ -137,7 +155,7 @@ func (h *handler) answer(w http.ResponseWriter, r *http.Request, code int, text 
 	if strings.Contains(r.Header.Get("Accept"), "application/json") {
 		d := document{OK: code == http.StatusOK, Text: text}
 		if s := h.source.Status(); s != nil {
-			d.Node, d.Role, d.Master, d.Term = string(s.Node), s.Role.String(), string(s.Master), uint64(s.Term)
+			d.Group, d.Node, d.Role, d.Master, d.Term = s.Group, string(s.Node), s.Role.String(), string(s.Master), uint64(s.Term)
 		}
 		body, _ = json.Marshal(d) // cannot fail for strings and numbers
 		kind, body = "application/json", append(body, '\n')

@@ -3,6 +3,7 @@ package endpoints
 import (
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -10,20 +11,28 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // metricSet holds all metrics of cssc-metrics(7). Every label has a fixed or configured set of values, so clients
 // and other nodes cannot add series. Safe for concurrent use.
 type metricSet struct {
+	source Source
+	// registry has the series without a group. groups maps each name to its *groupMetrics.
 	registry *prometheus.Registry
-	http     http.Handler
+	groups   sync.Map
 	// listen starts the collection of Serf's metrics.
 	listen func() error
 
 	requests  *prometheus.CounterVec
 	rejected  prometheus.Counter
 	heartbeat prometheus.Gauge
+}
+
+// groupMetrics are those that each group has. It needs its own registry, because one allows a name only one set of labels.
+type groupMetrics struct {
+	registry *prometheus.Registry
 
 	sequences    *prometheus.CounterVec
 	sequenceTime *prometheus.HistogramVec
@@ -49,10 +58,29 @@ func timeOpts(name, help string) prometheus.HistogramOpts {
 // newMetricSet creates the metrics. It is called when the server first listens, so that they cost
 // nothing otherwise.
 func newMetricSet(source Source) *metricSet {
+	m := &metricSet{source: source}
+	m.registry = m.ofGroup("").registry
+	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.listen = newGossipSink(m.registry, func() time.Duration { return pingPauses(source) }).listen
+	factory := promauto.With(m.registry)
+	m.requests = factory.NewCounterVec(
+		prometheus.CounterOpts{Name: "cssc_endpoint_requests_total", Help: "HTTP responses."}, []string{"endpoint", "code"})
+	m.rejected = factory.NewCounter(
+		prometheus.CounterOpts{Name: "cssc_endpoint_shed_total", Help: "Requests and connections refused because there were too many."})
+	m.heartbeat = factory.NewGauge(
+		prometheus.GaugeOpts{Name: "cssc_loop_answer_seconds", Help: "Response time of the agent's event loop to the last request for /live."})
+
+	return m
+}
+
+func newGroupMetrics(cluster Source, group string) *groupMetrics {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(statusCollector(source), trafficCollector(source),
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	factory := promauto.With(registry)
+	labeled := prometheus.Registerer(registry)
+	if group != "" {
+		labeled = prometheus.WrapRegistererWith(prometheus.Labels{"group": group}, registry)
+	}
+	labeled.MustRegister(statusCollector(cluster, group), trafficCollector(cluster, group))
+	factory := promauto.With(labeled)
 	counter := func(name, help string) prometheus.Counter {
 		return factory.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
@@ -62,15 +90,8 @@ func newMetricSet(source Source) *metricSet {
 	times := func(name, help string, labels ...string) *prometheus.HistogramVec {
 		return factory.NewHistogramVec(timeOpts(name, help), labels)
 	}
-	m := &metricSet{
+	m := &groupMetrics{
 		registry: registry,
-		http:     promhttp.HandlerFor(registry, promhttp.HandlerOpts{DisableCompression: true}),
-		listen:   newGossipSink(registry, func() time.Duration { return source.Traffic().PingPauses }).listen,
-
-		requests: counters("cssc_endpoint_requests_total", "HTTP responses.", "endpoint", "code"),
-		rejected: counter("cssc_endpoint_shed_total", "Requests and connections refused because there were too many."),
-		heartbeat: factory.NewGauge(
-			prometheus.GaugeOpts{Name: "cssc_loop_answer_seconds", Help: "Response time of the agent's event loop to the last request for /live."}),
 
 		sequences:    counters("cssc_sequences_total", "Runs that ended on this node.", "sequence", "outcome"),
 		sequenceTime: times("cssc_sequence_duration_seconds", "Duration of completed runs.", "sequence"),
@@ -90,7 +111,7 @@ func newMetricSet(source Source) *metricSet {
 
 // zero creates the series of future events with the value 0, so that the first event is visible as
 // a change.
-func (m *metricSet) zero() {
+func (m *groupMetrics) zero() {
 	for _, sequence := range levels.Sequences() {
 		for _, outcome := range []string{"completed", "failed", "canceled"} {
 			m.sequences.WithLabelValues(sequence.String(), outcome)
@@ -109,7 +130,11 @@ func roles() []levels.Role {
 // serve answers /metrics.
 func (m *metricSet) serve(w http.ResponseWriter, r *http.Request) {
 	m.count(pathMetrics, http.StatusOK)
-	m.http.ServeHTTP(w, r)
+	all := prometheus.Gatherer(m.registry)
+	if listed := listedGroups(m.source); len(listed) > 0 {
+		all = append(prometheus.Gatherers{all}, lists.Map(listed, func(group string) prometheus.Gatherer { return m.ofGroup(group).registry })...)
+	}
+	promhttp.HandlerFor(all, promhttp.HandlerOpts{DisableCompression: true}).ServeHTTP(w, r)
 }
 
 // count counts a response. All unknown paths have the same label.
@@ -123,7 +148,7 @@ func (m *metricSet) count(path string, code int) {
 
 // observe counts the events of the agent. The event loop calls it, so it must take only
 // microseconds.
-func (m *metricSet) observe(view *levels.View, notices []levels.Action) {
+func (m *groupMetrics) observe(view *levels.View, notices []levels.Action) {
 	if view.Master != "" && view.Term > m.term {
 		if m.term != 0 {
 			m.transitions.Inc()
@@ -150,7 +175,7 @@ func (m *metricSet) observe(view *levels.View, notices []levels.Action) {
 }
 
 // finished counts a run with its levels and participants.
-func (m *metricSet) finished(record *levels.RunRecord) {
+func (m *groupMetrics) finished(record *levels.RunRecord) {
 	sequence := record.Sequence.String()
 	m.sequences.WithLabelValues(sequence, record.Outcome).Inc()
 	if record.Outcome == "completed" {

@@ -23,7 +23,7 @@ func TestPrometheusRulesUseExistingNames(t *testing.T) {
 	labels := map[string][]string{}
 	for _, metric := range described(newMetricSet(newMaster())) {
 		name, list, _ := strings.Cut(strings.TrimSuffix(metric, "}"), "{")
-		labels[name] = strings.Split(list, ",")
+		labels[name] = append(strings.Split(list, ","), "group")
 	}
 	kinds := read("levels/problemkind.go")
 	selectors := regexp.MustCompile(`(cssc_\w+)(\{.*?})?`).FindAllStringSubmatch(read("contrib/prometheus/cssc.rules.yml"), -1)

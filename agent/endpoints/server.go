@@ -29,6 +29,7 @@ const (
 
 // Options configure a server.
 type Options struct {
+	// Source can be a [GroupSource].
 	Source Source
 	Log    *slog.Logger
 }
@@ -68,8 +69,13 @@ func (s *Server) Problem() string {
 // Observe counts the events that the agent reports with a view. Only the event loop calls it. It
 // takes microseconds, and nothing if the server has never listened.
 func (s *Server) Observe(view *levels.View, notices []levels.Action) {
+	s.ObserveGroup("", view, notices)
+}
+
+// ObserveGroup is [Server.Observe] for the event loop of any group.
+func (s *Server) ObserveGroup(group string, view *levels.View, notices []levels.Action) {
 	if m := s.metricSet.Load(); m != nil {
-		m.observe(view, notices)
+		m.ofGroup(group).observe(view, notices)
 	}
 }
 

@@ -63,29 +63,47 @@ func exportEnum[T fmt.Stringer](export func(float64, ...string), all []T, curren
 	}
 }
 
-// statusCollector exports the newest status as gauges. Before the first one they have no values.
-func statusCollector(source Source) collector {
+// statusCollector exports the newest status as gauges. Before the first one they have no values, but a named group
+// then says that it does not serve.
+func statusCollector(cluster Source, group string) collector {
 	return func(to exporter) {
+		source, service := sourceOf(cluster, group), to
 		s := source.Status()
 		if s == nil {
 			s, to.values = &levels.Status{}, nil
 		}
+		if group == "" {
+			service = to
+			exportMachine(to, s)
+			exportGroups(to, cluster)
+		}
+		exportService(service, source, s)
 		exportNode(to, s)
 		exportActivity(to, s)
 		exportHealth(to, s)
-		exportFenceDevices(to, s)
 		exportReplication(to, s)
-		exportNetworks(to, s)
-		to.gauge("cssc_lease_remaining_seconds", "Remaining time of the master's lease: 0 without a lease, +Inf if it does not end.",
-			remaining(source, s))
 	}
+}
+
+// exportMachine exports the gauges that only the default group has.
+func exportMachine(to exporter, s *levels.Status) {
+	const gauge = prometheus.GaugeValue
+	to.family(gauge, "cssc_build_info", "The agent's version; always 1.", "version", "goversion")(1, s.Version, runtime.Version())
+	to.family(gauge, "cssc_node_info", "The node's and its cluster's name; always 1.", "node", "cluster")(1, string(s.Node), s.Cluster)
+	to.flag("cssc_reload_needed", "Whether the configuration files differ from the loaded configuration.", s.NeedReload)
+	exportFenceDevices(to, s)
+	exportNetworks(to, s)
+}
+
+func exportService(to exporter, source Source, s *levels.Status) {
+	to.flag("cssc_master_ready", "Whether the master that the node knows is ready for service.", s.IsServing())
+	to.gauge("cssc_lease_remaining_seconds", "Remaining time of the master's lease: 0 without a lease, +Inf if it does not end.",
+		remaining(source, s))
 }
 
 // exportNode exports the gauges of the node and its cluster.
 func exportNode(to exporter, s *levels.Status) {
 	const gauge = prometheus.GaugeValue
-	to.family(gauge, "cssc_build_info", "The agent's version; always 1.", "version", "goversion")(1, s.Version, runtime.Version())
-	to.family(gauge, "cssc_node_info", "The node's and its cluster's name; always 1.", "node", "cluster")(1, string(s.Node), s.Cluster)
 	exportEnum(to.family(gauge, "cssc_role", "1 for the current role of the node, 0 for the others.", "role"), roles(), s.Role)
 	exportEnum(to.family(gauge, "cssc_state", "1 for the current state of the node, 0 for the others.", "state"), states(), s.State)
 	to.gauge("cssc_term", "The term of the mastership that the node knows.", float64(s.Term))
@@ -102,8 +120,6 @@ func exportNode(to exporter, s *levels.Status) {
 	to.flag("cssc_headless", "Whether the node is up and knows no master.", s.Headless)
 	to.flag("cssc_qualified", "Whether the node may hold a role: not locked.", s.Qualified)
 	to.flag("cssc_ready", "Whether init is complete on this node.", s.Ready)
-	to.flag("cssc_master_ready", "Whether the master that the node knows is ready for service.", s.IsServing())
-	to.flag("cssc_reload_needed", "Whether the configuration files differ from the loaded configuration.", s.NeedReload)
 	to.gauge("cssc_problems", advice.ProblemsMetric, float64(len(s.Problems)))
 
 	export := to.family(gauge, "cssc_diagnosis", "Problems of a kind that need an operator.", "kind", "severity")

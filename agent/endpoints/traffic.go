@@ -5,9 +5,9 @@ import (
 )
 
 // trafficCollector exports the counters of messages between nodes.
-func trafficCollector(source Source) collector {
+func trafficCollector(cluster Source, group string) collector {
 	return func(to exporter) {
-		t := source.Traffic()
+		t := sourceOf(cluster, group).Traffic()
 		export := to.family(prometheus.CounterValue, "cssc_peer_messages_total", "Messages about votes and leases, by result.", "result")
 		for result, count := range map[string]uint64{
 			"sent": t.Sent, "received": t.Received, "unsent": t.Unsent, "dropped": t.Dropped, "malformed": t.Malformed,

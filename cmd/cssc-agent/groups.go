@@ -48,7 +48,7 @@ func (g groupPorts) Run(ctx context.Context, group string, create func(agent.Opt
 	if err != nil {
 		return err
 	}
-	options.Journal = handler
+	options.Journal, options.Ports.Bus = handler, &busAdapter{n.server, g.cluster.endpointServer}
 	options.Ports.System, options.Ports.Notify = port.System(groupSystem{n.system}), groupNotifier{g.options.Ports.Notify, nil}
 	if limit := g.options.WatchdogInterval; limit > 0 {
 		overdue := time.AfterFunc(limit, func() { g.cluster.machine.hung.Store(group, true) })

@@ -169,7 +169,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 		n.log.WarnContext(ctx, "watchdog not usable", "error", err)
 	}
 	options.Journal, options.Load, options.Digest = handler, load, func() string { return config.Digest(s.configDir) }
-	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{&n.backend, n.peerNode.Load}, Log: n.log})
+	n.endpointServer = endpoints.New(endpoints.Options{Source: endpoints.GroupSource(endpointSource{&n.backend, n}), Log: n.log})
 	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.backend.MigratingAddresses() }, n.system, s.runDir}
 	p, foreign := &options.Ports, units.Foreign{System: n.system}
 	p.Bus, p.Endpoints, p.Groups = &busAdapter{n.server, n.endpointServer}, n.endpointServer, groupPorts{n, s, &options}
@@ -277,7 +277,7 @@ type busAdapter struct {
 // Publish publishes the status and the notices.
 func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 	b.Server.Publish(status, notices)
-	b.endpointServer.Observe(&status.View, notices)
+	b.endpointServer.ObserveGroup(status.Group, &status.View, notices)
 }
 
 // backend passes the agent to its servers, which must exist before it.

@@ -97,6 +97,9 @@ the master, as JSON for clients that accept _application/json_.
 */metrics*
 	Metrics for Prometheus, *cssc-metrics*(7).
 
+A check answers for the default group. With *?group=*_NAME_ it answers for that _[[group]]_: 503 while the group does not run on this node,
+and 404 if there is none of that name. Each group has its own terms. /metrics always has all groups.
+
 A 200 from /master carries the header _Cssc-Term_. Once you have seen a term, no later request gets a 200 with a lower one. Use the
 answer to route clients, not as a fence, because it may be outdated on arrival.
 
@@ -189,7 +192,7 @@ _packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an instal
 
 Every kind of message has a MESSAGE_ID. *journalctl -x -u cssc-agent* explains what happened, what the cluster does about it,
 and which command helps. Journal fields begin with CSSC_: *journalctl CSSC_COMPONENT=web.service* finds the messages of a
-component, *journalctl CSSC_RUN=7* those of a run.
+component, *journalctl CSSC_RUN=7* those of a run, and *journalctl CSSC_GROUP=db* those of a group.
 
 *systemctl status cssc-agent* shows role, level and master in one line.
 

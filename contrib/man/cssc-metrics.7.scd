@@ -14,6 +14,18 @@ With *[endpoints] listen* in *cssc.toml*(5), each agent exposes these metrics, a
 when the agent starts or *listen* is first set, and count what happened on this node. Labels have the values of *cssc status*; a role is
 master, vice, spare, offline or none, and a sequence is init, shut, promote, demote, disqualify or qualify.
 
+# GROUPS
+
+Each _[[group]]_ repeats the series with the label _group_. Those of the default group lack it, so _{group=""}_ selects them. Aggregate
+by that label, or the master of one group hides that another has none.
+
+These exist once: *cssc_build_info*, *cssc_node_info*, *cssc_reload_needed*, and the metrics of networks, fence devices and endpoints. So
+do those of gossip, which count all groups, except *cssc_gossip_refused_total* and *cssc_gossip_lost_total*.
+
+*cssc_group_running*{group}
+	Whether the agent of this node runs the group. If not, its only other gauges are *cssc_master_ready* and
+	*cssc_lease_remaining_seconds*, both 0.
+
 # NODE AND CLUSTER GAUGES
 
 *cssc_build_info*{version,goversion}

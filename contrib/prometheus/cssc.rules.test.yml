@@ -185,3 +185,48 @@ tests:
         eval_time: 12m
         exp_samples:
           - {labels: '{alertname="CsscTwoMasters", cluster="shop"}', value: 1}
+
+  - name: the master of one group does not hide that others have none
+    interval: 30s
+    input_series:
+      - {series: 'cssc_lease_remaining_seconds{job="cssc", cluster="shop", instance="n1"}', values: "0x30"}
+      - {series: 'cssc_lease_remaining_seconds{job="cssc", cluster="shop", instance="n1", group="db"}', values: "2x30"}
+      - {series: 'cssc_lease_remaining_seconds{job="cssc", cluster="shop", instance="n1", group="mail"}', values: "0x30"}
+      - {series: 'cssc_quorate{job="cssc", cluster="shop", instance="n1"}', values: "0x30"}
+      - {series: 'cssc_quorate{job="cssc", cluster="shop", instance="n1", group="db"}', values: "1x30"}
+      - {series: 'cssc_group_running{job="cssc", cluster="shop", instance="n1", group="db"}', values: "1x30"}
+      - {series: 'cssc_group_running{job="cssc", cluster="shop", instance="n1", group="mail"}', values: "0x30"}
+    promql_expr_test:
+      - expr: &byGroup count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="CsscNoMaster"}', value: 1}
+          - {labels: '{alertname="CsscNoQuorum"}', value: 1}
+          - {labels: '{alertname="CsscNoMaster", group="mail"}', value: 1}
+          - {labels: '{alertname="CsscGroupNotRunning", group="mail"}', value: 1}
+
+  - name: the outage of a group and a missing node fire once each
+    interval: 30s
+    input_series:
+      - {series: 'cssc_lease_remaining_seconds{job="cssc", cluster="shop", instance="n1"}', values: "2x30"}
+      - {series: 'cssc_nodes{job="cssc", cluster="shop", instance="n1"}', values: "3x30"}
+      - {series: 'cssc_nodes_alive{job="cssc", cluster="shop", instance="n1"}', values: "2x30"}
+      - {series: 'cssc_lease_remaining_seconds{job="cssc", cluster="shop", instance="n1", group="db"}', values: "2x30"}
+      - {series: 'cssc_nodes{job="cssc", cluster="shop", instance="n1", group="db"}', values: "3x30"}
+      - {series: 'cssc_nodes_alive{job="cssc", cluster="shop", instance="n1", group="db"}', values: "2x30"}
+      - {series: 'cssc_service_down{job="cssc", cluster="shop", instance="n1"}', values: "0x30"}
+      - {series: 'cssc_service_down{job="cssc", cluster="shop", instance="n1", group="db"}', values: "1x30"}
+      - {series: 'cssc_diagnosis{job="cssc", cluster="shop", instance="n1", kind="group-failed", severity="error"}', values: "1x30"}
+      - {series: 'cssc_diagnosis{job="cssc", cluster="shop", instance="n1", kind="group-degraded", severity="warning"}', values: "1x30"}
+    promql_expr_test:
+      - expr: *byGroup
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="CsscNodeMissing"}', value: 1}
+          - {labels: '{alertname="CsscServiceDown", group="db"}', value: 1}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CsscServiceDown
+        exp_alerts:
+          - exp_labels: {job: cssc, cluster: shop, group: db, severity: critical}
+            exp_annotations: {summary: "A service of the master has failed or was stopped, or its check fails. Run: cssc explain --group db"}

@@ -1,0 +1,93 @@
+package endpoints
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// GroupSource is a [Source] whose status can list groups.
+type GroupSource interface {
+	Source
+	// Group returns the source of a [[group]], or nil while that does not run.
+	Group(name string) Source
+}
+
+// absentGroup is the source of a group that does not run.
+type absentGroup struct{}
+
+func (absentGroup) Status() *levels.Status                       { return nil }
+func (absentGroup) CheckLease(levels.Term) (time.Duration, bool) { return 0, false }
+func (absentGroup) Heartbeat(context.Context) error              { return errors.ErrUnsupported }
+func (absentGroup) Traffic() Traffic                             { return Traffic{} }
+
+// sourceOf returns the present source of a group, which changes when its loop restarts.
+func sourceOf(cluster Source, group string) Source {
+	if group == "" {
+		return cluster
+	}
+	if all, hasGroups := cluster.(GroupSource); hasGroups {
+		if source := all.Group(group); source != nil {
+			return source
+		}
+	}
+
+	return absentGroup{}
+}
+
+func listedGroups(cluster Source) []string {
+	s := cluster.Status()
+	if s == nil {
+		return nil
+	}
+
+	return lists.Map(s.Groups, func(view levels.GroupView) string { return view.Name })
+}
+
+// selectedGroup returns the group of a request. A query that cannot be parsed may have named one, so it does not get the default group.
+func selectedGroup(cluster Source, r *http.Request) (group string, mayExist bool) {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	group, isValid := names.ParseGroup(query.Get("group"))
+	isStarting, listed := cluster.Status() == nil, listedGroups(cluster)
+	if !isValid || len(query["group"]) > 1 || err != nil && len(listed) > 0 {
+		return "", false
+	}
+
+	return group, group == "" || isStarting || slices.Contains(listed, group)
+}
+
+func exportGroups(to exporter, cluster Source) {
+	running := to.family(prometheus.GaugeValue, "cssc_group_running", "Whether the agent of this node runs a group.", "group")
+	for _, group := range listedGroups(cluster) {
+		running(boolValue(sourceOf(cluster, group).Status() != nil), group)
+	}
+}
+
+// pingPauses sums up all groups, because Serf has one sink for the process.
+func pingPauses(cluster Source) time.Duration {
+	sum := cluster.Traffic().PingPauses
+	for _, group := range listedGroups(cluster) {
+		sum += sourceOf(cluster, group).Traffic().PingPauses
+	}
+
+	return sum
+}
+
+// ofGroup returns the metrics of a group, which outlast its loop.
+func (m *metricSet) ofGroup(group string) *groupMetrics {
+	found, exists := m.groups.Load(group)
+	if !exists {
+		found, _ = m.groups.LoadOrStore(group, newGroupMetrics(m.source, group))
+	}
+
+	return found.(*groupMetrics)
+}

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"sync"
 
+	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -14,6 +16,8 @@ type machine struct {
 	port serfcmm.SharedPort
 	// groups maps the name of each named group to its *node. hung has those whose loops have stopped pinging.
 	groups, hung sync.Map
+	// alerts maps the unit of each alert to a channel that is full while it runs.
+	alerts sync.Map
 
 	mu sync.Mutex
 	// binders are the groups that need ip_nonlocal_bind now, by family.
@@ -40,6 +44,27 @@ func (m *machine) followKeyring(path string, fingerprints []string) (err error) 
 	}
 
 	return err
+}
+
+// alertRunner lets the groups take turns, because an alert has one unit and one file of variables.
+type alertRunner struct {
+	units.AlertRunner
+
+	machine *machine
+}
+
+// Run waits for its turn before the time limit of the alert begins.
+func (r alertRunner) Run(ctx context.Context, action alert.Action, environment []string) error {
+	found, _ := r.machine.alerts.LoadOrStore(action.Service(), make(chan struct{}, 1))
+	turn := found.(chan struct{})
+	select {
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
+
+		return r.AlertRunner.Run(ctx, action, environment)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 // roleFiles are those of one group.

@@ -188,6 +188,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 
 // wireGroup returns the options with the ports that every group has for itself. now is nil if the files are not valid.
 func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (agent.Options, *store.Store, error) {
+	alerts := alertRunner{units.AlertRunner{Address: s.bus, RunDir: s.runDir}, n.machine}
 	files := roleFiles{units.RoleFiles{RunDir: s.runDir, Group: n.group}, n.machine}
 	s.runDir, s.stateDir = names.DirOf(n.group, s.runDir), names.DirOf(n.group, s.stateDir)
 	known := cmp.Or(now, &config.Config{})
@@ -215,7 +216,7 @@ func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (ag
 			Units: port.Units(n.driver), RoleFiles: port.RoleFiles(files), System: port.System(n.system), Store: port.Store(state),
 			NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, FenceRight: fenceRight, Pause: pause, Bus: n.server,
 			DialChecker: dialChecker, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
-			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Addresses: addressProber{n.system}, Witness: n.witness,
+			Alerts: alerts, Addresses: addressProber{n.system}, Witness: n.witness,
 		},
 		Version: version, Incarnation: incarnation, FirstTag: firstTag(), BusReady: n.server.Ready(),
 	}, state, nil

@@ -60,6 +60,10 @@ type testCluster struct {
 	// attempts are all started commands, delivered those that have succeeded. The first checked of these are compared.
 	attempts, delivered []delivery
 	checked             int
+	// group names the group of the machines, and cluster is then the status of the default group. groups are those beside a default one.
+	group   string
+	cluster *levels.Status
+	groups  []levels.GroupView
 }
 
 // newTestCluster returns a cluster whose master n1 is reported.
@@ -117,6 +121,7 @@ func (c *testCluster) status(n *testNode) *levels.Status {
 	if !n.isCutOff && c.master != "" {
 		status.Master, status.MasterReady, status.Ready = c.master, !c.isNotReady, true
 	}
+	status.Group, status.Groups = c.group, c.groups
 	reachable := 0
 	for _, other := range c.nodes {
 		view := levels.NodeView{Node: other.name, Self: other == n, State: levels.StateUp}
@@ -174,6 +179,7 @@ func (c *testCluster) step(n *testNode) {
 		}
 		notice := n.machine.Step(Observation{
 			Now: c.now, Calendar: time.Unix(0, int64(c.now)), Status: status, IsUnplanned: c.isUnplanned, Lease: testLease, Filter: c.filter,
+			Cluster: c.cluster,
 		})
 		if n.machine.Deadline() <= c.now || notice != nil && n.delivering != nil {
 			c.t.Fatalf("%s at %d: deadline %d, notice %v while %v is delivered", n.name, c.now, n.machine.Deadline(), notice, n.delivering)

@@ -49,7 +49,7 @@ func (m *Machine) findConditions(status *levels.Status) []finding {
 	}
 	for i := range status.Nodes {
 		node := &status.Nodes[i]
-		if hasNotJoined := node.VotePending && node.Heard == 0; isInside && !node.Alive && !hasNotJoined {
+		if hasNotJoined := node.VotePending && node.Heard == 0; isInside && !node.Alive && !hasNotJoined && status.Group == "" {
 			found = append(found, finding{subject{Kind: levels.ProblemNodeSilent, Node: node.Node}, absence(node), isForming || isUnseen(node)})
 		}
 	}
@@ -62,7 +62,7 @@ func (m *Machine) findConditions(status *levels.Status) []finding {
 		}
 	}
 
-	return found
+	return append(found, findAbsentGroups(status)...)
 }
 
 // problemSubject decides whether a problem is one of this node, one of the cluster, or none that this node reports.
@@ -71,6 +71,8 @@ func problemSubject(status *levels.Status, problem levels.Problem) (about subjec
 	membership := []levels.ProblemKind{levels.ProblemNotJoined, levels.ProblemUnlistedVoter, levels.ProblemOtherCluster}
 	switch {
 	case hasOwnEvent(problem.Kind), problem.Kind == levels.ProblemAlertFailed: // an alert about an alert could loop
+		return about, false
+	case problem.Kind == levels.ProblemGroupFailed, problem.Kind == levels.ProblemGroupDegraded: // the group reports the cause
 		return about, false
 	case problem.Kind == levels.ProblemNoQuorum: // it names this node only while the cluster forms
 		return subject{Kind: problem.Kind}, true

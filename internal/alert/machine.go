@@ -37,7 +37,8 @@ type Observation struct {
 	Now levels.Instant
 	// Calendar is Now on the calendar clock.
 	Calendar time.Time
-	Status   *levels.Status
+	// Status is that of the machine's group. Cluster is that of the default group, and can be nil.
+	Status, Cluster *levels.Status
 	// IsUnplanned means that the master was elected because the former one was lost.
 	IsUnplanned bool
 	Lease       time.Duration
@@ -233,6 +234,11 @@ func (m *Machine) match(findings []finding) {
 func (m *Machine) settle(c *condition) {
 	if c.IsActive == (c.found != nil) || c.IsActive && !canJudge(m.seen.Status, c.Subject) {
 		c.isChanging = false
+
+		return
+	}
+	if !c.IsActive && m.seen.isLeftToCluster(c.Subject) {
+		c.isChanging, m.deadline = false, min(m.deadline, m.seen.Now.Add(m.seen.Filter.Delay)) // a change of that status causes no step
 
 		return
 	}

@@ -58,6 +58,8 @@ type Notice struct {
 	Kind           levels.ProblemKind `json:"kind,omitempty"`
 	Severity       levels.Severity    `json:"severity,omitempty"`
 	Unit           string             `json:"unit,omitempty"`
+	// Group is set if the event concerns another group than the one that reports it.
+	Group string `json:"group,omitempty"`
 	// Missed are the events that a summary replaces.
 	Missed Missed `json:"missed,omitzero"`
 }
@@ -86,12 +88,11 @@ func (n Notice) Environment(alert string, status *levels.Status) []string {
 	if n.IsPlanned {
 		planned = "yes"
 	}
-
-	return []string{
+	variables := []string{
 		"CSSC_ALERT=" + alert,
 		"CSSC_EVENT=" + string(n.Event),
 		"CSSC_TIME=" + timeText(n.Time),
-		"CSSC_TEXT=" + plainLine(n.Text),
+		"CSSC_TEXT=" + inGroup(status.Group, n.Text),
 		"CSSC_CLUSTER=" + status.Cluster,
 		"CSSC_REPORTER=" + string(status.Node),
 		"CSSC_NODE=" + plainLine(string(n.Node)),
@@ -106,6 +107,11 @@ func (n Notice) Environment(alert string, status *levels.Status) []string {
 		"CSSC_MISSED_EVENTS=" + strings.Join(n.Missed.Lines, "\n"),
 		"CSSC_STATUS=" + strings.Join(statusLines(status), "\n"),
 	}
+	if group := cmp.Or(n.Group, status.Group); group != "" || len(status.Groups) > 0 {
+		variables = append(variables, names.GroupVariable+"="+cmp.Or(group, names.DefaultGroup))
+	}
+
+	return variables
 }
 
 // TestNotice returns the notice of "cssc alert test".

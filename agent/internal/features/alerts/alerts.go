@@ -97,6 +97,7 @@ func (f *feature) follow(now levels.Instant) {
 	}
 	seen := alert.Observation{
 		Now: now, Calendar: time.Now(), Status: status, IsUnplanned: f.Role.Decision().Unplanned, Lease: c.Mastership.Lease,
+		Cluster: f.Family.Cluster.Status(),
 	}
 	for _, entry := range c.Alerts {
 		machine := f.machines[entry.Name]

@@ -113,7 +113,13 @@ type runningServer struct {
 // serve starts a server for the agent. Another server may have used the agent before.
 func (b *testBus) serve(tb testing.TB, agent *fakeAgent) *runningServer {
 	tb.Helper()
-	server := New(Options{Backend: busport.Backend(agent), Logger: testLogger(tb), Address: b.address})
+
+	return b.serveGroup(tb, agent, "")
+}
+
+func (b *testBus) serveGroup(tb testing.TB, agent *fakeAgent, group string) *runningServer {
+	tb.Helper()
+	server := New(Options{Backend: busport.Backend(agent), Logger: testLogger(tb), Address: b.address, Group: group})
 	agent.mu.Lock()
 	agent.server = server
 	agent.publish(nil)

@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/godbus/dbus/v5"
 
@@ -94,6 +97,19 @@ func (s *session) unitOf(ctx context.Context, pid uint32) (string, error) {
 	return unit, nil
 }
 
+// withGroup adds the detail "group" if the action stays within a named group. A rule for one group must not allow the others, which
+// change the cluster through any bus name.
+func (s *Server) withGroup(action string, details map[string]string) map[string]string {
+	group, isNamed := strings.CutPrefix(s.busName, names.GroupBus+".")
+	if !isNamed || !slices.Contains([]string{"register", "switchover", "qualify", "sequence", "pause", "failover"}, action) {
+		return details
+	}
+	all := map[string]string{"group": group}
+	maps.Copy(all, details)
+
+	return all
+}
+
 // askPolkit returns an error unless polkit allows the call.
 func (s *session) askPolkit(ctx context.Context, c *call, prepared *preparedCall) error {
 	action, id := cmp.Or(prepared.action, prepared.details["operation"]), fmt.Sprintf("cssc%s-%d", c.sender, c.serial)
@@ -115,7 +131,7 @@ func (s *session) askPolkit(ctx context.Context, c *call, prepared *preparedCall
 		Details    map[string]string
 	}
 	err := object.CallWithContext(callCtx, polkitInterface+".CheckAuthorization", 0,
-		subject, names.ActionPrefix+action, prepared.details, flags, id).Store(&reply)
+		subject, names.ActionPrefix+action, s.server.withGroup(action, prepared.details), flags, id).Store(&reply)
 	switch {
 	case err != nil && callCtx.Err() != nil:
 		// This closes the password dialog.

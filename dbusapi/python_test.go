@@ -119,6 +119,8 @@ func (s *pythonEnv) runCommand(words []string) string {
 		s.server.stop()
 	case "serve":
 		s.server = s.bus.serve(s.t, agent)
+	case "serve-group":
+		s.server = s.bus.serveGroup(s.t, agent, words[1])
 	case "stop-bus":
 		s.stopBus()
 	case "start-bus":

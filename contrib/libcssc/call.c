@@ -12,7 +12,7 @@ int new_call(struct cssc *c, const char *method, sd_bus_message **out)
 {
     int r;
 
-    r = sd_bus_message_new_method_call(c->bus, out, BUS_NAME, ROOT_PATH, MANAGER, method);
+    r = sd_bus_message_new_method_call(c->bus, out, c->bus_name, ROOT_PATH, MANAGER, method);
     if (r < 0) {
         return r;
     }

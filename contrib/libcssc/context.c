@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The context of the process: its lock, creation and end. */
 
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* for secure_getenv() */
+#endif
+
 #include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,6 +25,17 @@ void context_lock(void) { (void)pthread_mutex_lock(&lock); }
 
 void context_unlock(void) { (void)pthread_mutex_unlock(&lock); }
 
+/* Sets the name of the agent on the bus. Fails if the text cannot name a group. */
+static bool select_group(struct cssc *c, const char *group)
+{
+    if (group == NULL || *group == '\0' || strcmp(group, "default") == 0) {
+        memcpy(c->bus_name, BUS_NAME, sizeof BUS_NAME);
+        return true;
+    }
+    return *group >= 'a' && group[strspn(group, "abcdefghijklmnopqrstuvwxyz0123456789_-")] == '\0' &&
+           snprintf(c->bus_name, sizeof c->bus_name, GROUP_BUS "%s", group) < (int)sizeof c->bus_name;
+}
+
 /* Enters the library: takes the lock and creates the event loop if there is none. */
 cssc_error_t context_enter(struct cssc **out)
 {
@@ -32,6 +49,11 @@ cssc_error_t context_enter(struct cssc **out)
     }
     context_lock();
     if (c->event == NULL) {
+        if (!select_group(c, secure_getenv("CSSC_GROUP"))) {
+            context_unlock();
+            return set_error(CSSC_EINVAL, "CSSC_GROUP is not the name of a group; want 1 to %d lower-case letters, digits, '_' or '-', "
+                                          "beginning with a letter", GROUP_MAX);
+        }
         r = loop_open(c);
         if (r < 0) {
             context_unlock();

@@ -109,7 +109,7 @@ static struct outcome properties(struct cssc *c, sd_bus_message **reply)
     if (outcome.error != CSSC_OK) {
         return outcome;
     }
-    r = sd_bus_message_new_method_call(c->bus, &m, BUS_NAME, ROOT_PATH, "org.freedesktop.DBus.Properties", "GetAll");
+    r = sd_bus_message_new_method_call(c->bus, &m, c->bus_name, ROOT_PATH, "org.freedesktop.DBus.Properties", "GetAll");
     if (r >= 0) {
         r = sd_bus_message_set_auto_start(m, 0);
     }

@@ -35,6 +35,8 @@
 #define PRINTF(text, first) __attribute__((format(printf, text, first)))
 
 #define BUS_NAME "org.cssc.Agent1"
+#define GROUP_BUS BUS_NAME ".Group."
+#define GROUP_MAX 32 /* bytes of the name of a group */
 #define ROOT_PATH "/org/cssc/Agent1"
 #define MANAGER "org.cssc.Agent1.Manager"
 #define DRIVER "org.freedesktop.DBus"
@@ -127,6 +129,7 @@ struct delivery {
 struct cssc {
     uint64_t generation; /* rises with cssc_close() */
     int wait_msec;
+    char bus_name[sizeof GROUP_BUS + GROUP_MAX]; /* of the group that CSSC_GROUP selects */
 
     sd_event *event;
     sd_event_source *timer;

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The connection to the bus, the owner of the agent's name, and maintenance. */
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "internal.h"
 
-#define OWNER_MATCH \
-    "type='signal',sender='" DRIVER "',path='" DRIVER_PATH "',interface='" DRIVER "',member='NameOwnerChanged',arg0='" BUS_NAME "'"
-#define SIGNAL_MATCH(member) "type='signal',sender='" BUS_NAME "',path='" ROOT_PATH "',interface='" MANAGER "',member='" member "'"
+/* add_match() appends the name of the agent. */
+#define OWNER_MATCH "type='signal',sender='" DRIVER "',path='" DRIVER_PATH "',interface='" DRIVER "',member='NameOwnerChanged',arg0="
+#define SIGNAL_MATCH(member) "type='signal',path='" ROOT_PATH "',interface='" MANAGER "',member='" member "',sender="
 
 /* Reports whether a message is from the owner of the agent's name. Every client can send signals
    that look like the agent's. */
@@ -48,7 +49,7 @@ static void on_owner_changed(struct cssc *c, sd_bus_message *m)
 {
     const char *name, *former, *owner;
 
-    if (sd_bus_message_read(m, "sss", &name, &former, &owner) > 0 && strcmp(name, BUS_NAME) == 0) {
+    if (sd_bus_message_read(m, "sss", &name, &former, &owner) > 0 && strcmp(name, c->bus_name) == 0) {
         set_owner(c, owner);
     }
 }
@@ -111,8 +112,11 @@ static int on_message(sd_bus_message *m, void *userdata, sd_bus_error *error)
     return 0;
 }
 
-static int add_match(struct cssc *c, const char *rule)
+static int add_match(struct cssc *c, const char *start)
 {
+    char rule[256];
+
+    (void)snprintf(rule, sizeof rule, "%s'%s'", start, c->bus_name);
     return sd_bus_call_method_async(c->bus, NULL, DRIVER, DRIVER_PATH, DRIVER, "AddMatch", on_match, c, "s", rule);
 }
 
@@ -151,7 +155,7 @@ int link_open(struct cssc *c)
         r = add_match(c, OWNER_MATCH);
     }
     if (r >= 0) {
-        r = sd_bus_call_method_async(c->bus, NULL, DRIVER, DRIVER_PATH, DRIVER, "GetNameOwner", on_owner, c, "s", BUS_NAME);
+        r = sd_bus_call_method_async(c->bus, NULL, DRIVER, DRIVER_PATH, DRIVER, "GetNameOwner", on_owner, c, "s", c->bus_name);
     }
     if (r < 0) {
         link_drop(c, false);

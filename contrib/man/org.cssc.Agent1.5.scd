@@ -21,6 +21,12 @@ In _NAME_, a leading digit and every byte other than a letter or a digit is esca
 
 No method waits for an operation to end. The argument _flags_ must be 0 unless the method defines a flag, and unknown options are rejected. The last argument of every signal is a dictionary; later versions may add keys, so ignore unknown ones. Properties are read-only, and change before the signals that explain the change. *ACCESS* lists the polkit action of each method.
 
+## Groups
+
+That name stands for the default group, the machine and the cluster. Each _[[group]]_ has the same objects under the name _org.cssc.Agent1.Group.NAME_, which has an owner while the group runs on this node. The clients select it by _$CSSC_GROUP_, which is set for the services of a group; those for Go and Python also take an argument.
+
+Under the name of a group, calls about the configuration, keys and migration go to the cluster, and all operations but switchover and qualify are refused.
+
 ## Callbacks at levels
 
 A component calls _RegisterCallback_ and receives the signal _Callback_ when its level is reached. When its work is done, it calls _Done_ with the tag of the signal. The next level begins when all participants are done. Work must be idempotent by term, sequence and level.
@@ -778,6 +784,8 @@ The methods below need root, or a polkit authorization for their action; without
 :  Apply, ApplyConfiguration, PlanConfiguration, EndCompat, ConfigHistory, Join, StartService, Migrate
 
 Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
+
+Under the name of a group, the actions register, switchover, qualify, sequence, pause and failover also have the detail group. A rule that ignores it applies to all groups.
 
 For the action register, a connection keeps each answer yes for the same details, and its later calls wait for polkit. A connection that has registered a component may call UnregisterCallback, Done, ReportHealth and SubscribeCancellation without polkit; the agent accepts them only for its own registrations.
 

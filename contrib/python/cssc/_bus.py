@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import threading
 from concurrent.futures import Future
 from typing import Any, Callable
@@ -15,7 +16,7 @@ import dbus.lowlevel
 from dbus.mainloop.glib import DBusGMainLoop
 
 from . import _loop
-from ._errors import Error, NoBus, error_of
+from ._errors import Error, InvalidArgs, NoBus, error_of
 
 BUS_NAME = "org.cssc.Agent1"
 ROOT_PATH = "/org/cssc/Agent1"
@@ -27,6 +28,16 @@ DRIVER_PATH = "/org/freedesktop/DBus"
 CALL_SECONDS = 23.0
 
 log = logging.getLogger("cssc")
+
+
+def bus_name_of(group: str | None) -> str:
+    """Return the agent's name for a group, or for that of the environment."""
+    group = group or os.environ.get("CSSC_GROUP") or "default"
+    if not re.fullmatch("[a-z][a-z0-9_-]{0,31}", group):
+        raise InvalidArgs(
+            f"{group!r} is not the name of a group; want 1 to 32 lower-case letters, digits, '_' or '-', beginning with a letter"
+        )
+    return BUS_NAME if group == "default" else f"{BUS_NAME}.Group.{group}"
 
 
 def plain(value: Any) -> Any:
@@ -53,27 +64,28 @@ class Bus:
     receipt, and once with None when the connection is lost."""
 
     @classmethod
-    def open(cls, address: str | None, received: Callable[[Any], None]) -> "Future[Bus]":
+    def open(cls, address: str | None, agent: str, received: Callable[[Any], None]) -> "Future[Bus]":
         """Connect in the thread of the main context, because libdbus crashes if another thread sets a connection up.
         The future may fail with NoBus."""
         opened: Future[Bus] = Future()
 
         def connect() -> None:
             try:
-                opened.set_result(cls(address, received))
+                opened.set_result(cls(address, agent, received))
             except Exception as error:
                 opened.set_exception(error)
 
         _loop.post(connect)
         return opened
 
-    def __init__(self, address: str | None, received: Callable[[Any], None]) -> None:
+    def __init__(self, address: str | None, agent: str, received: Callable[[Any], None]) -> None:
         """Connect, and wait for the bus's reply to Hello."""
         where = address or os.environ.get("DBUS_SYSTEM_BUS_ADDRESS") or "unix:path=/run/dbus/system_bus_socket"
         self._lock = threading.Lock()
         self._pending: set[Future[Any]] = set()
         self._ended: Error | None = None
         self._received = received
+        self._agent = agent
         try:
             self._connection = dbus.bus.BusConnection(where, mainloop=DBusGMainLoop())
         except dbus.DBusException as error:
@@ -100,7 +112,7 @@ class Bus:
 
     def call(self, member: str, signature: str = "", *arguments: Any) -> "Future[list[Any]]":
         """Call a method of the agent. The future returns the reply or raises an Error."""
-        return self._call(BUS_NAME, ROOT_PATH, MANAGER, member, signature, arguments)
+        return self._call(self._agent, ROOT_PATH, MANAGER, member, signature, arguments)
 
     def call_driver(self, member: str, *texts: str) -> "Future[list[Any]]":
         """Call a method of the bus itself with string arguments."""

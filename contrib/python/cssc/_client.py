@@ -13,7 +13,7 @@ from typing import Any, Callable
 import dbus
 
 from . import _loop
-from ._bus import CALL_SECONDS
+from ._bus import CALL_SECONDS, bus_name_of
 from ._connection import ConnectionManager
 from ._deliver import Deliveries
 from ._dispatcher import log
@@ -45,18 +45,22 @@ class Client:
     service that starts late is not called for earlier levels: see status().
     """
 
-    def __init__(self, *, address: str | None = None, glib: bool = False) -> None:
+    def __init__(self, *, address: str | None = None, glib: bool = False, group: str | None = None) -> None:
         """Connect to the bus, or raise NoBus. The agent need not run.
 
         ``address`` is a D-Bus address, None for $DBUS_SYSTEM_BUS_ADDRESS or the system bus. ``glib`` says that this
         program runs GLib's default main loop itself. Otherwise a thread does, shared by all clients of the process,
         and the program must not run it. Each connect blocks the loop until the bus has replied.
+
+        ``group`` selects a [[group]], or "default". Without it $CSSC_GROUP does, which is set for the services of a
+        group. A malformed name raises InvalidArgs; a group that does not exist looks like an agent that does not run.
         """
+        agent = bus_name_of(group)
         self._glib = glib
         if not glib:
             _loop.MAIN_LOOP_THREAD.acquire()
         self._deliveries = Deliveries(in_loop=glib)
-        self._connection = ConnectionManager(address, self._deliveries)
+        self._connection = ConnectionManager(address, agent, self._deliveries)
         self._closed = False
         try:
             _loop.wait(self._connection.connected, DEFAULT_WAIT, "connect to the message bus")

@@ -16,7 +16,7 @@ from typing import Any, Callable, TypeVar
 import dbus
 
 from . import _loop
-from ._bus import BUS_NAME, CALL_SECONDS, DRIVER, ROOT_PATH, Bus
+from ._bus import CALL_SECONDS, DRIVER, ROOT_PATH, Bus
 from ._deliver import Deliveries
 from ._dispatcher import RETRY_FIRST, Dispatcher, log
 from ._errors import TRANSIENT, AlreadyRegistered, Closed, Error, NoAgent, NoBus, NoSuchInvocation, NoSuchRegistration, Timeout
@@ -34,8 +34,8 @@ CLOSE_TIMEOUT = 10.0
 class ConnectionManager(Dispatcher):
     """The background part of a client. Safe for use by every thread."""
 
-    def __init__(self, address: str | None, deliveries: Deliveries) -> None:
-        super().__init__(deliveries)
+    def __init__(self, address: str | None, agent: str, deliveries: Deliveries) -> None:
+        super().__init__(agent, deliveries)
         self._address = address
         # The newest connection, also while it is being established.
         self._bus: Bus | None = None
@@ -220,7 +220,7 @@ class ConnectionManager(Dispatcher):
     def _connect(self) -> None:
         link = Link()
         try:
-            bus = _request(Bus.open(self._address, partial(self._received, link)), "connect to the message bus")
+            bus = _request(Bus.open(self._address, self._agent, partial(self._received, link)), "connect to the message bus")
         except Error as error:
             _end(self.connected, error)
             raise
@@ -229,7 +229,7 @@ class ConnectionManager(Dispatcher):
                 bus.close(Closed("the client is closed"))
                 return
             link.bus = self._bus = bus
-        rule = f"type='signal',sender='{DRIVER}',interface='{DRIVER}',member='NameOwnerChanged',arg0='{BUS_NAME}'"
+        rule = f"type='signal',sender='{DRIVER}',interface='{DRIVER}',member='NameOwnerChanged',arg0='{self._agent}'"
         try:
             _request(bus.call_driver("AddMatch", rule), "watch the agent")
             _request(self._owner(link, bus), "check for the agent")
@@ -257,11 +257,11 @@ class ConnectionManager(Dispatcher):
             else:
                 _end(recorded, None)
 
-        bus.call_driver("GetNameOwner", BUS_NAME).add_done_callback(take)
+        bus.call_driver("GetNameOwner", self._agent).add_done_callback(take)
         return recorded
 
     def _match_events(self, link: Link) -> None:
-        rule = f"type='signal',sender='{BUS_NAME}',path_namespace='{ROOT_PATH}'"
+        rule = f"type='signal',sender='{self._agent}',path_namespace='{ROOT_PATH}'"
         _request(link.bus.call_driver("AddMatch", rule), "subscribe to events")
         with self._changed:
             link.events_matched = True

@@ -13,7 +13,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Any, Callable
 
-from ._bus import BUS_NAME, DRIVER, MANAGER, plain
+from ._bus import DRIVER, MANAGER, plain
 from ._deliver import Deliveries
 from ._errors import Closed, NoSuchInvocation
 from ._state import Answer, ClosedTags, DesiredRegistration, HealthReport, Key, Link, OpenInvocation, Subscription, read_invocation
@@ -28,7 +28,9 @@ RETRY_FIRST = 0.05
 class Dispatcher:
     """The state, and the handlers of received signals. Safe for use by every thread."""
 
-    def __init__(self, deliveries: Deliveries) -> None:
+    def __init__(self, agent: str, deliveries: Deliveries) -> None:
+        # The name of the agent on the bus.
+        self._agent = agent
         self._deliveries = deliveries
         # Guards all fields. It is never held while waiting for the bus.
         self._changed = threading.Condition(threading.RLock())
@@ -81,7 +83,7 @@ class Dispatcher:
         if sender == DRIVER:
             if interface == DRIVER and member == "NameOwnerChanged":
                 name, _, owner = (str(one) for one in message.get_args_list())
-                if name == BUS_NAME:
+                if name == self._agent:
                     self._owner_is(link, owner)
             return
         with self._changed:

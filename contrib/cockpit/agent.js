@@ -2,6 +2,7 @@
 // The connection to the agent: org.cssc.Agent1(5) has the methods.
 
 import { editArguments } from "./edits.js";
+import { groupFlags } from "./groupview.js";
 
 const cockpit = globalThis.cockpit;
 
@@ -9,12 +10,13 @@ const NAME = "org.cssc.Agent1";
 const PATH = "/org/cssc/Agent1";
 const MANAGER = "org.cssc.Agent1.Manager";
 
-// connect opens the bus. With administrative access, calls are made as root. OnChange is called
+// connect opens the bus for a group. With administrative access, calls are made as root. OnChange is called
 // for each signal of the agent, and when the agent comes or goes.
-export function connect({ onChange }) {
+export function connect({ onChange, group }) {
+	const name = group ? `${NAME}.Group.${group}` : NAME;
 	let client; // closed when the agent was not there at its first call
 	const open = () => {
-		client = cockpit.dbus(NAME, { bus: "system", superuser: "try" });
+		client = cockpit.dbus(name, { bus: "system", superuser: "try" });
 		client.subscribe({ path_namespace: PATH }, onChange);
 		client.addEventListener("close", () => {
 			client = undefined;
@@ -23,7 +25,7 @@ export function connect({ onChange }) {
 	};
 	cockpit
 		.dbus("org.freedesktop.DBus", { bus: "system" })
-		.subscribe({ interface: "org.freedesktop.DBus", member: "NameOwnerChanged", arg0: NAME }, onChange);
+		.subscribe({ interface: "org.freedesktop.DBus", member: "NameOwnerChanged", arg0: name }, onChange);
 	const call = (method, args, options = {}) => (client ?? open()).call(PATH, MANAGER, method, args, options);
 
 	// Interactive: polkit may ask for a password.
@@ -42,7 +44,8 @@ export function connect({ onChange }) {
 				() => [],
 			),
 		// The agent authorizes an edit, so it needs no administrative access if polkit allows it.
-		edit: async (action, values) => JSON.parse(await spawn(["cssc", ...editArguments(action, values)], "try")),
+		edit: async (action, values) =>
+			JSON.parse(await spawn(["cssc", ...editArguments(action, { ...values, group })], "try")),
 		plan: async (request) => (await change("PlanOperation", operationArguments(request)))[0],
 		// An agent of an earlier release cannot tell, so the user may try.
 		isForceable: (request) =>
@@ -61,7 +64,7 @@ export function connect({ onChange }) {
 		sync: () => change("Sync", [0]),
 		reload: () => change("Reload", [0]),
 		start: () => runAsRoot("systemctl", "start", "cssc-agent.service"),
-		detach: ({ unit }) => runAsRoot("cssc", "detach", "--", unit),
+		detach: ({ unit }) => runAsRoot("cssc", "detach", ...groupFlags(group), "--", unit),
 	};
 }
 

@@ -5,7 +5,9 @@ import { readAccess } from "./access.js";
 import { ACTIONS, titleOf, toolbar } from "./actions.js";
 import { connect } from "./agent.js";
 import { element, update } from "./dom.js";
-import { leftNotice, noticeOf, showNotice } from "./notice.js";
+import { showGroups } from "./groups.js";
+import { fitsGroup, parseGroup } from "./groupview.js";
+import { absentNotice, leftNotice, noticeOf, showNotice } from "./notice.js";
 import { showOverview } from "./overview.js";
 import { PlanDialog } from "./plan.js";
 import { refresher } from "./refresh.js";
@@ -21,11 +23,17 @@ import { busyNodes, endView, hasLeft, isBusy } from "./view.js";
 const cockpit = globalThis.cockpit;
 const byId = (id) => document.getElementById(id);
 
+const group = parseGroup(cockpit.location.options.group);
 let latest; // the last known status
 let access = { administrator: false, may: () => false };
 
 const refresh = refresher({ isHidden: () => cockpit.hidden, draw, drawDetails });
-const agent = connect({ onChange: refresh });
+const connections = new Map();
+function agentOf(name) {
+	if (!connections.has(name)) connections.set(name, connect({ onChange: refresh, group: name }));
+	return connections.get(name);
+}
+const agent = agentOf(group);
 const result = new ResultLine();
 const dialog = new PlanDialog(agent, {
 	onStarted(operation) {
@@ -40,7 +48,7 @@ const dialog = new PlanDialog(agent, {
 
 // act makes the buttons of actions. Offered removes the remedies that the user may not use from items.
 const act = {
-	offers: (action) => access.may(ACTIONS[action.kind].access),
+	offers: (action) => access.may(ACTIONS[action.kind].access) && fitsGroup(action, latest),
 	offered: (items) => items.map((item) => ({ ...item, remedies: item.remedies.filter(act.offers) })),
 	button: (action) =>
 		element(
@@ -65,10 +73,13 @@ const startAgent = () =>
 const readNode = (node) => agent.statusOf(node).catch(() => undefined);
 
 async function draw() {
+	let cluster;
 	try {
-		latest = await agent.status();
+		cluster = await agentOf("").status();
+		await showGroups(cluster, group, (name) => agentOf(name).status());
+		latest = group ? await agent.status() : cluster;
 	} catch (error) {
-		const notice = await noticeOf(error);
+		const notice = cluster ? absentNotice(group) : await noticeOf(error);
 		showNotice(
 			latest ? { ...notice, help: `${notice.help}. ${_("The last known state is shown below.")}` } : notice,
 			act,
@@ -82,7 +93,7 @@ async function draw() {
 	showOverview(latest, others, act);
 	showReplication(latest, () => agent.status());
 	result.update(latest);
-	showToolbar(toolbar(latest, access.may));
+	showToolbar(toolbar(latest, access.may).filter(act.offers));
 	for (const section of document.querySelectorAll("[data-live]")) section.hidden = false;
 	return isBusy([latest, ...others]);
 }
@@ -102,13 +113,16 @@ async function drawDetails() {
 	const [attached, configured] = await Promise.all([readAttached(), agent.configuredServices()]);
 	showServices(latest, statuses, { attached, configured }, act);
 	showChecks(statuses);
-	await showTimeline();
+	await showTimeline(group);
 	return isUnsettled(statuses);
 }
 
 async function start() {
 	followTheme();
 	cockpit.translate();
+	cockpit.addEventListener("locationchanged", () => {
+		if (parseGroup(cockpit.location.options.group) !== group) location.reload(); // no plan or result may outlast its group
+	});
 	cockpit.addEventListener("visibilitychange", refresh);
 	refresh();
 	access = await readAccess([...new Set(Object.values(ACTIONS).map((action) => action.access))]);

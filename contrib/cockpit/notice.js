@@ -2,7 +2,7 @@
 // What to do when there is no agent or no cluster.
 
 import { element, update } from "./dom.js";
-import { translate as _ } from "./text.js";
+import { translate as _, format } from "./text.js";
 
 const cockpit = globalThis.cockpit;
 
@@ -12,6 +12,12 @@ export const leftNotice = () => ({
 	text: _("This node has left the cluster."),
 	help: _("To rejoin: cssc start"),
 	remedies: [{ kind: "start" }],
+});
+
+export const absentNotice = (group) => ({
+	text: format(_("The group $0 does not run on this node."), group),
+	help: _("For the reason: cssc status"),
+	remedies: [],
 });
 
 // noticeOf explains why the status could not be read.

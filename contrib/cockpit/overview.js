@@ -12,7 +12,8 @@ const byId = (id) => document.getElementById(id);
 // showOverview draws the status. Others are documents of busy nodes, and act has the buttons.
 export function showOverview(status, others, act) {
 	const parts = headline(status);
-	byId("cluster").textContent = status.cluster || _("Cluster");
+	const name = status.cluster || _("Cluster");
+	byId("cluster").textContent = status.group ? format(_("$0, group $1"), name, status.group) : name;
 	byId("summary").dataset.tone = worstTone(parts);
 	update(byId("headline"), parts, () => parts.map(mark));
 	update(byId("guarantee"), guarantee(status), (text) => [text]);

@@ -4,7 +4,7 @@
 import { ACTIONS, choices, operationOf, titleOf } from "./actions.js";
 import { element } from "./dom.js";
 import { outline } from "./steps.js";
-import { translate as _ } from "./text.js";
+import { translate as _, format } from "./text.js";
 
 const cockpit = globalThis.cockpit;
 const byId = (id) => document.getElementById(id);
@@ -35,7 +35,9 @@ export class PlanDialog {
 		const { isOperation, command, hasReason } = ACTIONS[action.kind];
 		this.#action = { ...action };
 		this.#status = status;
-		byId("plan-title").textContent = titleOf(action);
+		byId("plan-title").textContent = status?.group
+			? format(_("$0, group $1"), titleOf(action), status.group)
+			: titleOf(action);
 		byId("choices").replaceChildren(...choices(action, status).map(control));
 		byId("choices").disabled = false;
 		byId("reason").value = "";

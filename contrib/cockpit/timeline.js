@@ -2,6 +2,7 @@
 // The picture of "cssc plot" and the newest runs.
 
 import { element, mark, table, update } from "./dom.js";
+import { groupFlags } from "./groupview.js";
 import { translate as _, format } from "./text.js";
 import { firstRun } from "./view.js";
 
@@ -31,13 +32,15 @@ export function picture(node) {
 
 let chosen = []; // arguments of cssc plot
 let newest;
+let flags = []; // of the group
 
 const plotArguments = (record) => (record ? [String(record.run), "--node", record.node] : []);
 
-const run = (...args) => cockpit.spawn(["cssc", ...args], { err: "ignore" }).catch(() => "");
+const run = (...args) => cockpit.spawn(["cssc", ...args, ...flags], { err: "ignore" }).catch(() => "");
 
 // showTimeline reads the newest runs of all nodes, and draws the chosen one until something happens in a newer run.
-export async function showTimeline() {
+export async function showTimeline(group) {
+	flags = groupFlags(group);
 	const runs = JSON.parse((await run("history", "--all", "--json", "--limit", SHOWN_RUNS)) || "[]");
 	update(document.querySelector("#timeline table"), runs, (list) =>
 		table([_("Run"), _("Outcome"), _("Started"), _("Cause")], list.map(runRow)),

@@ -145,3 +145,11 @@ func TestKeyOfTheUpgradeIsNoObstacle(t *testing.T) {
 	dir = directory(t, map[string]string{"cssc.toml": text})
 	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:2: compat.keep_stopped_units is unknown")
 }
+
+func TestEarlierReleasesHaveNoGroups(t *testing.T) {
+	t.Parallel()
+	dir := directory(t, map[string]string{"cssc.toml": "[[group]]\nname = 'db'\n[[service]]\nunit = 'a'\ngroup = 'db'\n" +
+		"[[address]]\nip = '192.0.2.100/24'\ngroup = 'default'\n" +
+		"[[resource]]\nname = 'web'\nagent = 'ocf:heartbeat:nginx'\nparameters = {group = 'www'}\n"})
+	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:1: group is unknown", "cssc.toml:5: service.group", "cssc.toml:8: address.group")
+}

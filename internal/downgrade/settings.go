@@ -44,6 +44,7 @@ func additions() []addition {
 
 		{v05, `service\.unit`, `cssc-ipvs(\.service)?`},
 		{v05, `check\.(keepalived|counts|stand_in)|hook\.keepalived`, ""},
+		{v05, `group|(service|address|resource|check|hook|component|routing)\.group`, ""},
 		{v05, `address\.source`, ""},
 		{v05, `resource\.role`, "all"},
 		{v05, `compat\.keep_stopped_units`, ""},

@@ -23,7 +23,7 @@ func Problems(services []Service, isMaster bool) (problems []levels.Problem) {
 				unit, service.Version, adapterOf(unit))).WithUnit(unit))
 		case unit == names.AgentUnit: // never in one command with the guard, since one of the two must enforce the lease
 			agent = []string{unit}
-		case !isMaster, unit == names.GuardUnit, unit == addressunit.Holder, strings.HasPrefix(unit, names.DRBDUnitPrefix):
+		case !isMaster, names.IsInstance(unit, names.GuardUnit), unit == addressunit.Holder, strings.HasPrefix(unit, names.DRBDUnitPrefix):
 			harmless = append(harmless, unit)
 		default:
 			disruptive = append(disruptive, unit)

@@ -123,3 +123,11 @@ func TestProblemsNameTheCommands(t *testing.T) {
 		t.Errorf("got %v, want the package to install", got)
 	}
 }
+
+func TestGuardOfAGroupRestartsOnAMaster(t *testing.T) {
+	t.Parallel()
+	got := Problems([]Service{{Unit: "cssc-guard@db.service"}}, true)
+	if len(got) != 1 || !strings.HasSuffix(got[0].Text, "; run: systemctl restart cssc-guard@db.service") {
+		t.Errorf("got %v, want a plain restart", got)
+	}
+}

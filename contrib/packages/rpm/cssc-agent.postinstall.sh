@@ -9,7 +9,7 @@ if has_systemd; then
 	# An upgrade restarts the guard first, so that one of the two always knows the lease.
 	if test "$1" -ge 2; then
 		systemctl try-restart cssc-address.service || true
-		systemctl try-restart cssc-guard.service || true
+		systemctl try-restart cssc-guard.service 'cssc-guard@*.service' || true
 		systemctl try-restart cssc-agent.service || true
 	fi
 fi

@@ -7,17 +7,23 @@ leave_cluster() {
 		*'"down"'*) ;;
 		*) shut_down || stays "cssc shutdown --noboot did not end well" ;;
 		esac
-	elif systemctl --quiet is-active cssc-guard.service; then
+		await_stop "services of a group's master still run" 'cssc-master*@*.target'
+	elif systemctl --quiet is-active cssc-guard.service 'cssc-guard@*.service'; then
 		# The agent does not run, so the master's services end with its lease.
-		tries=60
-		while systemctl --quiet is-active 'cssc-master-*.target' cssc-master.target; do
-			tries=$((tries - 1))
-			test "$tries" -gt 0 || stays "services of the master run, and no agent does: systemctl start cssc-agent"
-			sleep 1
-		done
+		await_stop "services of the master run, and no agent does: systemctl start cssc-agent" 'cssc-master*.target'
 	fi
-	systemctl --quiet stop cssc-agent.service cssc-guard.service || stays "cssc-agent.service does not stop"
+	systemctl --quiet stop cssc-agent.service cssc-guard.service 'cssc-guard@*.service' || stays "cssc-agent.service does not stop"
 	systemctl --quiet stop cssc-address.service || true
+}
+
+# await_stop fails with the reason $1 if a unit that matches $2 is still active after a minute.
+await_stop() {
+	tries=60
+	while systemctl --quiet is-active "$2"; do
+		tries=$((tries - 1))
+		test "$tries" -gt 0 || stays "$1"
+		sleep 1
+	done
 }
 
 # shut_down waits for its turn: the cluster runs one operation at a time, and other nodes may be removing the package too.

@@ -7,13 +7,31 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Problems says what to type for the outdated services of a node. Services that need the same step share a problem.
-func Problems(services []Service, isMaster bool) (problems []levels.Problem) {
+// Problems says what to type for the outdated services of a node. Services that need the same step share a problem. isMaster is
+// the role in the default group, which decides unless a unit is a member of one of the other groups.
+func Problems(services []Service, isMaster bool, groups ...*levels.Status) (problems []levels.Problem) {
+	for _, status := range groups {
+		isMember := func(service Service) bool {
+			return slices.ContainsFunc(status.Members, func(member levels.MemberView) bool { return member.Unit == service.Unit })
+		}
+		reword := func(text string) string { return advice.InGroup(status.Group, text) }
+		for _, problem := range problemsInRole(lists.Filter(services, isMember), status.Role == levels.RoleMaster) {
+			problem.Text, problem.Commands = reword(problem.Text), lists.Map(problem.Commands, reword)
+			problems = append(problems, problem)
+		}
+		services = slices.DeleteFunc(slices.Clone(services), isMember)
+	}
+
+	return append(problemsInRole(services, isMaster), problems...)
+}
+
+func problemsInRole(services []Service, isMaster bool) (problems []levels.Problem) {
 	var agent, harmless, disruptive []string
 	for _, service := range services {
 		switch unit := service.Unit; {

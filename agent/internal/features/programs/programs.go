@@ -82,7 +82,13 @@ func (f *feature) follow(now levels.Instant) {
 }
 
 func (f *feature) describe(report *host.Report) {
-	for i, problem := range outdated.Problems(f.found, f.View.Role == levels.RoleMaster) {
+	var groups []*levels.Status
+	for _, m := range f.Family.Members() {
+		if status := m.Status(); status != nil {
+			groups = append(groups, status)
+		}
+	}
+	for i, problem := range outdated.Problems(f.found, f.View.Role == levels.RoleMaster, groups...) {
 		report.Found.Put(topic+" "+strconv.Itoa(i), problem)
 	}
 }

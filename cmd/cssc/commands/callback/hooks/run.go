@@ -82,6 +82,9 @@ func start(words []string, hook config.Hook, output *os.File) (*exec.Cmd, error)
 	command.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name,
 	}
+	if group := names.OwnGroup(); group != "" {
+		command.Env = append(command.Env, names.GroupVariable+"="+group)
+	}
 	if hook.Keepalived {
 		command.Env = scriptenv.With(command.Env...)
 		defer syscall.Umask(syscall.Umask(scriptenv.Umask)) // commands start one at a time, and no other goroutine creates a file

@@ -185,7 +185,7 @@ func rules() map[string]rule {
 			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/release", "internal/serviceunit", "x/sys", "x/term",
 		})},
 		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{"internal/serviceunit"})},
-		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/eventlog", "internal/takeover", "x/ansi"})},
+		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/eventlog", "internal/grouping", "internal/takeover", "x/ansi"})},
 		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},
 		"cmd/cssc/configure": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/edit", "cmd/cssc/follow", "agent/config", "internal/membership", "internal/tomltext",

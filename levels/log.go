@@ -44,6 +44,8 @@ type LogEntry struct {
 	// Since is when the services were last known to work, for LogMaster and LogServing. It is zero if that is not known.
 	Since  time.Time `json:"since,omitzero"`
 	SeenBy []NodeID  `json:"seen_by"`
+	// Group is set only by cssc log, for an entry of a [[group]].
+	Group string `json:"group,omitempty"`
 	// Outage is set for LogOutage until the entry is stored.
 	Outage Outage `json:"-"`
 }

@@ -46,6 +46,8 @@ type ServiceView struct {
 	Optional bool `json:"optional,omitempty"`
 	// KeptStopped means that the configuration lets no node run the service.
 	KeptStopped bool `json:"kept_stopped,omitempty"`
+	// Group is set only in the list of a cluster, for a service of a [[group]].
+	Group string `json:"group,omitempty"`
 }
 
 // Services describes the services of this node, in the order of their targets. A unit of several targets occurs once.

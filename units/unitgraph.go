@@ -26,6 +26,8 @@ const (
 	FindingMasked FindingKind = "masked"
 	// FindingOutside: a unit of a role starts processes that do not stop with it.
 	FindingOutside FindingKind = "outside"
+	// FindingGroups: a unit is in two groups, or depends on one of another group.
+	FindingGroups FindingKind = "groups"
 )
 
 // Finding is one mistake in the installed units.
@@ -55,6 +57,12 @@ func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
 		}
 	}
 	out = append(out, Attacher{Root: root}.disabled()...)
+	foreign := l.foreignUnits(loaded)
+	for _, unit := range allUnits(installed.Wanted) {
+		if text := loaded.crossing(unit, foreign); text != "" {
+			out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: text})
+		}
+	}
 	out = append(out, installed.maskedConditions()...)
 	out = append(out, installed.outsideStarts()...)
 	slices.SortStableFunc(out, func(a, b Finding) int {

@@ -398,6 +398,7 @@ const (
 const (
 	GroupFailed        = "[group-failed] group %s: %s\n{cssc status --group %[1]s}"
 	GroupDegraded      = "[group-degraded] group %s: %s\n{cssc status --group %[1]s}"
+	GroupNotServing    = "[service-down] it does not serve, or has not started on this node; details: {cssc explain}"
 	GroupNotRunning    = "[group-failed] it does not run on this node: %v; the agent tries again\n{journalctl -b -u cssc-agent}"
 	GroupLags          = "[task-failed] it has not followed its machine: %v; the agent tries again\n{cssc operations}"
 	GroupsNeedAllNodes = "%w: a group is added or removed only while every node answers, and %s does not; start it, or remove it: cssc node remove NODE"

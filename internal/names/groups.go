@@ -15,6 +15,8 @@ const (
 	GroupsName = "groups"
 	// GroupBus begins the bus name of each group. All of them also queue for this name, so that one rule of the bus policy covers them.
 	GroupBus = Bus + ".Group"
+	// GroupsComponent is the callback by which the default group waits for the others. It is no service.
+	GroupsComponent = "cssc-groups"
 	// GroupRule describes the names that IsGroup accepts.
 	GroupRule = "1 to 32 lower-case letters, digits, '_' or '-', beginning with a letter"
 )

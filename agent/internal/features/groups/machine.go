@@ -3,8 +3,6 @@
 package groups
 
 import (
-	"slices"
-
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -12,7 +10,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
+	"slices"
 )
 
 // Client takes part in the sequences of the default group like a service, so that an operation ends only when the groups have followed.
@@ -20,7 +20,7 @@ import (
 const Client levels.ClientID = "groups"
 
 // component is what a status names while a sequence waits for the groups.
-const component = "cssc-groups"
+const component = names.GroupsComponent
 
 // machinePart belongs to the loop of the default group.
 type machinePart struct {

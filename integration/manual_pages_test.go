@@ -91,7 +91,7 @@ func TestManualsNameTheEnvironment(t *testing.T) {
 	t.Parallel()
 	used := regexp.MustCompile(`(?i:getenv|LookupEnv)\("([A-Z_]+)"\)|"(CSSC_[A-Z]+)="|Variable = "(CSSC_[A-Z_]+)"`)
 	known := map[string]bool{}
-	for _, dir := range []string{"agent", "cmd", "dbusapi", "internal/addressunit", "levels", "serfcmm", "units"} {
+	for _, dir := range []string{"agent", "cmd", "dbusapi", "internal/addressunit", "internal/names", "levels", "serfcmm", "units"} {
 		walk(t, filepath.Join(top, dir), func(path string) {
 			if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return

@@ -11,7 +11,7 @@
 //	configure   plan a change of the configuration, make it, and follow its rollout
 //	follow      request an operation and show its progress
 //	render      read and format runs, nodes, services, events and the log
-//	edit        the text changes of service, address, node and witness
+//	edit        the text changes of service, address, group, node and witness
 //	setup       the files and the service of a machine that becomes a member
 //	cli         streams, clocks and client; waiting, asking all nodes, printing, errors, flags and completion
 //

@@ -53,7 +53,7 @@ func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 	_, edits, _ := strings.Cut(text, "\n# CHANGING THE CLUSTER\n")
 	edits, _, _ = strings.Cut(edits, "\n*cssc service add* _")
 	sections := map[string]string{}
-	for _, group := range []string{"service", "address", "node", "witness"} {
+	for _, group := range []string{"service", "address", "group", "node", "witness"} {
 		sections["cssc "+group+" add"], sections["cssc "+group+" remove"] = edits, edits
 	}
 	sections["cssc service stop"], sections["cssc service start"], sections["cssc witness replace"] = edits, edits, edits

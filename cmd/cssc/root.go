@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/failover"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/fence"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/group"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/history"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/install"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/insync"
@@ -40,6 +41,7 @@ func rootCommand(a *cli.App) *cobra.Command {
 		check.Command(a),
 		checkpoint.Command(a),
 		fence.Command(a),
+		group.Command(a),
 		insync.Command(a),
 		keys.Command(a),
 		report.Command(a, rootCommand),
@@ -70,7 +72,7 @@ func rootCommand(a *cli.App) *cobra.Command {
 // commandGroups has the commands of "cssc help --all", in their order.
 func commandGroups() []struct{ title, commands string } {
 	return []struct{ title, commands string }{
-		{"Set up", "init join token import service address node witness apply config verify keys migrate"},
+		{"Set up", "init join token import service address group node witness apply config verify keys migrate"},
 		{"Look", "status watch explain log check nodes doctor report version"},
 		{"Operate", "switchover drill lock unlock pause resume shutdown start reboot fence alert insync checkpoint"},
 		{"Repair", "sync sequence failover merge voter"},

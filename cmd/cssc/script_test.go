@@ -48,6 +48,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"agent":      scriptAgent,
+			"group":      scriptGroup,
 			"bus":        scriptBus,
 			"step":       scriptStep,
 			"switched":   scriptSwitched,
@@ -85,6 +86,8 @@ type scriptEnv struct {
 	notify *net.UnixConn
 	// path is the socket of the bus.
 	path string
+	// groups has the agent of each group.
+	groups map[string]*scriptEnv
 }
 
 func scriptEnvOf(ts *testscript.TestScript) *scriptEnv { return ts.Value(stageKey{}).(*scriptEnv) }
@@ -130,7 +133,7 @@ func (s *scriptEnv) stopBus() {
 }
 
 func (s *scriptEnv) startAgent(address string) error {
-	server := dbusapi.New(dbusapi.Options{Backend: busport.Backend(s.agent), Address: address})
+	server := dbusapi.New(dbusapi.Options{Backend: busport.Backend(s.agent), Address: address, Group: s.agent.status.Group})
 	s.agent.mu.Lock()
 	s.agent.server = server
 	s.agent.mu.Unlock()

@@ -228,6 +228,7 @@ services[].reason                              string, optional
 services[].wanted                              boolean
 services[].optional                            boolean, optional
 services[].kept_stopped                        boolean, optional
+services[].group                               string, optional
 client_probes[]                                object, optional, like checks[]
 outage                                         string, optional
 outage_cause                                   object, optional
@@ -308,6 +309,7 @@ clock.boot                                     instant, optional
 cluster_services[]                             object, like services[]
 cluster_checks[]                               object
 cluster_checks[].node                          string, optional
+cluster_checks[].group                         string, optional
 cluster_checks[].name                          string
 cluster_checks[].kind                          string
 cluster_checks[].target                        string
@@ -329,6 +331,14 @@ attention[]                                    string
 These commands print the arrays _nodes_, _registrations_, _members_ and _operations_ of the status.
 *cssc sequence show* prints _run_ of the status, or null. *cssc service list* and *cssc address list* print elements of
 _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
+
+## cssc group list
+
+An array like _groups_ of the status, with the group _default_ first. *state* and *role* are those of this node.
+
+Unless a group is selected, *cssc status* describes the default group, and _groups_ has the others. _cluster_services_, _cluster_checks_
+and the entries of the log then cover all groups; their *group* is absent for the default one. _diagnosis_ has the problems of the others
+as _group-failed_ or _group-degraded_. If the default group has nothing to run, its lack of a master is only a warning.
 
 ## cssc log
 
@@ -354,6 +364,7 @@ entries[].operation                            string, optional
 entries[].lost                                 string, optional
 entries[].since                                string, optional
 entries[].seen_by[]                            string
+entries[].group                                string, optional
 not_shown[]                                    object
 not_shown[].node                               string
 not_shown[].reason                             string

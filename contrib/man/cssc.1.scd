@@ -29,8 +29,7 @@ progress says why on standard error, in a line of which only the beginning, "not
 	Print the version.
 
 *--group* _NAME_
-	Select a group; *default* is that of the entries without one. Without
-	the option, *$CSSC_GROUP* applies.
+	Select a group, see GROUPS. Default: *CSSC_GROUP*.
 
 *--bus* _ADDRESS_
 	Use this D-Bus address instead of the system bus.
@@ -200,6 +199,18 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc address remove* _IP_...
 	Remove addresses. Their connections end.
 
+*cssc group list*
+	List the groups with their state, master, vice and term.
+
+*cssc group add* _NAME_
+	Add a _[[group]]_, and wait for its master. Every node must answer.
+
+	*--prefer* _NODE_, *--failback* _TIME_
+		Set these keys.
+
+*cssc group remove* _NAME_
+	Remove a _[[group]]_. The command is refused while an entry names it. It warns of other units and callbacks in its levels, which stop.
+
 *cssc node add* _NAME_=_ADDRESS_
 	Add a _[[node]]_, and print the command with which it joins, which contains the cluster's key. _NAME_ is the host name. The port defaults
 	to the one that all other nodes have. Further addresses follow after commas; a listed node keeps its own if there is no comma, and loses
@@ -209,7 +220,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Add a voting-only node, as in *cssc init*.
 
 *cssc node remove* _NAME_
-	Remove a _[[node]]_, its vote, its lock and its _[[fence]]_ entries. The command is refused for this node and for the master. A replacement
+	Remove a _[[node]]_, its vote, its lock, its _[[fence]]_ entries, and *prefer* of the groups that name it.
+	The command is refused for this node and for a master. A replacement
 	with the same name and address needs only *cssc join*, see _operations.md_.
 
 *cssc witness add* _NAME_=_ADDRESS_
@@ -808,6 +820,22 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*--all*
 		List all commands, in groups by task.
 
+# GROUPS
+
+A group has its own master, see _groups.md_. The entries without a group form the group *default*. A command applies to the selected group,
+or else to the default one, with these exceptions:
+
+- *status*, *watch*, *log*, *doctor*, *verify*, *report* and the lists of services, addresses and checks cover all groups unless one is
+  selected. *status --check* then fails if any group does not serve or needs attention. Nodes, runs and replicas are shown for one group.
+- A unit or an address of the cluster implies its group. A change with another *--group* is refused.
+- *pause*, *resume*, *failover --fenced* and *voter reset* apply to all groups unless one is selected, which cannot be *default*.
+  *--accept-data-loss* always applies to one group.
+- *unlock* unlocks the machine, and ends its back-off in all groups. With *--group* it only ends the back-off in that one.
+- The other commands of a machine or the cluster, such as *lock*, *shutdown*, *apply* and *node add*, refuse *--group*. They and *unlock*
+  ignore *CSSC_GROUP*.
+
+In the plain output, a list with rows of a group has the last column GROUP, and its lines *service* and *check* end with *group=*.
+
 # OTHER NODES
 
 The local agent forwards a request to another node, which must allow it in *remote_operations*, see *cssc.toml*(5). That node checks the
@@ -868,6 +896,8 @@ end of a line, and new kinds of lines.
 
 	*guarantee* _KIND_ *text=*
 
+	*group* _NAME_ *master=* *master_ready=* *vice=* *term=* *role=* *state=*
+
 	*pause* _MASTER_ *since=* *until=* *seconds_left=* *by=* *reason=*
 
 	*service* _NAME_ *node=* *kind=* *target=* *state=* *why=*
@@ -896,6 +926,9 @@ Events are a time, the name of the signal, and _key=value_ pairs sorted by key. 
 signals and their arguments are those of *org.cssc.Agent1*(5).
 
 # ENVIRONMENT
+
+*CSSC_GROUP*
+	The default of *--group*. It is set for the services of a group.
 
 *NO_COLOR*
 	If set, no colour is used.

@@ -67,7 +67,7 @@ func PassesLenientCheck(status *levels.Status) bool {
 		})
 	}
 	counts := func(problem levels.Problem) bool {
-		return failsCheck(status, problem) && !slices.Contains(added, problem.Kind)
+		return failsCheck(status.Master, problem) && !slices.Contains(added, problem.Kind)
 	}
 
 	return !slices.ContainsFunc(status.Nodes, hasNewFault) && !slices.ContainsFunc(Attention(status), counts)

@@ -28,7 +28,7 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", fmt.Sprintf(advice.Unlock, name))
 	case InBackoff(node):
 		return bad("role", levels.ProblemPromoteFailed, name+" cannot hold a role: "+node.Problem.Text,
-			advice.RetryPromote, fmt.Sprintf(advice.Unlock, name))
+			advice.RetryPromote, advice.InGroup(status.Group, fmt.Sprintf(advice.Unlock, name), "unlock"))
 	case hold.Kind != "" && (hold.Kind != levels.ProblemHeld || node.State == levels.StateUp): // a held init ends before the node is up
 		return holdReason(node, hold)
 	case node.Self && masterDrift(status) != nil:

@@ -12,7 +12,8 @@ const maxAsked = 8
 
 // NodeCheck is a check on one node. Node is empty if the check is idle on all nodes.
 type NodeCheck struct {
-	Node levels.NodeID `json:"node,omitempty"`
+	Node  levels.NodeID `json:"node,omitempty"`
+	Group string        `json:"group,omitempty"`
 	levels.CheckView
 }
 
@@ -58,8 +59,19 @@ func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) O
 		o.addNowhere(here, isComplete)
 	}
 	o.sort()
+	for i := range o.Services {
+		o.Services[i].Group = here.Group
+	}
+	for i := range o.Checks {
+		o.Checks[i].Group = here.Group
+	}
 
 	return o
+}
+
+// Join appends the overview of other groups.
+func Join(o, other Overview) Overview {
+	return Overview{Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks)}
 }
 
 func (o *Overview) add(status *levels.Status) {
@@ -71,7 +83,7 @@ func (o *Overview) add(status *levels.Status) {
 	}
 	for _, check := range status.Checks {
 		if check.State != levels.CheckIdle {
-			o.Checks = append(o.Checks, NodeCheck{status.Node, check})
+			o.Checks = append(o.Checks, NodeCheck{Node: status.Node, CheckView: check})
 		}
 	}
 }
@@ -89,7 +101,7 @@ func (o *Overview) addUnknown(here *levels.Status, node levels.NodeView) {
 	for _, check := range here.Checks {
 		if units[check.Unit] && node.Eligible {
 			check.State, check.Output = levels.CheckUnknown, reason
-			o.Checks = append(o.Checks, NodeCheck{node.Node, check})
+			o.Checks = append(o.Checks, NodeCheck{Node: node.Node, CheckView: check})
 		}
 	}
 }

@@ -11,15 +11,15 @@ import (
 
 // IsHealthy reports whether the services of the master can be used and nothing needs an operator.
 func IsHealthy(status *levels.Status) bool {
-	return status.IsServing() && !slices.ContainsFunc(Attention(status), func(p levels.Problem) bool { return failsCheck(status, p) })
+	return status.IsServing() && !slices.ContainsFunc(Attention(status), func(p levels.Problem) bool { return failsCheck(status.Master, p) })
 }
 
 // failsCheck reports whether a problem counts for "cssc status --check". An outdated program does not, because scripts wait for a healthy
 // node between the steps of an upgrade. A time with two masters is reported only when it is over, and no command clears it. A failed
 // hook counts only on the master, where it may leave clients without their way to the service.
-func failsCheck(status *levels.Status, problem levels.Problem) bool {
+func failsCheck(master levels.NodeID, problem levels.Problem) bool {
 	if problem.Kind == levels.ProblemHookFailed {
-		return problem.Node == status.Master
+		return problem.Node == master
 	}
 
 	return problem.Kind != levels.ProblemProgramOutdated && problem.Kind != levels.ProblemTwoMasters

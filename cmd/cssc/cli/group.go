@@ -3,19 +3,20 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
+	"github.com/spf13/cobra"
+	"slices"
+	"strings"
 )
 
 const (
@@ -24,6 +25,8 @@ const (
 		"reboot,reload,shutdown,start,token,version,voter forget,witness"
 	// spreadingCommands apply to all groups if the default group gets them. So does failover --fenced.
 	spreadingCommands = "pause,resume,unlock,voter reset"
+
+	agentJournalHint = "to find the cause: journalctl -b -u cssc-agent"
 )
 
 // InGroup returns a copy whose connections, units and advice are those of a group. "" is the default group.
@@ -69,7 +72,7 @@ func groupNames(groups []levels.GroupView) []string {
 func (a *App) selectGroup(cmd *cobra.Command) error {
 	isIn := func(list string) bool {
 		return slices.ContainsFunc(strings.Split(list, ","), func(name string) bool {
-			return strings.HasPrefix(cmd.CommandPath()+" ", "cssc "+name+" ")
+			return strings.HasPrefix(cmd.CommandPath()+" ", cmd.Root().Name()+" "+name+" ")
 		})
 	}
 	switch {
@@ -129,7 +132,9 @@ func AskGroups[T any](ctx context.Context, a *App, groups []levels.GroupView, as
 	return async.MapParallel(groupNames(groups), atOnce, func(name string) (answer GroupAnswer[T]) {
 		own := a.InGroup(name)
 		status, err := own.Status(ctx)
-		if err == nil {
+		if errors.Is(err, dbusapi.ErrNoAgent) {
+			err = Fail(Unreachable, errors.New("it has not started on this node"), agentJournalHint)
+		} else if err == nil {
 			answer.Value, err = ask(own, status)
 		}
 		answer.Group, answer.Err = name, own.GroupError(err)
@@ -150,3 +155,51 @@ func (a *App) GroupError(err error) error {
 
 // Advice makes the commands in a text select the group. Printf and PrintError do that by themselves.
 func (a *App) Advice(text string) string { return advice.InGroup(a.Group, text) }
+
+// GroupStatuses returns the status of each group on this node.
+func GroupStatuses(ctx context.Context, a *App, groups []levels.GroupView) []GroupAnswer[*levels.Status] {
+	return AskGroups(ctx, a, groups, func(_ *App, status *levels.Status) (*levels.Status, error) { return status, nil })
+}
+
+// Covers reports whether a command that examines all groups includes this one.
+func (a *App) Covers(group string) bool { return group == a.Group || a.Group == "" && !a.IsGroupNamed }
+
+// SelectOwner selects the group that has a unit, unless --group names one. Without an answer it changes nothing.
+func (a *App) SelectOwner(ctx context.Context, name string) {
+	if a.IsGroupNamed {
+		return
+	}
+	cluster := AskBriefly(ctx, a.InGroup("").Status)
+	unit, err := units.UnitName(name)
+	if err != nil || cluster == nil || len(cluster.Groups) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, SystemTimeout)
+	defer cancel()
+	found, _ := a.Units.Inspect(ctx, unit) // only an alias needs it
+	isUnit := func(other string) bool { return other == unit || other == cmp.Or(found.Unit, unit) }
+	for _, answer := range AskGroups(ctx, a, append(cluster.Groups, levels.GroupView{}), func(own *App, status *levels.Status) (bool, error) {
+		if !diagnose.FindNode(status.Nodes, status.Node).Eligible { // it has no units of a role
+			status = cmp.Or(AskNodes(ctx, own, status)[status.Master], status)
+		}
+
+		return slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return isUnit(s.Unit) }) ||
+			slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return isUnit(m.Unit) }), nil
+	}) {
+		if answer.Value {
+			*a = *a.InGroup(answer.Group)
+		}
+	}
+}
+
+// AddGroups adds the column GROUP with the group of each row, unless all are the default one. For scripts it comes last.
+func (g *Grid) AddGroups(a *App, groups []string) {
+	if cmp.Or(groups...) == "" {
+		return
+	}
+	at := map[bool]int{true: 1, false: len(g.Header)}[a.TerminalOut]
+	g.Header = slices.Insert(g.Header, at, "GROUP")
+	for i, group := range groups {
+		g.Rows[i] = slices.Insert(g.Rows[i], at, Printable(GroupName(group)))
+	}
+}

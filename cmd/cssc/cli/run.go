@@ -89,7 +89,7 @@ func (a *App) Finish(ctx context.Context, err error) int {
 		hints = []string{"to rejoin the cluster: reboot, or: systemctl start cssc-agent"}
 	}
 	if errors.Is(err, dbusapi.ErrNoAgent) && a.Group != "" && AskBriefly(ctx, a.InGroup("").Status) != nil {
-		text, hints = "group "+a.Group+" has not started on this node", []string{"to find the cause: journalctl -b -u cssc-agent"}
+		text, hints = "group "+a.Group+" has not started on this node", []string{agentJournalHint}
 	}
 	a.PrintError(text, hints...)
 

@@ -172,6 +172,7 @@ func (c changer) planChange(ctx context.Context, change Change, before *levels.S
 
 // carryOut shows a plan, and without --dry-run makes the change and follows it.
 func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
+	p.follower.groups = edit.GroupsOf(string(p.Text), p.follower.subjects)
 	document := Document{Action: p.Action, Plan: p.plan.Lines(), Base: p.plan.Base, Generation: p.plan.Base}
 	if document.Changed = len(document.Plan) > 0; c.flags.DryRun {
 		return ShowApplied(c.App, document)

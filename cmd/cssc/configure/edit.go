@@ -52,13 +52,15 @@ func EditCommand(a *cli.App, forced string, cmd *cobra.Command, parse func(args 
 // Edit applies an edit to the agreed text. If another change comes first, it edits the new text, so that both take effect.
 func Edit(ctx context.Context, a *cli.App, e edit.Edit, flags EditFlags) error {
 	flags.Reason = cmp.Or(flags.Reason, e.Action+" "+e.Subject)
+	group := a.Group
+	a = a.InGroup("") // the text is the cluster's
 
 	return a.WithAgent(ctx, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
 		attempt := 0
 
 		return cli.Poll(ctx, "", 0, func(retrying *cli.Wait) (bool, error) {
 			attempt++
-			mayRetry, err := editor{changer{a, agent, flags.OperationFlags}, e, flags.base}.attempt(ctx, retrying)
+			mayRetry, err := editor{changer{a, agent, flags.OperationFlags}, e, flags.base, group}.attempt(ctx, retrying)
 
 			return !mayRetry || attempt == maxEditAttempts, err
 		})
@@ -69,8 +71,9 @@ func Edit(ctx context.Context, a *cli.App, e edit.Edit, flags EditFlags) error {
 type editor struct {
 	changer
 
-	edit edit.Edit
-	base *uint64
+	edit  edit.Edit
+	base  *uint64
+	group string
 }
 
 // attempt plans and makes the edit once. mayRetry means that nothing has changed, and that another attempt may succeed.
@@ -82,6 +85,9 @@ func (c editor) attempt(ctx context.Context, retrying *cli.Wait) (mayRetry bool,
 	if c.base != nil && *c.base > base.Generation {
 		return false, cli.Fail(cli.Refused, c.edit.Wrap(fmt.Errorf("--base %d: the newest known generation is %d", *c.base, base.Generation)),
 			"list the generations: cssc config history")
+	}
+	if err := c.edit.CheckGroup(base.Text, c.group); err != nil && c.IsGroupNamed {
+		return false, c.edit.Wrap(err)
 	}
 	planned, err := c.plan(ctx, base)
 	if cli.IsAny(err, levels.ErrTryAgain, levels.ErrBusy) {

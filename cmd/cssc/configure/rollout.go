@@ -1,22 +1,26 @@
 package configure
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
+	"slices"
+	"time"
 )
 
 // masterTimeout limits the wait for a master if the cluster had one before the apply. Some changes restart the agents or move the role.
 const masterTimeout = 10 * time.Second
+
+// foundingTimeout limits the wait for the master of a group, which a sole voter delays by 35 s after a boot.
+const foundingTimeout = 45 * time.Second
 
 const rollbackHint = "return to the previous configuration: cssc config rollback"
 
@@ -37,8 +41,8 @@ type rolloutFollower struct {
 	outcome string
 	// partialOutcome, unless empty, replaces it while a node is away.
 	partialOutcome string
-	// subjects are the units and IP addresses that must work after the change.
-	subjects []string
+	// subjects are the units and IP addresses that must work after the change, or a group. groups are those that have them.
+	subjects, groups []string
 	// invite, unless nil, returns the command for a new voter. It needs the new configuration.
 	invite func() (command, purpose string)
 
@@ -52,6 +56,8 @@ type rollout struct {
 	generation uint64
 	nodes      []levels.NodeRollout
 	status     *levels.Status
+	// groupVotes means that the master of a group is still changing its voters.
+	groupVotes bool
 }
 
 // reportUnchanged reports an empty plan. It also follows the rollout, which an earlier apply may have left incomplete.
@@ -85,7 +91,7 @@ func (f *rolloutFollower) report(ctx context.Context, document Document, noWait 
 	text := f.PlanText("", last.notes())
 	var unserved error
 	if err == nil && len(failed) == 0 {
-		if unserved = f.awaitSubjects(ctx, last, saved); unserved == nil && document.Changed {
+		if unserved = f.awaitGroups(ctx, last, saved); unserved == nil && document.Changed {
 			text += f.resultLine(last)
 		}
 	}
@@ -188,6 +194,8 @@ func (f *rolloutFollower) isSettled(now rollout) bool {
 		return false
 	case f.isUnchanged, len(now.in(levels.RolloutFailed)) > 0:
 		return true
+	case now.groupVotes:
+		return false
 	case now.status.Master != "":
 		return !now.hasPendingVotes()
 	case f.masterLostAt.IsZero():
@@ -204,8 +212,15 @@ func (f *rolloutFollower) observe(ctx context.Context, agent *cli.Agent, generat
 			return now, err
 		}
 	}
-	if now.status, err = agent.Status(ctx); err != nil || !f.isOldAgent {
+	if now.status, err = agent.Status(ctx); err != nil {
 		return now, err
+	}
+	if !f.isOldAgent {
+		now.groupVotes = slices.ContainsFunc(cli.GroupStatuses(ctx, f.App, now.status.Groups), func(g cli.GroupAnswer[*levels.Status]) bool {
+			return g.Err == nil && g.Value.Master != "" && rollout{status: g.Value}.hasPendingVotes()
+		})
+
+		return now, nil
 	}
 	if now.status.Generation <= f.before.Generation {
 		return now, levels.ErrTryAgain
@@ -271,6 +286,31 @@ func (r rollout) notes() (lines []string) {
 	}
 
 	return lines
+}
+
+// awaitGroups is awaitSubjects in each group that has one. A new group needs some time to elect a master and gather its voters.
+func (f *rolloutFollower) awaitGroups(ctx context.Context, last rollout, done string) error {
+	if len(f.groups) == 0 || slices.Contains(f.groups, "") {
+		if err := f.awaitSubjects(ctx, last, done); err != nil {
+			return err
+		}
+	}
+	for _, group := range lists.Filter(f.groups, names.IsGroup) {
+		own := *f
+		own.App, last.status = f.InGroup(group), &levels.Status{}
+		waiting, cancel := f.Limited(ctx, foundingTimeout)
+		_ = cli.PollStatus(waiting, "a master of group "+group, own.Status, func(now *levels.Status) bool { // awaitSubjects reports its lack
+			last.status = now
+
+			return now.MasterReady && !last.hasPendingVotes() || now.Outage != ""
+		})
+		cancel()
+		if err := cmp.Or(ctx.Err(), own.awaitSubjects(ctx, last, done)); err != nil {
+			return own.GroupError(err)
+		}
+	}
+
+	return nil
 }
 
 // awaitSubjects waits for the verdict on the subjects of a change, on each node that has it. A failure is entered in the rollout.

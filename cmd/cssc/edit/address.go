@@ -25,11 +25,13 @@ type AddressFlags struct {
 	Role                         string
 	Interface, Level, Label, MAC *string
 	Fallback                     *bool
+	// Group is that of a new address.
+	Group string
 }
 
 // AddAddress returns the edit that adds each IP[/LENGTH] or changes its settings.
 func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
-	common := addressOptions{localInterfaces: config.Interfaces, isOneOfMany: len(addresses) > 1}
+	common := addressOptions{group: flags.Group, localInterfaces: config.Interfaces, isOneOfMany: len(addresses) > 1}
 	all, ips := make([]addressOptions, len(addresses)), make([]netip.Addr, len(addresses))
 	flagsErr := common.readFlags(flags)
 	var hints []string
@@ -77,11 +79,11 @@ func RemoveAddress(addresses []string) (_ Edit, err error) {
 type addressOptions struct {
 	ip netip.Addr
 	// bits is the length of the network, or -1 to take it from the interfaces of this node.
-	bits            int
-	role, link      string
-	other           []tomltext.Field
-	isOneOfMany     bool
-	localInterfaces func() ([]config.Interface, error)
+	bits              int
+	role, link, group string
+	other             []tomltext.Field
+	isOneOfMany       bool
+	localInterfaces   func() ([]config.Interface, error)
 }
 
 // addressEdit returns an edit that removes the addresses.
@@ -102,8 +104,9 @@ func addressEdit(action string, ips []netip.Addr) Edit {
 				subject = prefixIn(entries[0], ips[0]).String()
 			}
 			roles := slices.Compact(slices.Sorted(slices.Values(lists.Map(entries, RoleOf))))
+			group := cli.Optional(" of group ", groupOf(entries[0]))
 
-			return fmt.Sprintf("%s%s %s the %s", subject, more, follows, strings.Join(roles, " or the "))
+			return fmt.Sprintf("%s%s %s the %s%s", subject, more, follows, strings.Join(roles, " or the "), group)
 		},
 	}
 }
@@ -244,6 +247,9 @@ func (o *addressOptions) put(text *tomltext.Document) (err error) {
 
 // fields returns the changes that the options make to an entry, which may be nil.
 func (o *addressOptions) fields(now tomltext.Entry) (fields []tomltext.Field, _ error) {
+	if now == nil && o.group != "" {
+		fields = append(fields, setting(groupKey, o.group))
+	}
 	role := cmp.Or(o.role, RoleOf(now))
 	if role != RoleOf(now) {
 		fields = append(fields, setting("role", role))

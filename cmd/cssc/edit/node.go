@@ -172,17 +172,23 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 	return nil
 }
 
-// RemoveNode returns the edit that removes a node and its fence devices.
+// RemoveNode returns the edit that removes a node, its fence devices, and the preference of groups for it.
 func RemoveNode(name levels.NodeID) Edit {
 	e := nodeEdit("node remove", string(name))
-	e.notes = unknownSubject(e)
+	prefers := func(group tomltext.Entry) bool { return group["prefer"] == string(name) }
+	e.notes = func(text *tomltext.Document) []string {
+		return append(unknownSubject(e)(text), lists.FilterMap(text.Entries(groupKey), func(group tomltext.Entry) (string, bool) {
+			return fmt.Sprintf("group %s will prefer no node; to choose one: cssc group add %[1]s --prefer NODE", group["name"]), prefers(group)
+		})...)
+	}
 	e.change = func(text *tomltext.Document, found []int) error {
 		if witness, _ := WitnessOf(text); witness == name {
 			return cli.Fail(cli.Refused, errors.New("it is the witness, and no node"), "run: cssc witness remove")
 		}
 		devices := findEntries(text, "fence", func(entry tomltext.Entry) bool { return entry["node"] == string(name) })
 
-		return cmp.Or(removeEntries(text, nodeArray, found), removeEntries(text, "fence", devices))
+		return cmp.Or(removeEntries(text, nodeArray, found), removeEntries(text, "fence", devices),
+			putAll(text, groupKey, findEntries(text, groupKey, prefers), setting("prefer", nil)))
 	}
 	e.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
 		if err := checkRemovable(status, name); err != nil {
@@ -210,6 +216,10 @@ func checkRemovable(status *levels.Status, name levels.NodeID) error {
 	if status.Master == name {
 		hints = append(hints, "first hand over its role: cssc switchover")
 	}
+	led := lists.Filter(status.Groups, func(group levels.GroupView) bool { return group.Master == name })
+	for _, group := range led {
+		hints = append(hints, "first hand over its role: cssc switchover --group "+group.Name)
+	}
 	if status.Node == name {
 		hints = append(hints, "on a node that stays, run: cssc node remove "+shell.Quote(string(name)))
 	}
@@ -220,6 +230,8 @@ func checkRemovable(status *levels.Status, name levels.NodeID) error {
 		return cli.Fail(cli.Refused, errors.New("it is the only node"), "to stop its services: cssc shutdown --noboot")
 	case status.Master == name:
 		return cli.Fail(cli.Refused, errors.New("it is the master"), hints...)
+	case len(led) > 0:
+		return cli.Fail(cli.Refused, errors.New("it is the master of group "+led[0].Name), hints...)
 	default:
 		return cli.Fail(cli.Refused, errors.New("a node cannot remove itself"), hints...)
 	}

@@ -23,8 +23,9 @@ import (
 
 const (
 	// ServiceArray is the name of the entries of services.
-	ServiceArray = "service"
-	checkArray   = "check"
+	ServiceArray   = "service"
+	checkArray     = "check"
+	componentArray = "component"
 	// maxCheckStem leaves room for a number in the name of a check.
 	maxCheckStem = 60
 )
@@ -33,6 +34,8 @@ const (
 type ServiceFlags struct {
 	Roles                     []string
 	Level, Check, StartPeriod *string
+	// Group is that of a new service.
+	Group string
 }
 
 // AddService returns the edit that adds a unit or changes its settings.
@@ -84,9 +87,9 @@ func StopService(name string, stops bool) (Edit, error) {
 
 // serviceOptions are the wanted settings of a service. What is not given keeps its value.
 type serviceOptions struct {
-	unit  string
-	roles []string
-	level []tomltext.Field
+	unit, group string
+	roles       []string
+	level       []tomltext.Field
 	// check is the kind of the check with its target, or nil. Without a key it stands for no check.
 	check *tomltext.Field
 	// startPeriod is for all checks of the unit, or nil.
@@ -124,7 +127,8 @@ func serviceEdit(action, name string) (Edit, error) {
 			return unit + " is a service of the cluster, and stopped until you run: " + serviceunit.StartCommand(unit)
 		}
 
-		return fmt.Sprintf("%s is a service of the cluster, role %s; its state: cssc status", unit, strings.Join(lists.Map(entries, RoleOf), ","))
+		return fmt.Sprintf("%s is a service of %s, role %s; its state: cssc status", unit,
+			cmp.Or(cli.Optional("group ", groupOf(entries[0])), "the cluster"), strings.Join(lists.Map(entries, RoleOf), ","))
 	}
 
 	return e, nil
@@ -140,7 +144,7 @@ func removeService(text *tomltext.Document, found []int, unit string) error {
 }
 
 func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
-	o := &serviceOptions{}
+	o := &serviceOptions{group: flags.Group}
 	for _, role := range lists.Map(flags.Roles, strings.TrimSpace) {
 		if !slices.Contains(config.ServiceRoles(), role) {
 			return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %.20s: no such role", role),
@@ -196,6 +200,12 @@ func parseCheck(url string) (*tomltext.Field, error) {
 func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 	entries := text.Entries(ServiceArray)
 	present := lists.Map(found, func(index int) string { return RoleOf(entries[index]) })
+	group := o.group
+	if len(found) > 0 {
+		group = groupOf(entries[found[0]])
+	} else if err := adopt(text, o.unit, group); err != nil {
+		return err
+	}
 	roles := o.roles
 	if len(roles) == 0 {
 		roles = present
@@ -216,14 +226,14 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 			unwanted = unwanted[1:]
 		default:
 			isStopped := len(found) > 0 && entries[found[0]]["stopped"] == true
-			fields = append(slices.Insert(fields, 0, setting("unit", o.unit)), unlessEmpty("stopped", isStopped))
+			fields = append(slices.Insert(fields, 0, setting("unit", o.unit)), unlessEmpty(groupKey, group), unlessEmpty("stopped", isStopped))
 		}
 		if err := putEntry(text, ServiceArray, target, append(fields, o.levelOf(role)...)...); err != nil {
 			return err
 		}
 	}
 
-	return cmp.Or(removeEntries(text, ServiceArray, unwanted), o.putCheck(text), o.putStartPeriod(text))
+	return cmp.Or(removeEntries(text, ServiceArray, unwanted), o.putCheck(text, group), o.putStartPeriod(text))
 }
 
 func hasLevels(role string) bool {
@@ -239,7 +249,7 @@ func (o *serviceOptions) levelOf(role string) []tomltext.Field {
 }
 
 // putCheck adds, changes or removes the check that is named after the unit. It leaves the other checks of the unit alone.
-func (o *serviceOptions) putCheck(text *tomltext.Document) error {
+func (o *serviceOptions) putCheck(text *tomltext.Document, group string) error {
 	if o.check == nil {
 		return nil
 	}
@@ -248,10 +258,10 @@ func (o *serviceOptions) putCheck(text *tomltext.Document) error {
 	found := findEntries(text, checkArray, func(check tomltext.Entry) bool {
 		hasURL := check[config.CheckHTTP] != nil || check[config.CheckTCP] != nil
 
-		return hasURL && check["unit"] == o.unit && ownName.MatchString(TextOf(check, "name"))
+		return hasURL && groupOf(check) == group && check["unit"] == o.unit && ownName.MatchString(TextOf(check, "name"))
 	})
 	isWanted := func(check tomltext.Entry) bool {
-		return check["unit"] == o.unit && TextOf(check, o.check.Key) == o.check.Value
+		return groupOf(check) == group && check["unit"] == o.unit && TextOf(check, o.check.Key) == o.check.Value
 	}
 	switch {
 	case o.check.Key == "":
@@ -259,7 +269,7 @@ func (o *serviceOptions) putCheck(text *tomltext.Document) error {
 	case slices.ContainsFunc(checks, isWanted):
 		return nil
 	case len(found) == 0:
-		return text.Append(checkArray, setting("name", unusedName(checks, stem)), setting("unit", o.unit), *o.check)
+		return text.Append(checkArray, setting("name", unusedName(checks, stem)), setting("unit", o.unit), unlessEmpty(groupKey, group), *o.check)
 	}
 	obsolete := []string{config.CheckTCP}
 	if url, _ := o.check.Value.(string); o.check.Key == config.CheckTCP {

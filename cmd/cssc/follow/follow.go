@@ -39,8 +39,9 @@ type follower struct {
 
 	id         levels.OperationID
 	lastStatus *levels.Status
-	// masterBefore is the master before a lock.
+	// masterBefore is the master before a lock, and groupsBefore has those of the other groups.
 	masterBefore levels.NodeID
+	groupsBefore []levels.GroupView
 	// node is the node of the operation.
 	node string
 	// seen holds the participants of each level, as last read. Its keys are texts such as "shut level 3".
@@ -111,7 +112,7 @@ func (f *follower) run(ctx context.Context) error {
 	}
 	if f.request.Kind == levels.OperationDisqualify {
 		if before, err := f.agent.Status(ctx); err == nil { // otherwise the request fails too
-			f.masterBefore = before.Master
+			f.masterBefore, f.groupsBefore = before.Master, before.Groups
 		}
 	}
 	if f.id, err = f.agent.RequestOperation(ctx, f.request); err != nil {

@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"slices"
+	"time"
 )
 
 // verdictNoticeDelay is how long a command waits before it says for what.
@@ -63,19 +63,19 @@ func (w Verdict) Run(ctx context.Context, node levels.NodeID) error {
 func (f *follower) finish(ctx context.Context, operation levels.OperationView) error {
 	wait := Verdict{Progress: &f.progress, Agent: f.agent, Judge: diagnose.MasterVerdict, FailedCode: cli.Failed}
 	var successor levels.NodeID
-	switch master := f.lastStatus.Master; {
-	case operation.Result != levels.ResultDone:
-	case operation.Kind == levels.OperationSwitchover:
+	if master := f.lastStatus.Master; operation.Kind == levels.OperationSwitchover {
 		successor = cmp.Or(operation.To, master)
-	case operation.Kind == levels.OperationDisqualify && operation.Node == f.masterBefore:
-		successor, wait.FailedCode = master, cli.Attention // the lock holds
+	} else {
+		wait.FailedCode = cli.Attention // the lock holds
+		if operation.Node == f.masterBefore {
+			successor = master
+		}
 	}
-	if successor == "" || successor == operation.Node {
+	if (successor == "" || successor == operation.Node) && len(f.groupsBefore) == 0 || operation.Result != levels.ResultDone {
 		return f.ended(operation)
 	}
 	began := f.app.Now()
-	wait.Done = fmt.Sprintf("%s: %s has taken over", RequestText(f.request), successor)
-	if err := wait.Run(ctx, successor); err != nil {
+	if err := cmp.Or(f.awaitSuccessor(ctx, wait, operation.Node, successor), f.awaitGroups(ctx, wait, operation.Node)); err != nil {
 		result := levels.ResultRunning
 		if code, _ := cli.Classify(err); code == wait.FailedCode && ctx.Err() == nil {
 			result = levels.ResultFailed
@@ -86,4 +86,38 @@ func (f *follower) finish(ctx context.Context, operation levels.OperationView) e
 	operation.Ended = operation.Ended.Add(f.app.Now().Sub(began))
 
 	return f.ended(operation)
+}
+
+func (f *follower) awaitSuccessor(ctx context.Context, wait Verdict, former, successor levels.NodeID) error {
+	if successor == "" || successor == former {
+		return nil
+	}
+	wait.Done = fmt.Sprintf("%s: %s has taken over", RequestText(f.request), successor)
+
+	return wait.Run(ctx, successor)
+}
+
+// awaitGroups waits for the verdict in each group whose master has been locked.
+func (f *follower) awaitGroups(ctx context.Context, wait Verdict, locked levels.NodeID) error {
+	for _, group := range lists.Filter(f.groupsBefore, func(group levels.GroupView) bool { return group.Master == locked }) {
+		own := f.app.InGroup(group.Name)
+		if err := own.WithAgent(ctx, 0, func(ctx context.Context, agent *cli.Agent) error {
+			waiting, cancel := context.WithTimeout(ctx, cli.CallTimeout)
+			defer cancel()
+			var successor levels.NodeID
+			if wait.Agent = agent; cli.PollStatus(waiting, "a master of group "+group.Name, agent.Status, func(now *levels.Status) bool {
+				successor = now.Master
+
+				return f.request.Force || successor != "" && successor != locked
+			}) != nil {
+				return cli.Fail(cli.Attention, fmt.Errorf("%s is locked, but no other node has taken over", locked), "details: cssc explain")
+			}
+
+			return f.awaitSuccessor(ctx, wait, locked, successor)
+		}); err != nil {
+			return own.GroupError(err)
+		}
+	}
+
+	return nil
 }

@@ -24,7 +24,7 @@ type LogDocument struct {
 	Listed []levels.NodeID `json:"-"`
 }
 
-// ReadLog joins the logs of all nodes that answer. It fails only without the log of this node.
+// ReadLog joins the logs of all nodes and groups that answer. It fails only without the log of this node.
 func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
 	ctx, cancel := a.Limited(ctx, cli.HistoryTimeout)
 	defer cancel()
@@ -32,6 +32,45 @@ func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
 	if err != nil {
 		return found, err
 	}
+	if found, err = readGroupLog(ctx, a, status); err != nil {
+		return found, err
+	}
+	read := func(own *cli.App, status *levels.Status) (LogDocument, error) { return readGroupLog(ctx, own, status) }
+	ofCluster := slices.Clone(found.Entries)
+	for _, answer := range cli.AskGroups(ctx, a, a.OtherGroups(status), read) {
+		if answer.Err != nil {
+			found.NotShown = append(found.NotShown, cli.MissingNode{Node: string(status.Node), Reason: answer.Err.Error()})
+		}
+		found.NotShown = lists.AppendNew(found.NotShown, answer.Value.NotShown...)
+		own := lists.Filter(answer.Value.Entries, func(entry levels.LogEntry) bool { return !repeats(entry, ofCluster) })
+		found.Entries = interleave(found.Entries, own)
+	}
+
+	return found, nil
+}
+
+// repeats reports whether a group has only seen what the default group has logged about the machines.
+func repeats(entry levels.LogEntry, ofCluster []levels.LogEntry) bool {
+	kinds := []levels.LogKind{levels.LogNodeLost, levels.LogNodeLeft, levels.LogNodeBack, levels.LogBoot, levels.LogConfiguration}
+
+	return slices.Contains(kinds, entry.Kind) && slices.ContainsFunc(ofCluster, func(other levels.LogEntry) bool {
+		return other.Kind == entry.Kind && other.Node == entry.Node && other.Time.Sub(entry.Time).Abs() < time.Minute
+	})
+}
+
+// interleave joins two logs by time, and keeps the order of each, which may contradict the clocks.
+func interleave(one, other []levels.LogEntry) (all []levels.LogEntry) {
+	for _, entry := range one {
+		for len(other) > 0 && other[0].Time.Before(entry.Time) {
+			all, other = append(all, other[0]), other[1:]
+		}
+		all = append(all, entry)
+	}
+
+	return append(all, other...)
+}
+
+func readGroupLog(ctx context.Context, a *cli.App, status *levels.Status) (found LogDocument, _ error) {
 	var ownErr error
 	answers, missing := cli.Collect(ctx, a, diagnose.Agents(status),
 		func(ctx context.Context, agent *cli.Agent, node levels.NodeID) ([]string, error) {
@@ -53,6 +92,9 @@ func ReadLog(ctx context.Context, a *cli.App) (found LogDocument, _ error) {
 		}
 	}
 	found.Entries, found.NotShown = eventlog.Merge(found.Entries), missing
+	for i, entry := range found.Entries {
+		found.Entries[i].Group, found.Entries[i].Text = a.Group, a.Advice(entry.Text)
+	}
 	found.Listed = lists.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node })
 	found.MissingUntil = eventlog.MissingUntil(found.Entries, found.Listed)
 
@@ -65,6 +107,9 @@ func LogCell(text string) string { return strings.Join(strings.Fields(cli.Printa
 // LogLine formats an entry for a terminal.
 func LogLine(a *cli.App, entry levels.LogEntry, width int) string {
 	p, at, text := a.Paint(), entry.Time.Local().Format("15:04:05.000"), entry.Text
+	if entry.Group != a.Group {
+		text = "group " + entry.Group + ": " + text
+	}
 	if entry.By != "" {
 		text += " (by " + strings.Replace(entry.By+" ", "uid 0 ", "root ", 1)
 		text = strings.TrimSpace(text) + ")"

@@ -1,17 +1,16 @@
 package render
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strconv"
-	"strings"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
+	"strconv"
+	"strings"
 )
 
 // OverviewList returns a command "list" that prints a part of the overview.
@@ -19,7 +18,9 @@ func OverviewList(a *cli.App, group, short string, show func(diagnose.Overview) 
 	return &cobra.Command{
 		Use: "list", Short: short, Example: "  cssc " + group + " list",
 		RunE: a.OnStatus(cli.CallTimeout, func(ctx context.Context, _ *cli.Agent, status *levels.Status, _ []string) error {
-			return show(diagnose.NewOverview(status, cli.AskNodes(ctx, a, status)))
+			ofGroups, missing := GroupsOverview(ctx, a, status, "")
+
+			return cmp.Or(show(diagnose.Join(diagnose.NewOverview(status, cli.AskNodes(ctx, a, status)), ofGroups)), missing)
 		}),
 	}
 }
@@ -31,6 +32,7 @@ func PrintServices(a *cli.App, overview diagnose.Overview, wantsAddresses bool, 
 	for _, s := range services {
 		g.Add(cli.Printable(s.Name), HealthText(a.Paint(), s.State), cli.Printable(string(s.Node)), s.Target.String(), cli.Printable(s.Reason))
 	}
+	g.AddGroups(a, lists.Map(services, func(s levels.ServiceView) string { return s.Group }))
 
 	return a.PrintList(services, g, nothing)
 }

@@ -134,7 +134,7 @@ func (e *enrollment) run(ctx context.Context, address string) (document JoinDocu
 
 // warnOfMissingNames refuses nothing, because the cluster has the file already.
 func (e *enrollment) warnOfMissingNames(ctx context.Context) {
-	missing, err := nodecheck.MissingNames(ctx, &e.config)
+	missing, err := nodecheck.MissingNames(ctx, new(e.config.Merged()))
 	if err != nil {
 		e.App.PrintWarning("the names in the configuration were not checked: " + err.Error() + "; run: cssc verify")
 	}
@@ -243,7 +243,12 @@ func (e *enrollment) stoppedServices() string {
 		return s.Name, s.State != levels.ServiceStopped
 	})
 	for _, registration := range e.before.status.Registrations {
-		listed = append(listed, registration.Component)
+		if registration.Component != names.GroupsComponent {
+			listed = append(listed, registration.Component)
+		}
+	}
+	for _, group := range e.before.status.Groups {
+		listed = append(listed, "any services of group "+group.Name)
 	}
 
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(listed))), ", ")
@@ -252,7 +257,7 @@ func (e *enrollment) stoppedServices() string {
 // roleServices announces what happens to the listed services of a role on a new member, or is empty.
 func (e *enrollment) roleServices() string {
 	var units []string
-	for _, service := range e.config.NodeServices() {
+	for _, service := range e.config.Merged().NodeServices() {
 		if role, _ := levels.ParseRole(service.Role()); role.Leads() && !e.isOwnCluster {
 			units = append(units, service.Unit)
 		}

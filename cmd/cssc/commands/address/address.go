@@ -51,7 +51,7 @@ func addressAddCommand(a *cli.App) *cobra.Command {
 
 	return configure.EditCommand(a, "the address is in use, or ", cmd, func(args []string) (edit.Edit, error) {
 		return edit.AddAddress(args, edit.AddressFlags{
-			Role: role, Interface: cli.IfGiven(cmd, "interface", link), Level: cli.IfGiven(cmd, "level", level),
+			Group: a.Group, Role: role, Interface: cli.IfGiven(cmd, "interface", link), Level: cli.IfGiven(cmd, "level", level),
 			Fallback: cli.IfGiven(cmd, "fallback", fallback), Label: cli.IfGiven(cmd, "label", label), MAC: cli.IfGiven(cmd, "mac", mac),
 		})
 	})

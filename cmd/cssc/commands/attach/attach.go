@@ -110,6 +110,7 @@ func roleTargets(word string, at []string) ([]levels.Target, error) {
 func attachUnit(ctx context.Context, a *cli.App, unit string, targets []levels.Target) error {
 	ctx, cancel := a.Limited(ctx, cli.ReloadTimeout)
 	defer cancel()
+	a.SelectOwner(ctx, unit)
 	wait := cli.BeginWait(ctx, awaitedReload)
 	before, _ := a.Units.Inspect(ctx, unit) // attach reports the same error
 	warnings, err := a.Units.Attach(ctx, unit, targets)
@@ -120,7 +121,8 @@ func attachUnit(ctx context.Context, a *cli.App, unit string, targets []levels.T
 	if a.AsJSON {
 		return a.PrintJSON(Document{Unit: unit, Targets: targets, Warnings: warnings})
 	}
-	a.Printf("%s is attached to %s\n", cli.Printable(unit), strings.Join(lists.Map(targets, levels.Target.String), ", "))
+	a.Printf("%s is attached to %s%s\n", cli.Printable(unit), strings.Join(lists.Map(targets, levels.Target.String), ", "),
+		cli.Optional(" of group ", a.Group))
 	for _, warning := range warnings {
 		a.PrintWarning(warning)
 	}

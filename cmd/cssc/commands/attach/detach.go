@@ -2,10 +2,10 @@ package attach
 
 import (
 	"context"
-
-	"github.com/spf13/cobra"
-
+	"fmt"
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/spf13/cobra"
 )
 
 func detachCommand(a *cli.App) *cobra.Command {
@@ -18,6 +18,12 @@ func detachCommand(a *cli.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := a.Limited(cmd.Context(), cli.ReloadTimeout)
 			defer cancel()
+			owner := *a
+			owner.IsGroupNamed = false
+			if owner.SelectOwner(ctx, args[0]); a.IsGroupNamed && owner.Group != a.Group {
+				return cli.Fail(cli.Refused, fmt.Errorf("detach %s: it is in %s", args[0], config.DescribeGroup(owner.Group)), "omit --group")
+			}
+			a := &owner
 			if err := cli.Await(ctx, awaitedReload, func(ctx context.Context) error { return a.Units.Detach(ctx, args[0]) }); err != nil {
 				return cli.Prefixed("detach "+args[0], err)
 			}

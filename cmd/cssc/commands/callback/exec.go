@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/names"
 	"io"
 	"os"
 	"os/exec"
@@ -13,9 +16,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/cssc-ha/cssc/dbusapi"
 )
 
 // pipeDrainTime limits the reading of the output pipes after the command has exited, because a
@@ -28,6 +28,9 @@ func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) er
 	last := &lastLine{}
 	command := exec.CommandContext(context.WithoutCancel(ctx), r.command[0], r.command[1:]...)
 	command.Env = append(os.Environ(), environment(invoked)...)
+	if r.app.IsGroupNamed {
+		command.Env = append(command.Env, names.GroupVariable+"="+r.app.Group)
+	}
 	command.Stdout = r.app.Out
 	command.Stderr = io.MultiWriter(r.app.Err, last)
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

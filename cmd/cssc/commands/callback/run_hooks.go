@@ -38,6 +38,9 @@ func runHooksCommand(a *cli.App) *cobra.Command {
 // runHooks follows the state of this node until ctx ends, and then runs the commands for stop. SIGUSR1 repeats those of the
 // current state, and SIGUSR2 those of them that have failed.
 func runHooks(ctx context.Context, a *cli.App) error {
+	if a.IsGroupNamed {
+		_ = os.Setenv(names.GroupVariable, a.Group) // for the hooks and their files; the name is valid
+	}
 	agent, err := a.Dial(ctx, a.Address, a.Group)
 	if err != nil {
 		return err

@@ -2,11 +2,11 @@
 package check
 
 import (
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/spf13/cobra"
 )
 
 // Command returns cssc check.
@@ -18,6 +18,7 @@ func Command(a *cli.App) *cobra.Command {
 				cli.Printable(c.Target),
 				cli.Printable(c.Output))
 		}
+		g.AddGroups(a, lists.Map(overview.Checks, func(c diagnose.NodeCheck) string { return c.Group }))
 
 		return a.PrintList(overview.Checks, g, "no checks; add one with: cssc service add UNIT --check URL")
 	})

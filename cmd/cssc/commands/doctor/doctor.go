@@ -41,7 +41,7 @@ func doctorCommand(a *cli.App) *cobra.Command {
 				return fmt.Errorf("doctor: %w", err)
 			}
 			results := checks.Examine(facts)
-			if err := showDiagnosis(a, results, all); err != nil {
+			if err := showDiagnosis(a.InGroup(""), results, all); err != nil {
 				return err
 			}
 			if checks.Count(results, checks.Fail) > 0 || (strict && checks.Count(results, checks.Warn) > 0) {

@@ -27,7 +27,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
-	"github.com/cssc-ha/cssc/units"
 )
 
 const (
@@ -43,7 +42,8 @@ const (
 // facts collects the input of the checks. Missing facts carry the reason.
 func facts(ctx context.Context, a *cli.App) checks.Facts {
 	facts := checks.Facts{CLI: release.Version(), Root: os.Geteuid() == 0}
-	configFacts(ctx, &facts)
+	configFacts(ctx, a, &facts)
+	selected, a := a, a.InGroup("")
 	err := a.WithAgent(ctx, 0, func(ctx context.Context, agent *cli.Agent) error { return agentFacts(ctx, a, agent, &facts) })
 	if err != nil {
 		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), checks.NoAgent, checks.NoAgent
@@ -55,12 +55,34 @@ func facts(ctx context.Context, a *cli.App) checks.Facts {
 	}
 	members := facts.Agent.Value.Members
 	self, _ := setup.OwnEntry(&facts.Config.Value) // a cluster of one has none
-	host, limits := readHost(ctx, members, self.Address)
+	host, limits := readHost(ctx, members, self.Address, "")
 	if facts.Host = host; facts.Members.Why == "" {
 		facts.Members, facts.MembersUnread = limits, max(0, len(members)-cli.MaxMembers)
 	}
+	facts.Groups = groupFacts(ctx, selected, facts)
 
 	return facts
+}
+
+// groupFacts returns the facts of the machine with those of each group that the command covers.
+func groupFacts(ctx context.Context, a *cli.App, machine checks.Facts) []checks.Facts {
+	groups := lists.Filter(machine.Agent.Value.Groups, func(group levels.GroupView) bool { return a.Covers(group.Name) })
+
+	return lists.Map(cli.AskGroups(ctx, a, groups, func(own *cli.App, status *levels.Status) (checks.Facts, error) {
+		facts := machine
+		loaded, _ := machine.Config.Value.OfGroup(own.Group)
+		host, limits := readHost(ctx, status.Members, "", own.Group)
+		facts.Config.Value, facts.Host, facts.Members = *loaded, host, limits
+		err := own.WithAgent(ctx, 0, func(ctx context.Context, agent *cli.Agent) error { return agentFacts(ctx, own, agent, &facts) })
+
+		return facts, err
+	}), func(answer cli.GroupAnswer[checks.Facts]) checks.Facts {
+		if answer.Value.Group = answer.Group; answer.Err != nil {
+			answer.Value.Agent.Why = answer.Err.Error()
+		}
+
+		return answer.Value
+	})
 }
 
 // checkOperations tries a dry run on a connection of its own, on which polkit asks for no password.
@@ -77,7 +99,7 @@ func checkOperations(ctx context.Context, a *cli.App) (isDenied bool, err error)
 }
 
 // configFacts reads the configuration and checks what it names.
-func configFacts(ctx context.Context, facts *checks.Facts) {
+func configFacts(ctx context.Context, a *cli.App, facts *checks.Facts) {
 	loaded, err := loadUntilDone(ctx, names.ConfigDir)
 	facts.Config = checks.FactOf(loaded, err)
 	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
@@ -101,10 +123,10 @@ func configFacts(ctx context.Context, facts *checks.Facts) {
 	}
 	ring, err := keyring.Load(loaded.Security.Keyring)
 	facts.Keyring = checks.FactOf(len(ring), err)
-	for _, found := range checkGraph(units.LevelRangesOf(loaded.Levels)) {
+	for _, found := range ofGroups(a, loaded, func(c config.Config) []finding { return checkGraph(loaded, c.Group) }) {
 		facts.Units = append(facts.Units, found.Key+": "+found.Text)
 	}
-	for _, found := range resourceFindings(ctx, loaded, true) {
+	for _, found := range ofGroups(a, loaded, func(c config.Config) []finding { return resourceFindings(ctx, c, true) }) {
 		if found.Severity == "error" {
 			facts.ResourceProblems = append(facts.ResourceProblems, found.line)
 		} else {
@@ -137,7 +159,9 @@ func agentFacts(ctx context.Context, a *cli.App, agent *cli.Agent, facts *checks
 	keys.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, cli.KeysTimeout)
 		defer cancel()
-		facts.Keys = checks.FactOf(a.ListKeys(ctx))
+		if a.Group == "" {
+			facts.Keys = checks.FactOf(a.ListKeys(ctx))
+		}
 	})
 	facts.Others = readOtherNodes(ctx, a, status)
 	if status.Master == "" { // a new one may have been elected since

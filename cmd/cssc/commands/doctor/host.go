@@ -21,7 +21,7 @@ import (
 
 // readHost reads the state of the operating system from systemd, logind and files, and the time limits of the members.
 // The address of this node identifies its network interface. It starts nothing.
-func readHost(ctx context.Context, members []levels.MemberView, address string) (checks.Host, checks.Fact[[]checks.Member]) {
+func readHost(ctx context.Context, members []levels.MemberView, address, group string) (checks.Host, checks.Fact[[]checks.Member]) {
 	ctx, cancel := context.WithTimeout(ctx, 2*cli.SystemTimeout)
 	defer cancel()
 	system := cli.ConnectSystemd(ctx)
@@ -33,7 +33,7 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 	}
 	_, listErr := os.ReadDir(names.StateDir)
 	host.IsStateHidden = os.IsPermission(listErr)
-	host.Damaged, _ = filepath.Glob(filepath.Join(names.StateDir, "*.damaged-*"))
+	host.Damaged, _ = filepath.Glob(filepath.Join(names.DirOf(group, names.StateDir), "*.damaged-*"))
 	host.Targets = checks.Fact[bool]{Value: cli.Exists("/run/systemd/generator/" + names.ReadyTarget)}
 	enforce, _ := os.ReadFile("/sys/fs/selinux/enforce")
 	host.SELinux = string(enforce) == "1"
@@ -66,7 +66,7 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 	if host.AgentWatchdog = checks.FactOf(agent.Span("WatchdogUSec"), err); err == nil && agent.Text("ActiveState") != "active" {
 		host.AgentWatchdog.Why = checks.NoAgent // systemd shows the time only after a start
 	}
-	guard, err := system.UnitProperties(ctx, names.GuardUnit)
+	guard, err := system.UnitProperties(ctx, names.UnitOf(group, names.GuardUnit))
 	host.GuardWatchdog, host.GuardActive = checks.FactOf(guard.Span("WatchdogUSec"), err), checks.FactOf(guard.Text("ActiveState"), err)
 
 	return host, memberLimits(ctx, system, members)

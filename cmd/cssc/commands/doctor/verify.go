@@ -4,17 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
-	"time"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -22,6 +16,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
+	"github.com/spf13/cobra"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
 )
 
 // finding is one result of cssc verify.
@@ -44,7 +43,7 @@ type verifier struct {
 	*cli.App
 
 	limits func(ctx context.Context) systemLimits
-	graph  func(ranges units.LevelRanges) []finding
+	graph  func(all config.Config, group string) []finding
 }
 
 func (a verifier) verifyCommand() *cobra.Command {
@@ -107,20 +106,38 @@ func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding,
 			findings = append(findings, notChecked("time limits", limits.unknown))
 		}
 	}
-	findings = append(findings, problemFindings("error", "time limits",
-		config.Verify(loaded, limits.window, limits.stopTimeout))...)
-	findings = slices.Concat(findings, resourceFindings(ctx, loaded, own), agentFindings(fence.Verify(ctx, loaded, own)))
-	if os.Geteuid() != 0 && slices.ContainsFunc(loaded.Resources, func(r config.Resource) bool { return r.SecretsFile != "" }) {
+	findings = append(findings, ofGroups(a.App, loaded, func(c config.Config) []finding {
+		return append(problemFindings("error", "time limits", config.Verify(c, limits.window, limits.stopTimeout)),
+			resourceFindings(ctx, c, own)...)
+	})...)
+	findings = append(findings, agentFindings(fence.Verify(ctx, loaded, own))...)
+	if os.Geteuid() != 0 && slices.ContainsFunc(loaded.Merged().Resources, func(r config.Resource) bool { return r.SecretsFile != "" }) {
 		findings = append(findings, notChecked("configuration", "secrets files that only root may read: run as root"))
 	}
 	if own {
-		findings = slices.Concat(findings, nameFindings(ctx, loaded), bindFindings(loaded), keyringFindings(loaded.Security.Keyring),
-			a.graph(units.LevelRangesOf(loaded.Levels)))
+		findings = slices.Concat(findings, nameFindings(ctx, loaded), ofGroups(a.App, loaded, bindFindings),
+			keyringFindings(loaded.Security.Keyring), ofGroups(a.App, loaded, func(c config.Config) []finding { return a.graph(loaded, c.Group) }))
 	} else { // the old tool or a cluster on another network may have the addresses
 		findings = append(findings, slices.DeleteFunc(nameFindings(ctx, loaded), func(f finding) bool { return f.Key == "address" })...)
 	}
 
 	return findings, loaded.Files, nil
+}
+
+// ofGroups makes a check for each group that the command covers. A finding that several have appears once.
+func ofGroups(a *cli.App, loaded config.Config, check func(config.Config) []finding) (all []finding) {
+	var earlier []finding
+	for _, c := range lists.Filter(loaded.WithGroups(), func(c *config.Config) bool { return a.Covers(c.Group) }) {
+		for _, found := range lists.Filter(check(*c), func(found finding) bool { return !slices.Contains(earlier, found) }) {
+			if earlier = append(earlier, found); c.Group != "" {
+				front := "group " + c.Group + ": "
+				found.Text, found.line = front+advice.InGroup(c.Group, found.Text), front+advice.InGroup(c.Group, found.line)
+			}
+			all = append(all, found)
+		}
+	}
+
+	return all
 }
 
 func listedUnits(loaded config.Config) units.Listed {
@@ -129,7 +146,7 @@ func listedUnits(loaded config.Config) units.Listed {
 
 // nameFindings reports the names in the configuration that this node lacks. The agent starts without them.
 func nameFindings(ctx context.Context, loaded config.Config) []finding {
-	missing, err := cli.UntilDone(ctx, func() ([]needs.Missing, error) { return nodecheck.MissingNames(ctx, &loaded) })
+	missing, err := cli.UntilDone(ctx, func() ([]needs.Missing, error) { return nodecheck.MissingNames(ctx, new(loaded.Merged())) })
 	if err != nil {
 		return []finding{notChecked("configuration", "the names in the configuration: "+err.Error())}
 	}
@@ -146,8 +163,8 @@ func bindFindings(loaded config.Config) []finding {
 	addresses := lists.Map(loaded.Addresses, func(a config.Address) units.Address {
 		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
 	})
-	for _, advice := range listedUnits(loaded).CheckBinds("/", addresses) {
-		problems = append(problems, config.Problem{Key: "address", Text: advice})
+	for _, text := range listedUnits(loaded).CheckBinds("/", addresses) {
+		problems = append(problems, config.Problem{Key: "address", Text: text})
 	}
 
 	return problemFindings("warning", "configuration", problems)
@@ -321,11 +338,18 @@ func readLimits(ctx context.Context) systemLimits {
 	return systemLimits{window: window, stopTimeout: stop}
 }
 
-// checkGraph checks the units that are installed on this machine.
-func checkGraph(ranges units.LevelRanges) []finding {
-	loaded, _ := config.Load(names.ConfigDir) // the callers report an invalid one
+// checkGraph checks the units of a group that are installed on this machine.
+func checkGraph(all config.Config, group string) []finding {
+	own, _ := all.OfGroup(group)
+	listed := listedUnits(*own)
+	listed.Foreign = map[string]string{}
+	for _, other := range lists.Filter(all.WithGroups(), func(c *config.Config) bool { return c.Group != group }) {
+		for _, service := range other.Services {
+			listed.Foreign[service.Unit] = other.Group
+		}
+	}
 
-	return lists.Map(listedUnits(loaded).CheckGraph("", ranges), graphFinding)
+	return lists.Map(listed.CheckGraph("", units.LevelRangesOf(own.Levels)), graphFinding)
 }
 
 func graphFinding(found units.Finding) finding {

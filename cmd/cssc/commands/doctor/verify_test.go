@@ -3,18 +3,18 @@ package doctor
 import (
 	"bytes"
 	"context"
-	"os"
-	"path/filepath"
-	"strings"
-	"testing"
-	"time"
-
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/units"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
 )
 
 // TestVerifyReadsTheKeyring covers a missing keyring, a valid one, and one that others may read.
@@ -50,7 +50,7 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 	sys.limits = func(context.Context) systemLimits {
 		return systemLimits{window: 5 * time.Second, stopTimeout: time.Second}
 	}
-	sys.graph = func(units.LevelRanges) []finding {
+	sys.graph = func(config.Config, string) []finding {
 		return lists.Map([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
 	}
 	if code := clitest.Run(sys.App, []string{"verify"}, sys.verifyCommand()); code != cli.Failed {

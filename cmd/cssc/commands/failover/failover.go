@@ -72,14 +72,48 @@ type statement struct {
 
 // send lets the operator confirm the plan, and makes the request.
 func (s statement) send(ctx context.Context, what string, plan []string) error {
-	if err := s.ConfirmPlan(ctx, s.yes, what, plan); err != nil {
+	ofGroups := s.groupPlan(ctx)
+	if err := s.ConfirmPlan(ctx, s.yes, what, append(plan, ofGroups...)); err != nil {
 		return err
 	}
 	if err := s.agent.Failover(ctx, s.request); err != nil {
+		if code, hints := cli.Classify(err); s.request.AcceptsDataLoss && len(s.OtherGroups(s.status)) > 0 {
+			err = cli.Fail(code, err, append(hints, lossScope)...)
+		}
+
 		return cli.Prefixed(what, err)
+	}
+	if !s.AsksFirst(s.yes) && !s.AsJSON {
+		s.Printf("%s", s.PlanText("", ofGroups))
 	}
 
 	return nil
+}
+
+const lossScope = "the loss of data is accepted only for the default group; for another one, add --group NAME"
+
+// groupPlan describes what the statement means for the other groups.
+func (s statement) groupPlan(ctx context.Context) (plan []string) {
+	if s.request.AcceptsDataLoss && len(s.OtherGroups(s.status)) > 0 {
+		plan = []string{lossScope}
+	}
+	if s.request.Fenced == "" {
+		return plan
+	}
+	for _, group := range cli.GroupStatuses(ctx, s.App, s.status.Groups) {
+		switch status, front := group.Value, "group "+group.Group+": "; {
+		case group.Err != nil:
+			plan = append(plan, levels.PlanWarning+group.Err.Error())
+		case mayAwaitStop(status, s.request.Fenced):
+			plan = append(plan, front+"its master stops waiting; that destroys a shared disk that is still mounted on "+string(s.request.Fenced))
+		case diagnose.FindNode(status.Nodes, status.Master).Alive:
+			plan = append(plan, front+string(status.Master)+" stays master")
+		default:
+			plan = append(plan, front+"without a majority, "+string(status.Node)+" becomes master, and starts the group's services")
+		}
+	}
+
+	return plan
 }
 
 func (s statement) failover(ctx context.Context) error {
@@ -139,7 +173,9 @@ func failoverResult(status *levels.Status, fenced []levels.NodeView) string {
 		parts = append(parts, strings.Join(silent, ",")+" count as off until they are reachable again")
 	}
 	if status.Master == status.Node {
-		return strings.Join(parts, "; ") + fmt.Sprintf("; %s stays master", status.Node)
+		scope := map[bool]string{true: " of the default group; the other masters: cssc group list"}[len(status.Groups) > 0]
+
+		return strings.Join(parts, "; ") + fmt.Sprintf("; %s stays master%s", status.Node, scope)
 	}
 
 	return strings.Join(parts, "; ") + "; new master: cssc status"

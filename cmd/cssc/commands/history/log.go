@@ -3,19 +3,18 @@ package history
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
-	"time"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
+	"maps"
+	"slices"
+	"strings"
+	"time"
 )
 
 func logCommand(a *cli.App) *cobra.Command {
@@ -112,6 +111,7 @@ func printLog(a *cli.App, found render.LogDocument, omitted int) error {
 				render.LogCell(diagnose.JoinNodes(entry.SeenBy, ",")),
 				render.LogCell(entry.By), render.LogCell(entry.Text))
 		}
+		g.AddGroups(a, lists.Map(found.Entries, func(entry levels.LogEntry) string { return entry.Group }))
 
 		return a.PrintList(found, g, "nothing has happened in that time")
 	}

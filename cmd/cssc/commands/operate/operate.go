@@ -3,14 +3,13 @@ package operate
 
 import (
 	"context"
-	"strings"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
+	"regexp"
+	"strings"
 )
 
 // Commands returns the commands of this family.
@@ -77,12 +76,15 @@ func confirmOperation(ctx context.Context, a *cli.App, yes bool, wanted dbusapi.
 // lockPlan says the plan of a lock without its sequences and levels.
 func lockPlan(plan []string) (brief []string) {
 	for _, step := range plan {
-		switch sequence, _, _ := strings.Cut(step, " "); sequence { // the line of a sequence begins with its name
+		group := regexp.MustCompile(`^group \S+: `).FindString(step)
+		switch sequence, _, _ := strings.Cut(step[len(group):], " "); sequence { // the line of a sequence begins with its name
 		case "": // its levels are indented
 		case levels.Demote.String():
-			brief = append(brief, "stop the services of its role")
+			brief = append(brief, group+"stop the services of its role")
 		case levels.Disqualify.String():
-			brief = append(brief, "take no role until cssc unlock")
+			if group == "" {
+				brief = append(brief, "take no role until cssc unlock")
+			}
 		default:
 			brief = append(brief, step)
 		}

@@ -2,14 +2,13 @@
 package pause
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"time"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
+	"time"
 )
 
 // Commands returns the commands of this family.
@@ -62,5 +61,8 @@ func pause(ctx context.Context, a *cli.App, agent *cli.Agent, request levels.Pau
 	until := paused.Until.In(a.Now().Location())
 
 	return a.PrintResult(Document{Action: "pause", Until: until, Missed: paused.Missed},
-		"%sthe cluster is paused until %s; to end it earlier: cssc resume\n", warning, until.Format(time.DateTime))
+		"%s%s is paused until %s; to end it earlier: cssc resume\n", warning, scope(a), until.Format(time.DateTime))
 }
+
+// scope names what the command applies to.
+func scope(a *cli.App) string { return cmp.Or(cli.Optional("group ", a.Group), "the cluster") }

@@ -3,14 +3,13 @@ package pause
 import (
 	"context"
 	"fmt"
-	"strings"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
+	"strings"
 )
 
 // ResumeDocument is the result of cssc resume.
@@ -39,8 +38,18 @@ func resumeCommand(a *cli.App) *cobra.Command {
 
 func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, yes bool) (err error) {
 	document := ResumeDocument{Action: "resume"}
-	if status.Pause != nil {
-		document.Warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, a, status)), status.Compat)
+	warningsOf := func(own *cli.App, status *levels.Status) (warnings []string, _ error) {
+		if status.Pause != nil {
+			warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, own, status)), status.Compat)
+		}
+
+		return warnings, nil
+	}
+	document.Warnings, _ = warningsOf(a, status)
+	for _, answer := range cli.AskGroups(ctx, a, status.Groups, warningsOf) { // the agent reports a group that does not answer
+		for _, warning := range answer.Value {
+			document.Warnings = append(document.Warnings, "group "+answer.Group+": "+advice.InGroup(answer.Group, warning))
+		}
 	}
 	if err := a.ConfirmPlan(ctx, yes || len(document.Warnings) == 0, "resume", document.Warnings); err != nil {
 		return err
@@ -49,14 +58,14 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 		return cli.Prefixed("resume", err)
 	}
 	if !document.Changed {
-		return a.PrintResult(document, "nothing to change: the cluster is not paused\n")
+		return a.PrintResult(document, "nothing to change: %s is not paused\n", scope(a))
 	}
 	warnings := ""
 	if !a.AsksFirst(yes) {
 		warnings = a.PlanText("warning: ", document.Warnings)
 	}
 
-	return a.PrintResult(document, "%sthe cluster has resumed\n", warnings)
+	return a.PrintResult(document, "%s%s has resumed\n", warnings, scope(a))
 }
 
 // resumeWarnings lists what is not as it should be, and what follows from that after the pause.

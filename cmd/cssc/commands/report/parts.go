@@ -123,7 +123,14 @@ func stateParts() []bundle.Part {
 			return directoryLines(names.ConfigDir, names.StateDir, names.RunDir), nil
 		},
 	}}
-	for prefix, dir := range map[string]string{"state/": names.StateDir, "run/": names.RunDir} {
+	dirs := map[string]string{}
+	for prefix, dir := range map[string]string{"state": names.StateDir, "run": names.RunDir} {
+		groups, _ := filepath.Glob(names.DirOf("*", dir)) // the pattern is valid
+		for _, path := range append(groups, dir) {
+			dirs[prefix+strings.TrimPrefix(path, dir)+"/"] = path
+		}
+	}
+	for prefix, dir := range dirs {
 		entries, _ := os.ReadDir(dir) // files.txt contains the error
 		entries = slices.DeleteFunc(entries, func(entry fs.DirEntry) bool { return !entry.Type().IsRegular() || !isReportedState(entry.Name()) })
 		for _, entry := range entries[:min(len(entries), maxStateFiles)] {

@@ -65,10 +65,10 @@ func redactMigration(data []byte) ([]byte, error) {
 
 // statePart is a state file of the agent.
 func statePart(name, path string) bundle.Part {
-	if strings.Contains(name, "config") { // also NAME.damaged-N
+	if strings.Contains(filepath.Base(name), "config") { // also NAME.damaged-N
 		return redactedPart(name, path, redactRecord)
 	}
-	if strings.Contains(name, "migration") {
+	if strings.Contains(filepath.Base(name), "migration") {
 		return redactedPart(name, path, redactMigration)
 	}
 	if strings.Contains(name, "vote.data") { // it holds texts of the configuration
@@ -92,7 +92,7 @@ func collectVote(path string) func(context.Context) ([]byte, error) {
 func configuredFiles() config.Config {
 	loaded, _ := config.Load(names.ConfigDir) // verify.txt has the error
 
-	return loaded
+	return loaded.Merged()
 }
 
 // reportSecrets finds the keys of the cluster, and the secrets of resources and fence devices that an agent or its service has logged.

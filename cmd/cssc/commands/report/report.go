@@ -7,6 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,16 +23,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/spf13/cobra"
-
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/release"
-	"github.com/cssc-ha/cssc/internal/shell"
-	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -94,7 +93,7 @@ func (a reporter) report(ctx context.Context, options reportOptions, path string
 	interrupted := ctx
 	ctx, cancel := a.Limited(ctx, reportTimeout)
 	defer cancel()
-	status, _ := a.Status(ctx) // without a status, the bundle has fewer parts
+	status, _ := a.InGroup("").Status(ctx) // without a status, the bundle has fewer parts
 	now := a.Now()
 	about := reportInfo{Node: reportNode(status), CreatedAt: now.Format(time.RFC3339), CSSC: release.Version(), Root: os.Geteuid() == 0}
 	if options.since > 0 {
@@ -200,22 +199,36 @@ func (a reporter) reportParts(ctx context.Context, status *levels.Status, option
 	if options.all && status != nil {
 		for _, node := range status.Nodes {
 			if !node.Self && !node.Witness {
-				parts = append(parts, a.nodeParts(string(node.Node))...)
+				parts = append(parts, a.nodeParts("nodes/", string(node.Node))...)
 			}
 		}
 	}
+	listed := reportUnits(status)
+	groups := lists.Filter(cmp.Or(status, &levels.Status{}).Groups, func(group levels.GroupView) bool { return a.Covers(group.Name) })
+	for _, group := range cli.GroupStatuses(ctx, a.App, groups) {
+		parts = append(parts, a.groupParts(group.Group, options.all, status)...)
+		listed = lists.AppendNew(listed, append(reportUnits(group.Value), names.UnitOf(group.Group, names.GuardUnit))...)
+	}
 
-	return slices.Concat(parts, configParts(), journalParts(options, a.Now()), systemParts(), stateParts(),
-		unitParts(ctx, reportUnits(status)))
+	return slices.Concat(parts, configParts(), journalParts(options, a.Now()), systemParts(), stateParts(), unitParts(ctx, listed))
 }
 
-// nodeParts lists the parts that another node reports about itself.
-func (a reporter) nodeParts(name string) []bundle.Part {
-	prefix := "nodes/" + strings.ReplaceAll(name, "/", "_") + "/"
+// groupParts lists the parts that a group has by itself.
+func (a reporter) groupParts(group string, ofAllNodes bool, status *levels.Status) []bundle.Part {
+	return slices.Concat(lists.FilterMap(diagnose.Agents(status), func(node levels.NodeView) ([]bundle.Part, bool) {
+		return a.nodeParts("groups/"+group+"/", string(node.Node), "--group", group), node.Self || ofAllNodes
+	})...)
+}
+
+// nodeParts lists the parts that a node reports about itself.
+func (a reporter) nodeParts(dir, name string, flags ...string) []bundle.Part {
+	part := func(file string, args ...string) bundle.Part {
+		return a.commandPart(dir+strings.ReplaceAll(name, "/", "_")+"/"+file, append(args, flags...)...)
+	}
 
 	return []bundle.Part{
-		a.commandPart(prefix+"status.txt", "status", name), a.commandPart(prefix+"status.json", "status", name, "--json"),
-		a.commandPart(prefix+"explain.txt", "explain", name), a.commandPart(prefix+"history.json", "history", name, "-n", "0", "--json"),
+		part("status.txt", "status", name), part("status.json", "status", name, "--json"),
+		part("explain.txt", "explain", name), part("history.json", "history", name, "-n", "0", "--json"),
 	}
 }
 
@@ -225,7 +238,8 @@ func (a reporter) commandPart(name string, args ...string) bundle.Part {
 		Name: name, Source: "cssc " + shell.Quote(args...), Limit: 2 * reportPartTimeout,
 		Collect: func(ctx context.Context) ([]byte, error) {
 			var out, complaints bytes.Buffer
-			inner := *a.App
+			inner := *a.InGroup("")
+			inner.IsGroupNamed, inner.Getenv = false, func(string) string { return "" }
 			inner.Out, inner.Err, inner.TerminalIn, inner.TerminalOut = &out, &complaints, false, false
 			if a.Address != "" {
 				args = append(args, "--bus", a.Address)

@@ -5,12 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"time"
-
-	"github.com/spf13/cobra"
-
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
@@ -18,6 +13,10 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/spf13/cobra"
+	"maps"
+	"slices"
+	"time"
 )
 
 // busyNodeTimeout limits the wait for a node that is starting or stopping other units.
@@ -40,6 +39,7 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			a.SelectOwner(cmd.Context(), unit)
 			control.unit, control.only = unit, levels.NodeID(node)
 
 			return control.run(cmd.Context())
@@ -66,6 +66,8 @@ func serviceStopCommand(a *cli.App) *cobra.Command {
 	}
 
 	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
+		a.SelectOwner(cmd.Context(), args[0])
+
 		return edit.StopService(listedName(cmd.Context(), a, args[0]), true)
 	})
 }
@@ -79,6 +81,7 @@ func serviceStartCommand(a *cli.App) *cobra.Command {
 
 		ValidArgsFunction: completeServices(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			a.SelectOwner(cmd.Context(), args[0])
 			e, err := edit.StopService(listedName(cmd.Context(), a, args[0]), false)
 			if err != nil {
 				return err
@@ -182,6 +185,8 @@ func (c serviceControl) findNodes(ctx context.Context, agent *cli.Agent) (nodes,
 		return append(slices.Delete(nodes, at, at+1), status.Master), away, nil
 	case len(nodes) > 0:
 		return nodes, away, nil
+	case !isKnown && c.IsGroupNamed:
+		return nil, nil, cli.Fail(cli.Refused, fmt.Errorf("%w in %s", errNoService, config.DescribeGroup(c.Group)), "omit --group")
 	case !isKnown:
 		return nil, nil, cli.Fail(cli.Refused, errNoService, "list the services: cssc service list")
 	case len(away) > 0:

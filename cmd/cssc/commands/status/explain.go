@@ -3,17 +3,16 @@ package status
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/spf13/cobra"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
+	"github.com/spf13/cobra"
+	"slices"
+	"strings"
 )
 
 func explainCommand(a *cli.App) *cobra.Command {
@@ -42,7 +41,7 @@ func explain(ctx context.Context, a *cli.App, args []string) error {
 	}
 	node, err := cli.FindNode(status, name)
 	if err != nil {
-		return explainUnit(a, status, name, err)
+		return explainUnit(ctx, a, status, name, err)
 	}
 	if !node.Self && !node.Witness && node.Alive { // an unreachable node is explained from here
 		return explainOther(ctx, a, status, node)
@@ -54,6 +53,10 @@ func explain(ctx context.Context, a *cli.App, args []string) error {
 			return err
 		}
 		reasons = append(reasons, failureReason(records)...)
+		status.Groups = a.OtherGroups(status)
+		for _, problem := range diagnose.OfGroups(status) {
+			reasons = append(reasons, diagnose.Reason{About: "groups", Bad: true, Kind: problem.Kind, Text: problem.Text, Do: problem.Commands})
+		}
 	}
 	showReasons(a, node, reasons)
 
@@ -80,10 +83,15 @@ func explainOther(ctx context.Context, a *cli.App, here *levels.Status, node lev
 }
 
 // explainUnit explains a unit of this node. notNode is the error to return if the name is not a unit either.
-func explainUnit(a *cli.App, status *levels.Status, name string, notNode error) error {
+func explainUnit(ctx context.Context, a *cli.App, status *levels.Status, name string, notNode error) error {
 	unit, err := units.UnitName(name)
 	if err != nil {
 		return notNode
+	}
+	if a.SelectOwner(ctx, unit); a.Group != status.Group {
+		if status, err = a.Status(ctx); err != nil {
+			return err
+		}
 	}
 	reasons := diagnose.Unit(status, unit)
 	switch {
@@ -133,6 +141,9 @@ func reasonsThere(a *cli.App, there *levels.Status, records []cli.Record, name s
 }
 
 func showReasons(a *cli.App, node levels.NodeView, reasons []diagnose.Reason) {
+	for i, r := range reasons {
+		reasons[i].Text, reasons[i].Do = a.Advice(r.Text), lists.Map(r.Do, a.Advice)
+	}
 	switch {
 	case a.AsJSON:
 		_ = a.PrintJSON(ExplainDocument{Node: string(node.Node), Role: node.Role, State: node.State, Reasons: reasons})

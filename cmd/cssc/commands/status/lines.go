@@ -37,14 +37,14 @@ func replicaLines(views []levels.ReplicationView) string {
 func overviewLines(overview diagnose.Overview) string {
 	var lines strings.Builder
 	for _, s := range overview.Services {
-		fmt.Fprintf(&lines, "service %s node=%s kind=%s target=%s state=%s why=%s\n",
+		fmt.Fprintf(&lines, "service %s node=%s kind=%s target=%s state=%s why=%s%s\n",
 			cli.Quoted(s.Name), cli.Quoted(string(s.Node)), cli.Quoted(string(s.Kind)), cli.Quoted(s.Target.String()), cli.Quoted(string(s.State)),
-			cli.Quoted(s.Reason))
+			cli.Quoted(s.Reason), cli.Optional(" group=", s.Group))
 	}
 	for _, c := range overview.Checks {
-		fmt.Fprintf(&lines, "check %s node=%s kind=%s target=%s unit=%s state=%s output=%s\n",
+		fmt.Fprintf(&lines, "check %s node=%s kind=%s target=%s unit=%s state=%s output=%s%s\n",
 			cli.Quoted(c.Name), cli.Quoted(string(c.Node)), cli.Quoted(c.Kind), cli.Quoted(c.Target), cli.Quoted(c.Unit),
-			cli.Quoted(string(c.State)), cli.Quoted(c.Output))
+			cli.Quoted(string(c.State)), cli.Quoted(c.Output), cli.Optional(" group=", c.Group))
 	}
 
 	return lines.String()
@@ -86,6 +86,10 @@ func statusLines(a *cli.App, status *levels.Status, overview diagnose.Overview) 
 	if g := status.Guarantee; g.Kind != "" {
 		fmt.Fprintf(&lines, "guarantee %s text=%s\n", cli.Quoted(string(g.Kind)), cli.Quoted(g.Text))
 	}
+	for _, g := range status.Groups {
+		fmt.Fprintf(&lines, "group %s master=%s master_ready=%s vice=%s term=%d role=%s state=%s\n", cli.Quoted(g.Name),
+			cli.Quoted(string(g.Master)), cli.YesNo(g.IsServing), cli.Quoted(string(g.Vice)), g.Term, g.Role, g.State)
+	}
 	lines.WriteString(pauseLine(a, status))
 	lines.WriteString(overviewLines(overview))
 	lines.WriteString(replicaLines(status.Replication))
@@ -96,7 +100,7 @@ func statusLines(a *cli.App, status *levels.Status, overview diagnose.Overview) 
 		fmt.Fprintf(&lines, "operation %d kind=%s node=%s step=%s\n", operation.ID, operation.Kind,
 			cli.Quoted(string(operation.Node)), cli.Quoted(operation.Step))
 	}
-	for _, item := range diagnose.Attention(status) {
+	for _, item := range append(diagnose.Attention(status), diagnose.OfGroups(status)...) {
 		fmt.Fprintf(&lines, "attention %s\n", cli.Quoted(item.Text))
 	}
 

@@ -31,6 +31,7 @@ func TestManualListsThePlainStatus(t *testing.T) {
 	printed := map[string]string{"source": ""} // printed by another function for remote nodes
 	held := clitest.ScenarioHeld()
 	held.Operations = []levels.OperationView{{ID: 7, Kind: levels.OperationShutdown, Node: "n1", Result: levels.ResultRunning, Step: "shut level 3"}}
+	held.Groups = []levels.GroupView{{Name: "db"}}
 	held.Pause = &levels.PauseView{Master: "n1"}
 	held.Guarantee = diagnose.GuaranteeOf(held)
 	held.Replication = []levels.ReplicationView{{Component: "db", Replicas: []levels.ReplicaView{{}}}}

@@ -15,7 +15,7 @@ import (
 // statusScreen formats the status for a terminal, the most important first.
 func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview) string {
 	blocks := []string{clusterText(a, status) + "\n" + guaranteeText(a, status), nodeGrid(a, status).Render(a.Paint(), a.Width()) + "\n"}
-	blocks = append(blocks, overviewScreens(a, overview)...)
+	blocks = append(blocks, overviewScreens(a, status, overview)...)
 	if len(status.Replication) > 0 {
 		blocks = append(blocks, render.ReplicationGrid(a, status.Replication).Render(a.Paint(), a.Width())+"\n")
 	}
@@ -33,7 +33,7 @@ func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview)
 func attentionScreen(a *cli.App, status *levels.Status) string {
 	var screen strings.Builder
 	p := a.Paint()
-	for _, item := range diagnose.Standing(status) {
+	for _, item := range append(diagnose.Standing(status), diagnose.OfGroups(status)...) {
 		if item.Kind == levels.ProblemNodeSilent {
 			item.Text += "; to repair or replace: cssc explain " + cmp.Or(string(item.Node), "NODE")
 		}
@@ -57,7 +57,7 @@ func operationText(a *cli.App, o levels.OperationView) string {
 // clusterText describes the cluster, its mastership and its quorum in one line.
 func clusterText(a *cli.App, status *levels.Status) string {
 	p := a.Paint()
-	name := p.Strong(cli.Printable(status.Cluster)) + "  "
+	name := p.Strong(cli.Printable(status.Cluster+cli.Optional(", group ", status.Group))) + "  "
 	if status.Election == diagnose.ElectionAway {
 		return name + p.Warn("this node has left the cluster")
 	}

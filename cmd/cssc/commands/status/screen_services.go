@@ -2,13 +2,13 @@ package status
 
 import (
 	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"slices"
+	"strings"
 )
 
 // maxRunningRows bounds the rows of running services on a terminal. The others are always shown.
@@ -16,14 +16,14 @@ const maxRunningRows = 20
 
 // overviewRow is a service or a check with all nodes on which it is the same.
 type overviewRow struct {
-	name, about, state, why string
-	nodes                   []string
+	name, group, about, state, why string
+	nodes                          []string
 }
 
 // addRow adds a row, or its node to an equal one. Equal names must be added one after the other.
 func addRow(rows []overviewRow, row overviewRow, node levels.NodeID) []overviewRow {
 	for i := len(rows) - 1; i >= 0 && rows[i].name == row.name; i-- {
-		if old := &rows[i]; old.about == row.about && old.state == row.state && old.why == row.why {
+		if old := &rows[i]; old.group == row.group && old.about == row.about && old.state == row.state && old.why == row.why {
 			old.nodes = append(old.nodes, string(node))
 
 			return rows
@@ -34,18 +34,19 @@ func addRow(rows []overviewRow, row overviewRow, node levels.NodeID) []overviewR
 	return append(rows, row)
 }
 
-// overviewScreens formats the table of the services and that of the checks for a terminal. It omits an empty table.
-func overviewScreens(a *cli.App, overview diagnose.Overview) []string {
+// overviewScreens formats the tables of the groups, the services and the checks for a terminal. It omits an empty table.
+func overviewScreens(a *cli.App, status *levels.Status, overview diagnose.Overview) []string {
 	var services, checks []overviewRow
 	for _, s := range overview.Services {
 		name := s.Name
 		if s.Kind != levels.ServiceUnit {
 			name = string(s.Kind) + " " + name
 		}
-		services = addRow(services, overviewRow{name: name, about: s.Target.String(), state: string(s.State), why: s.Reason}, s.Node)
+		row := overviewRow{name: name, group: s.Group, about: s.Target.String(), state: string(s.State), why: s.Reason}
+		services = addRow(services, row, s.Node)
 	}
 	for _, c := range overview.Checks {
-		row := overviewRow{name: c.Name, about: c.Kind + " " + c.Target, state: string(c.State)}
+		row := overviewRow{name: c.Name, group: c.Group, about: c.Kind + " " + c.Target, state: string(c.State)}
 		if c.State != levels.CheckPassing {
 			row.why = c.Output
 		}
@@ -70,6 +71,9 @@ func overviewScreens(a *cli.App, overview diagnose.Overview) []string {
 	if len(checks) > 0 {
 		screens = append(screens, overviewTable(a, checks, "  CHECK", "TARGET"))
 	}
+	if len(status.Groups) > 0 {
+		screens = slices.Insert(screens, 0, render.GroupGrid(a, status, "  ").Render(a.Paint(), a.Width())+"\n")
+	}
 
 	return screens
 }
@@ -85,6 +89,7 @@ func overviewTable(a *cli.App, rows []overviewRow, name, about string) string {
 		g.Add("  "+cli.Printable(row.name), render.HealthText(p, row.state), cli.Printable(strings.Join(row.nodes, ", ")),
 			cli.Printable(row.about), cli.Printable(row.why))
 	}
+	g.AddGroups(a, lists.Map(rows, func(row overviewRow) string { return row.group }))
 
 	return g.Render(p, a.Width()) + "\n"
 }

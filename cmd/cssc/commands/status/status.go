@@ -28,44 +28,46 @@ func statusCommand(a *cli.App) *cobra.Command {
 			"  cssc status --check || echo 'the cluster needs attention'\n" +
 			"  cssc status --wait --timeout 5m",
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, cli.AnyNode)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			read := a.Status
-			if wait {
-				read = func(ctx context.Context) (*levels.Status, error) {
-					return cli.Ask(ctx, a, cli.OperationTimeout, waitSettled)
-				}
-			}
-			status, err := read(cmd.Context())
-			if err != nil {
-				return err
-			}
-			var unasked error
-			var others cli.NodeStatuses
-			if len(args) > 0 {
-				status, unasked, err = statusOf(cmd.Context(), a, status, args[0])
-			} else if others = cli.AskNodes(cmd.Context(), a, status); len(others) < len(diagnose.NodesToAsk(status)) {
-				status, err = read(cmd.Context()) // the wait for a node may have taken a second
-			}
-			if err != nil {
-				return err
-			}
-			if err := showStatus(a, status, diagnose.NewOverview(status, others)); err != nil {
-				return err
-			}
-			if unasked != nil {
-				return unasked
-			}
-			if check && !passesCheck(status) {
-				return cli.StatusError(cli.Attention)
-			}
-
-			return nil
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStatus(cmd.Context(), a, args, check, wait) },
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 6 when the master does not serve or something needs attention")
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the agent answers and no run is in progress, or one is held")
 
 	return cmd
+}
+
+func runStatus(ctx context.Context, a *cli.App, args []string, check, wait bool) error {
+	read := a.Status
+	if wait {
+		read = func(ctx context.Context) (*levels.Status, error) { return waitAllSettled(ctx, a) }
+	}
+	status, err := read(ctx)
+	if err != nil {
+		return err
+	}
+	ofGroups, missing := render.GroupsOverview(ctx, a, status, levels.NodeID(cli.FirstArgument(args)))
+	var unasked error
+	var others cli.NodeStatuses
+	if len(args) > 0 {
+		status, unasked, err = statusOf(ctx, a, status, args[0])
+	} else if others = cli.AskNodes(ctx, a, status); len(others) < len(diagnose.NodesToAsk(status)) {
+		status, err = read(ctx) // the wait for a node may have taken a second
+	}
+	if err != nil {
+		return err
+	}
+	status.Groups = a.OtherGroups(status)
+	if missing != nil {
+		a.PrintWarning("not shown: " + missing.Error())
+	}
+	if err := cmp.Or(showStatus(a, status, diagnose.Join(diagnose.NewOverview(status, others), ofGroups)), unasked); err != nil {
+		return err
+	}
+	if check && (missing != nil || !passesCheck(status) || !diagnose.AreGroupsHealthy(status)) {
+		return cli.StatusError(cli.Attention)
+	}
+
+	return nil
 }
 
 // statusOf returns the status of one node from its own agent, limited to that node. If the agent
@@ -118,7 +120,7 @@ func showStatus(a *cli.App, status *levels.Status, overview diagnose.Overview) e
 	case a.AsJSON:
 		document := Document{Status: *status, Overview: overview}
 		document.MasterReady = status.IsServing()
-		document.Diagnosis = diagnose.Attention(status) // the status may be limited to one node
+		document.Diagnosis = append(diagnose.Attention(status), diagnose.OfGroups(status)...) // the status may be limited to one node
 		document.Attention = levels.ProblemTexts(document.Diagnosis)
 
 		return a.PrintJSON(document)
@@ -129,6 +131,24 @@ func showStatus(a *cli.App, status *levels.Status, overview diagnose.Overview) e
 	}
 
 	return nil
+}
+
+// waitAllSettled is waitSettled for each group that the command covers.
+func waitAllSettled(ctx context.Context, a *cli.App) (*levels.Status, error) {
+	ctx, cancel := a.Limited(ctx, cli.OperationTimeout)
+	defer cancel()
+	status, err := cli.Ask(ctx, a, 0, waitSettled)
+	if err != nil || len(a.OtherGroups(status)) == 0 {
+		return status, err
+	}
+	for _, group := range status.Groups {
+		own := a.InGroup(group.Name)
+		if _, err := cli.Ask(ctx, own, 0, waitSettled); err != nil {
+			return nil, own.GroupError(err)
+		}
+	}
+
+	return a.Status(ctx)
 }
 
 // waitSettled waits until no run is in progress, and returns the status at that time.

@@ -120,7 +120,7 @@ func (w *watcher) printChanges(facts []string) error {
 	}
 	w.facts = facts
 
-	return w.app.Write(out.String())
+	return w.app.Write(w.app.Advice(out.String()))
 }
 
 // hideElectionRounds replaces the states of a running election with a constant one, because they
@@ -130,7 +130,7 @@ func hideElectionRounds(fact string) string {
 }
 
 // keyOf returns the kind and the name of a fact, such as "node n1". For "attention" and "resume" it
-// is the whole line, and for a service or a check it includes the node.
+// is the whole line, and for a service or a check it includes the node and the group.
 func keyOf(fact string) string {
 	kind, rest, _ := strings.Cut(fact, " ")
 	if kind == "attention" || kind == "resume" {
@@ -139,6 +139,9 @@ func keyOf(fact string) string {
 	name, rest, _ := strings.Cut(rest, " ")
 	if node, _, _ := strings.Cut(rest, " "); kind == "service" || kind == "check" {
 		name += " " + node
+		if last := fact[strings.LastIndexByte(fact, ' ')+1:]; strings.HasPrefix(last, "group=") && !strings.HasSuffix(last, `"`) {
+			name += " " + last
+		}
 	}
 
 	return kind + " " + name

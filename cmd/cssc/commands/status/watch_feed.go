@@ -2,15 +2,15 @@ package status
 
 import (
 	"context"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
 	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/cssc-ha/cssc/internal/async"
-	"github.com/cssc-ha/cssc/internal/diagnose"
-	"github.com/cssc-ha/cssc/levels"
 )
 
 // overviewInterval is the interval at which cssc watch asks the other nodes without a signal.
@@ -24,6 +24,7 @@ type overviewFeed struct {
 	updated, wake chan struct{}
 	here          atomic.Pointer[levels.Status]
 	others        atomic.Pointer[cli.NodeStatuses]
+	ofGroups      atomic.Pointer[diagnose.Overview]
 }
 
 // startOverviewFeed returns a feed that runs until stop is called.
@@ -46,19 +47,25 @@ func (f *overviewFeed) run(ctx context.Context) {
 			return
 		}
 		if here := f.here.Load(); here != nil {
-			f.others.Store(new(cli.AskNodes(ctx, f.app, here)))
+			f.ask(ctx, here)
 			async.Wake(f.updated)
 		}
 	}
 }
 
+func (f *overviewFeed) ask(ctx context.Context, here *levels.Status) {
+	f.others.Store(new(cli.AskNodes(ctx, f.app, here)))
+	ofGroups, _ := render.GroupsOverview(ctx, f.app, here, "") // the status shows a group that has not started
+	f.ofGroups.Store(&ofGroups)
+}
+
 // noteChange makes the feed ask the nodes soon.
 func (f *overviewFeed) noteChange() { async.Wake(f.wake) }
 
-// setStatus sets the status of this node. The first call waits for the other nodes.
+// setStatus sets the status of this node, and drops the groups that are not selected. The first call waits for the other nodes.
 func (f *overviewFeed) setStatus(ctx context.Context, here *levels.Status) {
-	if f.others.Load() == nil {
-		f.others.Store(new(cli.AskNodes(ctx, f.app, here)))
+	if here.Groups = f.app.OtherGroups(here); f.others.Load() == nil {
+		f.ask(ctx, here)
 	}
 	f.here.Store(here)
 }
@@ -68,5 +75,5 @@ func (f *overviewFeed) overview() diagnose.Overview {
 	here, others := f.here.Load(), maps.Clone(*f.others.Load())
 	maps.DeleteFunc(others, func(_ levels.NodeID, there *levels.Status) bool { return there.Term < here.Term && there.Master != "" })
 
-	return diagnose.NewOverview(here, others)
+	return diagnose.Join(diagnose.NewOverview(here, others), *f.ofGroups.Load())
 }

@@ -241,7 +241,7 @@ func (f *fullScreen) buildContent() screen.Content {
 	for _, operation := range runningOperations(status) {
 		content.Sections = append(content.Sections, screen.Section{Heading: operationText(a, operation)})
 	}
-	for _, table := range overviewScreens(a, f.feed.overview()) {
+	for _, table := range overviewScreens(a, status, f.feed.overview()) {
 		text := lines(table)
 		content.Sections = append(content.Sections, screen.Section{Heading: text[0], Lines: text[1:]})
 	}
@@ -251,7 +251,7 @@ func (f *fullScreen) buildContent() screen.Content {
 
 // runSection shows a run in progress with its levels and current participants.
 func runSection(a *cli.App, status *levels.Status, front string) screen.Section {
-	text := lines(render.RunScreen(a, status))
+	text := lines(a.Advice(render.RunScreen(a, status)))
 
 	return screen.Section{Heading: front + text[0], Lines: append([]string{"  " + levelRangeText(a, status.Run)}, text[1:]...)}
 }
@@ -313,7 +313,7 @@ func (f *fullScreen) explain(ctx context.Context, name string, width int) []stri
 			from = "as seen from this node; " + err.Error()
 		}
 	}
-	text := lines(reasonScreen(a, reasons, width))
+	text := lines(a.Advice(reasonScreen(a, reasons, width)))
 	if from != "" {
 		text = append([]string{a.Paint().Dim(cli.Printable(from))}, text...)
 	}

@@ -1,9 +1,11 @@
 package checks
 
 import (
-	"slices"
-
+	"cmp"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"slices"
 )
 
 // check is a named check.
@@ -73,9 +75,41 @@ func needsConfig(what string, run func(Facts) []Result) func(Facts) []Result {
 
 // Examine runs every check.
 func Examine(f Facts) []Result {
+	results := examine(f, checks())
+	ofMachine := results
+	for _, group := range f.Groups {
+		results = append(results, examineGroup(group, ofMachine)...)
+	}
+
+	return results
+}
+
+// examineGroup repeats the checks whose result depends on the group. It leaves out passes, and what the default group has found too.
+func examineGroup(f Facts, known []Result) (results []Result) {
+	summary := pass("group %s serves on %s", f.Group, f.Agent.Value.Master)
+	if !f.Agent.ok() || !f.Agent.Value.IsServing() {
+		summary = fail(cmp.Or(f.Agent.Why, "group "+f.Group+" does not serve"), "details: cssc status")
+	}
+	if summary.Check = "groups"; !f.Agent.ok() {
+		return []Result{summary}
+	}
+	reword := func(text string) string { return advice.InGroup(f.Group, text) }
+	for _, r := range examine(f, lists.Filter(checks(), func(c check) bool {
+		return slices.Contains([]string{"agent", "drift", "nodes", "quorum", "fitness", "limits", "guard", "state"}, c.name)
+	})) {
+		if r.Verdict != Pass && !slices.ContainsFunc(known, func(other Result) bool { return other.Text == r.Text }) {
+			r.Text, r.Do = "group "+f.Group+": "+reword(r.Text), lists.Map(r.Do, reword)
+			results = append(results, r)
+		}
+	}
+
+	return append(results, summary)
+}
+
+func examine(f Facts, all []check) []Result {
 	var results []Result
 	f = withAnsweringNodes(f)
-	for _, c := range checks() {
+	for _, c := range all {
 		for _, result := range c.run(f) {
 			result.Check = c.name
 			results = append(results, result)

@@ -62,6 +62,9 @@ type Facts struct {
 	Members Fact[[]Member]
 	// MembersUnread is the number of further units, whose time limits were not read.
 	MembersUnread int
+	// Groups has the facts of each [[group]], which Group names.
+	Groups []Facts
+	Group  string
 }
 
 // Agent is the state of this node's agent.

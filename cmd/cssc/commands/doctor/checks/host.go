@@ -55,6 +55,7 @@ func unitGraph(f Facts) []Result {
 
 // guard checks that the guard runs if this node needs it, and reports self_fence.
 func guard(f Facts) []Result {
+	unit := names.UnitOf(f.Group, names.GuardUnit)
 	switch {
 	case f.Config.Value.ClusterOfOne():
 		return []Result{pass("a cluster of one needs no guard")}
@@ -64,17 +65,17 @@ func guard(f Facts) []Result {
 		return []Result{skip("the guard", f.Host.GuardActive.Why)}
 	case f.Host.GuardActive.Value != "active":
 		return []Result{fail(fmt.Sprintf("%s is %s: if the agent hangs, the master's services are not stopped when the lease ends",
-			names.GuardUnit, f.Host.GuardActive.Value),
-			"systemctl daemon-reload; systemctl start "+names.GuardUnit, "details: systemctl status "+names.GuardUnit)}
+			unit, f.Host.GuardActive.Value),
+			"systemctl daemon-reload; systemctl start "+shell.Quote(unit), "details: systemctl status "+shell.Quote(unit))}
 	}
-	results := []Result{pass("%s is running", names.GuardUnit)}
+	results := []Result{pass("%s is running", unit)}
 	switch watchdog := f.Host.GuardWatchdog; {
 	case !watchdog.ok():
 		results = append(results, skip("the guard's own watchdog", watchdog.Why))
 	case watchdog.Value == 0 || watchdog.Value > f.Config.Value.Mastership.Lease:
 		results = append(results, warn(fmt.Sprintf("the guard's watchdog (%v) does not match the lease of %v",
 			watchdog.Value, f.Config.Value.Mastership.Lease),
-			"regenerate it: systemctl daemon-reload; systemctl restart "+names.GuardUnit))
+			"regenerate it: systemctl daemon-reload; systemctl restart "+shell.Quote(unit)))
 	}
 	if f.Config.Value.Mastership.SelfFence != "reboot" {
 		results = append(results, pass("self_fence is off: services that survive SIGKILL are reported, and the node stays up"))

@@ -1,0 +1,53 @@
+//go:build integration
+
+package pages_test
+
+import (
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/manual"
+	"testing"
+	"time"
+)
+
+// TestGroupsPage
+//
+// Goal: the page gives nginx a master of its own, moves it, and removes the group. nginx runs only where the page says.
+// Method: the page is typed on a cluster without services. In between, the commands that cover all groups examine it.
+func TestGroupsPage(t *testing.T) {
+	t.Parallel()
+	const page = "docs/groups.md"
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, Extra: lab.WithNginx}, 4*time.Second)
+	n1, n2, n3 := c.Members()[0], c.Members()[1], c.Members()[2]
+	c.Boot(t, n1, n2, n3)
+	c.WaitRolesAndVotes()
+	for _, node := range c.Members() {
+		node.Run(t, "systemctl", "unmask", "dpkg-db-backup.timer") // the lab masks it for a faster boot
+	}
+	reader := manual.Open(t, c.Lab, page)
+	reader.TypeUntil("Operate")
+	requireNginxOn(t, c.Lab, n2)
+	c.Expect(n3, 0, "cssc status --wait --check")
+	c.Expect(n1, 4, "cssc node remove n2", "it is the master of group www")
+
+	reader.TypeUntil("Move a service, remove a group")
+	requireNginxOn(t, c.Lab, n3)
+	c.Expect(n1, 0, "cssc lock n3")
+	if body, isServed := c.Get(t.Context(), "http://192.0.2.101/"); !isServed {
+		t.Errorf("the lock has ended before the group serves again: %q", body)
+	}
+	c.Expect(n1, 0, "cssc unlock n3")
+	c.Expect(n1, 0, "cssc log", `n3 .*\twww`)
+	n1.Run(t, "cssc", "report", "/run/report.tar.gz")
+	c.Expect(n1, 0, "tar -tzf /run/report.tar.gz", "state/groups/www/", "units/nginx.service.txt")
+	c.Expect(n1, 0, "tar -xzOf /run/report.tar.gz --wildcards '*/doctor.txt' '*/groups/www/n1/status.txt'", "group www serves on", "group=www")
+
+	n3.WriteFile(t, "/etc/systemd/system/tied.service",
+		"[Unit]\nRequires=dpkg-db-backup.timer\n[Service]\nExecStart=sleep infinity\n"+manual.Block(t, page, "ini"))
+	n3.Run(t, "systemctl", "enable", "--no-reload", "tied.service")
+	c.Expect(n3, 0, "cssc verify", "group www: groups: tied.service: it depends on dpkg-db-backup.timer of the group default")
+	n3.Run(t, "systemctl", "disable", "--no-reload", "tied.service")
+
+	reader.TypeRest()
+	requireNginxOn(t, c.Lab, n1)
+}

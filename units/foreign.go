@@ -64,11 +64,17 @@ func (f Foreign) Reload(ctx context.Context) error {
 }
 
 func (f Foreign) hasUnit(ctx context.Context, patterns ...string) (bool, error) {
-	var list [][]any
+	list, err := f.running(ctx, patterns...)
+
+	return len(list) > 0, err
+}
+
+// running returns the rows of the units that start, run or stop. Each begins with the name.
+func (f Foreign) running(ctx context.Context, patterns ...string) (list [][]any, _ error) {
 	running := []string{"activating", "active", "deactivating"}
 	err := f.System.link.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", running, patterns).Store(&list)
 
-	return len(list) > 0, err
+	return list, err
 }
 
 // Enqueue requests a job, "start" or "stop", in place of any other. It does not wait.
@@ -85,9 +91,14 @@ func (f Foreign) Enqueue(ctx context.Context, unit, verb string) error {
 	return err
 }
 
-// RepeatHooks makes the hooks run the commands of their current state again. It fails on a node without hooks.
+// RepeatHooks makes the hooks of all groups run the commands of their current state again.
 func (f Foreign) RepeatHooks(ctx context.Context) error {
-	return f.System.link.call(ctx, managerObject(), systemdManager+".KillUnit", names.HooksUnit, "main", int32(syscall.SIGUSR1)).Err
+	list, err := f.running(ctx, names.HooksUnit, names.UnitOf("*", names.HooksUnit))
+	for _, unit := range list {
+		err = errors.Join(err, f.System.link.call(ctx, managerObject(), systemdManager+".KillUnit", unit[0], "main", int32(syscall.SIGUSR1)).Err)
+	}
+
+	return err
 }
 
 // SetEnabled enables or disables a unit so that a power cut does not undo it.

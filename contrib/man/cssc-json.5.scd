@@ -629,6 +629,7 @@ a node is confirmed to serve afterwards. *client* has sent the requests. Once th
 
 ; schema: drill
 ```
+group                                          string, optional
 master                                         string
 standby                                        string
 master_after                                   string, optional
@@ -655,6 +656,7 @@ plan[]                                         string
 result                                         string
 no_failover                                    string, optional
 drill                                          object, optional, like drill
+group_drills[]                                 object, optional, like drill
 ```
 
 ## cssc config show

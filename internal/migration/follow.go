@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -13,7 +14,7 @@ const (
 	// holderDelay and backupDelay are the times without a command after which an agent restores its old tool. The holder is first.
 	holderDelay = 5 * time.Second
 	backupDelay = 7 * time.Second
-	// viceTimeout bounds the wait for the vice's claim. The master's unit fails if another machine keeps its address for 3 s.
+	// viceTimeout bounds the wait for further claims. The master's unit fails if another machine keeps its address for 3 s.
 	viceTimeout = 1500 * time.Millisecond
 )
 
@@ -86,15 +87,29 @@ func Follow(s *Sight) Duty {
 
 // followCSSC stops the old tool. One that has an address keeps it until cssc waits for it, so that clients hardly notice.
 func followCSSC(s *Sight) Duty {
-	needed := 1
-	if s.Claimed < viceTimeout && slices.ContainsFunc(s.Record.Addresses, func(a Address) bool { return a.OfVice }) {
-		needed = 2
-	}
-	if !s.Own.IsActive() && !s.Own.IsEnabled() && s.Record.Phase == Open || s.Own.Holds(s.Record.Addresses) && s.Claims() < needed {
+	if !s.Own.IsActive() && !s.Own.IsEnabled() && s.Record.Phase == Open || s.Own.Holds(s.Record.Addresses) && s.Claims() < s.neededClaims() {
 		return Wait
 	}
 
 	return MustRetire
+}
+
+// neededClaims returns the number of nodes that should wait for an address when the old tool stops.
+func (s *Sight) neededClaims() int {
+	needed, masters := 1, []levels.NodeID(nil)
+	for _, a := range s.Record.Addresses {
+		switch masters = lists.AppendNew(masters, s.Record.Group(a.Group).Holder); {
+		case a.Group != "" && !s.Own.Has(a): // the old tool might yet take it, beside the master of its group
+			return 0
+		case s.Claimed >= viceTimeout:
+		case a.OfVice:
+			needed = max(needed, 2)
+		default:
+			needed = max(needed, len(masters))
+		}
+	}
+
+	return needed
 }
 
 // followOldTool restores the old tool when the command is gone. It takes an address whoever has it, so cssc must have none anywhere.

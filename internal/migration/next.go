@@ -9,7 +9,7 @@ import (
 
 // The steps of the command that are no request to one agent.
 const (
-	// Switch tries the check scripts, which may act, and then makes the holder the master, if it can be.
+	// Switch tries the check scripts, which may act, adds the groups, and then makes each holder the master, if it can be.
 	Switch Action = "switch"
 	// Abandon always fails. The holder has lost the addresses, and its old tool might take them again beside cssc. With a
 	// node, the old tool has ended there and left an address.

@@ -25,6 +25,35 @@ type Plan struct {
 	NoFailover string `json:"no_failover,omitempty"`
 	// Unfit are the standbys on which a check has failed before the move, such as one that asks for the database's leader.
 	Unfit []levels.NodeID `json:"unfit,omitempty"`
+	// Groups are the named groups of the new configuration.
+	Groups []Group `json:"groups,omitempty"`
+}
+
+// Group has the Holder and the Unfit of one group, and the names of its checks.
+type Group struct {
+	Name   string          `json:"name"`
+	Holder levels.NodeID   `json:"holder"`
+	Unfit  []levels.NodeID `json:"unfit,omitempty"`
+	Checks []string        `json:"-"`
+}
+
+// Group returns a named group, or else the default one.
+func (p *Plan) Group(name string) Group {
+	if group, exists := lists.Find(p.Groups, func(g Group) bool { return g.Name == name }); exists {
+		return group
+	}
+
+	return Group{Holder: p.Holder, Unfit: p.Unfit}
+}
+
+// AllUnfit returns the nodes that are unfit in any group.
+func (p *Plan) AllUnfit() []levels.NodeID {
+	all := slices.Clone(p.Unfit)
+	for _, group := range p.Groups {
+		all = lists.AppendNew(all, group.Unfit...)
+	}
+
+	return all
 }
 
 // Address is an address of the new configuration.
@@ -32,6 +61,7 @@ type Address struct {
 	IP        netip.Prefix `json:"ip"`
 	Interface string       `json:"interface,omitempty"`
 	OfVice    bool         `json:"of_vice,omitempty"`
+	Group     string       `json:"group,omitempty"`
 }
 
 // Probe is a URL of the scheme http, https or tcp.

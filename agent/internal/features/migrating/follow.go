@@ -60,7 +60,9 @@ func (f *Feature) follow(ctx context.Context) {
 	}
 }
 
-func (f *Feature) hasAddresses() bool { return f.Config() != nil && len(f.Config().Addresses) > 0 }
+func (f *Feature) hasAddresses() bool {
+	return f.Config() != nil && len(f.Config().Merged().Addresses) > 0
+}
 
 // mayHaveAddresses reports whether the configuration of this node lists addresses, or another node runs with a different one.
 func (f *Feature) mayHaveAddresses() bool {

@@ -129,7 +129,7 @@ func (f *Feature) Migrate(ctx context.Context, node levels.NodeID, text, by stri
 		return "", err
 	}
 	if request.Action == migration.TestProbe && report.ProbeFlaw == "" {
-		f.noteProbeWorks()
+		f.noteProbeWorks(ctx, request.Plan)
 	}
 	data, err := json.Marshal(report)
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -15,11 +16,11 @@ import (
 
 // observe returns the state of this node without its record and ports.
 func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migration.Report, err error) {
-	active := f.Config()
-	if active == nil {
+	if f.Config() == nil {
 		return report, core.ErrJustStarted
 	}
-	report.HasAddresses = len(active.Addresses) > 0
+	// A group loads a configuration after the cluster, also one without addresses.
+	report.HasAddresses = slices.ContainsFunc(f.loops(), func(h *host.Host) bool { return len(h.Config().Merged().Addresses) > 0 })
 	if err = f.findTool(ctx, tool, &report); err != nil {
 		return report, err
 	}
@@ -42,6 +43,13 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 	}
 
 	return report, err
+}
+
+// loops returns the default group, and the others that run.
+func (f *Feature) loops() []*host.Host {
+	named := lists.FilterMap(f.Family.Members(), func(m host.Member) (*host.Host, bool) { return m.Host, m.Status() != nil })
+
+	return append([]*host.Host{f.Host}, named...)
 }
 
 // findTool sets Units, File and Outside: from the record, or before a move from the old tool's processes. Those beside its usual unit,

@@ -77,4 +77,15 @@ func (f *Feature) testProbe(ctx context.Context, addresses []migration.Address) 
 }
 
 // noteProbeWorks lets the apply of an open move record the test. Any change of the record ends that.
-func (f *Feature) noteProbeWorks() { f.Facts.HasProbeWorked.Store(f.Facts.IsMoving.Load()) }
+// No apply writes the state of a named group, so that gets it now.
+func (f *Feature) noteProbeWorks(ctx context.Context, tested *migration.Plan) {
+	if len(tested.Addresses) == 0 || tested.Addresses[0].Group == "" {
+		f.Facts.HasProbeWorked.Store(f.Facts.IsMoving.Load())
+	} else if m, _ := f.Family.Find(tested.Addresses[0].Group); m.Status() != nil && f.Facts.IsMoving.Load() {
+		_, _ = m.Host.Register.Update(ctx, func(state *agreed.State) error { // the group tests the probe again when it serves
+			state.Probe.IsProven = true
+
+			return nil
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/advice"
@@ -31,7 +32,7 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 	record := *saved
 	switch action := request.Action; {
 	case action == migration.NoteUnfit && record.Phase == migration.Open && request.Plan != nil:
-		record.Unfit = request.Plan.Unfit
+		record.Unfit, record.Groups = request.Plan.Unfit, request.Plan.Groups
 	case action == migration.Disable && record.Phase == migration.Open:
 		return f.disable(ctx, tool)
 	case action == migration.Release && record.Phase == migration.Open:
@@ -134,21 +135,32 @@ func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
 
 // stop stops a unit of the old tool. Its scripts may stop a service that cssc has taken over. That is no fault, and is undone at once.
 func (f *Feature) stop(ctx context.Context, unit string) error {
-	kept, err := tasks.Get(ctx, f.Tasks, func() []string {
-		kept := lists.FilterMap(f.Levels.Services(), func(service levels.ServiceView) (string, bool) {
-			return service.Unit, service.Wanted && slices.Contains(f.record.Load().Running, service.Unit)
-		})
-		if len(kept) > 0 {
-			f.Push(levels.InterruptionObserved{Active: true, Units: kept})
+	var (
+		kept        []string
+		interrupted []*host.Host
+	)
+	defer func() {
+		for _, h := range interrupted {
+			_ = h.Tasks.Do(context.WithoutCancel(ctx), func() { h.Push(levels.InterruptionObserved{}) }) // fails only at the exit
 		}
+	}()
+	for _, h := range f.loops() {
+		own, err := tasks.Get(ctx, h.Tasks, func() []string {
+			own := lists.FilterMap(h.Levels.Services(), func(service levels.ServiceView) (string, bool) {
+				return service.Unit, service.Wanted && slices.Contains(f.record.Load().Running, service.Unit)
+			})
+			if len(own) > 0 {
+				h.Push(levels.InterruptionObserved{Active: true, Units: own})
+			}
 
-		return kept
-	})
-	if err != nil {
-		return err
-	}
-	if len(kept) > 0 {
-		defer func() { _ = f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Push(levels.InterruptionObserved{}) }) }() // fails only at the exit
+			return own
+		})
+		if err != nil {
+			return err
+		}
+		if len(own) > 0 {
+			kept, interrupted = append(kept, own...), append(interrupted, h)
+		}
 	}
 	f.Journal.NoteCommand(peer.Requester(ctx, f.Self()), fmt.Sprintf("migration: stop of %s on %s", unit, f.Self()))
 	if err := f.ports.Units.Enqueue(ctx, unit, "stop"); err != nil {

@@ -118,12 +118,14 @@ func (m *move) refuseOutside(ctx context.Context) error {
 	if err != nil {
 		return cli.Fail(cli.Refused, fmt.Errorf("%s: %w", file, err))
 	}
-	holds := func(node levels.NodeID) bool { return m.Reports[node].Holds(lists.Map(next.Addresses, planned)) }
+	holds := func(node levels.NodeID) bool {
+		return m.Reports[node].Holds(lists.Map(next.Merged().Addresses, planned))
+	}
 	if holder, exists := lists.Find(affected, holds); exists && !holds(self) { // its keepalived must end last
 		return referTo(holder)
 	}
 
-	return cli.Fail(cli.Refused, cause, slices.Concat(hints, stepsByHand(self, nodes, m.Reports, file, next.Addresses),
+	return cli.Fail(cli.Refused, cause, slices.Concat(hints, stepsByHand(self, nodes, m.Reports, file, next.Merged().Addresses),
 		[]string{"remove keepalived also from whatever would create it again, such as a Compose file or a supervisor", unrelated})...)
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os/signal"
 	"slices"
 	"strings"
@@ -30,6 +31,8 @@ const maxDrilledPorts = 16
 
 // DrillDocument is the output of cssc drill.
 type DrillDocument struct {
+	// Group is empty in a cluster without groups.
+	Group string `json:"group,omitempty"`
 	// Master is the master before the drill, and MasterAfter the one that serves after it, if that is confirmed.
 	Master      levels.NodeID `json:"master"`
 	Standby     levels.NodeID `json:"standby"`
@@ -49,6 +52,8 @@ type drill struct {
 	// checks are the values of --check.
 	checks []migration.Probe
 	reason string
+	// isOfMove means that the other groups get a drill too.
+	isOfMove bool
 
 	config config.Config
 	// plan has the live nodes, the addresses that are in service, and the client's probes.
@@ -111,7 +116,7 @@ func (d *drill) command(ctx context.Context, to levels.NodeID, isDryRun, yes boo
 	}
 	line, err := "", d.run(ctx)
 	if err == nil {
-		line = d.DoneLine(fmt.Sprintf("%s has served, and %s is the master again", d.document.Standby, d.document.Master)) + "\n"
+		line = d.DoneLine(fmt.Sprintf("%s has served, and %s is the master again%s", d.document.Standby, d.document.Master, d.inGroup())) + "\n"
 	} else {
 		err = cli.Prefixed("drill", err)
 	}
@@ -141,8 +146,8 @@ func (d *drill) prepare(ctx context.Context, to levels.NodeID) error {
 	} else if len(d.requested) > 0 {
 		d.document.Plan = []string{fmt.Sprintf("a client on %s keeps trying %s", status.Node, describeProbes(d.requested))}
 	}
-	d.document.Plan = append(d.document.Plan, fmt.Sprintf("%s hands over to %s, and takes the role back; clients wait each time",
-		d.document.Master, d.document.Standby))
+	d.document.Plan = append(d.document.Plan, fmt.Sprintf("%s hands over to %s%s, and takes the role back; clients wait each time",
+		d.document.Master, d.document.Standby, d.inGroup()))
 	for _, warning := range d.warnings {
 		d.document.Plan = append(d.document.Plan, levels.PlanWarning+warning)
 	}
@@ -179,14 +184,47 @@ func (d *drill) checkRoles(ctx context.Context, status *levels.Status) error {
 	})
 }
 
+// selectGroup sets the configuration. An address of another group does not move, so its answers would prove nothing.
+func (d *drill) selectGroup(text, group string) error {
+	all, err := config.Check(names.ConfigDir, text)
+	if err != nil {
+		return fmt.Errorf("read the agreed configuration: %w", err)
+	}
+	own, _ := all.OfGroup(group)
+	if d.config = *own; len(all.Groups) == 0 {
+		return nil
+	}
+	d.document.Group = cli.GroupName(group)
+	isForeign := func(probe migration.Probe) bool {
+		target, _ := netip.ParseAddrPort(hostPort(probe))
+
+		return slices.ContainsFunc(all.Merged().Addresses,
+			func(a config.Address) bool { return a.IP.Addr() == target.Addr() && a.Group != group })
+	}
+	switch probe, hasForeign := lists.Find(d.checks, isForeign); {
+	case d.isOfMove:
+		d.checks = slices.DeleteFunc(slices.Clone(d.checks), isForeign)
+	case hasForeign:
+		return refuse("select its group with --group", "%s is not in %s, so the drill would not move it",
+			publicURL(probe), config.DescribeGroup(group))
+	case group == "" && !d.IsGroupNamed:
+		d.warnings = append(d.warnings, "only the default group is drilled; repeat this with --group for "+strings.Join(all.GroupNames(), ", "))
+	}
+
+	return nil
+}
+
+// inGroup completes a sentence in a cluster with groups.
+func (d *drill) inGroup() string { return cli.Optional(" in group ", d.document.Group) }
+
 // findTargets selects what the client tries.
 func (d *drill) findTargets(ctx context.Context, status *levels.Status) error {
 	entry, err := cli.Ask(ctx, d.App, cli.CallTimeout, cli.AgreedEntry)
 	if err != nil {
 		return err
 	}
-	if d.config, err = config.Check(names.ConfigDir, entry.Text); err != nil {
-		return fmt.Errorf("read the agreed configuration: %w", err)
+	if err := d.selectGroup(entry.Text, status.Group); err != nil {
+		return err
 	}
 	// The agents report their addresses and ports for any tool.
 	d.plan = &migration.Plan{Tool: migration.Tools()[0].Name, Probes: slices.Clone(d.checks)}
@@ -252,7 +290,7 @@ func (d *drill) run(signaled context.Context) error {
 	signal.Ignore(syscall.SIGPIPE) // the session may run over the address that moves
 	ctx := context.WithoutCancel(signaled)
 	stopClient := startClient(ctx, d.requested)
-	d.Say("switching over to %s", d.document.Standby)
+	d.Say("switching over to %s%s", d.document.Standby, d.inGroup())
 	away := switchover(ctx, d.App, d.document.Standby, d.reason)
 	if away == nil && signaled.Err() == nil {
 		away = d.awaitMaster(ctx, d.document.Standby)
@@ -309,7 +347,7 @@ func (e finalError) Error() string { return string(e) }
 // checkRoutes returns a route or rule that the master cannot add.
 func checkRoutes(status *levels.Status) error {
 	for _, problem := range diagnose.Attention(status) {
-		if problem.Unit == names.RoutesUnit && problem.Node == status.Master {
+		if names.IsInstance(problem.Unit, names.RoutesUnit) && problem.Node == status.Master {
 			return errors.New(advice.Fact(problem.Text))
 		}
 	}

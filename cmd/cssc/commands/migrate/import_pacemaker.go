@@ -128,7 +128,7 @@ func agentFindings(ctx context.Context, a *cli.App, text string) []importer.Find
 	if err != nil {
 		return nil // conf.d contradicts a stand-alone translation; cssc verify FILE checks the agents too
 	}
-	ofResources, _ := resource.Verify(ctx, resource.Root, loaded)
+	ofResources, _ := resource.Verify(ctx, resource.Root, loaded.Merged())
 	ofFences, _ := fence.Verify(ctx, loaded, false)
 
 	return lists.Map(slices.Concat(ofResources, ofFences), func(problem config.Problem) importer.Finding {

@@ -71,8 +71,9 @@ type move struct {
 	// checks are the values of --check.
 	checks []migration.Probe
 	// noFailover is why the cluster would not survive the loss of its master, if that is accepted. drilled is the result of --drill.
-	noFailover string
-	drilled    *DrillDocument
+	noFailover  string
+	drilled     *DrillDocument
+	groupDrills []*DrillDocument
 	// failure is why the command has turned back or is postponed, and stuck why that has failed.
 	failure, stuck error
 }
@@ -95,7 +96,7 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			m := &move{App: a, tool: tool, flags: flags, facts: facts{Tool: tool.name, IsForced: flags.force}}
+			m := &move{App: a.InGroup(""), tool: tool, flags: flags, facts: facts{Tool: tool.name, IsForced: flags.force}}
 			if flags.drills && flags.isBack {
 				return cli.Misuse(cmd, "--drill cannot be combined with --back")
 			}
@@ -166,7 +167,7 @@ func (m *move) prepare(ctx context.Context) (plan []string, err error) {
 	if m.Reports, missing = m.inspect(ctx, listedNodes(m.Cluster)); m.Reports[m.Cluster.Node] == nil {
 		return nil, missing
 	}
-	m.command = migration.Resume(m.Reports, listedNodes(m.Cluster), len(m.Current.Addresses) > 0)
+	m.command = migration.Resume(m.Reports, listedNodes(m.Cluster), len(m.Current.Merged().Addresses) > 0)
 	switch {
 	case m.command != nil:
 		return m.prepareResumed(ctx)
@@ -235,10 +236,10 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 		m.text, m.source = []byte(plan.Previous), "the configuration before the move"
 	}
 	var applied levels.ConfigPlan
-	if len(m.Current.Addresses) > 0 {
-		change := configure.Change{Action: "apply", Source: m.source, Text: m.text}
+	if len(m.Current.Merged().Addresses) > 0 {
+		change := configure.Change{Action: "apply", Source: m.source, Text: withEmptyGroups(string(m.text), m.Current.GroupNames(), plan)}
 		back, err := config.Check(names.ConfigDir, string(m.text))
-		if err == nil && (len(back.Addresses) > 0 || !slices.Equal(nodeNames(&back), nodeNames(&m.Current))) {
+		if err == nil && (len(back.Merged().Addresses) > 0 || !slices.Equal(nodeNames(&back), nodeNames(&m.Current))) {
 			return nil, cli.Fail(cli.Refused, fmt.Errorf("%s has addresses, or other nodes than the cluster", m.source),
 				"save the output of cssc config show, remove its addresses and services, and run: cssc "+m.name()+" --back FILE")
 		}
@@ -301,4 +302,6 @@ type Document struct {
 	// NoFailover says why the cluster would not survive the loss of its master after a move that has succeeded.
 	NoFailover string         `json:"no_failover,omitempty"`
 	Drill      *DrillDocument `json:"drill,omitempty"`
+	// GroupDrills are those of the named groups.
+	GroupDrills []*DrillDocument `json:"group_drills,omitempty"`
 }

@@ -123,7 +123,7 @@ func reviewPacemaker(ctx context.Context, m *move) error {
 		return err
 	}
 	if translated, err := config.Check(names.ConfigDir, result.Text); err == nil && !m.flags.acceptsLosses {
-		m.OldAddresses = translated.Addresses
+		m.OldAddresses = translated.Merged().Addresses
 	}
 	if m.text != nil {
 		return nil

@@ -45,13 +45,15 @@ func refuse(hint, format string, args ...any) error {
 }
 
 func planned(address config.Address) migration.Address {
-	return migration.Address{IP: address.IP, Interface: address.Interface, OfVice: address.Target.Group == levels.RoleVice.String()}
+	return migration.Address{
+		IP: address.IP, Interface: address.Interface, OfVice: address.Target.Group == levels.RoleVice.String(), Group: address.Group,
+	}
 }
 
 // newPlan returns the plan of a move without its probes, or why it cannot begin. All nodes must have a report.
 func newPlan(f *facts) (*migration.Plan, error) {
-	plan := &migration.Plan{Tool: f.Tool, Nodes: listedNodes(f.Cluster), Addresses: lists.Map(f.Next.Addresses, planned)}
-	for _, service := range f.Next.Services {
+	plan := &migration.Plan{Tool: f.Tool, Nodes: listedNodes(f.Cluster), Addresses: lists.Map(f.Next.Merged().Addresses, planned)}
+	for _, service := range f.Next.Merged().Services {
 		plan.Services = lists.AppendNew(plan.Services, service.Unit)
 	}
 	if err := f.checkFile(plan); err != nil {
@@ -62,6 +64,7 @@ func newPlan(f *facts) (*migration.Plan, error) {
 	}
 	var err error
 	plan.Holder, err = f.findHolder(plan)
+	plan.Groups = f.planGroups(plan)
 
 	return plan, err
 }
@@ -72,9 +75,9 @@ func (f *facts) checkFile(plan *migration.Plan) error {
 		return refuse("details: cssc explain", "the cluster has no master")
 	case f.Cluster.Pause != nil:
 		return refuse("end that first: cssc resume", "the cluster is paused, so no node would take over after the move")
-	case len(f.Current.Addresses) > 0:
+	case len(f.Current.Merged().Addresses) > 0:
 		return refuse("move further addresses by hand: stop "+f.Tool+" on all nodes, then run: cssc address add IP",
-			"the cluster already has the address %s", f.Current.Addresses[0].IP.Addr())
+			"the cluster already has the address %s", f.Current.Merged().Addresses[0].IP.Addr())
 	case !slices.Equal(nodeNames(&f.Current), nodeNames(&f.Next)):
 		return refuse("change the nodes first, with cssc node add or remove; or import again on a node of this cluster",
 			"the file lists the nodes %s, but the cluster has %s", nodeList(nodeNames(&f.Next)), nodeList(nodeNames(&f.Current)))
@@ -182,7 +185,7 @@ func reviewApply(plan *migration.Plan, reports migration.Reports, steps []levels
 		switch {
 		case isHeld, step.Kind == agreed.StepKeepsRunning && plan.RunsServices():
 		case !isForced && (isInUse || step.Kind == agreed.StepMissingName ||
-			step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, plan.Holder)):
+			step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, groupOfTrial(plan, step).Holder)):
 			return nil, refuse("fix that, or proceed with --force", "%s", strings.TrimPrefix(step.Text, levels.PlanWarning))
 		default:
 			lines = append(lines, step.Text)
@@ -201,6 +204,13 @@ func describe(f *facts, plan *migration.Plan, change []string) (lines []string) 
 		if unit := f.otherUnit(node); unit != "" {
 			lines = append(lines, fmt.Sprintf("%s is the unit %s on %s", f.Tool, unit, node))
 		}
+	}
+	for _, group := range plan.Groups {
+		line := fmt.Sprintf("%s becomes the master of group %s", group.Holder, group.Name)
+		if group.Holder != plan.Holder {
+			line += fmt.Sprintf("; until then %s serves it from %s, so its clients wait twice", f.Tool, plan.Holder)
+		}
+		lines = append(lines, line)
 	}
 	backups := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node levels.NodeID) bool {
 		return node == plan.Holder || !f.Reports[node].IsActive() && !f.Reports[node].IsEnabled()
@@ -252,6 +262,9 @@ func describeBack(plan *migration.Plan, reports migration.Reports, change levels
 		if len(steps) > 0 {
 			lines = append(lines, fmt.Sprintf("then on %s: %s", node, strings.Join(steps, ", ")))
 		}
+	}
+	if len(plan.Groups) > 0 {
+		lines = append(lines, "then the groups of the move are removed")
 	}
 
 	return lines

@@ -67,12 +67,18 @@ func (m *move) hasHolderChanged(ctx context.Context, plan *migration.Plan) bool 
 
 // findUnfit sets Unfit, and refuses a drill that would have no standby.
 func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error {
-	plan.Unfit = lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
-		return node != plan.Holder && slices.ContainsFunc(steps, func(step levels.ConfigStep) bool {
-			return step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, node)
+	unfit := func(name string) []levels.NodeID {
+		return lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
+			return node != plan.Group(name).Holder && slices.ContainsFunc(steps, func(step levels.ConfigStep) bool {
+				return step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, node) && groupOfTrial(plan, step).Name == name
+			})
 		})
-	})
-	if m.flags.drills && countEligible(&m.Next)-len(plan.Unfit) < 2 {
+	}
+	plan.Unfit = unfit("")
+	for i := range plan.Groups {
+		plan.Groups[i].Unfit = unfit(plan.Groups[i].Name)
+	}
+	if m.flags.drills && countEligible(&m.Next)-len(plan.AllUnfit()) < 2 {
 		return refuse("leave out --drill", "a drill needs a second eligible node whose checks pass")
 	}
 
@@ -83,7 +89,7 @@ func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error 
 // wherever a script stops it.
 func (m *move) tryScripts(ctx context.Context) error {
 	plan, before := m.command.Plan, m.Reports
-	if !slices.ContainsFunc(m.Next.Checks, func(check config.HealthCheck) bool { return check.Keepalived }) {
+	if !slices.ContainsFunc(m.Next.Merged().Checks, func(check config.HealthCheck) bool { return check.Keepalived }) {
 		return nil
 	}
 	m.Say("trying the check scripts")
@@ -99,7 +105,7 @@ func (m *move) tryScripts(ctx context.Context) error {
 	if err == nil {
 		_, err = reviewApply(plan, before, tried.Steps, m.flags.force)
 	}
-	if err = cmp.Or(err, m.findUnfit(plan, tried.Steps)); err != nil || len(plan.Unfit) == 0 {
+	if err = cmp.Or(err, m.findUnfit(plan, tried.Steps)); err != nil || len(plan.AllUnfit()) == 0 {
 		return err
 	}
 	for _, node := range plan.Nodes {
@@ -149,14 +155,16 @@ func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines
 	case m.probesVirtualMAC():
 		return []string{"with a virtual MAC, the ARP probe can only be tested during the move"}, "", nil
 	}
-	standby, err := m.testProbe(ctx, plan)
-	switch flaw, isFlaw := errors.AsType[probeFlawError](err); {
-	case isFlaw:
-		return nil, fmt.Sprintf("%s does not find the address on %s: %s", standby, plan.Holder, flaw), witness
-	case err != nil: // as with version 0.4
-		lines = []string{fmt.Sprintf("%s%s cannot test its ARP probe before the move", levels.PlanWarning, standby)}
-	case standby != "":
-		lines = []string{fmt.Sprintf("the ARP probe of %s finds the address on %s", standby, plan.Holder)}
+	for _, own := range m.Next.WithGroups() {
+		holder, standby, err := m.testProbe(ctx, plan, own)
+		switch flaw, isFlaw := errors.AsType[probeFlawError](err); {
+		case isFlaw:
+			return nil, fmt.Sprintf("%s does not find the address on %s: %s", standby, holder, flaw), witness
+		case err != nil: // as with version 0.4
+			lines = lists.AppendNew(lines, fmt.Sprintf("%s%s cannot test its ARP probe before the move", levels.PlanWarning, standby))
+		case standby != "":
+			lines = lists.AppendNew(lines, fmt.Sprintf("the ARP probe of %s finds the address on %s", standby, holder))
+		}
 	}
 
 	return lines, "", nil
@@ -164,7 +172,9 @@ func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines
 
 // probesVirtualMAC reports whether the probe must wait for the end of the standby's keepalived, whose interface has the master's MAC too.
 func (m *move) probesVirtualMAC() bool {
-	return m.Next.IsAvailable() && slices.ContainsFunc(m.Next.ProbedAddresses(), func(a config.Address) bool { return a.MAC != "" })
+	return m.Next.IsAvailable() && slices.ContainsFunc(m.Next.WithGroups(), func(own *config.Config) bool {
+		return slices.ContainsFunc(own.ProbedAddresses(), func(a config.Address) bool { return a.MAC != "" })
+	})
 }
 
 // probeFlawError is the answer of a standby whose ARP probe does not work.
@@ -172,14 +182,17 @@ type probeFlawError string
 
 func (e probeFlawError) Error() string { return string(e) }
 
-// testProbe lets the standby of a pair with two_node = "available" look for the old tool's addresses. Without a test, standby is empty.
-func (m *move) testProbe(ctx context.Context, plan *migration.Plan) (standby levels.NodeID, _ error) {
-	held := lists.Filter(lists.Map(m.Next.ProbedAddresses(), planned), func(address migration.Address) bool {
-		return slices.Equal(holders(plan, m.Reports, address.IP.Addr()), []levels.NodeID{plan.Holder})
+// testProbe lets the standby of a pair with two_node = "available" look for the addresses of a group. Without a test, standby is empty.
+func (m *move) testProbe(ctx context.Context, plan *migration.Plan, own *config.Config) (holder, standby levels.NodeID, _ error) {
+	if holder = plan.Holder; own.Group != "" {
+		holder = holderOf(plan, m.Reports, own.Group)
+	}
+	held := lists.Filter(lists.Map(own.ProbedAddresses(), planned), func(address migration.Address) bool {
+		return slices.Equal(holders(plan, m.Reports, address.IP.Addr()), []levels.NodeID{holder})
 	})
-	standby, exists := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return node != plan.Holder })
+	standby, exists := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return node != holder })
 	if !m.Next.IsAvailable() || !exists || len(held) == 0 {
-		return "", nil
+		return holder, "", nil
 	}
 	request := migration.Request{Action: migration.TestProbe, Tool: m.Tool, Plan: &migration.Plan{Addresses: held}}
 	reports, err := m.send(ctx, []levels.NodeID{standby}, request)
@@ -187,13 +200,13 @@ func (m *move) testProbe(ctx context.Context, plan *migration.Plan) (standby lev
 		err = probeFlawError(reports[standby].ProbeFlaw)
 	}
 
-	return standby, err
+	return holder, standby, err
 }
 
 // monitorTime is the time in which each resource has had a monitor after that of its start, within limits.
 func monitorTime(c *config.Config) (longest time.Duration) {
 	const usual, limit = 10 * time.Second, 30 * time.Second // most agents recommend the usual interval
-	for _, resource := range c.Resources {
+	for _, resource := range c.Merged().Resources {
 		longest = max(longest, min(cmp.Or(resource.MonitorInterval, usual), limit))
 	}
 
@@ -212,16 +225,8 @@ func (m *move) verify(ctx context.Context) error {
 		if own, err := m.Status(ctx); err == nil && isStoppedEverywhere(own) {
 			return finalError("a script has stopped the stand-in for " + m.Tool + " on every node")
 		}
-		status, err := masterStatus(ctx, m.App)
-		if err == nil {
-			if err = checkMaster(status); cli.HasStatus(err) {
-				first = cmp.Or(first, err)
-			} else if err == nil && !m.flags.acceptsLosses {
-				err = checkRoutes(status)
-			}
-		}
 
-		return err
+		return m.eachGroup(func(a *cli.App, _ *config.Config) error { return m.checkServes(ctx, a, &first) })
 	})
 	switch {
 	case err != nil && first != nil:
@@ -234,6 +239,21 @@ func (m *move) verify(ctx context.Context) error {
 	default:
 		return err
 	}
+}
+
+// checkServes returns why the master of a group does not serve, and keeps the first failure of its services.
+func (m *move) checkServes(ctx context.Context, a *cli.App, first *error) error {
+	status, err := masterStatus(ctx, a)
+	if err != nil {
+		return err
+	}
+	if err = checkMaster(status); cli.HasStatus(err) {
+		*first = cmp.Or(*first, a.GroupError(err))
+	} else if err == nil && !m.flags.acceptsLosses {
+		err = checkRoutes(status)
+	}
+
+	return err
 }
 
 // isStoppedEverywhere reports whether scripts keep all nodes from serving.
@@ -297,16 +317,20 @@ func awaitService(ctx context.Context, a *cli.App, plan *migration.Plan, p patie
 func (m *move) prove(ctx context.Context) error {
 	plan := m.command.Plan
 	if plan.NoFailover != "" {
-		if err := checkFailover(ctx, m.App, nil); err != nil {
+		if err := m.eachGroup(func(a *cli.App, _ *config.Config) error { return checkFailover(ctx, a, nil) }); err != nil {
 			m.noFailover = err.Error()
 		}
 
 		return nil
 	}
 	m.Say("proving that another node can take over")
-	switch err := awaitFailover(ctx, m.App, slices.Concat(m.Current.Checks, m.Next.Checks), plan.Unfit); {
-	case err == nil && len(plan.Unfit) > 0:
-		m.Say("a node would take over from a lost master; a check has failed on %s before the move, and does not count", nodeList(plan.Unfit))
+	err := m.eachGroup(func(a *cli.App, own *config.Config) error {
+		return awaitFailover(ctx, a, own.Checks, plan.Group(own.Group).Unfit)
+	})
+	switch {
+	case err == nil && len(plan.AllUnfit()) > 0:
+		m.Say("a node would take over from a lost master; a check has failed on %s before the move, and does not count",
+			nodeList(plan.AllUnfit()))
 	case err == nil:
 		m.Say("the cluster would survive the loss of its master")
 	case m.flags.acceptsLosses:
@@ -387,14 +411,22 @@ func undecidedCheck(status *levels.Status) string {
 
 // drill runs to its end in spite of a signal, as all steps after the Apply do.
 func (m *move) drill(ctx context.Context) error {
-	d := &drill{App: m.App, checks: m.checks, reason: m.reason()}
-	err := d.prepare(ctx, "")
-	if err == nil {
+	err := m.eachGroup(func(a *cli.App, own *config.Config) error {
+		d := &drill{App: a, checks: m.checks, reason: m.reason(), isOfMove: true}
+		if err := d.prepare(ctx, ""); err != nil {
+			return err
+		}
 		for _, warning := range d.warnings {
 			m.PrintWarning(warning)
 		}
-		m.drilled, err = &d.document, d.run(ctx)
-	}
+		if own.Group == "" {
+			m.drilled = &d.document
+		} else {
+			m.groupDrills = append(m.groupDrills, &d.document)
+		}
+
+		return d.run(ctx)
+	})
 	if err != nil {
 		return fmt.Errorf("the drill has failed: %w", err)
 	}

@@ -34,7 +34,7 @@ func reviewKeepalivedBack(ctx context.Context, m *move) error {
 	if err == nil {
 		old, err = config.Check(importer.NoDir, result.Text)
 	}
-	if err == nil && !slices.ContainsFunc(old.Addresses, func(a config.Address) bool {
+	if err == nil && !slices.ContainsFunc(old.Merged().Addresses, func(a config.Address) bool {
 		return slices.ContainsFunc(own.Addresses, func(moved migration.Address) bool { return moved.IP.Addr() == a.IP.Addr() })
 	}) {
 		err = errors.New(file + " has none of them")
@@ -76,12 +76,12 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 			return err
 		}
 	}
-	if slices.ContainsFunc(old.Hooks, func(hook config.Hook) bool { return len(hook.Command["stop"]) > 0 }) {
+	if slices.ContainsFunc(old.Merged().Hooks, func(hook config.Hook) bool { return len(hook.Command["stop"]) > 0 }) {
 		m.warnings = append(m.warnings, levels.PlanWarning+"keepalived runs its notify scripts when it stops; "+
 			"if they stop a service, list it in the file as a [[service]], or clients wait for the hooks")
 	}
 	if !m.flags.acceptsLosses {
-		m.OldAddresses = old.Addresses
+		m.OldAddresses = old.Merged().Addresses
 	}
 	if !m.flags.acceptsLosses && hasIPVS(&old) && lacksIPVS(m.text) {
 		return refuse("import again, or give that up with --accept-losses",
@@ -92,7 +92,7 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 }
 
 func hasIPVS(c *config.Config) bool {
-	return slices.ContainsFunc(c.Services, func(service config.Service) bool { return service.Unit == names.IPVSUnit })
+	return slices.ContainsFunc(c.Merged().Services, func(service config.Service) bool { return service.Unit == names.IPVSUnit })
 }
 
 // lacksIPVS is false for an invalid text, which the move refuses later with its faults.

@@ -51,6 +51,7 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 		step, outcome := m.command.Next(m.Reports)
 		if outcome != migration.Unfinished {
 			stop() // the agents go on by themselves
+			m.removeEmptyGroups(ctx, outcome)
 
 			return m.conclude(signaled, outcome, document)
 		}
@@ -88,7 +89,10 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 		if err = m.tryScripts(ctx); err != nil {
 			return err
 		}
-		m.switchToHolder(ctx)
+		if err = m.foundGroups(ctx); err != nil {
+			return err
+		}
+		m.switchToHolder(ctx, m.command.Plan.Group(""), m.Cluster.Master)
 		if m.command.Plan.RunsServices() { // the addresses are gone before the Apply
 			m.recordProbe(ctx)
 		}
@@ -157,17 +161,21 @@ func (m *move) send(ctx context.Context, nodes []levels.NodeID, request migratio
 
 // recordProbe repeats the test of the probe while the old tool has the addresses. The agent passes a success on to the Apply, and
 // Prove finds a failure.
-func (m *move) recordProbe(ctx context.Context) { _, _ = m.testProbe(ctx, m.command.Plan) }
+func (m *move) recordProbe(ctx context.Context) {
+	for _, own := range m.Next.WithGroups() {
+		_, _, _ = m.testProbe(ctx, m.command.Plan, own)
+	}
+}
 
 // switchToHolder spares the address a change of its node. The move also works without that.
-func (m *move) switchToHolder(ctx context.Context) {
-	holder := m.command.Plan.Holder
-	if m.Cluster.Master == holder {
+func (m *move) switchToHolder(ctx context.Context, group migration.Group, master levels.NodeID) {
+	holder, role := group.Holder, "the master"+cli.Optional(" of group ", group.Name)
+	if master == holder {
 		return
 	}
-	m.Say("making %s the master", holder)
-	if err := switchover(ctx, m.App, holder, m.reason()); err != nil {
-		m.PrintWarning(fmt.Sprintf("%s cannot become the master, so the address changes its node: %v", holder, err))
+	m.Say("making %s %s", holder, role)
+	if err := switchover(ctx, m.InGroup(group.Name), holder, m.reason()); err != nil {
+		m.PrintWarning(fmt.Sprintf("%s cannot become %s, so the address changes its node: %v", holder, role, err))
 	}
 }
 
@@ -179,7 +187,7 @@ func (m *move) reason() string {
 	return cmp.Or(m.flags.reason, m.name())
 }
 
-// applyText returns when the reachable nodes have loaded a text, and have started or stopped what it changes.
+// applyText returns when the reachable nodes have loaded a text, and have started or stopped what it changes. It advances base.
 func (m *move) applyText(ctx context.Context, text []byte, base *uint64) error {
 	applied, err := cli.Ask(ctx, m.App, cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) (levels.ApplyResult, error) {
 		return agent.ApplyConfiguration(ctx, levels.ApplyRequest{File: text, Reason: m.reason(), Base: base, Force: true})
@@ -187,7 +195,8 @@ func (m *move) applyText(ctx context.Context, text []byte, base *uint64) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := configure.AwaitRollout(ctx, m.App, m.Cluster, cmp.Or(applied.Generation, applied.Base))
+	*base = cmp.Or(applied.Generation, applied.Base)
+	nodes, err := configure.AwaitRollout(ctx, m.App, m.Cluster, *base)
 	for _, node := range nodes {
 		if node.State == levels.RolloutFailed && !m.command.IsBack { // on the way back, Restore finds out whether the addresses are gone
 			return fmt.Errorf("the configuration has failed on %s: %s", node.Node, node.Detail)
@@ -207,8 +216,9 @@ func (m *move) revert(ctx context.Context) error {
 	return cli.Poll(ctx, "", answerTimeout, func(*cli.Wait) (bool, error) { // a failed service may cause an election
 		entry, err := cli.Ask(ctx, m.App, cli.CallTimeout, cli.AgreedEntry)
 		if err == nil {
-			next := text
-			if now, err := config.Check(names.ConfigDir, entry.Text); err == nil && len(now.Addresses) == 0 {
+			now, invalid := config.Check(names.ConfigDir, entry.Text)
+			next := withEmptyGroups(string(text), now.GroupNames(), m.command.Plan)
+			if invalid == nil && len(now.Merged().Addresses) == 0 {
 				next = []byte(entry.Text)
 			}
 			err = m.applyText(ctx, next, &entry.Generation)
@@ -232,7 +242,7 @@ func (m *move) drain(ctx context.Context) error {
 func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document Document) error {
 	again, line := m.again(), "cssc has taken over, and "+m.Tool+" is disabled"
 	var problem error
-	switch document.Drill = m.drilled; outcome { //nolint:exhaustive // the others follow the way back
+	switch document.Drill, document.GroupDrills = m.drilled, m.groupDrills; outcome { //nolint:exhaustive // the others follow the way back
 	case migration.Moved:
 		if document.Result, document.NoFailover = "moved", m.noFailover; m.noFailover != "" {
 			m.PrintWarning(noFailoverText + m.noFailover)

@@ -375,3 +375,28 @@ pcs resource create server ocf:heartbeat:nginx --group web`)
 func withoutVersion(cib string) string {
 	return regexp.MustCompile(`.*"dc-version".*`).ReplaceAllString(cib, "")
 }
+
+// TestTrialGroupsComeFromPacemaker
+//
+// Goal: two resource groups stay on their nodes, fail over separately, and return. nginx never runs twice.
+// Method: only its stickiness keeps the second group on n2, which later loses its power.
+func TestTrialGroupsComeFromPacemaker(t *testing.T) {
+	t.Parallel()
+	l, n1, n2 := bootPacemaker(t, `pcs property set stonith-enabled=false
+pcs resource defaults update resource-stickiness=100
+pcs resource create other ocf:heartbeat:IPaddr2 ip=192.0.2.101 cidr_netmask=24 --group mail --wait
+pcs resource create address ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 --group web --wait
+pcs resource create server systemd:nginx op monitor interval=10s --group web`)
+	requireNginxOn(t, l, n2)
+	reader := manual.Open(t, l, pacemakerPage)
+	reader.TypeUntil("Move the group")
+	t.Log(n1.Run(t, "cssc", "migrate", "pacemaker", "--yes"))
+	requireNginxOn(t, l, n2)
+	harness.Shell(t, n1, "ip address | grep -F 192.0.2.101/")
+	requireOneManager(t, false, n1, n2)
+	failOver(t, l, n2, n1)
+	requireNginxOn(t, l, n1)
+	harness.Shell(t, n1, "cssc migrate pacemaker --back --yes && ! cssc config show | grep group")
+	awaitPage(t, l)
+	requireOneManager(t, true, n1, n2)
+}

@@ -165,7 +165,7 @@ func TestTrialScriptStopsKeepalived(t *testing.T) {
 	stops("pkill keepalived")
 }
 
-// TestTrialScriptStopsKeepalivedOnTheVice has a second instance that prefers n2.
+// TestTrialScriptStopsKeepalivedOnTheVice has a second instance that prefers n2, and so a group whose master is there.
 func TestTrialScriptStopsKeepalivedOnTheVice(t *testing.T) {
 	t.Parallel()
 	s := newScriptedSite(t, ":", "interval 1", instance("mail", 101, "priority {100|150}\ntrack_script {\nweb\n}"))

@@ -50,7 +50,7 @@ func (b Base) Exists() bool { return b.Dir != "" }
 // NeedsSource reports whether an address needs the key source to act as it did with the old tool. isDeprecated means that the tool has
 // kept an IPv6 address from being the source.
 func (b Base) NeedsSource(ip netip.Prefix, isDeprecated bool) bool {
-	if known, ok := lists.Find(b.Config.Addresses, func(a config.Address) bool { return a.IP == ip }); ok {
+	if known, ok := lists.Find(b.Config.Merged().Addresses, func(a config.Address) bool { return a.IP == ip }); ok {
 		return known.Source
 	}
 	if ip.Addr().Is6() {
@@ -102,10 +102,15 @@ type Node struct {
 
 // Builder writes a translation. Whatever its methods are given stays text.
 type Builder struct {
+	// Group is that of the entries that Add writes.
+	Group string
+
 	base        Base
 	text, local string
 	result      Result
 	noted       map[Finding]bool
+	groups      []string
+	noGroups    string
 }
 
 // NewBuilder starts with the text of the base. Without a base, call Cluster first.
@@ -145,7 +150,7 @@ func (b *Builder) Cluster(name string, nodes []Node) {
 // Add appends an entry such as [[address]] below a comment, unless the text has the same entry. If cssc refuses the entry,
 // Add leaves it out and returns the reason.
 func (b *Builder) Add(array, comment string, fields ...Field) error {
-	entry := "[[" + tomltext.KeyPath("", array) + "]]\n" + assignments(fields...)
+	entry := "[[" + tomltext.KeyPath("", array) + "]]\n" + assignments(fields...) + assignments(F("group", b.Group))
 	own, err := tomltext.Parse(entry)
 	if err != nil || slices.ContainsFunc(fields, func(f Field) bool { return !utf8.ValidString(fmt.Sprint(f.Value)) }) {
 		return errors.New("it is not valid UTF-8 text")

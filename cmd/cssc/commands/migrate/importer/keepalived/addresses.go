@@ -2,12 +2,14 @@ package keepalived
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -26,8 +28,11 @@ type placement struct {
 }
 
 func (t *translation) writeAddresses() {
-	seen := map[netip.Addr]*router{}
-	for _, a := range t.base.Config.Addresses {
+	if t.owners == nil {
+		t.owners = map[netip.Addr]*router{}
+	}
+	seen := t.owners
+	for _, a := range t.base.Config.Merged().Addresses {
 		seen[a.IP.Addr()] = nil
 	}
 	for _, r := range t.routers {
@@ -98,6 +103,9 @@ func (t *translation) isNew(r *router, a address, seen map[netip.Addr]*router) b
 			t.Notef(importer.Fault, a.Place, "%s is not in all files of instance %s; now every node can get it", a.ip, r.name)
 		}
 	case owner == nil:
+		if group := t.base.Config.Owners()["address "+a.ip.Addr().String()]; group != t.Group {
+			t.RefuseGroupsf("the cluster has %s in %s", a.ip, config.DescribeGroup(group))
+		}
 		t.hasMasterAddress = t.hasMasterAddress || !r.isVice
 		t.Notef(importer.Same, a.Place, "the cluster has %s already, and its entry stays as it is", a.ip)
 	case owner != r:
@@ -209,7 +217,7 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 	if key == "rules" {
 		slices.Reverse(texts) // keepalived gives each rule precedence over those before it
 	}
-	err := t.Set("routing", importer.F(key, texts))
+	err := t.setRouting(importer.F(key, texts))
 	for _, at := range places {
 		if err != nil {
 			t.Notef(importer.Lost, at, "virtual_%s: %v", key, err)
@@ -217,4 +225,20 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 			t.Notef(importer.Same, at, "virtual_%s: the line follows the master", key)
 		}
 	}
+}
+
+func (t *translation) setRouting(field importer.Field) error {
+	for _, own := range t.base.Config.WithGroups() {
+		if !own.Routing.IsEmpty() {
+			t.routed = lists.AppendNew(t.routed, own.Group)
+		}
+	}
+	t.routed = lists.AppendNew(t.routed, t.Group)
+	if len(t.routed) > 1 || t.Group != "" && t.Set("routing", importer.F("group", t.Group)) != nil {
+		t.RefuseGroupsf("only one group can have routes and rules")
+
+		return errors.New("[routing] belongs to another group")
+	}
+
+	return t.Set("routing", field)
 }

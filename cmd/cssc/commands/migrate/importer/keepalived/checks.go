@@ -195,6 +195,10 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 	if p.mayAct() {
 		fields = append(fields, importer.F("keepalived", true))
 		t.needStandIn(interval + timeout)
+		if slices.Contains(t.checked, p.name) {
+			t.Notef(importer.Differs, p.Place, "%s now runs once for each group that tracks it, perhaps at the same time", p)
+		}
+		t.checked = append(t.checked, p.name)
 	}
 
 	return t.add(p.Place, p.String(), "check", append(fields, more...)...)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -74,6 +75,12 @@ type translation struct {
 	// nodeCount is the number of nodes that were written.
 	nodeCount        int
 	hasMasterAddress bool
+	// nodes can be master.
+	nodes []string
+	// owners has the router of each address, and nil for those of the base.
+	owners map[netip.Addr]*router
+	// routed are the groups with routes or rules, and checked the probes that have a check.
+	routed, checked []string
 	// entryNames are those of the checks and hooks.
 	entryNames []string
 	// standInRise is 0 if no script may stop keepalived.
@@ -96,15 +103,34 @@ func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (
 	t.noteOtherNodes(t.absent, voters)
 	t.assignRoles()
 	t.writeNodes()
-	t.writeAddresses()
-	t.writeRouting()
-	t.writeMastership(t.writeChecks())
+	if sets := t.independentSets(); len(sets) > 1 {
+		grouped := *t
+		grouped.Builder = t.Clone()
+		grouped.writeGroups(sets)
+		obstacle := grouped.GroupObstacle()
+		if obstacle == "" {
+			return grouped.Result()
+		}
+		t.Notef(importer.Differs, sets[1][0].Place, "instance %s gets no group of its own: %s", sets[1][0].name, obstacle)
+	}
+	t.writeRouters()
+	t.writeQuorum()
 	t.writeHooks()
 	t.writeStandIn()
 	t.writeMail()
 	t.writeBalancer()
 
 	return t.Result()
+}
+
+// writeRouters writes the addresses of one group, and what moves them.
+func (t *translation) writeRouters() {
+	for _, r := range t.routers {
+		t.noteRole(r)
+	}
+	t.writeAddresses()
+	t.writeRouting()
+	t.writeMastership(t.writeChecks())
 }
 
 // loadAll reads the machines. It returns those of the cluster's nodes that only vote, which have no part in the translation.

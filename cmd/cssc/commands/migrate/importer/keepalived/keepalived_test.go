@@ -240,13 +240,8 @@ func featureExamples() []example {
 			"\"192.0.2.2\"\n\n# from n1.conf\n[[node]]\nname = \"n1\"\naddress = \"192.0.2.1\"", `"192.0.2.3"`, "!two_node", "needs a majority"),
 		two("peers of two files", web("unicast_peer { 192.0.2.2 }"), web("unicast_peer { 192.0.2.1 }", "priority 101"),
 			"\"n2\"\naddress = \"192.0.2.2\"\n\n# from n1.conf", `two_node = "available"`, "!fill in"),
-		two("opposite nodes", web("priority 150")+second("notify_master /bin/up"), web()+second("priority 150", "notify_master /bin/up"),
-			"\"192.0.2.101/24\"\ninterface = \"eth0\"\nrole = \"vice\"\nfallback = true", `address = "192.0.2.101"`, "translated completely",
-			"differs: n2.conf:…gone for about 3 s"),
-		one("opposite nodes in one file", web("state MASTER")+second(), `role = "vice"`, "seems to prefer"),
 		one("sync group", web("priority 150")+second()+"vrrp_sync_group g { group { web\napi }\nnotify /bin/n }",
 			"!vice\"", `stop = ["/bin/n", "GROUP", "g", "STOP", "0"]`),
-		one("independent groups", probeScript()+web(tracked)+second(), "lost: …independent groups"),
 		two("other ID", web(), web("virtual_router_id 9"), "both nodes take the address"),
 		two("notify", web(`notify "/bin/n x" app`, "notify_stop /bin/s"), web(`notify "/bin/n x" app`, "notify_stop /bin/s", "priority 90"),
 			"node = \"n2\"\nuser = \"app\"\nkeepalived = true\n"+`master = ["/bin/n", "x", "INSTANCE", "web", "MASTER", "90"]`, "notify_stop…of all nodes"),
@@ -267,9 +262,51 @@ func featureExamples() []example {
 		one("redirection", probeScript(`script "</dev/tcp/127.0.0.1/80"`)+web(tracked), `"-c", "</dev/tcp/127.0.0.1/80"]`, "!lost:"),
 		one("script without #!", probeScript()+web(tracked)+"-- bin/chk --\ntrue\n", "fault:   n1.conf:1: /bin/chk does not begin with #!"),
 		one("script with #!", probeScript()+web(tracked)+"-- bin/chk --\n#!/bin/sh\n", "!fault:"),
-		{"opposite nodes of three", []string{web("priority 150") + second(), web() + second("priority 150"), web() + second()}, []string{
-			"differs: n2.conf:6: instance api prefers n2, but follows the vice",
+	}
+}
+
+func groupExamples() []example {
+	const high, up, route = "priority 150", "notify_master /bin/up", "virtual_routes { 10.0.0.0/8 via 192.0.2.9 }"
+	const flat, balancer = "![[group]]", "virtual_server 192.0.2.100 80 { }"
+	many := func(count int) string {
+		return fmt.Sprintf("$ONE= \\\nvrrp_instance V${N} { \\\ninterface eth${N} \\\nvirtual_router_id ${N} \\\n"+
+			"virtual_ipaddress { 10.0.${N}.1/24 } \\\n}\n~SEQ(N, 1, %d) $ONE\n", count)
+	}
+
+	return []example{
+		two("opposite nodes", probeScript()+web(high, tracked)+second(up, tracked), probeScript()+web(tracked)+second(high, up, tracked),
+			"[[group]]\nname = \"api\"\nprefer = \"n2\"\nfailback = \"3s\"\n", "\"192.0.2.101/24\"\ninterface = \"eth0\"\ngroup = \"api\"",
+			"[\"/bin/up\"]\ngroup = \"api\"", `name = "chk-2"`, "once for each group", "rise = 12\n\n", "rise = 12\ngroup = \"api\"",
+			`two_node = "available"`, "!vice", "translated completely"),
+		two("no preemption", web(high)+second("nopreempt"), web()+second(high, "nopreempt"), "\"n2\"\nfailback = \"0s\""),
+		two("the same reasons to move", web(high)+second(high), web()+second(), flat, "always moves together"),
+		one("one file", web("state MASTER")+second(), `prefer = "node2"`, "seems to prefer"),
+		one("other tracks", probeScript()+web(tracked)+second(), `group = "api"`, "!prefer =", "!chk-2", "translated completely"),
+		one("name of a sync group", web()+second()+"vrrp_sync_group Default { group { api } }", `group = "group-default"`),
+		one("routes", web(high)+second(route), "192.0.2.9\"]\ngroup = \"api\"", "translated completely"),
+		one("routes of both", web(high, route)+second(route), flat, "only one group can have routes"),
+		one("one MAC", web(high, "use_vmac v")+second("interface v"), flat, "no group of its own: the MAC"),
+		one("no address", web(high)+"vrrp_instance b { virtual_router_id 9 }", flat, "instance b has no address"),
+		one("16 groups", many(17), `group = "v17"`),
+		one("17 groups", many(18), flat, "more than 16 groups"),
+		one("other tracks beside IPVS", probeScript()+web(tracked)+second()+balancer, flat, "lost: …track different things"),
+		two("opposite nodes beside IPVS", web(high)+second(up)+balancer, web()+second(high, up)+balancer, flat,
+			"\"192.0.2.101/24\"\ninterface = \"eth0\"\nrole = \"vice\"\nfallback = true", `address = "192.0.2.101"`, "translated completely",
+			"differs: n2.conf:…gone for about 3 s", "no group of its own: …virtual_server"),
+		{"a third node", []string{web(high) + second(), web() + second("priority 120"), web() + second(high)}, []string{
+			`prefer = "n3"`, "follows the order of the nodes", "translated completely",
 		}},
+	}
+}
+
+func TestGroups(t *testing.T) {
+	t.Parallel()
+	check(t, importer.Base{}, groupExamples())
+	for more, reason := range map[string]string{
+		"[mastership]\nself_fence = \"reboot\"\n": "a cluster with mastership.self_fence",
+		"[[address]]\nip = \"192.0.2.101/24\"\n":  "the cluster has 192.0.2.101/24 in the default group",
+	} {
+		expect(t, outcome(baseOf(t, cluster+more), web("priority 150")+second()), "![[group]]", "no group of its own: "+reason)
 	}
 }
 
@@ -328,7 +365,7 @@ func TestClusterIsExtended(t *testing.T) {
 	check(t, baseOf(t, cluster), []example{
 		two("same order", web("priority 101"), web(), "# ours", oneIP, "agrees with the priorities", `two_node = "available"`, "!todo"),
 		two("other order", web(), web("priority 101"), "!lost:", "\"n2\"\naddress = \"192.0.2.2\"\n[[node]]\nname = \"n1\"\naddress"),
-		two("the first instance is the vice's", web()+second("priority 150"), web("priority 150")+second(), "the vice has 192.0.2.100", "!lost:"),
+		two("the first instance prefers n2", web()+second("priority 150"), web("priority 150")+second(), "\"web\"\nprefer = \"n2\"", "!lost:"),
 		one("conditions", web("@n2 priority 200"), "the order of the priorities: n2, n1"),
 		one("conditions of other nodes", web("@x priority 200"), "error: n1.conf: the conditional lines name"),
 		{"unknown node", []string{web(), web(), web()}, []string{`error: n3.conf: "n3" is no node`}},
@@ -348,7 +385,7 @@ func TestClusterIsExtended(t *testing.T) {
 
 func TestSecondImportAddsNothing(t *testing.T) {
 	t.Parallel()
-	file := probeScript() + web(tracked, "notify /bin/n", "virtual_routes { 10.0.0.0/8 via 192.0.2.9 }")
+	file := probeScript() + web(tracked, "notify /bin/n", "virtual_routes { 10.0.0.0/8 via 192.0.2.9 }") + second("priority 50", tracked)
 	first, err := run(baseOf(t, cluster), file)
 	if err != nil {
 		t.Fatal(err)
@@ -418,7 +455,7 @@ func TestShellSyntaxStaysText(t *testing.T) {
 
 // FuzzTranslate requires a valid configuration, or an error that names a file.
 func FuzzTranslate(f *testing.F) {
-	for _, e := range slices.Concat(syntaxExamples(), badExamples(), weightExamples(), featureExamples()) {
+	for _, e := range slices.Concat(syntaxExamples(), badExamples(), weightExamples(), featureExamples(), groupExamples()) {
 		if len(e.files[0]) < 1000 && e.name != "endless loops" {
 			f.Add(e.files[0], strings.Join(e.files[1:], ""))
 		}

@@ -143,6 +143,7 @@ func (t *translation) noteNodeIn(at importer.Place, text string) {
 
 func (t *translation) writeNodes() {
 	if t.base.Exists() {
+		t.nodes = t.eligibleNodes()
 		t.compareOrder()
 
 		return
@@ -179,7 +180,7 @@ func (t *translation) writeNodes() {
 		m.name = own[n].Name
 	}
 	t.Cluster(safeName(lead.name, "keepalived"), nodes)
-	t.nodeCount = len(nodes)
+	t.nodeCount, t.nodes = len(nodes), lists.Map(nodes, func(node importer.Node) string { return node.Name })
 }
 
 // fillIn gives the nodes placeholders for what the files do not reveal.
@@ -266,18 +267,18 @@ func (t *translation) reorder(kind importer.Kind, better, worse *instance) {
 func (t *translation) writeMastership(hasMinorChecks bool) {
 	lead := t.lead()
 	at := lead.at("preempt_delay", "nopreempt", "preempt", "priority")
-	returns := lead.preempts() && !lead.isTied()
-	switch delay := cmp.Or(lead.preemptDelay, max(3*lead.advert, time.Second)); {
+	returns := lead.failback() > 0
+	switch delay := lead.failback(); {
 	case returns:
-		if t.set(at, "failback", delay) {
+		if t.Group != "" || t.set(at, "failback", delay) {
 			t.Notef(importer.Same, at, "preemption: the role returns to the preferred node after %s, unless an operator has moved it", delay)
 		}
-	case t.base.Config.Levels.Recovery.Failback > 0:
+	case t.Group == "" && t.base.Config.Levels.Recovery.Failback > 0:
 		t.Notef(importer.Differs, at, "keepalived does not preempt here, but the cluster has failback")
 	default:
 		t.Notef(importer.Same, at, "no preemption: the role stays where it is when a node returns")
 	}
-	if nodes := t.eligibleNodes(); len(t.machines) == 1 && len(nodes) > 0 && t.machines[0].name != nodes[0] {
+	if nodes := t.eligibleNodes(); t.Group == "" && len(t.machines) == 1 && len(nodes) > 0 && t.machines[0].name != nodes[0] {
 		t.Notef(importer.Differs, at, "preemption is taken from this file, but that of %s decides it; give the files of all nodes", nodes[0])
 	}
 	for _, r := range t.routers {
@@ -300,7 +301,6 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 	t.Notef(kind, lead.at("advert_int"), "a lost master is replaced after about one lease (%s) instead of three adverts (%s)",
 		lease, 3*lead.advert)
 	t.Notef(importer.Usual, importer.Place{}, "after a boot of all nodes, clients wait some seconds longer than under keepalived")
-	t.writeQuorum()
 }
 
 func (t *translation) set(at importer.Place, key string, value any) bool {

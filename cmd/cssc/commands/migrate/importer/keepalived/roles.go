@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -106,15 +107,25 @@ func (t *translation) assignRoles() {
 		t.compareRoles()
 	}
 	for _, r := range t.routers {
-		lead := t.routers[slices.IndexFunc(t.routers, func(other *router) bool { return other == r || r.isSyncedWith(other) })]
+		lead := t.firstSyncedWith(r)
 		if r.isVice != lead.isVice {
 			t.Notef(importer.Fault, r.at("priority"), "instance %s prefers another node than %s of its sync group does", r.name, lead.name)
 			r.isVice = lead.isVice
 		}
 	}
-	for _, r := range t.routers {
-		t.noteRole(r)
+}
+
+func (t *translation) firstSyncedWith(r *router) *router {
+	return t.routers[slices.IndexFunc(t.routers, func(other *router) bool { return other == r || r.isSyncedWith(other) })]
+}
+
+// failback returns 0 if the addresses do not return to the preferred node.
+func (r *router) failback() time.Duration {
+	if !r.preempts() || r.isTied() {
+		return 0
 	}
+
+	return cmp.Or(r.preemptDelay, max(3*r.advert, time.Second))
 }
 
 func (r *router) isSyncedWith(other *router) bool {
@@ -144,10 +155,7 @@ func (t *translation) compareRoles() {
 	}
 	slices.SortStableFunc(t.machines, func(a, b *machine) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, r := range t.routers {
-		if r.isVice = !r.isTied() && r.machine != t.machines[0]; r.isVice && r.machine != t.machines[1] {
-			t.Notef(importer.Lost, r.at("priority"), "instance %s prefers a third node, but cssc has only a master and a vice; "+
-				"its addresses are the vice's, or give it a cluster of its own", r.name)
-		}
+		r.isVice = !r.isTied() && r.machine != t.machines[0]
 	}
 }
 
@@ -170,6 +178,10 @@ func (t *translation) guessRoles() {
 
 func (t *translation) noteRole(r *router) {
 	lead := t.lead()
+	if !r.isTied() && slices.Index(t.machines, r.machine) > 1 && r.machine != lead.machine {
+		t.Notef(importer.Lost, r.at("priority"), "instance %s prefers a third node, but a group has only a master and a vice; "+
+			"its addresses are the vice's, or give it a cluster of its own", r.name)
+	}
 	switch {
 	case r.isVice && len(t.machines) == 1:
 		t.Notef(importer.Differs, r.Place, "instance %s seems to prefer another node than %s, so it follows the vice, and the master while "+
@@ -189,7 +201,7 @@ func (t *translation) noteRole(r *router) {
 	}
 	if r != lead && !r.isSyncedWith(lead) && r.tracked() != lead.tracked() {
 		t.Notef(importer.Lost, r.Place, "instances %s and %s track different things, but every check now counts for both; "+
-			"independent groups need a cluster each", r.name, lead.name)
+			"to keep them apart, give each a cluster", r.name, lead.name)
 	}
 }
 

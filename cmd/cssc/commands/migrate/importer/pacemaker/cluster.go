@@ -33,6 +33,7 @@ func (t *translation) readProperties(cib *element) string {
 		}
 		t.isSymmetric = !isFalse(pairs.take("symmetric-cluster"))
 		t.isFencingOn = !isFalse(pairs.take("fencing-enabled", "stonith-enabled"))
+		t.hasWatchdog = isTrue(pairs.peek("have-watchdog"))
 		t.hasACLs = isTrue(pairs.peek("enable-acl"))
 		t.hasUtilization = cmp.Or(pairs.peek("placement-strategy"), "default") != "default"
 		t.fencingTimeout = pairs.take("fencing-timeout", "stonith-timeout")
@@ -199,23 +200,26 @@ func (t *translation) writeNodes(cib *element, cluster string) {
 
 		return
 	}
-	t.writeFailback(cib, order, scores)
+	if t.leads(order, scores, 0) && t.set(cib, "mastership", importer.F("failback", failbackDelay)) {
+		t.noteFailback(cib, order, scores)
+	}
 }
 
-// writeFailback lets the role return to the preferred node if its lead outweighs the stickiness.
-func (t *translation) writeFailback(cib *element, order []string, scores map[string]int) {
+// leads reports whether the lead of a node over the next one outweighs the stickiness.
+func (t *translation) leads(order []string, scores map[string]int, i int) bool {
 	stickiness := 0
 	for _, p := range t.running(roleMaster) {
 		stickiness = addScores(stickiness, p.stickiness)
 	}
-	leads := func(i int) bool { return scores[order[i]]-scores[order[i+1]] > stickiness }
-	if !leads(0) || !t.set(cib, "mastership", importer.F("failback", failbackDelay)) {
-		return
-	}
-	t.notef(importer.Differs, cib, "the services return to %s, as its score exceeds their stickiness, but only after it was fit for %s",
+
+	return scores[order[i]]-scores[order[i+1]] > stickiness
+}
+
+func (t *translation) noteFailback(e *element, order []string, scores map[string]int) {
+	t.notef(importer.Differs, e, "the services return to %s, as its score exceeds their stickiness, but only after it was fit for %s",
 		order[0], failbackDelay)
-	if len(order) > 2 && scores[order[2]] >= 0 && !leads(1) {
-		t.notef(importer.Differs, cib, "without %s, they also move to whichever of %s comes first in the node table, which interrupts "+
+	if len(order) > 2 && scores[order[2]] >= 0 && !t.leads(order, scores, 1) {
+		t.notef(importer.Differs, e, "without %s, they also move to whichever of %s comes first in the node table, which interrupts "+
 			"clients once more; to avoid that, remove failback", order[0], strings.Join(order[1:], ", "))
 	}
 }
@@ -267,6 +271,8 @@ func (t *translation) writeTwoNode(cib *element, running []*primitive) {
 	case !t.isFencingOn && hasAddress && data < 0 && t.builder.Set("mastership", importer.F("two_node", config.TwoNodeAvailable)) == nil:
 		t.notef(importer.Differs, cib, `two_node = "available": as under Pacemaker without fencing, a split network can have two masters, `+
 			"but only while the master's address does not answer; if the services have data, add a witness instead")
+	case !t.isFencingOn && hasAddress && data < 0 && t.hasGroups:
+		t.builder.RefuseGroupsf("of two nodes without a witness, each group needs an address")
 	case t.isAdopting:
 		t.needsWitness = true
 	case len(running) > 0 && data >= 0:

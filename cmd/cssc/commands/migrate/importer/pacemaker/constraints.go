@@ -297,6 +297,7 @@ func (t *translation) readRule(rule *element, members []*primitive) {
 		return
 	}
 	for _, p := range checks {
+		p.readers = append(p.readers, members...)
 		p.isPreferred, p.isRequired = true, p.isRequired || weight == -infinity
 	}
 	t.settlef(importer.Differs, rule, "the rule %.80s becomes a [[check]]; if that fails on every node, the services keep running",

@@ -73,6 +73,7 @@ func (t *translation) add(p *primitive, array string, fields ...importer.Field) 
 	if p.level > 0 || p.level == 0 && (p.kind == kindService || p.kind == kindAddress) {
 		fields = append(fields, importer.F("level", p.level))
 	}
+	t.builder.Group = p.home
 	if err := t.builder.Add(array, comment, fields...); err != nil {
 		t.omitf(importer.Lost, p, "%v", err)
 	}
@@ -357,7 +358,7 @@ func (t *translation) writeChecks(p *primitive, times operations) {
 		if len(targets) > 1 {
 			name += "-" + strconv.Itoa(i+1)
 		}
-		if !t.add(p, "check", importer.F("name", name), importer.F(key, target), unlessZero("interval", times.interval),
+		if !t.addCheck(p, name, importer.F(key, target), unlessZero("interval", times.interval),
 			unlessZero("timeout", timeout), unlessZero("minor", isMinor)) {
 			return
 		}

@@ -40,12 +40,9 @@ func (t *translation) mayRun(p *primitive, node string) bool {
 	}))
 }
 
-// assignRoles gives the largest set of colocated primitives to the master, and one that avoids it to the vice. Independent sets
+// assignRoles gives the largest set of colocated primitives to the master, and one that avoids it to the vice. Further sets
 // join the master if they may run wherever it does.
 func (t *translation) assignRoles() {
-	t.confineClones()
-	t.omitLimitedClones()
-	t.omitDependents()
 	var groups [][]*primitive
 	for _, p := range t.running(roleMaster) {
 		if i := slices.IndexFunc(groups, func(g []*primitive) bool { return g[0].group() == p.group() }); i >= 0 {
@@ -76,6 +73,8 @@ func (t *translation) assignRoles() {
 		default:
 			t.notef(importer.Lost, group[0].element, "%.80s and %.80s can run on different nodes, but cssc moves them together; if they "+
 				"must fail over separately, give each a cssc cluster on machines of its own", master[0].id, group[0].id)
+			t.notef(importer.Differs, group[0].element, "%.80s and %.80s get no separate groups: %s", master[0].id, group[0].id,
+				cmp.Or(t.noGroups, "a constraint or a clone ties them, and no group can depend on another"))
 			master = append(master, group...)
 		}
 	}

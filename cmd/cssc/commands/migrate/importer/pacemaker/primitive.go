@@ -92,6 +92,10 @@ type primitive struct {
 	level int
 	// isRequired and isPreferred say how rules use the result of a check.
 	isRequired, isPreferred bool
+	// readers are the primitives that those rules place.
+	readers []*primitive
+	// home is the [[group]] of its entry.
+	home string
 }
 
 func (t *translation) readResources(cib *element) error {

@@ -1,6 +1,6 @@
 // Package pacemaker translates the configuration of Pacemaker, its CIB, into a cssc.toml.
 //
-// The primitives that run together become the master's services, and their order becomes levels. A primitive that cssc cannot run
+// The primitives that run together become the services of a master, and their order becomes levels. A primitive that cssc cannot run
 // is left out with all that depends on it, so that no service starts without its storage. The tree records which elements and
 // attributes were read, and the verdict reports every other one as lost. No finding quotes a secret.
 package pacemaker
@@ -60,6 +60,10 @@ type translation struct {
 	isFullyFenced bool
 	// hasACLs and hasUtilization mean that Pacemaker reads those elements.
 	hasACLs, hasUtilization bool
+	hasWatchdog             bool
+	// hasGroups means that the text gets [[group]] entries. noGroups is why an earlier attempt at that has failed.
+	hasGroups bool
+	noGroups  string
 
 	// adoptions are the replicated resources that commands can move.
 	adoptions []*adoption
@@ -74,11 +78,15 @@ func Translate(file string, input io.Reader, options Options) (importer.Result, 
 	var text bytes.Buffer
 	now := &translation{Options: options, file: file}
 	result, err := now.run(io.TeeReader(input, &text))
+	if now.hasGroups && now.builder.GroupObstacle() != "" {
+		now = &translation{Options: options, file: file, noGroups: now.builder.GroupObstacle()}
+		result, err = now.run(bytes.NewReader(text.Bytes()))
+	}
 	if err != nil || len(now.adoptions) == 0 {
 		return result, err
 	}
 	// The verdict is about the end of the move, so that no loss appears only when the service is down. The text is for the present.
-	later := &translation{Options: options, file: file, isAdopting: true}
+	later := &translation{Options: options, file: file, isAdopting: true, noGroups: besidePromotable}
 	final, err := later.run(&text)
 	if err != nil {
 		return importer.Result{}, err
@@ -110,8 +118,20 @@ func (t *translation) run(input io.Reader) (importer.Result, error) {
 	}
 	t.readConstraints(cib)
 	t.recognizeAdoptions()
-	t.assignRoles()
-	t.writeNodes(cib, t.cluster)
+	t.confineClones()
+	t.omitLimitedClones()
+	t.omitDependents()
+	sets := t.independentSets()
+	for _, set := range sets {
+		t.with(set).assignRoles()
+	}
+	t.with(sets[0]).writeNodes(cib, t.cluster)
+	if t.hasGroups = len(sets) > 1; t.hasGroups {
+		t.checkGroups()
+	}
+	for _, set := range sets[1:] {
+		t.writeGroup(set, sets[0])
+	}
 	t.writePrimitives()
 	t.writeFences(cib)
 	t.writeMastership(cib)

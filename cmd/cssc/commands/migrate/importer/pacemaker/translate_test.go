@@ -145,7 +145,7 @@ func TestOrderAndColocation(t *testing.T) {
 			[]string{"loop of order constraints", "![[service]]\n"},
 		},
 		{
-			"independent groups", cib(unit("a")+unit("b"), "", ""),
+			"an order alone", cib(unit("a")+unit("b"), `<rsc_order id="o" first="a" then="b"/>`, ""),
 			[]string{"lost:    cib.xml:2: a and b can run on different nodes", `"a.service"`, `"b.service"`},
 		},
 		{
@@ -377,5 +377,42 @@ func TestAgentsWithoutDataMakeAnAvailablePair(t *testing.T) {
 		{"a database", pair(wrap("group", "g", ip, primitive("db", "ocf:heartbeat:mysql")), ""), []string{"db may hold data", "!two_node"}},
 		{"an unknown agent", pair(wrap("group", "g", ip, primitive("app", "ocf:local:nginx")), ""), []string{"app may hold data", "!two_node"}},
 		{"a cloned database", pair(ip+wrap("clone", "c", primitive("db", "ocf:heartbeat:mysql")), ""), lost},
+	})
+}
+
+func TestIndependentResourcesBecomeGroups(t *testing.T) {
+	t.Parallel()
+	const (
+		flat     = "![[group]]"
+		location = `<rsc_location id="l" rsc="DB" node="n2" score="50"/>`
+		follows  = `<rsc_colocation id="x" rsc="DB" with-rsc="c" score="INFINITY"/>`
+		rule     = `<rsc_location id="p" rsc-pattern="web|DB"><rule id="r" score="-INFINITY">` +
+			`<expression id="e" attribute="pingd" operation="not_defined"/></rule></rsc_location>`
+	)
+	both := wrap("group", "web", unit("a"), address("ip", "192.0.2.8")) + wrap("group", "DB", unit("b"), address("ip2", "192.0.2.9"))
+	clone, ping := wrap("clone", "c", unit("proxy")), wrap("clone", "c", primitive("gw", "ocf:pacemaker:ping", "host_list=192.0.2.254"))
+	sticky := wrap("rsc_defaults", "d", pairs("meta_attributes", "resource-stickiness=100"))
+	var many []string
+	for i := range config.MaxGroups + 2 {
+		many = append(many, unit(fmt.Sprint("u", i)))
+	}
+	check(t, pacemaker.Options{}, []example{
+		{"a preference", pair(both, location), []string{
+			"[[group]]\nname = \"db\"\nprefer = \"n2\"\nfailback = \"10s\"", "\"a.service\"\n\n", "\"b.service\"\ngroup = \"db\"",
+			"9/24\"\ngroup = \"db\"", `two_node = "available"`, "translated completely",
+		}},
+		{"stickiness", cib(both, location, sticky), []string{"\"n2\"\nfailback = \"0s\""}},
+		{"no preference", pair(both, ""), []string{"!prefer =", "does not spread"}},
+		{"a ping for both", pair(both+ping, rule), []string{`name = "gw"`, `name = "gw-db"`, "translated completely"}},
+		{"a clone of one", pair(both+clone, follows), []string{"role = \"all\"\ngroup = \"db\""}},
+		{"a clone of both", pair(both+clone, follows+strings.Replace(follows, "DB", "web", 1)), []string{flat, "a clone ties them"}},
+		{"a ban", pair(both, strings.Replace(location, "50", "-INFINITY", 1)), []string{flat, "it needs other nodes"}},
+		{"no address", pair(both+unit("cron"), ""), []string{flat, "each group needs an address", `two_node = "available"`}},
+		{"fencing", cib(both+primitive("f", "stonith:fence_virsh", "ip=a"), "", ""), []string{flat, "[[fence]]\n", "with fence devices cannot"}},
+		{"a disk", pair(both+primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/sdb"), ""), []string{flat, "the disk of fs"}},
+		{"too many", cib(strings.Join(many, ""), "", ""), []string{flat, "more than 16 groups"}},
+	})
+	check(t, pacemaker.Options{Base: pairBase(t, "")}, []example{
+		{"the first prefers n2", pair(both, strings.Replace(location, "DB", "web", 1)), []string{"\"web\"\nprefer = \"n2\"", "!todo"}},
 	})
 }

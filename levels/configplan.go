@@ -37,6 +37,11 @@ type ConfigStep struct {
 // IsWarning reports whether the line begins with PlanWarning.
 func (s ConfigStep) IsWarning() bool { return strings.HasPrefix(s.Text, PlanWarning) }
 
+// IsTrial reports whether the kind is ConfigStepTrial. For a failure in a named group, a colon and that name follow.
+func (s ConfigStep) IsTrial() bool {
+	return strings.HasPrefix(string(s.Kind)+":", string(ConfigStepTrial)+":")
+}
+
 // ConfigSteps returns one step of the kind for each line.
 func ConfigSteps(kind ConfigStepKind, lines ...string) []ConfigStep {
 	var steps []ConfigStep

@@ -215,7 +215,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Like Apply, and also returns the generation that the plan was made for and the saved one. They are equal after flag 1 or an empty plan. Options: reason (s), force (b) and base (t), as for *cssc apply*.
 
 *PlanConfiguration(ay file, t flags, a{sv} options, out a(sass) steps, out t base)*
-	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a check was tried, and fails on these nodes) and others.
+	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a check was tried, and fails on these nodes; _trial:GROUP_ for a failure in a named group) and others.
 
 *EndCompat(t flags, out as plan)*
 	Ends the behavior of earlier releases on every node, as *cssc config end-compat* does. Flag 1 only checks. The plan is empty if nothing changes.

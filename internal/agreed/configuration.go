@@ -220,3 +220,12 @@ func (c *Configuration) Step(file File) FileStep {
 		return FileKeepEdit
 	}
 }
+
+// StepFailedTrial returns the kind of a check of a group that has failed in its trial.
+func StepFailedTrial(group string) levels.ConfigStepKind {
+	if group == "" {
+		return levels.ConfigStepTrial
+	}
+
+	return levels.ConfigStepTrial + levels.ConfigStepKind(":"+group)
+}

@@ -203,7 +203,7 @@ func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 // shownSteps returns the lines of a plan that is carried out without a question. The user of an edit knows what it changes.
 func shownSteps(a *cli.App, p *plannedChange) []string {
 	return lists.FilterMap(p.plan.Steps, func(step levels.ConfigStep) (string, bool) {
-		return step.Text, !a.IsBrief() && !p.isQuiet || step.IsWarning() && step.Kind != levels.ConfigStepTrial
+		return step.Text, !a.IsBrief() && !p.isQuiet || step.IsWarning() && !step.IsTrial()
 	})
 }
 

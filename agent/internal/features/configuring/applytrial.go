@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -94,13 +95,20 @@ func (r *applyRun) tryChecks(ctx context.Context) (spared []levels.ConfigStep, _
 		}
 		answers = append(answers, answer)
 	}
-	lines, err := judgeTrial(request.Names, r.members, answers, r.asked.Force)
+	groups := map[string]string{}
+	for _, own := range r.next.WithGroups() {
+		for _, check := range own.Checks {
+			groups[check.Name] = own.Group
+		}
+	}
+	lines, err := judgeTrial(request.Names, groups, r.members, answers, r.asked.Force)
 
 	return append(lines, spared...), err
 }
 
 // judgeTrial describes the answers of the nodes. Without force, a check that fails on a node without a fault is an error.
-func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse, force bool) (lines []levels.ConfigStep, _ error) {
+func judgeTrial(checks []string, groups map[string]string, nodes []levels.NodeID, answers []trialResponse, force bool,
+) (lines []levels.ConfigStep, _ error) {
 	const trial = levels.ConfigStepTrial
 	var refusals []error
 	for _, name := range checks {
@@ -116,7 +124,7 @@ func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse,
 				passing = append(passing, nodes[i])
 			case levels.CheckFailing:
 				text := fmt.Sprintf("check %s fails on %s: %s", name, nodes[i], peer.Clean(check.Output))
-				if lines = append(lines, warningStep(trial, text, nodes[i])); !answer.HasFault && !force {
+				if lines = append(lines, warningStep(agreed.StepFailedTrial(groups[name]), text, nodes[i])); !answer.HasFault && !force {
 					refusals = append(refusals, errors.New(text))
 				}
 			case levels.CheckIdle, levels.CheckUnknown:

@@ -28,7 +28,7 @@ func TestTrialOfChecksIsJudged(t *testing.T) {
 		{first: answer(levels.CheckUnknown, false), want: "[] warning: check web was not tried on n1: why"},
 		{want: "it would run on no reachable node"},
 	} {
-		lines, err := judgeTrial([]string{"web"}, []levels.NodeID{"n1", "n2"}, []trialResponse{c.first, c.second}, c.force)
+		lines, err := judgeTrial([]string{"web"}, nil, []levels.NodeID{"n1", "n2"}, []trialResponse{c.first, c.second}, c.force)
 		if got := fmt.Sprint(lines, err); errors.Is(err, levels.ErrRefused) != c.isRefused || !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %q", got, c.want)
 		}

@@ -29,12 +29,11 @@ type Plan struct {
 	Groups []Group `json:"groups,omitempty"`
 }
 
-// Group has the Holder and the Unfit of one group, and the names of its checks.
+// Group has the Holder and the Unfit of one group.
 type Group struct {
 	Name   string          `json:"name"`
 	Holder levels.NodeID   `json:"holder"`
 	Unfit  []levels.NodeID `json:"unfit,omitempty"`
-	Checks []string        `json:"-"`
 }
 
 // Group returns a named group, or else the default one.

@@ -61,6 +61,10 @@ func (s *site) awaitInstances(web, mail *lab.Node) {
 func TestTrialActivePairBecomesGroups(t *testing.T) {
 	t.Parallel()
 	s := newActiveSite(t, 2, "priority {100|150}")
+	harness.Shell(t, s.n1, `cssc import keepalived | sed s/mail.broken/trial/ >/srv/cluster.toml; touch /run/trial`)
+	s.Expect(s.n1, 0, migrateLine+" --dry-run", "warning: check mail fails on n1")
+	harness.Shell(t, s.n2, "touch /run/trial")
+	s.Expect(s.n1, 4, migrateLine, "check mail fails on n2")
 	client := s.StartWebClient(t.Context(), t, "http://"+mailAddress+"/", 20*time.Millisecond)
 	wait := s.longestWait(func() { t.Log(s.n1.Run(t, "sh", "-c", moveLine+" 2>&1")) })
 	client.Stop()

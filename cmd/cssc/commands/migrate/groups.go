@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -42,14 +42,13 @@ func withEmptyGroups(text string, groups []string, plan *migration.Plan) []byte 
 	return result
 }
 
+func withoutEmptyGroups(file string) string { return emptyGroupPattern.ReplaceAllString(file, "") }
+
 // planGroups returns the named groups of the new configuration. One without an address in service goes to its preferred node.
 func (f *facts) planGroups(plan *migration.Plan) (groups []migration.Group) {
 	for _, own := range f.Next.WithGroups()[1:] {
 		preferred, _ := lists.Find(own.Nodes, func(node config.Node) bool { return node.Eligible })
-		groups = append(groups, migration.Group{
-			Name: own.Group, Holder: cmp.Or(holderOf(plan, f.Reports, own.Group), preferred.Name),
-			Checks: lists.Map(own.Checks, func(check config.HealthCheck) string { return check.Name }),
-		})
+		groups = append(groups, migration.Group{Name: own.Group, Holder: cmp.Or(holderOf(plan, f.Reports, own.Group), preferred.Name)})
 	}
 
 	return groups
@@ -66,12 +65,11 @@ func holderOf(plan *migration.Plan, reports migration.Reports, group string) lev
 	return ""
 }
 
-// groupOfTrial returns the group of the check that a warning of a dry run is about.
-func groupOfTrial(plan *migration.Plan, step levels.ConfigStep) migration.Group {
-	check, _, _ := strings.Cut(strings.TrimPrefix(step.Text, levels.PlanWarning+"check "), " ")
-	group, _ := lists.Find(plan.Groups, func(g migration.Group) bool { return slices.Contains(g.Checks, check) })
-
-	return plan.Group(group.Name)
+// failsOnHolder reports whether a step of a dry run is about a check that fails on the holder of its group.
+func failsOnHolder(plan *migration.Plan, step levels.ConfigStep) bool {
+	return slices.ContainsFunc(append([]migration.Group{plan.Group("")}, plan.Groups...), func(group migration.Group) bool {
+		return step.Kind == agreed.StepFailedTrial(group.Name) && slices.Contains(step.Nodes, group.Holder)
+	})
 }
 
 // foundGroups adds the groups without their entries, and makes their holders their masters.
@@ -109,7 +107,7 @@ func (m *move) removeEmptyGroups(ctx context.Context, outcome migration.Outcome)
 		return
 	}
 	entry, err := cli.Ask(ctx, m.App, cli.CallTimeout, cli.AgreedEntry)
-	if text := emptyGroupPattern.ReplaceAllString(entry.Text, ""); text != entry.Text {
+	if text := withoutEmptyGroups(entry.Text); text != entry.Text {
 		err = m.applyText(ctx, []byte(text), &entry.Generation)
 	}
 	if err != nil {

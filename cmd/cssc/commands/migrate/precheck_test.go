@@ -50,3 +50,13 @@ func TestMissingNameRefusesAMoveUnlessForced(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckMustPassOnTheHolderOfItsGroup(t *testing.T) {
+	plan := &migration.Plan{Holder: "n1", Groups: []migration.Group{{Name: "mail", Holder: "n2"}}}
+	for node, isRefused := range map[levels.NodeID]bool{"n1": false, "n2": true} {
+		steps := []levels.ConfigStep{{Kind: agreed.StepFailedTrial("mail"), Nodes: []levels.NodeID{node}}}
+		if _, err := reviewApply(plan, nil, steps, false); (err != nil) != isRefused {
+			t.Errorf("a failure on %s: got %v, want a refusal: %t", node, err, isRefused)
+		}
+	}
+}

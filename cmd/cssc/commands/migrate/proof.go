@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -70,7 +71,7 @@ func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error 
 	unfit := func(name string) []levels.NodeID {
 		return lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
 			return node != plan.Group(name).Holder && slices.ContainsFunc(steps, func(step levels.ConfigStep) bool {
-				return step.Kind == levels.ConfigStepTrial && slices.Contains(step.Nodes, node) && groupOfTrial(plan, step).Name == name
+				return step.Kind == agreed.StepFailedTrial(name) && slices.Contains(step.Nodes, node)
 			})
 		})
 	}

@@ -70,9 +70,10 @@ func groupNames(groups []levels.GroupView) []string {
 
 // selectGroup applies $CSSC_GROUP, and refuses a group that does not exist, or to which the command would not keep.
 func (a *App) selectGroup(cmd *cobra.Command) error {
+	path := strings.Fields(cmd.CommandPath())[1:]
 	isIn := func(list string) bool {
 		return slices.ContainsFunc(strings.Split(list, ","), func(name string) bool {
-			return strings.HasPrefix(cmd.CommandPath()+" ", cmd.Root().Name()+" "+name+" ")
+			return name == FirstArgument(path) || name == strings.Join(path, " ")
 		})
 	}
 	switch {

@@ -54,6 +54,8 @@ type Config struct {
 	Port int
 	// Options are those of cssc-postgresql init.
 	Options string
+	// Group, unless empty, has the database and its address, and prefers n2.
+	Group string
 	// UsesHostNames lists the nodes by those of HostNames.
 	UsesHostNames bool
 	// UsesScript sets it up with pg-cssc and a witness, by the page of that example.
@@ -79,8 +81,9 @@ type Database struct {
 	// Version is the major version, and Data the data directory.
 	Version, Data string
 
-	t    lab.TB
-	port int
+	t     lab.TB
+	port  int
+	group string
 }
 
 // New sets up three nodes by the commands of the page, and starts the clients.
@@ -88,6 +91,7 @@ func New(t lab.TB, config Config) *Database {
 	t.Helper()
 	d := &Database{Lab: lab.New(t), t: t, port: cmp.Or(config.Port, defaultPort), Version: cmp.Or(config.Version, versionOf(config.Suite))}
 	d.Data = "/var/lib/postgresql/" + d.Version + "/main"
+	d.group = config.Group
 	d.boot(config)
 	d.Servers = d.Nodes()[:2]
 	for _, node := range d.Servers {
@@ -173,6 +177,12 @@ func (d *Database) typePage(config Config) {
 			node.WriteFile(d.t, "/etc/cssc/conf.d/lease.toml", fmt.Sprintf("[mastership]\nlease = %q\n", lease))
 		}
 	}
+	if flag := " --group " + config.Group; config.Group != "" {
+		replacements = append(replacements, "n1# su", "n2# su", "n2# cssc-postgresql join", "n1# cssc-postgresql join", "n2 is in", "n1 is in",
+			"n1# cssc address add", "n1# cssc group add "+config.Group+" --prefer n2\nn1# cssc address add"+flag,
+			"n1# cssc-postgresql init", "n2# cssc-postgresql init"+flag, "# cssc insync list", "# cssc insync list"+flag,
+			"n1    yes      …    primary, synchronous", "n2    yes      …    primary, synchronous", "n2    yes      …    streaming", "n1    yes      …    streaming")
+	}
 	if config.Options != "" {
 		replacements = append(replacements, "# cssc-postgresql init", "# cssc-postgresql init "+config.Options, "primary, synchronous", "primary, …")
 	}
@@ -216,6 +226,9 @@ func (d *Database) In(t lab.TB) *Database {
 	return &other
 }
 
+// MovedTo says that the test has moved the database to another group.
+func (d *Database) MovedTo(group string) { d.group = group }
+
 // printJournals shows the decisions and the servers' logs after a failure.
 func (d *Database) printJournals() {
 	for _, node := range d.Servers {
@@ -232,7 +245,8 @@ func (d *Database) Status(node *lab.Node) (*levels.Status, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
 	defer cancel()
-	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: fmt.Sprintf("unix:path=/proc/%d/root/run/dbus/system_bus_socket", node.PID())})
+	bus := fmt.Sprintf("unix:path=/proc/%d/root/run/dbus/system_bus_socket", node.PID())
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: bus, Group: d.group})
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -40,6 +41,8 @@ type Config struct {
 	DiskSize int
 	// HasWriterService configures the writer's service from the start, which spares each server two reloads of systemd.
 	HasWriterService bool
+	// Group, unless empty, has the disk and the writer's service.
+	Group string
 	// More has further tables of cssc.toml.
 	More string
 	// Prepare is called for each server before its first boot.
@@ -65,7 +68,10 @@ func (c *Config) newNodes(t lab.TB, mastership string, witnesses ...string) *lab
 	t.Helper()
 	more := fewLevels + c.More
 	if c.HasWriterService {
-		more += fmt.Sprintf("[[service]]\nunit = %q\n", WriterUnit)
+		more += fmt.Sprintf("[[service]]\nunit = %q\n", WriterUnit) + replicated.Group(c.Group).Line()
+	}
+	if c.Group != "" {
+		more += fmt.Sprintf("[[group]]\nname = %q\n", c.Group)
 	}
 	nodes := lab.NewCluster(t, lab.ClusterConfig{
 		Size: 2 + len(witnesses), Witnesses: witnesses, Suite: cmp.Or(c.Suite, lab.Bookworm), Extra: cmp.Or(c.Extra, lab.WithDRBD),
@@ -112,6 +118,7 @@ func Boot(t lab.TB, config Config) *Cluster {
 	nodes := config.newNodes(t, "", "n3")
 	c := &Cluster{Witness: nodes.Member(t, "n3"), Lease: config.lease()}
 	c.Machines = startMachines(t, nodes.Lab, config.DiskSize)
+	c.group = config.Group
 	c.Witness.Boot(t)
 	if master := c.AwaitRoles("after the first boot"); master != c.Servers[0] {
 		c.Switchover()
@@ -126,7 +133,7 @@ func Boot(t lab.TB, config Config) *Cluster {
 func allowForEmulation(t lab.TB, node *lab.Node) {
 	t.Helper()
 	node.WriteFile(t, "/etc/systemd/system.conf.d/lab.conf", "[Manager]\nDefaultEnvironment=GOGC=400 GODEBUG=asyncpreemptoff=1\n")
-	for _, unit := range []string{"cssc-agent", "cssc-guard", "cssc-leave"} {
+	for _, unit := range []string{"cssc-agent", "cssc-guard", "cssc-guard@", "cssc-leave"} {
 		node.WriteFile(t, "/etc/systemd/system/"+unit+".service.d/lab.conf",
 			lab.NoSandbox+"TimeoutStartSec=10min\nWatchdogSec=1min\n")
 	}
@@ -149,15 +156,23 @@ func (m *Machines) SetUp(first *Server) {
 	m.t.Helper()
 	second := m.Other(first)
 	first.Run(m.t, fmt.Sprintf("cssc-drbd setup %s %s --mount %s --format --address %s --peer-address %s",
-		Name, lab.DataDiskPath, Mount, first.Node.SecondAddress, second.Node.SecondAddress))
+		Name, lab.DataDiskPath, Mount, first.Node.SecondAddress, second.Node.SecondAddress)+m.groupFlag())
 	token := strings.TrimSpace(first.Run(m.t, "cssc-drbd token "+Name))
 	second.Run(m.t, fmt.Sprintf("cssc-drbd join %s --token %s", lab.DataDiskPath, token))
+}
+
+func (m *Machines) groupFlag() string {
+	if m.group == "" {
+		return ""
+	}
+
+	return " --group " + m.group
 }
 
 // Switchover moves the master role.
 func (c *Cluster) Switchover() {
 	c.t.Helper()
-	c.Witness.Run(c.t, "cssc", "switchover", "--yes")
+	c.Witness.Run(c.t, strings.Fields("cssc switchover --yes"+c.groupFlag())...)
 }
 
 // Status returns the status as the witness has it, at no cost to the servers.
@@ -165,7 +180,7 @@ func (c *Cluster) Status() (*levels.Status, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	address := fmt.Sprintf("unix:path=/proc/%d/root/run/dbus/system_bus_socket", c.Witness.PID())
-	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: address})
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: address, Group: c.group})
 	if err != nil {
 		return nil, err
 	}

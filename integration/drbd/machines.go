@@ -43,6 +43,7 @@ type Machines struct {
 	Files string
 
 	formerSizes []int
+	group       string
 
 	t     lab.TB
 	mutex sync.Mutex

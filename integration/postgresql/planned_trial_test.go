@@ -47,13 +47,16 @@ func (s *databaseSequence) switchOver(master *lab.Node) {
 
 // shutDownAll requires all rows and new writes while any one server stays off.
 func (s *databaseSequence) shutDownAll(master *lab.Node) {
+	s.restartWithout(master, s.d.Servers[s.random.IntN(len(s.d.Servers))])
+}
+
+func (s *databaseSequence) restartWithout(master, late *lab.Node) {
 	s.insist(master, "cssc shutdown --all --poweroff --yes --no-wait")
 	for _, node := range s.d.Nodes() {
 		if exit := node.WaitExitWithin(s.t, harness.SettleLimit); exit != lab.PoweredOff {
 			s.t.Fatalf("%s: it %v, want it powered off", node.Name, exit)
 		}
 	}
-	late := s.d.Servers[s.random.IntN(len(s.d.Servers))]
 	for _, node := range s.d.Nodes() {
 		if node != late {
 			node.PowerOn(s.t)
@@ -63,7 +66,9 @@ func (s *databaseSequence) shutDownAll(master *lab.Node) {
 	late.Boot(s.t)
 }
 
-func (s *databaseSequence) rebootAll(master *lab.Node) {
+func (s *databaseSequence) rebootAll(master *lab.Node) { s.rebootEach(master, func(*lab.Node) {}) }
+
+func (s *databaseSequence) rebootEach(master *lab.Node, whileOff func(*lab.Node)) {
 	s.insist(master, "cssc reboot --rolling --yes --no-wait")
 	waiting := slices.Clone(s.d.Nodes())
 	lab.Eventually(s.t, 3*harness.SettleLimit, "the reboot of each node", func() error {
@@ -74,6 +79,7 @@ func (s *databaseSequence) rebootAll(master *lab.Node) {
 			if exit := node.WaitExit(s.t); exit != lab.Rebooted {
 				s.t.Fatalf("%s: it %v, want it rebooted", node.Name, exit)
 			}
+			whileOff(node)
 			node.Boot(s.t)
 
 			return true

@@ -5,7 +5,7 @@ import { translate as _ } from "./text.js";
 import { hasLeft, headline } from "./view.js";
 
 // parseGroup returns the group that the address of the page names.
-export const parseGroup = (text = "") => (text !== "default" && /^[a-z][a-z0-9_-]{0,31}$/.test(text) ? `${text}` : "");
+export const parseGroup = (name = "") => (name !== "default" && /^[a-z][a-z0-9_-]{0,31}$/.test(name) ? `${name}` : "");
 
 // groupFlags selects a group in a command.
 export const groupFlags = (group) => (group ? [`--group=${group}`] : []);

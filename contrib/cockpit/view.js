@@ -129,12 +129,15 @@ export function attention(status) {
 
 // remedies returns an action for each command of a problem that the page can perform.
 const remedies = ({ node, commands = [] } = {}, status) =>
-	commands.flatMap((command) => remedy(command.replace(` --group ${status.group}`, ""), node === status.node));
+	commands.flatMap((command) => {
+		const [flag = "", group = status.group] = / --group (\S+)/.exec(command) ?? [];
+		return group === status.group ? remedy(command.replace(flag, ""), node === status.node) : [];
+	});
 
-// Only unlock, resume and service start reach other nodes, and nothing reaches another group.
+// Only unlock, resume and service start reach other nodes.
 function remedy(command, isHere) {
 	const [program, verb, ...operands] = command.split(" ");
-	if (program !== "cssc" || operands.includes("--group")) return [];
+	if (program !== "cssc") return [];
 	if (verb === "unlock") return [{ kind: "qualify", node: operands[0] }]; // without a node, the dialog asks for one
 	if (verb === "resume") return [{ kind: verb }];
 	if (verb === "service" && operands[0] === "start")

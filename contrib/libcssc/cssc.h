@@ -9,6 +9,8 @@
  * cssc_fd(). When it is readable, cssc_dispatch() calls the callbacks. cssc_done() answers each
  * invocation. See libcssc(3), and the manual page of each function for its errors.
  *
+ * All calls concern the group that the environment variable CSSC_GROUP names, or the default one.
+ *
  * Every function may be called from any thread. Only cssc_dispatch() calls functions of the program,
  * in its thread and one after another. They may call every function of the library.
  */

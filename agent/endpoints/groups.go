@@ -15,11 +15,17 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// GroupSource is a [Source] whose status can list groups.
-type GroupSource interface {
-	Source
+// Groups finds the groups that the status of a [Source] lists.
+type Groups interface {
 	// Group returns the source of a [[group]], or nil while that does not run.
 	Group(name string) Source
+}
+
+// sources is the default group, with the way to the others.
+type sources struct {
+	Source
+
+	groups Groups
 }
 
 // absentGroup is the source of a group that does not run.
@@ -31,12 +37,12 @@ func (absentGroup) Heartbeat(context.Context) error              { return errors
 func (absentGroup) Traffic() Traffic                             { return Traffic{} }
 
 // sourceOf returns the present source of a group, which changes when its loop restarts.
-func sourceOf(cluster Source, group string) Source {
+func sourceOf(cluster sources, group string) Source {
 	if group == "" {
-		return cluster
+		return cluster.Source
 	}
-	if all, hasGroups := cluster.(GroupSource); hasGroups {
-		if source := all.Group(group); source != nil {
+	if cluster.groups != nil {
+		if source := cluster.groups.Group(group); source != nil {
 			return source
 		}
 	}
@@ -44,7 +50,7 @@ func sourceOf(cluster Source, group string) Source {
 	return absentGroup{}
 }
 
-func listedGroups(cluster Source) []string {
+func listedGroups(cluster sources) []string {
 	s := cluster.Status()
 	if s == nil {
 		return nil
@@ -54,7 +60,7 @@ func listedGroups(cluster Source) []string {
 }
 
 // selectedGroup returns the group of a request. A query that cannot be parsed may have named one, so it does not get the default group.
-func selectedGroup(cluster Source, r *http.Request) (group string, mayExist bool) {
+func selectedGroup(cluster sources, r *http.Request) (group string, mayExist bool) {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	group, isValid := names.ParseGroup(query.Get("group"))
 	isStarting, listed := cluster.Status() == nil, listedGroups(cluster)
@@ -65,7 +71,7 @@ func selectedGroup(cluster Source, r *http.Request) (group string, mayExist bool
 	return group, group == "" || isStarting || slices.Contains(listed, group)
 }
 
-func exportGroups(to exporter, cluster Source) {
+func exportGroups(to exporter, cluster sources) {
 	running := to.family(prometheus.GaugeValue, "cssc_group_running", "Whether the agent of this node runs a group.", "group")
 	for _, group := range listedGroups(cluster) {
 		running(boolValue(sourceOf(cluster, group).Status() != nil), group)
@@ -73,7 +79,7 @@ func exportGroups(to exporter, cluster Source) {
 }
 
 // pingPauses sums up all groups, because Serf has one sink for the process.
-func pingPauses(cluster Source) time.Duration {
+func pingPauses(cluster sources) time.Duration {
 	sum := cluster.Traffic().PingPauses
 	for _, group := range listedGroups(cluster) {
 		sum += sourceOf(cluster, group).Traffic().PingPauses

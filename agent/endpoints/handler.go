@@ -53,11 +53,12 @@ func newHandler(source Source, m *metricSet) *handler {
 
 // ServeHTTP answers GET and HEAD requests for the served paths.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	group, mayExist := selectedGroup(h.source, r)
+	cluster := h.metricSet.source
+	group, mayExist := selectedGroup(cluster, r)
 	own := *h
-	if own.source = sourceOf(h.source, group); !mayExist {
+	if own.source = sourceOf(cluster, group); !mayExist {
 		own.source = absentGroup{}
-		known := append([]string{names.DefaultGroup}, listedGroups(h.source)...)
+		known := append([]string{names.DefaultGroup}, listedGroups(cluster)...)
 		own.answer(w, r, http.StatusNotFound, "no such group; use ?group=NAME with one of: "+strings.Join(known, ", "))
 
 		return

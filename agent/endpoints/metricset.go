@@ -18,7 +18,7 @@ import (
 // metricSet holds all metrics of cssc-metrics(7). Every label has a fixed or configured set of values, so clients
 // and other nodes cannot add series. Safe for concurrent use.
 type metricSet struct {
-	source Source
+	source sources
 	// registry has the series without a group. groups maps each name to its *groupMetrics.
 	registry *prometheus.Registry
 	groups   sync.Map
@@ -57,7 +57,7 @@ func timeOpts(name, help string) prometheus.HistogramOpts {
 
 // newMetricSet creates the metrics. It is called when the server first listens, so that they cost
 // nothing otherwise.
-func newMetricSet(source Source) *metricSet {
+func newMetricSet(source sources) *metricSet {
 	m := &metricSet{source: source}
 	m.registry = m.ofGroup("").registry
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -73,7 +73,7 @@ func newMetricSet(source Source) *metricSet {
 	return m
 }
 
-func newGroupMetrics(cluster Source, group string) *groupMetrics {
+func newGroupMetrics(cluster sources, group string) *groupMetrics {
 	registry := prometheus.NewRegistry()
 	labeled := prometheus.Registerer(registry)
 	if group != "" {

@@ -48,7 +48,7 @@ func TestManualHasEveryMetric(t *testing.T) {
 		manual = append(manual, match[1]+match[2])
 	}
 	slices.Sort(manual)
-	if code := described(newMetricSet(newMaster())); !slices.Equal(manual, code) {
+	if code := described(newMetricSet(sources{Source: newMaster()})); !slices.Equal(manual, code) {
 		t.Errorf("the manual has\n%s\nthe code has\n%s", strings.Join(manual, "\n"), strings.Join(code, "\n"))
 	}
 }

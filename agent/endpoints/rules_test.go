@@ -21,7 +21,7 @@ func TestPrometheusRulesUseExistingNames(t *testing.T) {
 		return string(text)
 	}
 	labels := map[string][]string{}
-	for _, metric := range described(newMetricSet(newMaster())) {
+	for _, metric := range described(newMetricSet(sources{Source: newMaster()})) {
 		name, list, _ := strings.Cut(strings.TrimSuffix(metric, "}"), "{")
 		labels[name] = append(strings.Split(list, ","), "group")
 	}

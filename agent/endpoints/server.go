@@ -29,9 +29,10 @@ const (
 
 // Options configure a server.
 type Options struct {
-	// Source can be a [GroupSource].
 	Source Source
 	Log    *slog.Logger
+	// Groups can be nil. A listed group then counts as not running.
+	Groups Groups
 }
 
 // Server serves the endpoints. Create it with New.
@@ -152,7 +153,7 @@ func (s *Server) begin(ctx context.Context, address string) (*endpointServer, er
 		return nil, err
 	}
 	if s.handler == nil {
-		m := newMetricSet(s.options.Source)
+		m := newMetricSet(sources{s.options.Source, s.options.Groups})
 		if err := m.listen(); err != nil {
 			s.options.Log.WarnContext(ctx, "gossip metrics are not available", "error", err)
 		}

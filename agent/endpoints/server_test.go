@@ -64,7 +64,8 @@ func newMaster() *fake {
 // its address.
 func serving(t *testing.T, source Source) (*Server, string) {
 	t.Helper()
-	s := New(Options{Source: source, Log: slog.New(slog.DiscardHandler)})
+	groups, _ := source.(Groups)
+	s := New(Options{Source: source, Groups: groups, Log: slog.New(slog.DiscardHandler)})
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()

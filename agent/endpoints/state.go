@@ -65,7 +65,7 @@ func exportEnum[T fmt.Stringer](export func(float64, ...string), all []T, curren
 
 // statusCollector exports the newest status as gauges. Before the first one they have no values, but a named group
 // then says that it does not serve.
-func statusCollector(cluster Source, group string) collector {
+func statusCollector(cluster sources, group string) collector {
 	return func(to exporter) {
 		source, service := sourceOf(cluster, group), to
 		s := source.Status()

@@ -5,7 +5,7 @@ import (
 )
 
 // trafficCollector exports the counters of messages between nodes.
-func trafficCollector(cluster Source, group string) collector {
+func trafficCollector(cluster sources, group string) collector {
 	return func(to exporter) {
 		t := sourceOf(cluster, group).Traffic()
 		export := to.family(prometheus.CounterValue, "cssc_peer_messages_total", "Messages about votes and leases, by result.", "result")

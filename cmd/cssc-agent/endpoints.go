@@ -2,7 +2,7 @@ package main
 
 import "github.com/cssc-ha/cssc/agent/endpoints"
 
-// endpointSource implements endpoints.GroupSource with the agent.
+// endpointSource implements endpoints.Source and endpoints.Groups with the agent.
 type endpointSource struct {
 	*backend
 

@@ -169,7 +169,8 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 		n.log.WarnContext(ctx, "watchdog not usable", "error", err)
 	}
 	options.Journal, options.Load, options.Digest = handler, load, func() string { return config.Digest(s.configDir) }
-	n.endpointServer = endpoints.New(endpoints.Options{Source: endpoints.GroupSource(endpointSource{&n.backend, n}), Log: n.log})
+	source := endpointSource{&n.backend, n}
+	n.endpointServer = endpoints.New(endpoints.Options{Source: source, Groups: source, Log: n.log})
 	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.backend.MigratingAddresses() }, n.system, s.runDir}
 	p, foreign := &options.Ports, units.Foreign{System: n.system}
 	p.Bus, p.Endpoints, p.Groups = &busAdapter{n.server, n.endpointServer}, n.endpointServer, groupPorts{n, s, &options}

@@ -82,7 +82,7 @@ The library does not stop a service when its node loses its role. The agent does
 The page of each function lists the errors that are particular to it. These apply to every function that returns an error code:
 
 - *CSSC_EACCES* in a forked process. A function that registers, answers, reports or changes something, or reads a checkpoint, also returns it to a caller that is neither root nor allowed by polkit, see ACCESS in *org.cssc.Agent1*(5).
-- *CSSC_EINVAL* if _$CSSC_GROUP_ cannot be the name of a group.
+- *CSSC_EINVAL* if *CSSC_GROUP* cannot be the name of a group.
 - *CSSC_ENOTSUP* if there is no message bus, the process is out of memory or descriptors, or another unrecoverable error occurs.
 
 *cssc_error_text*(3) has the reason, and *errno*(3) the value of the same name, such as _ENOMSG_; the numbers differ.  After a failure, do not use the output arguments, unless the page says otherwise.

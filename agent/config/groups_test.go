@@ -1,0 +1,89 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+const groupNodes = `[security]
+insecure = true
+[[node]]
+name = "n1"
+address = "192.0.2.1"
+[[node]]
+name = "n2"
+address = "192.0.2.2"
+[[service]]
+unit = "nginx"
+`
+
+const groupDB = `[[group]]
+name = "db"
+prefer = "n2"
+failback = "30s"
+[[service]]
+unit = "mariadb"
+group = "db"
+[[address]]
+ips = ["192.0.2.101/24"]
+group = "db"
+`
+
+func loadGroups(t *testing.T, tables string) Config {
+	t.Helper()
+	c, err := load(write(t, "cssc.toml", groupNodes+tables), "n1")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return c
+}
+
+func TestGroupIsAClusterOfItsOwn(t *testing.T) {
+	t.Parallel()
+	c := loadGroups(t, groupDB)
+	db, _ := c.OfGroup("db")
+	got := fmt.Sprintln(c.Services, c.Nodes[0].Name, db.Services, db.Nodes[0].Name, db.Levels.Recovery.Failback, db.Addresses[0].Unit())
+	if want := "[{nginx.service master-last}] n1 [{mariadb.service master-last}] n2 30s cssc-addresses@db.master.service\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if c.Hash != loadGroups(t, "").Hash {
+		t.Error("the group has changed the hash of the default group")
+	}
+	if other := loadGroups(t, "[[service]]\nunit = \"cron\"\ngroup = \"default\"\n"+groupDB).Groups[0]; other.Digest != db.Digest {
+		t.Error("a service of the default group has changed the digest of db")
+	}
+	if got := SalvageServices(write(t, "cssc.toml", groupNodes+groupDB+"[broken")); len(got) != 2 {
+		t.Errorf("an invalid file guards only %v", got)
+	}
+}
+
+func TestInvalidGroups(t *testing.T) {
+	t.Parallel()
+	var many strings.Builder
+	for i := range MaxGroups {
+		fmt.Fprintf(&many, "[[group]]\nname = \"g%d\"\n", i)
+	}
+	const disk = "[[resource]]\nagent = \"ocf:heartbeat:Filesystem\"\nparameters = { device = \"/dev/sdb\" }\n"
+	for tables, want := range map[string]string{
+		many.String():                                                                "more than 16 groups",
+		"[[group]]\nname = \"db\"":                                                   `group "db" is listed twice`,
+		"[[group]]\nname = \"../x\"":                                                 "is not the name of a group",
+		"[[group]]\nname = \"default\"":                                              "stands for the entries without a group",
+		"[[group]]\nname = \"a\"\nprefer = \"n3\"":                                   "no eligible [[node]]",
+		"[[service]]\nunit = \"cron\"\ngroup = \"bd\"":                               `there is no group "bd"`,
+		"[[service]]\nunit = \"cron\"\ngroup = \"db\"\nrol = \"vice\"":               `did you mean "role"`,
+		"[[service]]\nunit = \"mariadb\"\nrole = \"vice\"":                           "service mariadb.service is in the default group and in group db",
+		"[[address]]\nip = \"192.0.2.101/25\"":                                       "address 192.0.2.101 is in the default group and in group db",
+		disk + "name = \"a\"\n" + disk + "name = \"b\"\ngroup = \"db\"":              `disk "/dev/sdb" is in the default group and in group db`,
+		"[[check]]\nname = \"a\"\nunit = \"mariadb.service\"\ntcp = \"127.0.0.1:1\"": `set group = "db" for the check`,
+		"[mastership]\nwatchdog = \"/dev/watchdog\"":                                 "mastership.watchdog cannot have groups",
+		"[mastership]\nself_fence = \"reboot\"":                                      "mastership.self_fence cannot have groups",
+		"[[fence]]\nnode = \"n2\"\nagent = \"fence_ipmilan\"":                        "fence devices cannot have groups",
+	} {
+		if _, err := load(write(t, "cssc.toml", groupNodes+groupDB+tables), "n1"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s\ngot %v, want %q", tables, err, want)
+		}
+	}
+}

@@ -39,6 +39,7 @@ func clusterBenches() []clusterBench {
 		{"takeover", benchTakeover},
 		{"two-nodes", benchTwoNodes},
 		{"witness", benchWitness},
+		{"groups", benchGroups},
 		{"postgresql", benchPostgreSQL},
 		{"drbd", benchDRBD},
 		{"address", benchAddress},

@@ -30,6 +30,8 @@ type client struct {
 	lab     *lab.Lab
 	service service
 	address string
+	// isSpared means that cssc must answer every request.
+	isSpared bool
 
 	mutex sync.Mutex
 	// acknowledged has the numbers that the server has confirmed.
@@ -45,7 +47,10 @@ type client struct {
 }
 
 func newClient(s *site, v service, n network) *client {
-	return &client{t: s.t, lab: s.lab, service: v, address: fmt.Sprintf("%s:%d", n.address(), v.port), acknowledged: map[int64]bool{}}
+	return &client{
+		t: s.t, lab: s.lab, service: v, address: fmt.Sprintf("%s:%d", n.address(), v.port), acknowledged: map[int64]bool{},
+		isSpared: s.system == Current && s.servers[n.home].Name == s.row.spared,
+	}
 }
 
 // connect calls use with a new connection, which ends at the deadline or with the context.

@@ -49,10 +49,16 @@ func (cssc) config(s *site, members []*lab.Node) string {
 		text.WriteString(board.Entry())
 	}
 	for _, n := range s.networks {
-		fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\n", n.address())
+		fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\n%s", n.address(), groupKey(n.home))
 	}
 	for _, v := range s.row.services {
-		text.WriteString(serviceEntry(v))
+		text.WriteString(serviceEntry(v) + checkEntry(v, v.home))
+		if v.isOnAll && s.row.spared != "" {
+			text.WriteString(checkEntry(v, 1))
+		}
+	}
+	if s.row.spared != "" {
+		fmt.Fprintf(&text, "[[group]]\nname = %q\nprefer = \"n2\"\n", secondGroup)
 	}
 	if s.row.hasGateway {
 		fmt.Fprintf(&text, "[[check]]\nname = \"gateway\"\nping = %q\n", s.networks[0].gateway())
@@ -65,29 +71,36 @@ func (cssc) config(s *site, members []*lab.Node) string {
 	return text.String() + s.row.files["cssc.toml"]
 }
 
+func groupKey(home int) string { return strings.Repeat("group = \""+secondGroup+"\"\n", home) }
+
 func serviceEntry(v service) string {
-	text := fmt.Sprintf("[[service]]\nunit = %q\n", v.fullName())
+	text := fmt.Sprintf("[[service]]\nunit = %q\n", v.fullName()) + groupKey(v.home)
 	if v.isOnAll {
 		text += "role = \"all\"\n"
 	}
 	if v.level != "" {
 		text += "level = " + v.level + "\n"
 	}
-	check := fmt.Sprintf("[[check]]\nname = %q\nunit = %q\n", v.id(), v.fullName())
+
+	return text
+}
+
+func checkEntry(v service, home int) string {
+	check := fmt.Sprintf("[[check]]\nname = %q\nunit = %q\n", v.id()+strings.Repeat("-2", home), v.fullName()) + groupKey(home)
 	switch v.check {
 	case "none":
-		return text
+		return ""
 	case "tcp":
-		return text + check + fmt.Sprintf("tcp = \"127.0.0.1:%d\"\n", v.port)
+		return check + fmt.Sprintf("tcp = \"127.0.0.1:%d\"\n", v.port)
 	case "command":
-		return text + check + `command = ["` + strings.ReplaceAll(v.checkCommand(), " ", `", "`) + "\"]\n"
+		return check + `command = ["` + strings.ReplaceAll(v.checkCommand(), " ", `", "`) + "\"]\n"
 	}
 
-	return text + check + fmt.Sprintf("http = %q\n", v.checkURL())
+	return check + fmt.Sprintf("http = %q\n", v.checkURL())
 }
 
 // inOrder fails until n1 is master and n2 is vice. Whoever has booted first may have got the role.
-const inOrder = `status=$(cssc status) || { echo "$status"; exit 1; }
+const inOrder = `status=$(cssc status | grep '^cluster ') || { cssc status; exit 1; }
 case $status in
 *"master=n1 master_ready=yes vice=n2"*) exit 0 ;;
 *"master=n1 master_ready=yes vice=n3"*) cssc lock n3 --yes; cssc unlock n3 ;;
@@ -99,6 +112,9 @@ func (c cssc) start(s *site) {
 	s.boot(s.lab.Nodes()...)
 	n1 := s.servers[0]
 	s.await(n1, inOrder)
+	if s.row.spared != "" {
+		s.await(n1, "export CSSC_GROUP="+secondGroup+"; cssc status | grep 'master=n2 master_ready=yes vice=n1' || { cssc switchover --to n2 --yes; false; }")
+	}
 	if c.hasOwnWitness(s) {
 		s.addWitness()
 	}
@@ -107,6 +123,9 @@ func (c cssc) start(s *site) {
 	}
 	if s.row.Cluster == available {
 		s.await(s.servers[1], "cssc status | grep 'two masters only while'")
+		if s.row.spared != "" {
+			s.await(n1, "CSSC_GROUP="+secondGroup+" cssc status | grep 'two masters only while'")
+		}
 	}
 }
 

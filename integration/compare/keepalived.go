@@ -28,6 +28,14 @@ track_file maintenance {
 }
 `
 
+// keepalivedAway lets one instance be sent to the other node, which preemption would do otherwise.
+const keepalivedAway = `track_file away%d {
+  file /etc/keepalived/away%[1]d
+  weight 0
+  init_file 0
+}
+`
+
 const keepalivedScript = `vrrp_script %s {
   script "%s"
   interval 1
@@ -38,16 +46,17 @@ const keepalivedScript = `vrrp_script %s {
 }
 `
 
-const keepalivedInstance = `vrrp_instance lab {
+const keepalivedInstance = `vrrp_instance lab%d {
   state BACKUP
   interface %s
-  virtual_router_id 51
+  virtual_router_id %d
   %s
   advert_int 1
   virtual_ipaddress {
 %s  }
   track_file {
     maintenance
+    away%d
   }
   track_script {
 %s  }
@@ -58,7 +67,11 @@ func (keepalived) tree() (string, error) { return "", nil }
 
 func (k keepalived) configure(s *site) {
 	for i, node := range s.servers {
-		s.installKeepalived(node, k.config(s, i))
+		conf := keepalivedHead + k.instance(s, 0, i)
+		if s.row.spared != "" {
+			conf += k.instance(s, 1, 1-i)
+		}
+		s.installKeepalived(node, conf)
 		for _, unit := range append(s.row.units(), "keepalived.service") {
 			if strings.HasSuffix(unit, ".service") && unit != "haproxy.service" { // that has Restart=always
 				node.WriteFile(s.t, "/etc/systemd/system/"+unit+".d/00-restart.conf", "[Service]\nRestart=on-failure\n")
@@ -74,11 +87,13 @@ func (s *site) installKeepalived(node *lab.Node, conf string) {
 	s.enable(node, append(s.row.units(), "keepalived")...)
 }
 
-// config lets VRRP run on the clients' network, where its silence tells of a dead port.
-func (keepalived) config(s *site, rank int) string {
+// instance lets VRRP run on the clients' network, where its silence tells of a dead port.
+func (keepalived) instance(s *site, home, rank int) string {
 	var scripts, tracked, addresses strings.Builder
 	priority := fmt.Sprintf("priority %d\n  nopreempt", 250-20*rank)
+	fmt.Fprintf(&scripts, keepalivedAway, home)
 	track := func(name, command string, hasWeight bool) {
+		name += strings.Repeat("-2", home)
 		weight := 0
 		if hasWeight { // that needs preemption, and equal priorities prevent a failback
 			weight, priority = -20, "priority 250"
@@ -87,6 +102,9 @@ func (keepalived) config(s *site, rank int) string {
 		fmt.Fprintf(&tracked, "    %s\n", name)
 	}
 	for _, v := range s.row.services {
+		if !v.isBehind(home) {
+			continue
+		}
 		if command := v.checkCommand(); command != "" {
 			track(v.id(), command, s.row.hasWeights)
 		} else if v.hasClient {
@@ -97,10 +115,12 @@ func (keepalived) config(s *site, rank int) string {
 		track("gateway", "/usr/bin/ping -c 1 -W 1 "+s.networks[0].gateway(), true)
 	}
 	for _, n := range s.networks {
-		fmt.Fprintf(&addresses, "    %s/24 dev %s\n", n.address(), n.iface)
+		if n.home == home {
+			fmt.Fprintf(&addresses, "    %s/24 dev %s\n", n.address(), n.iface)
+		}
 	}
 
-	return keepalivedHead + scripts.String() + fmt.Sprintf(keepalivedInstance, s.networks[0].iface, priority, &addresses, &tracked)
+	return scripts.String() + fmt.Sprintf(keepalivedInstance, home, s.networks[0].iface, 51+home, priority, &addresses, home, &tracked)
 }
 
 func (keepalived) start(s *site) {
@@ -109,6 +129,11 @@ func (keepalived) start(s *site) {
 	s.boot(s.lab.Nodes()[1:]...)
 	for _, node := range s.servers[1:] {
 		s.await(node, "journalctl -u keepalived -o cat | grep Entering | tail -n 1 | grep BACKUP")
+	}
+	if s.row.spared != "" {
+		s.await(s.servers[0], "echo 1 >/etc/keepalived/away1")
+		lab.Eventually(s.t, setUpLimit, "the second address on n2", func() error { return s.isAtHome(s.networks[len(s.networks)-1]) })
+		s.await(s.servers[0], "echo 0 >/etc/keepalived/away1; journalctl -u keepalived -o cat | grep Entering | tail -n 1 | grep BACKUP")
 	}
 }
 

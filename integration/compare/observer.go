@@ -39,7 +39,7 @@ func newObserver(ctx context.Context, s *site) *observer {
 	o := &observer{faults: newFaults(s)}
 	for _, v := range s.row.services {
 		for _, n := range s.networks {
-			if v.hasClient {
+			if v.hasClient && v.isBehind(n.home) {
 				c := newClient(s, v, n)
 				lab.Eventually(s.t, setUpLimit, "first answer of "+v.unit, func() error { return c.greet(ctx) })
 				o.clients = append(o.clients, c)
@@ -161,6 +161,17 @@ func (o *observer) lateness() error {
 	for _, c := range o.clients {
 		if c.delay > patience/2 {
 			return fmt.Errorf("the machine is too busy: a client was late by %v; end other work, or lower -jobs", c.delay)
+		}
+	}
+
+	return nil
+}
+
+// checkSpared returns an error if the address of the healthy node has missed a request.
+func (o *observer) checkSpared() error {
+	for _, c := range o.clients {
+		if c.isSpared && len(c.failed)+c.broken > 0 {
+			return fmt.Errorf("%s of the healthy node has missed %d requests and broken %d connections", c.address, len(c.failed), c.broken)
 		}
 	}
 

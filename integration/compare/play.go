@@ -130,7 +130,7 @@ func (o *observer) play(parent context.Context) (Result, error) {
 	result := o.result(parent)
 	o.logf("%v", result)
 
-	return result, cmp.Or(context.Cause(steps), o.lateness())
+	return result, cmp.Or(context.Cause(steps), o.lateness(), o.checkSpared())
 }
 
 // bootAfterReboots is the node's firmware.

@@ -36,11 +36,13 @@ type Scenario struct {
 	hasGateway     bool
 	needsPacemaker bool
 	hasWeights     bool
-	without        []string
-	limits         map[string]float64
-	tradeoff       *tradeoff
-	steps          []step
-	files          map[string]string
+	// spared is set in an active-active pair: the node whose address must miss no request, or "none".
+	spared   string
+	without  []string
+	limits   map[string]float64
+	tradeoff *tradeoff
+	steps    []step
+	files    map[string]string
 }
 
 // Row is a scenario on one kind of cluster.
@@ -148,6 +150,10 @@ func (s *Scenario) parseLine(line string) error {
 		s.tradeoff, err = parseTradeoff(rest, s.clusters)
 
 		return err
+	case "active-active":
+		s.spared, s.without = strings.TrimPrefix(rest, "spares "), []string{Third, Fourth}
+
+		return oneOf([]string{rest}, "spares n1", "spares n2", "spares none")
 	case "gateway":
 		s.hasGateway = true
 	case "source":

@@ -22,6 +22,8 @@ type service struct {
 	check                      string
 	level                      string
 	isOnAll, isOnce, hasClient bool
+	// home is 1 for a service of the second group.
+	home int
 }
 
 func parseService(args []string) (service, error) {
@@ -42,6 +44,8 @@ func parseService(args []string) (service, error) {
 			v.isOnce = true
 		case arg == "client=none":
 			v.hasClient = false
+		case arg == "group="+secondGroup:
+			v.home = 1
 		case key == "level":
 			v.level = value
 		case key == "path" && strings.HasPrefix(value, "/"):
@@ -64,6 +68,9 @@ func parseService(args []string) (service, error) {
 
 	return v, nil
 }
+
+// isBehind reports whether the addresses that begin on a server lead to the service.
+func (v service) isBehind(home int) bool { return v.isOnAll || v.home == home }
 
 func (v service) isDatabase() bool { return v.unit == redisUnit || v.unit == mariaDBUnit }
 

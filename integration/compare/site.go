@@ -22,16 +22,30 @@ const setUpLimit = time.Minute
 var builtIn embed.FS
 
 // network has clients, a gateway, and an address that follows the master.
-type network struct{ iface, bridge, prefix string }
+type network struct {
+	iface, bridge, prefix string
+	// home is the index of the server that has the address at first. An active-active pair lists each network for both.
+	home int
+}
 
-func (n network) address() string { return n.prefix + "100" }
+// secondGroup is the group that prefers n2.
+const secondGroup = "second"
+
+func (n network) address() string { return fmt.Sprint(n.prefix, 100+n.home) }
 func (n network) gateway() string { return n.prefix + "253" }
 
-func clusterNetwork() network { return network{lab.First.Interface(), "br0", "192.0.2."} }
-func clientNetwork() network  { return network{lab.ClientInterface, lab.ClientBridge, "198.51.100."} }
+func clusterNetwork() network { return network{lab.First.Interface(), "br0", "192.0.2.", 0} }
+func clientNetwork() network  { return network{lab.ClientInterface, lab.ClientBridge, "198.51.100.", 0} }
 
 func (s *Scenario) clientNetworks() []network {
-	return map[string][]network{"one": {clusterNetwork()}, "separate": {clientNetwork()}, "both": {clientNetwork(), clusterNetwork()}}[s.networks]
+	all := map[string][]network{"one": {clusterNetwork()}, "separate": {clientNetwork()}, "both": {clientNetwork(), clusterNetwork()}}[s.networks]
+	for _, n := range all {
+		if n.home = 1; s.spared != "" {
+			all = append(all, n)
+		}
+	}
+
+	return all
 }
 
 // site is the machines on which one system plays a row.
@@ -55,7 +69,7 @@ func newSite(t lab.TB, row Row, system string) *site {
 	s.addMachines()
 	s.lab.HostAddress(t)
 	for _, n := range s.networks {
-		s.inNetwork("", "ip", "address", "add", n.gateway()+"/24", "dev", n.bridge)
+		s.inNetwork("", "ip", "address", "replace", n.gateway()+"/24", "dev", n.bridge)
 	}
 	s.manager.configure(s)
 	for _, node := range s.servers {
@@ -64,6 +78,7 @@ func newSite(t lab.TB, row Row, system string) *site {
 	t.Cleanup(s.logJournals)
 	s.manager.start(s)
 	lab.Eventually(t, setUpLimit, "the address on n1", s.isOnFirst)
+	lab.Eventually(t, setUpLimit, "the last address", func() error { return s.isAtHome(s.networks[len(s.networks)-1]) })
 
 	return s
 }
@@ -233,9 +248,11 @@ func hasProcess(node *lab.Node, unit string) bool {
 	return false
 }
 
-func (s *site) isOnFirst() error {
+func (s *site) isOnFirst() error { return s.isAtHome(s.networks[0]) }
+
+func (s *site) isAtHome(n network) error {
 	for i, node := range s.servers {
-		if has := hasAddress(node, s.networks[0].address()); has != (i == 0) {
+		if has := hasAddress(node, n.address()); has != (i == n.home) {
 			return fmt.Errorf("%s has it: %t", node.Name, has)
 		}
 	}

@@ -64,8 +64,10 @@ type measure struct {
 func (r Row) measures() []measure {
 	clients := 0.0
 	for _, v := range r.services {
-		if v.hasClient {
-			clients += float64(len(r.clientNetworks()))
+		for _, n := range r.clientNetworks() {
+			if v.hasClient && v.isBehind(n.home) {
+				clients++
+			}
 		}
 	}
 

@@ -116,7 +116,7 @@ func serveClient(ctx context.Context, conn net.Conn, h *host) {
 						c.set(h.listeners.find(order))
 						<-checkCtx.Done()
 					case config.CheckPort:
-						h.watchPort(checkCtx, order, c.set)
+						h.ports.run(checkCtx, order, c.set, h.watchPort)
 					case config.CheckStandIn:
 						h.watchStandIn(checkCtx, order, c.set)
 					default:

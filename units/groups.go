@@ -52,7 +52,8 @@ func (t *tree) withNeeds(unit string) []string {
 		}
 		options := t.options(all[i])
 		next := slices.Concat(t.wantedByFiles(all[i]), unitsIn(options, "BindsTo", "Requisite", "PartOf"))
-		for _, path := range unitsIn(options, "RequiresMountsFor") {
+		service := settingsIn(options, "Service")
+		for _, path := range append(unitsIn(options, "RequiresMountsFor"), service["WorkingDirectory"], service["RootDirectory"]) {
 			for ; filepath.IsAbs(path) && path != "/"; path = filepath.Dir(path) {
 				mount, _ := UnitName(path)
 				next = append(next, mount)

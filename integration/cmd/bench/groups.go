@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ const (
 	groupIdleGoal     = 0.3 // percent of a core
 )
 
-// groupCluster has three nodes. Each group has a service and an address, and returns to n1. The first one is the default group.
+// groupCluster has groups with a service and an address each, which return to n1. The first one is the default group.
 type groupCluster struct {
 	*lab.Cluster
 
@@ -34,7 +35,7 @@ type groupCluster struct {
 
 func groupAddress(index int) string { return fmt.Sprint("192.0.2.", 100+index) }
 
-func newGroupCluster(t lab.TB, count int) groupCluster {
+func newGroupCluster(t lab.TB, count int, choice options) groupCluster {
 	c := groupCluster{t: t, groups: []string{"default"}}
 	var tables strings.Builder
 	for i := range count {
@@ -44,7 +45,12 @@ func newGroupCluster(t lab.TB, count int) groupCluster {
 		}
 		fmt.Fprintf(&tables, "[[service]]\nunit = \"idle@%[1]s\"\ngroup = %[1]q\n[[address]]\nip = \"%s/24\"\ngroup = %[1]q\n", c.groups[i], groupAddress(i))
 	}
-	c.Cluster = lab.NewCluster(t, lab.ClusterConfig{Size: 3, Mastership: "flap_limit = 0\nfailback = \"4s\"\n", More: tables.String()})
+	fmt.Fprintf(&tables, "[limits]\narp_rate = %d\n", choice.arpRate)
+	config := lab.ClusterConfig{Size: cmp.Or(choice.nodes, 3), Mastership: "flap_limit = 0\nfailback = \"4s\"\n", More: tables.String()}
+	if config.Size == 2 {
+		config.Mastership += "two_node = \"available\"\n"
+	}
+	c.Cluster = lab.NewCluster(t, config)
 	c.HostAddress(t)
 	for _, node := range c.Members() {
 		node.WriteFile(t, "/etc/systemd/system/idle@.service", "[Service]\nExecStart=/bin/sleep infinity\nStandardOutput=truncate:/lab/%i.started\n")
@@ -107,7 +113,7 @@ func (c groupCluster) takeOver(ctx context.Context, random *rand.Rand) (started,
 func (c groupCluster) cost() (processor time.Duration, megabytes float64) {
 	n1 := c.Members()[0]
 	for _, unit := range append(lists.Map(c.groups[1:], func(group string) string { return names.UnitOf(group, guardUnit) }),
-		guardUnit, names.AgentUnit, names.AddressHolder) {
+		guardUnit, names.AgentUnit, names.AddressHolder, names.CheckUnit+"/checker") {
 		used, err := n1.UnitProcessor(unit)
 		processes, missing := n1.UnitProcesses(unit)
 		if err != nil || missing != nil {
@@ -129,7 +135,7 @@ func (c groupCluster) cost() (processor time.Duration, megabytes float64) {
 func benchGroups(ctx context.Context, choice options) (err error) {
 	host := &hostTB{name: "bench"}
 	defer host.finish(&err)
-	clusters, random := [2]groupCluster{newGroupCluster(host, 1), newGroupCluster(host, manyGroups)}, rand.New(rand.NewPCG(1, 2))
+	clusters, random := [2]groupCluster{newGroupCluster(host, 1, choice), newGroupCluster(host, manyGroups, choice)}, rand.New(rand.NewPCG(1, 2))
 	var started, answered [2][]time.Duration
 	for trial := range 2 * choice.trials {
 		i := trial % 2

@@ -65,6 +65,7 @@ type options struct {
 	suite, only           string
 	system, fault         string
 	nodes, trials         int
+	arpRate               int
 	saturated, idleWindow time.Duration
 	lease                 time.Duration
 	all                   bool
@@ -85,6 +86,7 @@ func parseOptions() options {
 	flag.DurationVar(&choice.saturated, "saturated", 10*time.Minute, "clusters: how long all processors are kept busy")
 	flag.DurationVar(&choice.idleWindow, "idle", 30*time.Second, "clusters: how long agents are watched at idle")
 	flag.DurationVar(&choice.lease, "lease", 8*time.Second, "drbd: the lease of cssc; Corosync needs 8 s for token and consensus")
+	flag.IntVar(&choice.arpRate, "arp-rate", 12, "groups: limits.arp_rate")
 	flag.Parse()
 
 	return choice

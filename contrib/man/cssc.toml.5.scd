@@ -167,6 +167,9 @@ Settings of one component: the name under which a service registers callbacks, o
 	any unit of the master: its control group must be empty before the role is released. The next role starts it again. A
 	vice that is promoted keeps it running. Default: false.
 
+*group*
+	The _[[group]]_ in which it registers.
+
 # [[service]]
 
 An installed unit that the cluster runs, see *cssc-units*(7). Its links, such as the one in multi-user.target.wants, have no effect while it
@@ -425,6 +428,7 @@ CSSC_EVENT            the event
 CSSC_TEXT             one line that describes it
 CSSC_TIME             when it happened, as in 2026-03-01T12:00:00Z
 CSSC_CLUSTER          the name of the cluster
+CSSC_GROUP            the group of the event, if the cluster has groups
 CSSC_REPORTER         the node that runs the alert
 CSSC_NODE             the node that the event concerns
 CSSC_MASTER           the master at the event

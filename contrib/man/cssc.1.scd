@@ -658,6 +658,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc merge* [*--dry-run*] [*--force*] [*--yes*]
 	Make one cluster of listed nodes that form several, as they do if each has run alone before it got the configuration. This node's cluster
 	keeps its master, services and configuration. Each other node stops its services and joins it. Their data are not merged.
+	With *--group*, it merges only that group, as its status advises.
 
 	*cssc status* names the node on which to run it, preferring a cluster with an eligible node, then one with services, then the larger one.
 	Elsewhere it needs *--force*. The command is refused in a pause. Clusters with different keys need *cssc join*.

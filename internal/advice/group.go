@@ -8,8 +8,8 @@ import (
 // groupCommands would reach another group without --group. A service's name implies its group, and failover --fenced, unlock and
 // voter reset apply to all.
 const groupCommands = "address add,attach,blame,checkpoint delete,checkpoint get,checkpoint list,drill,events,explain,failover,history," +
-	"insync add,insync delete,insync list,insync remove,members,node list,operations,pause,plot,registrations,resume,sequence abort," +
-	"sequence retry,sequence skip,service add,status,switchover,sync"
+	"insync add,insync delete,insync list,insync remove,members,merge,node list,operations,pause,plot,registrations,resume," +
+	"sequence abort,sequence retry,sequence skip,service add,status,switchover,sync"
 
 // InGroup adds --group to the commands in a text that need it, and to those in more. It leaves a command that has the flag, and any
 // text of the default group.

@@ -21,7 +21,7 @@ import (
 
 const (
 	// machineCommands concern a whole machine or the cluster. They ignore $CSSC_GROUP, and refuse --group.
-	machineCommands = "alert,apply,completion,config,fence,group,help,import,init,join,keys,lock,merge,migrate,node add,node remove," +
+	machineCommands = "alert,apply,completion,config,fence,group,help,import,init,join,keys,lock,migrate,node add,node remove," +
 		"reboot,reload,shutdown,start,token,version,voter forget,witness"
 	// spreadingCommands apply to all groups if the default group gets them. So does failover --fenced.
 	spreadingCommands = "pause,resume,unlock,voter reset"

@@ -66,7 +66,7 @@ func (r *groupRunner) follow(started ...string) {
 			ctx, stop := context.WithCancelCause(r.ctx)
 			r.stops[name] = stop
 			family.Put(host.Member{Name: name})
-			r.running.Go(func() { r.keep(ctx, name) })
+			r.running.Go(func() { r.keep(ctx, name, stop) })
 		}
 	}
 	for _, m := range family.Members() {
@@ -80,7 +80,7 @@ func (r *groupRunner) follow(started ...string) {
 }
 
 // keep runs one group until ctx ends. Like an agent, its next loop resumes from the boot log.
-func (r *groupRunner) keep(ctx context.Context, name string) {
+func (r *groupRunner) keep(ctx context.Context, name string, stop context.CancelCauseFunc) {
 	l := r.cluster.loop
 	var err error
 	for delay := groupRestartDelay; ctx.Err() == nil; delay = min(2*delay, time.Second) {
@@ -93,6 +93,9 @@ func (r *groupRunner) keep(ctx context.Context, name string) {
 			return a
 		})
 		r.agents.Delete(name)
+		if !slices.Contains(slices.Concat(l.Config().GroupNames(), r.ports.Started()), name) { // it has never run, so nothing must stop
+			stop(errGroupRemoved)
+		}
 		if l.Family.Put(host.Member{Name: name, Err: err}); err != nil {
 			async.Sleep(ctx, delay)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -34,12 +35,13 @@ func (a *Agent) inGroups(do func(*Agent) error) []error {
 		case group == nil || group.Status() == nil:
 			return fmt.Errorf("group %s: %w", name, core.ErrJustStarted)
 		default:
-			return problems.Wrap(do(group), "group "+name)
+			return problems.InGroup(name, do(group))
 		}
 	})
 }
 
-// requireAll returns the errors of inGroups, and says so if the command has taken effect elsewhere.
+// requireAll returns the errors of inGroups, and says so if the command has taken effect elsewhere. That is no refusal, which
+// would mean that nothing has changed.
 func requireAll(results []error) (all error) {
 	for _, err := range results {
 		if all == nil {
@@ -49,7 +51,7 @@ func requireAll(results []error) (all error) {
 		}
 	}
 	if all != nil && slices.Contains(results, nil) {
-		return fmt.Errorf("%w; in the other groups the command has taken effect", all)
+		return fmt.Errorf("%s; in the other groups the command has taken effect", all.Error())
 	}
 
 	return all
@@ -61,8 +63,14 @@ type needlessError struct{ error }
 // repairGroups applies an operator's statement to all groups. If one accepts it, those that do not need it may refuse.
 func (a *Agent) repairGroups(ctx context.Context, repair func(*Agent) error) error {
 	results := a.inGroups(func(group *Agent) error {
+		if len(a.loop.Family.Members()) == 0 {
+			return repair(group)
+		}
+		if err := group.requireNoRival(ctx); err != nil {
+			return err
+		}
 		err := repair(group)
-		if len(a.loop.Family.Members()) > 0 && errors.Is(err, levels.ErrRefused) && group.hasLiveMaster(ctx) {
+		if errors.Is(err, levels.ErrRefused) && group.hasLiveMaster(ctx) {
 			return needlessError{err}
 		}
 
@@ -75,6 +83,23 @@ func (a *Agent) repairGroups(ctx context.Context, repair func(*Agent) error) err
 	}
 
 	return requireAll(results)
+}
+
+// requireNoRival refuses a statement while this group has a master in a separate cluster. The operator may mean another group, in which
+// that node has lost its state.
+func (a *Agent) requireNoRival(ctx context.Context) error {
+	l := a.loop
+
+	return l.Tasks.Try(ctx, func() error {
+		own := uint32(l.Election.Machine.State().Cluster)
+		for _, other := range l.GossipStates() {
+			if other.Alive && other.Node != l.Self() && other.Membership.IsMaster && own != 0 && other.Membership.Cluster != own {
+				return needlessError{fmt.Errorf(advice.RivalMaster, levels.ErrRefused, other.Node)}
+			}
+		}
+
+		return nil
+	})
 }
 
 func (a *Agent) hasLiveMaster(ctx context.Context) bool {

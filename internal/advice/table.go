@@ -403,5 +403,6 @@ const (
 	GroupLags          = "[task-failed] it has not followed its machine: %v; the agent tries again\n{cssc operations}"
 	GroupsNeedAllNodes = "%w: a group is added or removed only while every node answers, and %s does not; start it, or remove it: cssc node remove NODE"
 	AbsentNodeMayHave  = "%w: %s does not answer, and may still have %s in group %s; start it, or remove it: cssc node remove NODE"
+	RivalMaster        = "%w: %s still answers as the master of a separate cluster; see: cssc status"
 	GroupCannotRemove  = "%w: no other master answers that could take the vote of %s; see: cssc status --group %s"
 )

@@ -11,12 +11,17 @@ import (
 type Machine struct {
 	// IsLocked includes a lock that has begun.
 	IsLocked bool
-	// IsOutcast reports that the cluster has gone on without this node.
-	IsOutcast bool
+	// IsOutcast reports that the cluster has gone on without this node, or seems to. IsReplaced reports that this is certain, and
+	// MayBeReplaced that a removed node has yet to say whether it has taken over.
+	IsOutcast, IsReplaced, MayBeReplaced bool
+	// HasDropped reports that its configuration no longer lists the group.
+	HasDropped bool
 	// Shutdown is the request for the shutdown that runs or has ended. Without one it is zero.
 	Shutdown levels.OperationRequested
 	// AllStop reports that the master coordinates a shutdown of all nodes, which may not have reached this one.
 	AllStop bool
+	// IsOfAll reports that Shutdown is a part of that, and has not ended.
+	IsOfAll bool
 }
 
 // IsStopping reports whether the groups must be down.
@@ -43,8 +48,13 @@ const ByMachine = "its machine"
 func Next(m Machine, i Instance) (request levels.OperationRequested) {
 	isIdle := i.Operation.Kind == levels.OperationUnknown || i.Operation.Kind == levels.OperationStart && i.State == levels.StateJoining
 	switch {
-	case m.IsStopping():
-		return nextShutdown(m.Shutdown, i)
+	case m.IsStopping() && (!m.HasDropped || i.Operation.Kind == levels.OperationShutdown):
+		return nextShutdown(m, i)
+	case m.HasDropped && (i.State.HasLeft() || i.Operation.Kind == levels.OperationShutdown):
+	case m.HasDropped: // all nodes do so at once, so it needs no permit and awaits no successor
+		return levels.OperationRequested{
+			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, KeepVoting: true, By: levels.ByClusterState, Reason: "the group is removed",
+		}
 	case i.State == levels.StateDown && !m.AllStop:
 		return levels.OperationRequested{Kind: levels.OperationStart, By: ByMachine}
 	case !isIdle, i.State.HasLeft(), m.IsLocked == i.IsLocked:
@@ -58,10 +68,10 @@ func Next(m Machine, i Instance) (request levels.OperationRequested) {
 }
 
 // nextShutdown lets the group's own master coordinate a shutdown of all nodes, so that its standbys outlast it.
-func nextShutdown(request levels.OperationRequested, i Instance) levels.OperationRequested {
-	running := i.Operation
+func nextShutdown(m Machine, i Instance) levels.OperationRequested {
+	request, running := m.Shutdown, i.Operation
 	isMoreUrgent := request.Force && !running.Force || request.CallbacksOnly && !running.CallbacksOnly
-	switch isOfAll := request.KeepVoting && !request.CallbacksOnly && request.By != ByLogind; {
+	switch isOfAll := m.IsOfAll && !request.CallbacksOnly && request.By != ByLogind; {
 	case i.State.HasLeft(), running.Kind == levels.OperationShutdown && (isOfAll || !isMoreUrgent):
 		return levels.OperationRequested{}
 	case isOfAll && !i.WasRefused:
@@ -93,10 +103,13 @@ func HasFollowed(m Machine, i Instance) bool {
 // Hold keeps an instance from taking a role before it has followed. Only the operation takes a role away from a node that is up, because
 // it hands over.
 func Hold(m Machine, i Instance) (hold mastership.Hold) {
-	if m.IsOutcast || m.IsLocked && !i.IsLocked || m.IsStopping() && !m.Shutdown.KeepVoting {
+	if m.IsOutcast || m.MayBeReplaced || m.HasDropped || m.IsLocked && !i.IsLocked || m.IsStopping() && !m.IsOfAll {
 		hold = mastership.Hold{Blocks: mastership.Stand | mastership.Promote, Keeps: mastership.KeepsMasterOrVice}
 	}
-	if m.IsLocked && i.State == levels.StateInitializing {
+	if m.IsOutcast {
+		hold.Problem = levels.NewProblem(levels.ProblemOtherCluster, levels.TakesNoRole+"the cluster has gone on without it")
+	}
+	if m.IsLocked && i.State == levels.StateInitializing || m.IsReplaced {
 		hold.Blocks, hold.Keeps = hold.Blocks|mastership.Serve, mastership.KeepsNothing
 	}
 

@@ -40,6 +40,8 @@ type Host struct {
 	Group  string
 	Family *Family
 	Woken  chan struct{}
+	// Outgoing is a replaced configuration whose units may still run, or nil.
+	Outgoing atomic.Pointer[config.Config]
 	// Instance is what a named group tells its machine. Progress says, in its loop, how far it is with the active configuration.
 	Instance atomic.Pointer[grouping.Instance]
 	Progress func() (state levels.RolloutState, detail string)
@@ -62,6 +64,8 @@ type Facts struct {
 	HasLeft, IsLeaving bool
 	// IsRejected reports that a listed node has answered that it does not list this one.
 	IsRejected bool
+	// AwaitsFormerNode reports that a removed node has taken over, or has yet to deny that.
+	AwaitsFormerNode bool
 	// WitnessHasCandidate reports that the witness hears another node, and could vote for it.
 	WitnessHasCandidate bool
 	// IsWitnessOld reports that the witness answers, and knows no groups.

@@ -86,7 +86,8 @@ func (p *activationPart) succeed(saved, next config.Config) {
 // savePrevious saves the oldest configuration whose units may still run. replaced is the active one during a reload, else nil.
 // If saving fails and the agent crashes, removed units run until the next demote.
 func (p *activationPart) savePrevious(replaced *config.Config) {
-	_ = p.ports.Store.SavePreviousConfig(cmp.Or(p.previous, replaced))
+	p.Outgoing.Store(cmp.Or(p.previous, replaced))
+	_ = p.ports.Store.SavePreviousConfig(p.Outgoing.Load())
 }
 
 // hold lets a node keep its role while a prerequisite is missing for a short time. Outdated units never end the service of a master,

@@ -22,14 +22,14 @@ import (
 
 // checkOwners refuses a configuration that gives a group what another one still has on this node.
 func (f *Feature) checkOwners(next *config.Config) error {
-	loaded := []*config.Config{f.Config()}
+	loaded := []*config.Config{f.Config(), f.Outgoing.Load()}
 	for _, m := range f.Family.Members() {
-		if m.Status() != nil {
-			loaded = append(loaded, m.Host.Config())
+		if m.Host != nil {
+			loaded = append(loaded, m.Host.Config(), m.Host.Outgoing.Load())
 		}
 	}
 	wanted := next.Owners()
-	for _, c := range loaded {
+	for _, c := range slices.DeleteFunc(loaded, func(c *config.Config) bool { return c == nil }) {
 		owners := c.Owners()
 		if thing := movedThing(owners, wanted); thing != "" {
 			return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
@@ -57,7 +57,7 @@ func (f *Feature) hasLaggingGroup() bool {
 	return slices.ContainsFunc(f.Family.Members(), func(m host.Member) bool {
 		wanted, _ := f.Config().OfGroup(m.Name)
 
-		return m.Status() == nil || wanted.Digest != m.Host.Config().Digest
+		return m.Status() == nil || wanted.Digest != m.Host.Config().Digest || m.Host.Outgoing.Load() != nil
 	})
 }
 
@@ -89,7 +89,7 @@ func (r *applyRun) checkGroups(ctx context.Context) error {
 	}
 	for _, m := range r.Family.Members() {
 		if err := r.checkVotersOf(ctx, m); err != nil {
-			return fmt.Errorf("group %s: %w", m.Name, err)
+			return problems.InGroup(m.Name, err)
 		}
 	}
 

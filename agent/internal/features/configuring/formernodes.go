@@ -74,7 +74,7 @@ func (p *formerPart) start() {
 		}
 	}
 	p.answeredAt, p.waitUntil, p.askUntil = now, now.Add(formerWait), now.Add(formerTimeout)
-	p.term = p.Election.Machine.State().Record.Term
+	p.term, p.Facts.AwaitsFormerNode = p.Election.Machine.State().Record.Term, p.hold().Blocks != 0
 }
 
 func (p *formerPart) deadline() levels.Instant {
@@ -96,6 +96,7 @@ func (p *formerPart) follow(now levels.Instant) {
 	if now >= p.askUntil && p.heir() == "" {
 		p.open = nil
 	}
+	p.Facts.AwaitsFormerNode = p.hold().Blocks != 0
 	for _, node := range p.open {
 		if now >= node.askAt {
 			p.ask(node)

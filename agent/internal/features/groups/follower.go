@@ -22,6 +22,8 @@ const (
 	failureDelay = 30 * time.Second
 	// startDelay outlasts the time that gossip needs to show a shutdown of all nodes, in which a group may stop before its machine.
 	startDelay = 10 * time.Second
+	// gossipDelay is the wait for that news if only the reason of a shutdown has it, which anyone can write.
+	gossipDelay = 2 * time.Second
 )
 
 // follower belongs to the loop of a named group.
@@ -35,16 +37,16 @@ type follower struct {
 	// failure is why the last attempt for this state of the machine has failed.
 	failure error
 	wasDown bool
+	// listenUntil ends the wait of a former outcast for the group's master, or is 0. The record of its voters is as old as that of the
+	// default group was.
+	listenUntil levels.Instant
 }
 
 // wanted returns the machine as this group must see it. The removal of a group is its shutdown.
 func (p *follower) wanted() grouping.Machine {
 	m := *p.Family.Machine.Load()
-	if _, isListed := p.Wanted(); !isListed && !m.IsStopping() {
-		m.Shutdown = levels.OperationRequested{
-			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine, Reason: "the group is removed",
-		}
-	}
+	_, isListed := p.Wanted()
+	m.HasDropped = !isListed
 
 	return m
 }
@@ -59,15 +61,38 @@ func (p *follower) observe() grouping.Instance {
 }
 
 func (p *follower) hold() mastership.Hold {
-	return grouping.Hold(p.wanted(), grouping.Instance{State: p.View.State, IsLocked: !p.View.Qualified})
+	m := p.wanted()
+	m.MayBeReplaced = m.MayBeReplaced || p.listenUntil != 0
+
+	return grouping.Hold(m, grouping.Instance{State: p.View.State, IsLocked: !p.View.Qualified})
 }
 
-func (p *follower) deadline() levels.Instant { return timers.If(p.isDue && !p.isAsking, p.retryAt) }
+func (p *follower) askAt() levels.Instant { return timers.If(p.isDue && !p.isAsking, p.retryAt) }
+
+func (p *follower) deadline() levels.Instant {
+	return min(p.askAt(), timers.If(p.listenUntil != 0, p.listenUntil))
+}
+
+// listen counts from the time at which the group has the node table of the cluster.
+func (p *follower) listen(now levels.Instant) {
+	switch {
+	case p.machine.IsOutcast, p.listenUntil != 0 && p.Facts.AwaitsConfiguration:
+		p.listenUntil = timers.Never
+	case p.Election.Master() != "", now >= p.listenUntil:
+		p.listenUntil = 0
+	default:
+		p.listenUntil = min(p.listenUntil, now.Add(2*p.Config().Mastership.Lease))
+	}
+}
 
 func (p *follower) follow(now levels.Instant) {
 	if next := p.wanted(); next != p.machine {
 		p.machine, p.retryAt, p.failure = next, now, nil
+		if namesAll(next.Shutdown) && !next.IsOfAll {
+			p.retryAt = now.Add(gossipDelay)
+		}
 	}
+	p.listen(now)
 	isDown := p.View.State == levels.StateDown
 	if isDown && !p.wasDown && p.Startup.AcceptsRequests {
 		p.retryAt = now.Add(startDelay)
@@ -78,7 +103,7 @@ func (p *follower) follow(now levels.Instant) {
 		p.Family.Cluster.Wake()
 	}
 	request := grouping.Next(p.machine, instance)
-	if p.isDue = request.Kind != levels.OperationUnknown && p.Startup.AcceptsRequests; now >= p.deadline() {
+	if p.isDue = request.Kind != levels.OperationUnknown && p.Startup.AcceptsRequests; now >= p.askAt() {
 		p.ask(request)
 	}
 }

@@ -3,6 +3,9 @@
 package groups
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -12,7 +15,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
-	"slices"
 )
 
 // Client takes part in the sequences of the default group like a service, so that an operation ends only when the groups have followed.
@@ -62,19 +64,30 @@ func running(h *host.Host) levels.OperationRequested {
 	return request
 }
 
+// namesAll reports whether a shutdown has the reason that a coordinator gives it.
+func namesAll(shutdown levels.OperationRequested) bool {
+	return strings.HasPrefix(shutdown.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
+}
+
 func (p *machinePart) publish() {
 	operation, vote, durable := running(p.Host), p.Election.Machine.State(), p.Disk.Durable()
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
 	next := grouping.Machine{
-		IsLocked:  !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
-		IsOutcast: p.Election.Master() == "" && (vote.ReplacedBy != "" || vote.OutdatedBy != "" || p.Facts.IsRejected) || durable.TakenOverBy != "",
+		IsLocked:   !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
+		IsReplaced: durable.TakenOverBy != "", MayBeReplaced: p.Facts.AwaitsFormerNode,
 	}
+	if p.Election.Master() == "" {
+		isRemoved := p.Facts.IsRejected && vote.Record.Version > 0 && !p.Election.HasVote(p.Self())
+		next.IsOutcast, next.IsReplaced = p.Facts.IsRejected, next.IsReplaced || isRemoved || vote.ReplacedBy != "" || vote.OutdatedBy != ""
+	}
+	next.IsOutcast = next.IsOutcast || next.IsReplaced
 	if master := p.GossipState(p.Election.Master()); master.Alive {
 		next.AllStop = master.Operation == levels.OperationClusterShutdown
 	}
 	if operation.Kind == levels.OperationShutdown {
 		next.Shutdown = operation
+		next.IsOfAll = !p.View.State.HasLeft() && (operation.KeepVoting || next.AllStop && namesAll(operation))
 	}
 	if last := p.Family.Machine.Load(); last == nil || *last != next {
 		p.Family.Machine.Store(&next)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -37,7 +38,7 @@ func (f *Feature) checkGroups(ctx context.Context, operation levels.OperationReq
 		}
 		_, steps, err := m.Host.Operations.StartOn(ctx, "", try)
 		if mayRefuse := status.Role == levels.RoleMaster && !operation.Force || status.Pause != nil; err != nil && isLock && mayRefuse {
-			return nil, fmt.Errorf("group %s: %w", m.Name, err)
+			return nil, problems.InGroup(m.Name, err)
 		}
 		if end := slices.Index(steps, "leave the cluster"); end >= 0 { // the machine decides how it ends
 			steps = steps[:end]

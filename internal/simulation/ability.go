@@ -77,14 +77,14 @@ func (m *machine) isCutOff() bool {
 
 // reference returns the settings of the newest generation of cssc.toml on any disk. They are nil if no disk has one.
 func (j *judge) reference() history.Settings {
-	newest := j.world.machines[0]
-	for _, m := range j.world.machines {
+	newest := j.world.cluster().machines[0]
+	for _, m := range j.world.cluster().machines {
 		if m.settings() != nil && (newest.settings() == nil || m.state.applied.Generation > newest.state.applied.Generation) {
 			newest = m
 		}
 	}
 
-	return newest.settings()
+	return newest.in(j.world).settings()
 }
 
 // voters returns the newest record of the voters on the disk of a listed node.
@@ -152,7 +152,8 @@ func (j *judge) canVote(voter, candidate *machine) bool {
 }
 
 // knowsItsRemoval reports whether the cluster state on the machine's disk has a later configuration than its file, without the machine.
-func (m *machine) knowsItsRemoval() bool {
+func (h *hardware) knowsItsRemoval() bool {
+	m := h.cluster()
 	c := &m.savedState().Configuration
 
 	return c.Generation > m.state.applied.Generation && len(c.Addresses) > 0 && len(c.Addresses[m.id()]) == 0
@@ -166,7 +167,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.lacksAdapter() || m.knowsItsRemoval() {
 		return false
 	}
-	if own.Has("address") && m.findsStranger(history.MasterAddress) && !m.system.holds(history.MasterAddress) {
+	if own.Has("address") && m.findsStranger(m.world.address()) && !m.system.holds(m.world.address()) {
 		return false
 	}
 	for f := range m.faults {
@@ -190,7 +191,8 @@ func (j *judge) couldServe(m *machine, service string) bool {
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) {
 		return false
 	}
-	if j.hasSeen(m, "declared-off") && m.state.vote != nil && m.state.vote.ReplacedBy != "" {
+	isReplaced := func(m *machine) bool { return m.state.vote != nil && m.state.vote.ReplacedBy != "" }
+	if j.hasSeen(m, "declared-off") && (isReplaced(m) || isReplaced(m.cluster())) {
 		return false // an operator has founded a cluster in its place, which would not ask it
 	}
 	if j.knowsOfHeir(m) {
@@ -232,7 +234,7 @@ func (j *judge) couldClaim(m *machine) bool {
 
 	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
 		holder := m.otherHolder(address)
-		isAwaited := j.world.operator.nodes[m.index].absence == nil // no master lets go for a node that an operator has declared off
+		isAwaited := m.absence == nil // no master lets go for a node that an operator has declared off
 
 		return holder != nil && (holder.holdsByOldTool() || !isAwaited || !j.mustLetGo(holder)) || m.findsStranger(address)
 	})

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	wording "github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -22,7 +24,7 @@ const maxAdvice = 16
 var commandPattern = regexp.MustCompile(`(?:(on n\d|there|on one that has not|with the best copy of the data): )?` +
 	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|` +
 	`fence on|join|merge)` +
-	`((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --to n\d| n\d)*)`)
+	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --to n\d| n\d)*)`)
 
 var nodePattern = regexp.MustCompile(`\bn\d\b`)
 
@@ -36,25 +38,43 @@ type advice struct {
 
 func (a advice) String() string { return a.machine.name + "# " + a.step.String() }
 
+// inGroup gives the command to the group that it selects. The operator always resumes the whole cluster.
+func (a advice) inGroup(hasFlag bool) advice {
+	switch m := a.machine; {
+	case a.step.Kind == "service-start":
+		a.machine = m.in(m.world.worldOf(a.step))
+	case hasFlag && a.step.Kind != "resume":
+		a.machine, a.step.Words = m.views[1], append(a.step.Words, "only")
+	default:
+		a.machine = m.cluster()
+	}
+
+	return a
+}
+
+func (m *machine) hasState() bool { return m.agent() != nil && m.world.judge.node(m).blankAt == 0 }
+
 // adviceIn returns the commands in a text that the operator has read on a machine. A failover belongs on a healthy node, and one that
 // accepts a loss on that with the best copy of the data, as docs/replication.md says.
 func (s *session) adviceIn(text string, m *machine) (list []advice) {
+	text = wording.InGroup(m.world.group, text) // as cssc does
 	toStep := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", "fence on n", "fence on node=n", " n", " on=n", "--", "",
 		"voter ", "voter-", "service start ", "service-start unit=")
 	candidates := slices.DeleteFunc(slices.Clone(s.candidates), func(one *machine) bool { return s.hasLocked(one.name) })
 	for _, match := range commandPattern.FindAllStringSubmatch(text, -1) {
-		fields := strings.Fields(toStep.Replace(match[2] + match[3]))
+		fields := strings.Fields(toStep.Replace(match[2] + match[4]))
 		next := advice{
-			machine: cmp.Or(s.world.machine(strings.TrimPrefix(match[1], "on ")), m), step: history.Step{Kind: fields[0], Words: fields[1:]},
+			machine: cmp.Or(s.world.machine(strings.TrimPrefix(match[1], "on ")), m.in(s.world)),
+			step:    history.Step{Kind: fields[0], Words: fields[1:]},
 		}
 		if strings.Contains(text, "switch it off, then "+match[0]) {
 			next.switchOff = s.world.machine(next.step.Option("fenced"))
 		}
 		switch {
 		case match[1] == "there":
-			next.machine = cmp.Or(s.world.machine(nodePattern.FindString(text)), m)
+			next.machine = cmp.Or(s.world.machine(nodePattern.FindString(text)), next.machine)
 		case match[1] == "on one that has not":
-			next.machine = cmp.Or(s.world.find(func(m *machine) bool { return m.agent() != nil && s.world.judge.node(m).blankAt == 0 }), m)
+			next.machine = cmp.Or(s.world.find((*machine).hasState), next.machine)
 		case (next.step.Has("accept-data-loss") || strings.HasPrefix(match[1], "with")) && !slices.Contains(candidates, next.machine):
 			next.machine = append(slices.Clone(candidates), next.machine)[0]
 		}
@@ -63,7 +83,7 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 		}
 		isChoice := slices.Contains(candidates, next.machine) || len(candidates) == 0 && len(s.candidates) > 0 && !s.hasLocked(next.machine.name)
 		if next.step.Kind != "failover" || len(fields) > 1 && isChoice {
-			list = append(list, next)
+			list = append(list, next.inGroup(match[3] != ""))
 		}
 	}
 
@@ -93,6 +113,19 @@ func (s *session) readStatus(m *machine) (list []advice) {
 	return list
 }
 
+// readClusterStatus returns the commands that the default group names, if the session is for another group.
+func (s *session) readClusterStatus() (list []advice) {
+	if s.world.group == "" {
+		return nil
+	}
+	cluster := &session{operator: &s.world.cluster().operator, candidates: lists.Map(s.candidates, (*machine).cluster), tried: s.tried}
+	for _, m := range slices.Concat(cluster.candidates, cluster.world.machines) {
+		list = append(list, cluster.readStatus(m)...)
+	}
+
+	return slices.DeleteFunc(list, func(a advice) bool { return isOfOneGroup(a.step) })
+}
+
 // session is the operator's attempt to bring a service back.
 type session struct {
 	*operator
@@ -116,6 +149,7 @@ func (s *session) tryCommands() {
 		for _, m := range slices.Concat(s.candidates, s.world.machines) {
 			list = append(list, s.readStatus(m)...)
 		}
+		list = append(list, s.readClusterStatus()...)
 		i := slices.IndexFunc(list, func(a advice) bool {
 			term, isDone := s.done[a.String()]
 

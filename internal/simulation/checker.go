@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -161,10 +162,13 @@ func (c *checker) report() {
 
 // attempt runs the check once. It reports whether more attempts would change nothing.
 func (k *check) attempt(s *system) (isSteady bool) {
-	boot, u := time.Unix(0, 0), s.systemd.unit(k.Check.Unit)
-	next := verdict.Attempt{At: boot.Add(s.uptime())}
+	if k.IsTrial { // the default group tries the checks of all
+		s = s.of(s.world.worldOf(history.Step{Words: []string{"unit=" + strings.TrimSuffix(k.Check.Unit, ".service")}}).group)
+	}
+	zero, u := time.Unix(0, 0), s.systemd.unit(k.Check.Unit)
+	next := verdict.Attempt{At: zero.Add(s.uptime())}
 	if u != nil {
-		next.UnitStarted = boot.Add(u.activeAt)
+		next.UnitStarted = zero.Add(u.activeAt)
 	}
 	switch {
 	case k.Check.Unit != "" && !u.isActive():

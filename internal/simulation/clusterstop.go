@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -30,7 +31,8 @@ func (m *machine) shutdown() (operation levels.OperationView, exists bool) {
 func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
 	for _, node := range removed {
 		operation, exists := j.world.machine(string(node)).shutdown()
-		if exists && operation.Reason == levels.ClusterReason(levels.OperationClusterShutdown, "") && primary.startedAt < j.ledger.allStoppedAt {
+		isOfAll := strings.HasPrefix(operation.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
+		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt {
 			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is stale", node, primary.system.name)
 			j.report(InvariantNothingLost, primary.system.machine, database, text, "lost:copy")
 		}

@@ -35,7 +35,7 @@ func commands() map[string]func(shell, context.Context) error {
 // named returns the name of the node that an option stands for, or "". A node that was never installed has its name too.
 func (s shell) named(option string) levels.NodeID {
 	word := s.step.Option(option)
-	if found := s.world.resolve(word); len(found) > 0 {
+	if found := s.world.worldOf(s.step).resolve(word); len(found) > 0 {
 		return found[0].id()
 	}
 	if strings.HasPrefix(word, "n") {
@@ -59,7 +59,7 @@ func (s shell) operate(ctx context.Context, node levels.NodeID, request levels.O
 
 		return err
 	})
-	for delay := 100 * time.Millisecond; err == nil; delay = min(2*delay, time.Second) {
+	for delay := 100 * time.Millisecond; err == nil && s.world.plant != plantEarlyResult; delay = min(2*delay, time.Second) {
 		if !s.world.sleep(ctx, delay) {
 			return context.Cause(ctx)
 		}
@@ -119,7 +119,9 @@ func (s shell) lock(ctx context.Context) error {
 	case orders.lockCommands != number || !isAlone:
 		orders.lock = lockUnknown
 	case err == nil:
-		orders.lock = wanted
+		if orders.lock = wanted; wanted == lockSet {
+			m.checkWithdrawn("lock")
+		}
 	case hadNoEffect(err):
 		orders.lock = before
 	}
@@ -137,7 +139,9 @@ func (s shell) shutdown(ctx context.Context) error {
 	node, leaving := s.subject().id(), []*machine{s.subject()}
 	if s.step.Kind == "shutdown-all" {
 		node, leaving, request.Kind = "", s.world.machines, levels.OperationClusterShutdown
-		s.world.judge.ledger.allStoppedAt = s.world.now()
+		for _, w := range s.world.worlds {
+			w.judge.ledger.allStoppedAt = w.now()
+		}
 	}
 	for _, m := range leaving {
 		s.nodes[m.index].shutdowns = append(s.nodes[m.index].shutdowns, s.order)
@@ -147,6 +151,9 @@ func (s shell) shutdown(ctx context.Context) error {
 	for _, m := range leaving {
 		orders := &s.nodes[m.index]
 		orders.shutdowns = slices.DeleteFunc(orders.shutdowns, func(one *order) bool { return one == s.order && hadNoEffect(err) })
+		if err == nil && m.id() == node && orders.mayHaveLeft() {
+			m.checkWithdrawn("shutdown")
+		}
 	}
 
 	return err
@@ -189,19 +196,25 @@ func (s shell) failover(ctx context.Context) error {
 
 		return err
 	}
-	if request.Fenced != "" {
-		s.declareOff(m, func(other *machine) bool {
-			return slices.Contains(strings.Split(string(request.Fenced), ","), other.name)
-		})
-	}
-	if j.except("unknown-set", request.Fenced != "" && m.settings().Has(database) && m.knowsNoSet()) {
-		j.ledger.isSetLost = true // the cluster continues with the newest state of the nodes that remain
+	for _, own := range s.concerned() {
+		own.noteStatement(string(request.Fenced))
 	}
 	if request.AcceptsDataLoss {
 		j.ledger.acceptedOn, j.ledger.members = m, nil
 	}
 
 	return err
+}
+
+func (s shell) noteStatement(fenced string) {
+	if fenced == "" {
+		return
+	}
+	m, j := s.process.machine, &s.world.judge
+	s.declareOff(m, func(other *machine) bool { return slices.Contains(strings.Split(fenced, ","), other.name) })
+	if j.except("unknown-set", m.settings().Has(database) && m.knowsNoSet()) {
+		j.ledger.isSetLost = true // the cluster continues with the newest state of the nodes that remain
+	}
 }
 
 // silentVoters returns the listed nodes, and the witness, to which the machine does not talk.
@@ -220,8 +233,10 @@ func (s shell) voterReset(ctx context.Context) error {
 	}
 	err := s.call(func() error { return s.process.agent.ResetVoter(ctx, requester) })
 	if !hadNoEffect(err) {
-		s.declareOff(s.process.machine, func(m *machine) bool { return m != s.process.machine && !m.talksTo(s.process.machine) })
-		s.world.judge.ledger.isSetLost = true
+		for _, own := range s.concerned() {
+			own.declareOff(own.process.machine, func(m *machine) bool { return m != own.process.machine && !m.talksTo(own.process.machine) })
+			own.world.judge.ledger.isSetLost = true
+		}
 	}
 
 	return err
@@ -230,7 +245,9 @@ func (s shell) voterReset(ctx context.Context) error {
 func (s shell) voterForget(ctx context.Context) error {
 	err := s.call(func() error { return s.process.agent.ForgetCluster(ctx, requester) })
 	if !hadNoEffect(err) {
-		s.world.judge.noteWipe(s.process.machine)
+		for _, own := range s.concerned() {
+			own.world.judge.noteWipe(own.process.machine)
+		}
 	}
 
 	return err
@@ -249,7 +266,9 @@ func (s shell) pause(ctx context.Context) error {
 		return err
 	})
 	if err == nil {
-		s.notePause(wasSteady)
+		for _, own := range s.concerned() {
+			own.notePause(wasSteady)
+		}
 	}
 	if hadNoEffect(err) && s.pausedUntil == end {
 		s.pausedUntil = before

@@ -24,7 +24,7 @@ func (o *operator) numbered(settings history.Settings) history.Settings {
 
 // changed returns the settings of the node with changes.
 func (s shell) changed(changes []string) history.Settings {
-	return s.numbered(s.process.settings().With(changes...))
+	return s.numbered(s.process.etc.settings.With(changes...))
 }
 
 func (s shell) apply(ctx context.Context) error { return s.applyChanges(ctx, s.step.Words...) }
@@ -33,7 +33,8 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 	if s.process.settings() == nil {
 		return errNoFile
 	}
-	if next := s.process.settings().With(changes...); next.Has("available") && next.Has(database) && !s.process.knowsSet() {
+	next := s.process.etc.settings.With(changes...)
+	if next.Has("available") && next.Has(database) && !slices.ContainsFunc(s.process.views, (*machine).knowsSet) {
 		return errNeedsSet
 	}
 	request := levels.ApplyRequest{Force: s.step.Has("force")}
@@ -46,7 +47,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 }
 
 func (s shell) applySettings(ctx context.Context, next history.Settings, request levels.ApplyRequest) (levels.ApplyResult, error) {
-	j := &s.world.judge
+	j := &s.world.cluster().judge
 	begin, hadID := s.world.now(), s.process.settings().WitnessID()
 	request.File, request.By = []byte(next.TOML()), requester
 	s.dismissAll()
@@ -61,8 +62,8 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 		j.ledger.edits[next["edit"]], j.ledger.applyBegin, j.ledger.applyEnd = s.world.now(), begin, s.world.now()
 	}
 	if !hadNoEffect(err) && next.WitnessID() != hadID {
-		j.ever["witness-changed"] = true
-		j.noteWipe(s.world.witness())
+		s.world.noteEver("witness-changed")
+		s.world.witness().noteWipe()
 		s.world.giveToken(s.process.machine, next)
 	}
 
@@ -70,17 +71,18 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 }
 
 // edit changes the file of one node by hand, and loads it. The voters stay, because cssc-safety(7) leaves those to "cssc apply".
-// So does two_node = "available", which most edits would make invalid.
+// So does two_node = "available", which most edits would make invalid, and whatever the loader refuses beside a witness or a group.
 func (s shell) edit(ctx context.Context) error {
 	if s.process.settings() == nil {
 		return errNoFile
 	}
 	if s.step.Option("witness")+s.step.Option("no_vote")+s.step.Option("available")+s.process.settings()["available"] != "" ||
-		s.process.settings().Has("cssc_witness") && s.step.Option("two_node") != "" {
+		s.process.settings().Has("cssc_witness") && s.step.Option("two_node") != "" ||
+		s.process.settings().Has("group") && s.process.settings().With(s.step.Words...).SwitchesPower() {
 		return s.apply(ctx)
 	}
 	s.dismissAll()
-	s.world.judge.ever["edit-by-hand"] = true
+	s.world.noteEver("edit-by-hand")
 	s.process.writeConfig(s.changed(s.step.Words).TOML())
 
 	return s.call(func() error { return s.process.agent.Reload(ctx) })
@@ -110,7 +112,9 @@ func (s shell) removeNode(ctx context.Context) error {
 		return levels.ErrNoSuchNode
 	}
 	s.doubtLocks()
-	s.world.judge.noteSetChange(nil, []levels.NodeID{m.id()})
+	for _, w := range s.world.worlds {
+		w.judge.noteSetChange(nil, []levels.NodeID{m.id()})
+	}
 
 	return s.applyChanges(ctx, "nodes="+strings.Join(nodes, ","))
 }
@@ -129,7 +133,8 @@ func (s shell) join(ctx context.Context) error {
 	if member == nil {
 		return levels.ErrUnreachable
 	}
-	m.etc.keys, w.judge.ever["joined"] = member.etc.keys, true
+	m.etc.keys = member.etc.keys
+	w.noteEver("joined")
 	request := levels.JoinRequest{Address: history.AddressOf(member.name), By: requester}
 	mustLeave := m.settings() == nil || s.step.Has("force")
 	if mustLeave {

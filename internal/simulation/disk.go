@@ -214,7 +214,10 @@ func (s storePort) SaveApplied(state store.AppliedState) error {
 }
 
 func (s storePort) SaveConfig(c config.Config) error {
-	return s.write(func(run *runFiles) { run.config, run.settings = &c, history.SettingsOf(c.Main) })
+	return s.write(func(run *runFiles) {
+		run.config = &c
+		s.p.noteSettings()
+	})
 }
 
 func (s storePort) SavePreviousConfig(c *config.Config) error {

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
 // except reports whether an exception applies: a condition under which no product could keep an invariant. It describes the machines
@@ -74,7 +72,9 @@ func (u *unit) takesItsTime() bool {
 		u.isActive() && u.isHung && u.isChecked() && !u.hasPassed && u.system.uptime() < u.activeAt+stopTimeout
 }
 
-func (u *unit) isChecked() bool { return u.short == "web" && u.system.run.settings.Has("web_check") }
+func (u *unit) isChecked() bool {
+	return u.short == "app" || u.short == "web" && u.system.run.settings.Has("web_check")
+}
 
 // hasUnseenFault reports whether the operator has configured nothing that could show why the service does not answer.
 func (j *judge) hasUnseenFault(m *machine, service string) bool {
@@ -121,7 +121,7 @@ func (m *machine) hasLatentFault(service string) bool {
 	}
 
 	return m.system != nil &&
-		(m.system.hidesPort() || m.findsStranger(history.MasterAddress) || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken))
+		(m.system.hidesPort() || m.findsStranger(m.world.address()) || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken))
 }
 
 // stopsUnheard reports whether all work of the master on the machine is a stop that is stuck, of which the others could not hear.

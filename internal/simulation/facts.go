@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/lists"
 )
 
 // facts describes the cluster by words, to which a known failure refers. WHO is "self" for the node of the violation, "master" for
-// the last one with a lease, and "peer" for each other than self.
+// the last one with a lease, and "peer" for each other than self, and "beside" for self in the other group.
 //
 //	set:KEY, set:KEY=VALUE    the cssc.toml of self
+//	in-group                  the violation is one of the named group
 //	voters:N                  on the newest record
 //	changes:N                 of the master so far; 3 stands for more, too
 //	network:FAULT             a lasting fault of the clients' network; network:had:silent-gateway also after its end
@@ -53,6 +55,14 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 	for _, c := range j.clients {
 		if c.service == service && c.harm != nil {
 			list = append(list, "harm:"+string(c.harm.by))
+		}
+	}
+	if j.world.group != "" {
+		list = append(list, "in-group")
+	}
+	for _, other := range subject.views {
+		if other != subject {
+			list = append(list, lists.Map(other.world.judge.machineFacts(other, ""), func(fact string) string { return "beside:" + fact })...)
 		}
 	}
 	if j.lastMaster == subject {

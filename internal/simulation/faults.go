@@ -60,8 +60,12 @@ func (w *world) countFaults(kind string) int {
 // addFault begins a fault, and ends it after the time that the step gives.
 func (m *machine) addFault(f fault, step history.Step) {
 	percent, _ := strconv.Atoi(step.Option("percent"))
-	m.faults[f] = cmp.Or(step.Duration("takes"), time.Duration(percent))
-	m.world.judge.noteEvent(m, "had:"+f.kind)
+	for _, own := range m.views {
+		if own.world.meets(f) {
+			own.faults[f] = cmp.Or(step.Duration("takes"), time.Duration(percent))
+			own.world.judge.noteEvent(own, "had:"+f.kind)
+		}
+	}
 	m.followFaults()
 	m.world.repairLater(step, func() { m.endFault(f) })
 }
@@ -70,7 +74,9 @@ func (m *machine) endFault(f fault) {
 	if f.kind == faultNoCarrier && !m.hasCarrier(port(f.of)) {
 		m.noteCarrier(port(f.of))
 	}
-	delete(m.faults, f)
+	for _, own := range m.views {
+		delete(own.faults, f)
+	}
 	m.followFaults()
 }
 
@@ -91,14 +97,18 @@ func (m *machine) followFaults() {
 	if s := m.system; s != nil {
 		s.after(0, func() {
 			s.startAgent()
-			s.systemd.followFaults()
+			for _, own := range s.systems {
+				own.systemd.followFaults()
+			}
 		})
 	}
 }
 
 // repair ends all faults of the machine. It does not switch it on.
 func (m *machine) repair() {
-	maps.DeleteFunc(m.faults, func(fault, time.Duration) bool { return true })
+	for _, own := range m.views {
+		clear(own.faults)
+	}
 	if m.system != nil {
 		m.system.thaw()
 	}
@@ -108,9 +118,9 @@ func (m *machine) repair() {
 // inject performs a step that is no command on a machine.
 func (m *machine) inject(step history.Step) {
 	w, name := m.world, step.Option("unit")
-	w.judge.ever[step.Kind] = true
+	w.noteEver(step.Kind)
 	if step.Kind != "restart-agent" && step.Kind != "os-reboot" {
-		w.judge.node(m).troubledAt = w.now()
+		m.noteTrouble(fault{step.Kind, name})
 	}
 	switch step.Kind {
 	case "power-cut":
@@ -148,13 +158,22 @@ func (m *machine) inject(step history.Step) {
 	}
 }
 
+// noteTrouble gives the groups that a fault meets a reason to act.
+func (h *hardware) noteTrouble(f fault) {
+	for _, m := range h.views {
+		if m.world.meets(f) {
+			m.world.judge.node(m).troubledAt = m.world.now()
+		}
+	}
+}
+
 // injectRunning performs a step that needs a running machine.
 func (m *machine) injectRunning(step history.Step) {
 	if !m.isRunning() {
 		return
 	}
-	s, p := m.system, m.agent()
-	switch u := s.systemd.unit(unitOf(step.Option("unit"))); {
+	s, p := m.cluster().system, m.cluster().agent()
+	switch u := m.system.systemd.unit(unitOf(step.Option("unit"))); {
 	case step.Kind == "os-reboot":
 		s.announceShutdown()
 	case step.Kind == "freeze":
@@ -174,7 +193,7 @@ func (m *machine) injectRunning(step history.Step) {
 		p.suspend()
 		s.after(hangLimit, func() {
 			if p.exit(errKilled); m.settings().Has("available") { // the hang has used up restart_grace
-				m.world.judge.node(m).troubledAt = m.world.now()
+				m.noteTrouble(fault{kind: step.Kind})
 			}
 		})
 	}
@@ -205,12 +224,13 @@ func (m *machine) split(step history.Step) {
 // wipe boots the machine without /var/lib/cssc. A reinstallation also loses /etc/cssc, the data and the faults of the software.
 func (m *machine) wipe(step history.Step) {
 	m.powerOff()
-	m.state = stateDisk{}
-	if step.Kind == "reinstall" {
-		m.etc, m.writes = etcFiles{}, 0
-		maps.DeleteFunc(m.faults, func(f fault, _ time.Duration) bool { return f.isOfUnit() })
+	for _, own := range m.views {
+		if own.state = (stateDisk{}); step.Kind == "reinstall" {
+			own.etc, own.own, own.writes = etcFiles{}, nil, 0
+			maps.DeleteFunc(own.faults, func(f fault, _ time.Duration) bool { return f.isOfUnit() })
+		}
 	}
-	m.world.judge.noteWipe(m)
+	m.noteWipe()
 	m.powerOn()
 	if step.Has("join") {
 		m.world.operator.joinAfterBoot(m)

@@ -43,7 +43,10 @@ func (m *machine) writeConfig(text string) {
 		text = config.JoinLocal(text, fmt.Sprintf("node = %q\n", m.name))
 	}
 	m.etc.text, m.etc.settings = text, history.SettingsOf(text)
-	m.world.judge.noteFile(m)
+	for _, view := range m.views {
+		view.own = m.etc.settings.Of(view.world.group)
+		view.world.judge.noteFile(view)
+	}
 }
 
 // parse runs the real loader.
@@ -80,7 +83,7 @@ func (f filesPort) Check(_ context.Context, text string) (c config.Config, err e
 func (f filesPort) Replace(text string) error {
 	return f.p.do(func() error {
 		f.p.writeConfig(text)
-		f.p.world.log("%s: cssc.toml has %v", f.p.name, f.p.settings())
+		f.p.world.log("%s: cssc.toml has %v", f.p.name, f.p.etc.settings)
 
 		return nil
 	})

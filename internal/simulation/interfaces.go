@@ -133,12 +133,14 @@ func (w *world) isPairWithTwoPorts() bool {
 
 // noteCarrier follows a new carrier. The first boot is exempt, so that a history begins with a working cluster.
 func (m *machine) noteCarrier(p port) {
-	w, blocked := m.world, fault{faultBlocked, string(p)}
+	w, blocked := m.world.worldOf(history.Step{}), fault{faultBlocked, string(p)}
 	if !w.judge.initial.Has("spanning_tree") || w.judge.isLastPhase || !slices.Contains(portsOf(w.judge.reference()), p) {
 		return
 	}
 	until := w.now() + blockedTime
-	m.faults[blocked] = until
+	for _, own := range m.views {
+		own.faults[blocked] = until
+	}
 	w.after(blockedTime, func() {
 		if m.faults[blocked] == until {
 			w.log("%s: %s forwards", m.name, cmp.Or(string(p), "eth0"))
@@ -162,7 +164,9 @@ func (w *world) addFault(step history.Step) {
 
 func (w *world) setFaults(kinds []string) {
 	w.faults = kinds
-	w.followNetwork()
+	for _, one := range w.worlds {
+		one.followNetwork()
+	}
 }
 
 // followNetwork lets the checks of all machines notice a change of the gateway or of a neighbor.

@@ -9,6 +9,7 @@ import (
 func TestEachInvariantCanFail(t *testing.T) {
 	const (
 		witnessed    = "settings nodes=n1,n2 keyring=yes cssc_witness=1"
+		grouped      = "settings nodes=n1,n2,n3 address=yes group=app app=master"
 		missedWrites = " db=master\n+130s power-cut n2 for=25s\n+15s power-cut n1\n+1s restore n6 "
 	)
 	for _, test := range []struct {
@@ -37,6 +38,14 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantTrustedCopy, InvariantNothingLost, witnessed + missedWrites + "age=16s"},
 		{plantNoMark, InvariantNothingLost, witnessed + missedWrites + "age=100s snapshot"},
 		{plantBlindStandIn, InvariantObeyed, "settings nodes=n1,n2,n3 stand_in=yes\n+1s stop-keepalived all\n+20s power-cut n1"},
+		{plantIdleGuard, InvariantOnePlace, grouped + " prefer=n2\n+1s hang-agent n2"},
+		{plantLostVotes, InvariantServed, grouped + " prefer=n2\n+1s power-cut n2"},
+		{plantSharedTargets, InvariantLeftAlone, grouped + "\n+15s switchover n1 side=app\n+1s settle"},
+		{plantEarlyResult, InvariantObeyed, grouped + " prefer=n2\n+1s slow-stop n2 unit=app takes=3s\n+1s lock n2"},
+		{
+			plantKeptUnits, InvariantOnePlace,
+			grouped + " prefer=n2 dns=master with_app=dns\n+1s apply n1 dns=\n+5s apply n1 dns=master with_app=",
+		},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

@@ -53,19 +53,10 @@ func (v Violation) String() string {
 // judge watches the machines, and records the first violation of each invariant. All outages count as one invariant, because
 // later ones mostly follow from the first. Two masters end the verdict.
 type judge struct {
-	world       *world
-	initial     history.Settings
-	violations  []Violation
-	isLastPhase bool
-	// troubledAt is the time of the last fault, or of its last sight.
-	troubledAt time.Duration
-	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
-	// lastOutage is when a client was last not served.
-	lastStep, lastFault, lastOutage time.Duration
-	// isSingleFault reports that the last step is a fault that has met a whole and calm cluster.
-	isSingleFault bool
-	// isHandingOver reports the same of a switchover. isHandoverFault reports that the last step is a fault that has followed one.
-	isHandingOver, isHandoverFault bool
+	*findings
+
+	world   *world
+	initial history.Settings
 	// lastMaster is the last machine that got a lease.
 	lastMaster *machine
 	// changes are the times of the latest changes of master.
@@ -84,6 +75,21 @@ type judge struct {
 	nodes   [history.MaxNodes]nodeRecord
 	clients []*client
 	ledger  ledger
+}
+
+// findings are what the judges of all groups share.
+type findings struct {
+	violations  []Violation
+	isLastPhase bool
+	// troubledAt is the time of the last fault, or of its last sight.
+	troubledAt time.Duration
+	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
+	// lastOutage is when a client was last not served.
+	lastStep, lastFault, lastOutage time.Duration
+	// isSingleFault reports that the last step is a fault that has met a whole and calm cluster.
+	isSingleFault bool
+	// isHandingOver reports the same of a switchover. isHandoverFault reports that the last step is a fault that has followed one.
+	isHandingOver, isHandoverFault bool
 }
 
 // nodeRecord is what the judge remembers about a machine.
@@ -108,7 +114,7 @@ type nodeRecord struct {
 }
 
 func (j *judge) init(w *world, settings history.Settings) {
-	j.world, j.initial, j.ever, j.always = w, settings, map[string]bool{}, map[string]bool{}
+	j.findings, j.world, j.initial, j.ever, j.always = &w.findings, w, settings, map[string]bool{}, map[string]bool{}
 	for key := range settings {
 		j.always[key] = true
 	}
@@ -199,8 +205,10 @@ func (j *judge) isCalm() bool {
 func (j *judge) noteFault() {
 	j.isSingleFault, j.isHandoverFault, j.isHandingOver = j.isCalm() && !j.world.operator.mayBePaused(), j.isHandingOver, false
 	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
-	for _, c := range j.clients {
-		c.harm = nil
+	for _, w := range j.world.worlds {
+		for _, c := range w.judge.clients {
+			c.harm = nil
+		}
 	}
 }
 
@@ -222,9 +230,16 @@ func (j *judge) noteFile(m *machine) {
 	}
 }
 
+// noteWipe follows the loss of the votes of all groups.
+func (h *hardware) noteWipe() {
+	for _, m := range h.views {
+		m.world.judge.noteWipe(m)
+	}
+}
+
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
-	j.node(m).blankAt, j.world.operator.nodes[m.index].absence = j.world.now(), nil
+	j.node(m).blankAt, m.absence = j.world.now(), nil
 	j.noteSetChange(nil, []levels.NodeID{m.id()})
 	kept := 0
 	for _, other := range j.world.machines {

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -20,28 +21,41 @@ const (
 	stopTimeout = 90 * time.Second
 )
 
-// machine is the hardware of a node, with its disks and its faults.
-type machine struct {
-	world *world
+// hardware is what the groups share of a machine.
+type hardware struct {
+	// views has the machine of each world.
+	views []*machine
 	index int
 	name  string
 	// skew is added to the delays of this machine, so that events on two machines seldom have the same time.
 	skew time.Duration
 
-	etc    etcFiles
-	state  stateDisk
-	faults map[fault]time.Duration
+	etc etcFiles
 	// parsed caches the loader by directory and text.
 	parsed map[[2]string]config.Config
+
+	boots int
+	// offAt is the world's time at which it last lost its power.
+	offAt time.Duration
+}
+
+// machine is a node with its disks and its faults.
+type machine struct {
+	*hardware
+
+	world *world
+	// own are the group's settings in cssc.toml.
+	own    history.Settings
+	state  stateDisk
+	faults map[fault]time.Duration
 	// decoded caches the cluster state for that value of the register.
 	decoded   agreed.State
 	decodedOf election.Value
 	// writes is the number of acknowledged writes in the copy of the database.
 	writes int
+	// absence is nil unless the node was declared off, and has not been in contact with a member since.
+	absence *absence
 
-	boots int
-	// offAt is the world's time at which it last lost its power.
-	offAt time.Duration
 	// system is nil while the power is off.
 	system *system
 }
@@ -49,17 +63,16 @@ type machine struct {
 // system is one boot of a machine. Everything in it is lost with the power.
 type system struct {
 	*machine
+	*boot
 
 	// hasSkipped reports that the operator has skipped or aborted a run, and that the machine has had a fault ever since.
 	hasSkipped bool
 	// isInvited reports that a repair has scheduled "cssc join".
 	isInvited bool
 
-	bootedAt    time.Time
-	incarnation string
-	run         runFiles
-	systemd     systemd
-	guard       guard
+	run     runFiles
+	systemd systemd
+	guard   guard
 	// process is nil while no agent runs.
 	process *process
 	// witness is nil while no cssc-witness runs.
@@ -74,6 +87,16 @@ type system struct {
 	hasReported bool
 	// hasAdapter is set once the adapter has started.
 	hasAdapter bool
+}
+
+// boot is what the groups share of a system.
+type boot struct {
+	// systems has that of each world.
+	systems     []*system
+	bootedAt    time.Time
+	incarnation string
+	// groupSettings has those of each configuration of a named group, by its digest.
+	groupSettings map[string]history.Settings
 
 	isFrozen bool
 	// postponed is the work that became due while the machine was frozen.
@@ -83,16 +106,23 @@ type system struct {
 }
 
 func newMachine(w *world, index int) *machine {
-	return &machine{
-		world: w, index: index, name: fmt.Sprintf("n%d", index+1), skew: time.Duration(index*index+index+1) * 1013,
-		faults: map[fault]time.Duration{}, parsed: map[[2]string]config.Config{},
+	m := &machine{world: w, faults: map[fault]time.Duration{}}
+	if w.group == "" {
+		m.hardware = &hardware{
+			index: index, name: fmt.Sprintf("n%d", index+1), skew: time.Duration(index*index+index+1) * 1013, parsed: map[[2]string]config.Config{},
+		}
+	} else {
+		m.hardware = w.cluster().machines[index].hardware
 	}
+	m.views = append(m.views, m)
+
+	return m
 }
 
 func (m *machine) id() levels.NodeID { return levels.NodeID(m.name) }
 
-// settings returns those of the machine's cssc.toml; nil without one.
-func (m *machine) settings() history.Settings { return m.etc.settings }
+// settings returns those of the group in the machine's cssc.toml; nil without one.
+func (m *machine) settings() history.Settings { return m.own }
 
 // isRunning reports whether the machine executes programs.
 func (m *machine) isRunning() bool { return m.system != nil && !m.system.isFrozen }
@@ -106,17 +136,21 @@ func (m *machine) agent() *process {
 	return m.system.process
 }
 
-func (m *machine) powerOn() {
+func (h *hardware) powerOn() {
+	m := h.cluster()
 	if m.system != nil {
 		return
 	}
 	if m.boots++; m.etc.text == "" {
 		m.writeConfig("")
 	}
-	s := &system{machine: m, bootedAt: time.Now(), incarnation: fmt.Sprintf("%s-boot-%d", m.name, m.boots)}
-	m.system = s
-	s.systemd.init(s)
-	s.guard.system = s
+	b := &boot{bootedAt: time.Now(), incarnation: fmt.Sprintf("%s-boot-%d", m.name, m.boots), groupSettings: map[string]history.Settings{}}
+	for _, own := range m.views {
+		own.system = &system{machine: own, boot: b}
+		own.system.systemd.init(own.system)
+		own.system.guard.system, b.systems = own.system, append(b.systems, own.system)
+	}
+	s := m.system
 	m.world.log("%s: power on", m.name)
 	if m.world.plant == plantOldFile {
 		m.state = stateDisk{}
@@ -128,25 +162,33 @@ func (m *machine) powerOn() {
 		m.noteCarrier(secondPort)
 	}
 	s.after(bootTime, func() {
-		s.systemd.generate()
+		s.generate()
 		s.startAgent()
-		s.startStandby()
+		for _, own := range s.systems {
+			own.startStandby()
+		}
 		if m.etc.startsOldTool || m.world.plant == plantEnabledTool {
 			s.startOldTool()
 		}
 	})
 }
 
-func (m *machine) powerOff() {
+func (h *hardware) powerOff() {
+	m := h.cluster()
 	s := m.system
 	if s == nil {
 		return
 	}
 	m.world.log("%s: power off", m.name)
-	m.state.loseUnsynced()
-	m.system, m.offAt = nil, m.world.now()
+	for _, own := range m.views {
+		own.state.loseUnsynced()
+		own.system = nil
+	}
+	m.offAt = m.world.now()
 	s.killAgent()
-	s.systemd.end()
+	for _, own := range s.systems {
+		own.systemd.end()
+	}
 }
 
 // reset is a reboot without a shutdown.
@@ -192,7 +234,9 @@ func (s *system) thaw() {
 		return
 	}
 	s.isFrozen = false
-	s.guard.inspect()
+	for _, own := range s.systems {
+		own.guard.inspect()
+	}
 	s.process.resume()
 	postponed := s.postponed
 	s.postponed = nil
@@ -208,10 +252,18 @@ func (s *system) announceShutdown() {
 		return
 	}
 	s.isPreparing = true
-	if p := s.process; p != nil && p.isInhibiting {
-		p.announced <- levels.ModeReboot
-	} else {
-		s.shutDown(levels.ModeReboot)
+	for _, own := range s.systems {
+		if own.process != nil && own.process.isInhibiting {
+			own.process.announced <- levels.ModeReboot
+		}
+	}
+	s.followInhibitors()
+}
+
+// followInhibitors continues an announced shutdown when no group delays it.
+func (b *boot) followInhibitors() {
+	if b.isPreparing && !slices.ContainsFunc(b.systems, func(s *system) bool { return s.process != nil && s.process.isInhibiting }) {
+		b.systems[0].shutDown(levels.ModeReboot)
 	}
 }
 
@@ -223,8 +275,10 @@ func (s *system) shutDown(mode levels.Mode) {
 	s.isStopping = true
 	s.world.log("%s: %v", s.name, mode)
 	limit := s.uptime() + stopTimeout
-	for _, u := range s.systemd.units {
-		u.stop(bySystem)
+	for _, own := range s.systems {
+		for _, u := range own.systemd.units {
+			u.stop(bySystem)
+		}
 	}
 	s.stopOldTool()
 	var follow func()
@@ -232,7 +286,7 @@ func (s *system) shutDown(mode levels.Mode) {
 		if s.process != nil {
 			s.process.terminate()
 		}
-		if s.uptime() < limit && (s.process != nil || s.systemd.runsAny()) {
+		if s.uptime() < limit && (s.process != nil || slices.ContainsFunc(s.systems, func(own *system) bool { return own.systemd.runsAny() })) {
 			s.after(time.Second, follow)
 
 			return

@@ -60,11 +60,13 @@ func (n *peers) decrypts(keys []string) bool {
 func (n *peers) lists(node levels.NodeID) bool { return slices.Contains(n.table, node) }
 
 // noteContacts follows each change of who can talk to whom.
-func (w *world) noteContacts() {
-	w.judge.checkContacts()
-	w.scheduleGossip()
-	if len(w.faults) > 0 || w.isPairWithTwoPorts() { // otherwise the gateway answers, and the neighbors decide nothing
-		w.followNetwork()
+func (s *site) noteContacts() {
+	for _, w := range s.worlds {
+		w.judge.checkContacts()
+		w.scheduleGossip()
+		if len(w.faults) > 0 || w.isPairWithTwoPorts() { // otherwise the gateway answers, and the neighbors decide nothing
+			w.followNetwork()
+		}
 	}
 }
 

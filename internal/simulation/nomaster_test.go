@@ -17,7 +17,7 @@ func statusAfter(t *testing.T, text string) (status *levels.Status) {
 	h := parse(t, text)
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(calendarAge)
-		w := newWorld(h.Settings, nil)
+		w := newWorld(h, nil)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.install(h.Settings.Installed())

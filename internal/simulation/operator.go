@@ -31,14 +31,20 @@ const (
 
 // operator gives commands, and remembers what they have asked for and stated.
 type operator struct {
+	*memory
+
 	world *world
+	// lastPause is the last acknowledged pause, or nil after a command that may end it.
+	lastPause *pause
+}
+
+// memory is what the operator knows about all groups.
+type memory struct {
 	nodes [history.MaxNodes]nodeOrders
 	// pausedUntil is the end of the longest pause that may be in effect.
 	pausedUntil time.Duration
-	// lastPause is the last acknowledged pause, or nil after a command that may end it.
-	lastPause *pause
-	orders    []*order
-	typed     []history.Step
+	orders      []*order
+	typed       []history.Step
 	// edits numbers the versions of cssc.toml.
 	edits int
 	// move is the last run of cssc migrate, or nil.
@@ -60,13 +66,11 @@ type nodeOrders struct {
 	shutdowns []*order
 	// pausedUntil is the end of a pause whose resume no other node could pass on to this one.
 	pausedUntil time.Duration
-	// absence is nil unless the node was declared off, and has not been in contact with a member since.
-	absence *absence
 }
 
 func (n *nodeOrders) mayHaveLeft() bool { return len(n.shutdowns) > 0 }
 
-func (o *operator) init(w *world) { o.world = w }
+func (o *operator) init(w *world) { o.world, o.memory = w, &w.memory }
 
 func (o *operator) facts() []string {
 	list := slices.Concat(o.notes, o.adviceNotes)
@@ -122,14 +126,17 @@ func (o *operator) begin(m *machine, step history.Step) {
 
 // run gives a command and returns its result.
 func (o *operator) run(m *machine, step history.Step) error {
-	w, p := o.world, m.agent()
+	if !isOfOneGroup(step) {
+		m = m.cluster()
+	}
+	w, p := m.world, m.agent()
 	if p == nil {
 		return errNoAgent
 	}
 	ctx, cancel := context.WithTimeout(p.life, commandTime)
 	defer cancel()
 	w.judge.noteCommand(step.Kind)
-	s := shell{operator: o, process: p, step: step}
+	s := shell{operator: &w.operator, process: p, step: step}
 	s.order = s.open()
 	err := commands()[step.Kind](s, ctx)
 	s.close(err)
@@ -177,7 +184,7 @@ func (o *operator) joinAfterBoot(m *machine) {
 
 // pullPlugs switches off the nodes that a machine cannot reach, so that a statement about them is true.
 func (o *operator) pullPlugs(m *machine) {
-	for _, other := range o.world.machines {
+	for _, other := range m.world.machines {
 		if other != m && other.system != nil && !other.talksTo(m) {
 			o.world.judge.noteFault()
 			other.powerOff()

@@ -17,6 +17,8 @@ type order struct {
 	isUnfinished bool
 	// dismisses are the machines whose services it may stop.
 	dismisses [history.MaxNodes]bool
+	// only is the group that it concerns, or nil for all.
+	only *world
 	// tests is the node that a "cssc fence test" powers off.
 	tests levels.NodeID
 }
@@ -34,9 +36,13 @@ type pause struct {
 // open records the begin of a command.
 func (s shell) open() *order {
 	next := &order{step: s.step, begin: s.world.now()}
-	s.orders = append(s.orders, next)
+	if s.orders = append(s.orders, next); s.step.Kind == "switchover" || s.step.Kind == "service-restart" {
+		next.only = s.world
+	}
 	if slices.Contains([]string{"pause", "resume", "failover", "voter-reset", "voter-forget", "merge", "join"}, s.step.Kind) {
-		s.lastPause = nil
+		for _, w := range s.world.worlds {
+			w.operator.lastPause = nil
+		}
 	}
 
 	return next
@@ -85,8 +91,12 @@ func (o *operator) isBusy() bool {
 }
 
 func (o *operator) hasUnfinishedOrder() bool {
-	return slices.ContainsFunc(o.orders, func(one *order) bool { return one.isUnfinished && slices.Contains(one.dismisses[:], true) })
+	return slices.ContainsFunc(o.orders, func(one *order) bool {
+		return one.isUnfinished && o.isMetBy(one) && slices.Contains(one.dismisses[:], true)
+	})
 }
+
+func (o *operator) isMetBy(one *order) bool { return one.only == nil || one.only == o.world }
 
 // hasWithdrawnNode reports whether the operator has asked for a shutdown or a lock shortly before that time, or since.
 func (o *operator) hasWithdrawnNode(since time.Duration) bool {
@@ -100,7 +110,7 @@ func (s shell) dismiss(m *machine) { s.order.dismisses[m.index] = true }
 // isDismissed reports whether the operator has asked for something that may stop the services of the machine.
 func (o *operator) isDismissed(m *machine) bool {
 	return o.nodes[m.index].mayHaveLeft() || m.system != nil && m.system.isPreparing ||
-		slices.ContainsFunc(o.orders, func(one *order) bool { return one.dismisses[m.index] && o.lasts(one) })
+		slices.ContainsFunc(o.orders, func(one *order) bool { return one.dismisses[m.index] && o.isMetBy(one) && o.lasts(one) })
 }
 
 // takeBackOrders ends each shutdown, pause, lock, stop and edit by hand that may be in effect. A command that is refused for lack of

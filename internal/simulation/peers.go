@@ -87,9 +87,17 @@ func (*peers) Run(ctx context.Context) error {
 
 func (n *peers) Received() <-chan election.Message { return n.received }
 func (n *peers) Changed() <-chan struct{}          { return n.changed }
-func (n *peers) Keyring() agentport.Keyring        { return n }
 func (*peers) TypedProblems() []levels.Problem     { return nil }
 func (*peers) Problems() []string                  { return nil }
+
+// Keyring is nil for a named group, which has the keys of the cluster.
+func (n *peers) Keyring() agentport.Keyring {
+	if n.p.world.group != "" {
+		return nil
+	}
+
+	return n
+}
 
 func (n *peers) Send(message election.Message) {
 	if n.p.enter() != nil {
@@ -360,8 +368,13 @@ func (n *peers) ChangeKeyring(secret string, plan func(keys []string, offered st
 		if slices.ContainsFunc(next, func(key string) bool { return key != secret && !slices.Contains(n.keys, key) }) {
 			return errors.New("the plan names a key that this node does not have")
 		}
-		n.keys, n.p.etc.keys = slices.Clone(next), slices.Clone(next)
-		n.p.world.scheduleGossip()
+		n.p.etc.keys = slices.Clone(next)
+		for _, s := range n.p.systems {
+			if s.process != nil && s.process.peers != nil {
+				s.process.peers.keys = s.etc.keys
+				s.world.scheduleGossip()
+			}
+		}
 
 		return nil
 	})

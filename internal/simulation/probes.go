@@ -3,7 +3,6 @@ package simulation
 import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
-	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
 // faultWebClosed is a firewall that drops the connections of other machines to the web server. The judge's clients pass it, so the
@@ -18,7 +17,7 @@ func (k *check) isProbe() bool {
 // passesProbe connects to the web server on the master's address, or pings that address. No process listens outside its unit.
 func (k *check) passesProbe(from *system) bool {
 	holder := from.world.find(func(m *machine) bool {
-		return m.isRunning() && m.system.holds(history.MasterAddress) &&
+		return m.isRunning() && m.system.holds(m.world.address()) &&
 			(m.system == from || m.isOnNetwork(k.port()) && from.isOnNetwork(k.port()))
 	})
 	switch {
@@ -27,6 +26,6 @@ func (k *check) passesProbe(from *system) bool {
 	case k.Check.Kind == config.CheckPing:
 		return true
 	default:
-		return holder.system.systemd.unit(unitOf("web")).isActive() && (holder.system == from || !holder.has(faultWebClosed))
+		return holder.system.systemd.unit(unitOf(from.world.side)).isActive() && (holder.system == from || !holder.has(faultWebClosed))
 	}
 }

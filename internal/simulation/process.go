@@ -34,7 +34,7 @@ type process struct {
 	endLife   context.CancelFunc
 	terminate context.CancelFunc
 	// halt is set while the process does not run. The channel is closed when it continues.
-	halt atomic.Pointer[chan struct{}]
+	halt *atomic.Pointer[chan struct{}]
 
 	changed      chan struct{}
 	announced    chan levels.Mode
@@ -124,20 +124,29 @@ func (p *process) resume() {
 	}
 }
 
-func (s *system) startAgent() {
+func (s *system) newProcess(ctx context.Context, halt *atomic.Pointer[chan struct{}]) *process {
+	s.process = &process{system: s, halt: halt, changed: make(chan struct{}, 1), announced: make(chan levels.Mode, 1)}
+	s.process.life, s.process.endLife = context.WithCancel(ctx)
+	s.world.log("%s: the agent starts", s.name)
+
+	return s.process
+}
+
+func (b *boot) startAgent() {
+	s := b.systems[0]
 	if s.process != nil || s.isStopping || s.uptime() < bootTime || s.has(faultAgentStopped) {
 		return
 	}
 	if s.isWitness() {
-		s.startWitness()
+		for _, own := range s.systems {
+			own.startWitness()
+		}
 
 		return
 	}
-	p := &process{system: s, changed: make(chan struct{}, 1), announced: make(chan levels.Mode, 1)}
-	p.life, p.endLife = context.WithCancel(context.Background())
+	p := s.newProcess(context.Background(), &atomic.Pointer[chan struct{}]{})
 	ctx, terminate := context.WithCancel(p.life)
-	p.terminate, p.agent, s.process = terminate, agent.New(p.options()), p
-	s.world.log("%s: the agent starts", s.name)
+	p.terminate, p.agent = terminate, agent.New(p.options())
 	p.startAdapter()
 	s.world.running.Go(func() {
 		err := p.agent.Run(ctx)
@@ -153,42 +162,53 @@ func (p *process) exit(err error) {
 	if err != nil && !errors.Is(err, errKilled) {
 		p.world.judge.report(InvariantNoCrash, p.machine, "", p.name+": "+err.Error())
 	}
-	p.killAgent()
+	if p.world.group == "" {
+		p.killAgent()
+
+		return
+	}
+	p.endProcess()
+	p.world.noteContacts()
+	p.followInhibitors()
+}
+
+// endProcess ends the part of one group.
+func (s *system) endProcess() {
+	if p := s.process; p != nil {
+		s.process = nil
+		p.endLife()
+		s.state.completeWrites()
+	}
 }
 
 // killAgent is SIGKILL. systemd starts the next agent.
-func (s *system) killAgent() {
-	s.killWitness()
-	p := s.process
+func (b *boot) killAgent() {
+	p := b.systems[0].process
+	for _, s := range b.systems {
+		s.killWitness()
+		s.endProcess()
+	}
 	if p == nil {
 		return
 	}
-	s.process = nil
-	p.endLife()
 	p.resume()
-	s.state.completeWrites()
-	s.world.noteContacts()
-	if s.isOver() {
-		return
+	if p.world.noteContacts(); !p.isOver() {
+		b.followInhibitors()
+		p.after(restartDelay, b.startAgent)
 	}
-	if s.isPreparing {
-		s.shutDown(levels.ModeReboot)
-	}
-	s.after(restartDelay, s.startAgent)
 }
 
-func (p *process) options() agent.Options {
+// groupOptions has the ports that each group has for itself.
+func (p *process) groupOptions() agent.Options {
 	ready := make(chan struct{})
 	close(ready)
 	options := agent.Options{
 		Ports: agent.Ports{
 			Units: agentport.Units(unitsPort{p}), RoleFiles: agentport.RoleFiles(roleFilesPort{p}), System: agentport.System(systemPort{p}),
-			Store: agentport.Store(storePort{p}), Files: agentport.ConfigFiles(filesPort{p}), Bus: busPort{p},
-			Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p}, Addresses: proberPort{p},
-			Witness: p.newWitnessLink(), NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
+			Store: agentport.Store(storePort{p}), Bus: busPort{p}, Alerts: alertPort{p}, Addresses: proberPort{p},
+			Witness: p.newWitnessLink(), NewPeers: p.newPeers, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},
-			OldTools: oldToolsPort{p}, Migration: oldToolsPort{p},
 			Clock: func() levels.Instant {
 				p.waitRunning()
 
@@ -201,27 +221,33 @@ func (p *process) options() agent.Options {
 			},
 		},
 		Version: "simulated", Incarnation: p.incarnation, FirstTag: 1, BusReady: ready,
-		Load: func() (c config.Config, err error) {
-			err = p.do(func() error {
-				c, err = p.parse(p.etc.text)
-
-				return err
-			})
-
-			return c, err
-		},
-		Digest: func() string {
-			digest, _ := read(p, func() string {
-				c, _ := p.parse(p.etc.text)
-
-				return c.Digest
-			})
-
-			return digest
-		},
 	}
 	if p.world.trace != nil {
 		options.Journal = agent.NewJournalHandler(slog.LevelInfo, p.journal)
+	}
+
+	return options
+}
+
+// options adds the ports of the machine.
+func (p *process) options() agent.Options {
+	options := p.groupOptions()
+	ports := &options.Ports
+	ports.Files, ports.Fence, ports.Watchdog, ports.AskAt = agentport.ConfigFiles(filesPort{p}), fencePort{p}, watchdogPort{p}, p.askAt
+	ports.OldTools, ports.Migration, ports.Groups = oldToolsPort{p}, oldToolsPort{p}, groupsPort{p}
+	options.Load = func() (c config.Config, err error) {
+		err = p.do(func() error {
+			c, err = p.parse(p.etc.text)
+
+			return err
+		})
+
+		return c, err
+	}
+	options.Digest = func() string {
+		c, _ := options.Load()
+
+		return c.Digest
 	}
 
 	return options
@@ -268,9 +294,8 @@ func (s systemPort) Inhibit(context.Context) error {
 
 func (s systemPort) Release() error {
 	return s.p.do(func() error {
-		if s.p.isInhibiting = false; s.p.isPreparing {
-			s.p.shutDown(levels.ModeReboot)
-		}
+		s.p.isInhibiting = false
+		s.p.followInhibitors()
 
 		return nil
 	})
@@ -278,7 +303,9 @@ func (s systemPort) Release() error {
 
 func (s systemPort) End(_ context.Context, mode levels.Mode, _ func(string, error)) error {
 	return s.p.do(func() error {
-		s.p.shutDown(mode)
+		if s.p.world.group == "" {
+			s.p.shutDown(mode)
+		}
 
 		return nil
 	})

@@ -25,36 +25,47 @@ func (w *world) finish() {
 	})
 	j.isLastPhase = true
 	w.log("the last phase begins")
-	s := &session{operator: o, isDone: j.isWhole}
+	s := &session{isDone: j.isWhole}
 	for range lastRounds {
 		o.takeBackOrders()
 		if w.awaitWhole(j.calmTime()) {
 			return
 		}
-		s.candidates, s.done = j.candidates(cmp.Or(j.helpless(), "web")), map[string]election.Term{}
-		if len(s.candidates) == 0 { // the service is stopped, and only a master can start it
-			s.candidates = j.withBestData(func(m *machine) bool { return m.agent() != nil && j.reference().IsEligible(m.name) })
+		for _, own := range w.worlds {
+			s.makeWhole(own)
 		}
-		if s.tryCommands(); w.awaitWhole(j.statedTime() / 2) {
+		if w.awaitWhole(j.statedTime() / 2) {
 			return
 		}
 	}
 	if !w.awaitWhole(j.statedTime()) {
-		m, service, lack := j.lack()
+		m, service, lack := w.lack()
 		if m == nil {
 			m, lack = j.lastMaster, "serves only at times"
 		}
 		text := fmt.Sprintf("all is repaired, but %s %s, after all commands that the status names: %v", m.name, lack, s.tried)
-		j.report(InvariantRecovers, m, service, text)
+		m.world.judge.report(InvariantRecovers, m, service, text)
 	}
+}
+
+// makeWhole follows the status of one group.
+func (s *session) makeWhole(w *world) {
+	j := &w.judge
+	s.operator, s.candidates, s.done = &w.operator, j.candidates(cmp.Or(j.helpless(), w.side)), map[string]election.Term{}
+	if len(s.candidates) == 0 { // the service is stopped, and only a master can start it
+		s.candidates = j.withBestData(func(m *machine) bool { return m.agent() != nil && j.reference().IsEligible(m.name) })
+	}
+	s.tryCommands()
 }
 
 // restoreAll is heal, and also ends each hang and each slow stop that is under way.
 func (w *world) restoreAll() {
 	w.heal()
-	for _, m := range w.resolve("all") {
-		if m.system != nil && m.system.systemd.hurry() {
-			w.judge.noteStep()
+	for _, own := range w.worlds {
+		for _, m := range own.machines {
+			if m.system != nil && m.system.systemd.hurry() {
+				w.judge.noteStep()
+			}
 		}
 	}
 }
@@ -72,9 +83,20 @@ func (w *world) awaitWhole(limit time.Duration) bool {
 }
 
 func (j *judge) isWhole() bool {
-	m, _, _ := j.lack()
+	m, _, _ := j.world.lack()
 
 	return m == nil
+}
+
+// lack returns the first lack of any group.
+func (s *site) lack() (m *machine, service, text string) {
+	for _, w := range s.worlds {
+		if m, service, text = w.judge.lack(); m != nil {
+			break
+		}
+	}
+
+	return m, service, text
 }
 
 // lack returns a node that lacks something which the configuration gives it, the service that this concerns, and a description.
@@ -82,6 +104,9 @@ func (j *judge) lack() (m *machine, service, text string) {
 	w, reference := j.world, j.reference()
 	if reference == nil {
 		return nil, "", ""
+	}
+	if w.group != "" && !reference.Has("group") {
+		return w.find(j.keepsGroup), "", "still runs the removed group"
 	}
 	for _, service := range history.Services() {
 		if reference["stopped"] == service && reference.Role(service) != "" || !j.isServed(service) {

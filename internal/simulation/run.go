@@ -33,25 +33,29 @@ func Run(h history.History, trace io.Writer) Result { return run(h, trace, plant
 
 func run(h history.History, trace io.Writer, planted plant) Result {
 	time.Sleep(calendarAge)
-	w := newWorld(h.Settings, trace)
+	w := newWorld(h, trace)
 	w.plant = planted
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ctx, stopJudge := context.WithCancel(context.Background())
-	w.spawn(func() { w.judge.watch(ctx) })
+	for _, own := range w.worlds {
+		w.spawn(func() { own.judge.watch(ctx) })
+	}
 	w.install(h.Settings.Installed())
-	w.spawn(func() { w.keepScore(ctx) })
+	for _, own := range w.worlds {
+		w.spawn(func() { own.keepScore(ctx) })
+	}
 	for _, step := range h.Steps {
 		w.pass(step.After + time.Microsecond)
-		for _, m := range w.resolve(cmp.Or(step.Node, "master")) {
+		for _, m := range w.worldOf(step).resolve(cmp.Or(step.Node, "master")) {
 			w.counts.Situations["step "+step.Kind]++
-			w.noteSituations(step.Kind, m)
+			m.world.noteSituations(step.Kind, m)
 		}
 		w.perform(step)
 	}
-	w.settle()
+	w.settleAll()
 	w.perform(history.Step{Kind: "heal"})
-	w.settle()
+	w.settleAll()
 	w.finish()
 	result := Result{Counts: w.counts, Violations: w.judge.violations, Span: w.now(), HasLied: w.operator.hasLied, Typed: w.operator.typed}
 	stopJudge()
@@ -74,7 +78,9 @@ func (w *world) install(settings history.Settings) {
 	w.giveToken(w.machine(settings.Nodes()[0]), settings)
 	w.pass(bootTime)
 	if !settings.Has("cold") {
-		w.await(time.Minute, w.judge.isAllServed)
+		for _, own := range w.worlds {
+			w.await(time.Minute, own.judge.isAllServed)
+		}
 		w.pass(settings.Lease())
 	}
 }
@@ -83,19 +89,23 @@ func (w *world) perform(step history.Step) {
 	w.log("STEP %v", step)
 	switch command := commands()[step.Kind]; {
 	case step.Kind == "settle":
-		w.settle()
+		w.settleAll()
 	case step.Kind == "heal":
 		w.heal()
 	case command != nil:
-		for _, m := range w.resolve(step.Node) {
+		for _, m := range w.worldOf(step).resolve(step.Node) {
 			w.operator.begin(m, step)
 		}
 	default:
-		for _, m := range w.resolve(step.Node) {
-			w.judge.notePrediction(m, step)
+		for _, m := range w.worldOf(step).resolve(step.Node) {
+			for _, own := range m.views {
+				own.world.judge.notePrediction(own, step)
+			}
 			w.judge.noteFault()
 			m.inject(step)
-			w.judge.checkContacts()
+			for _, own := range w.worlds {
+				own.judge.checkContacts()
+			}
 		}
 	}
 }
@@ -130,18 +140,18 @@ func (w *world) resolve(word string) []*machine {
 // heal repairs all faults, and boots all machines.
 func (w *world) heal() {
 	isBooting := func(m *machine) bool {
-		return m.boots > 0 && w.operator.nodes[m.index].absence == nil && (m.system == nil || m.system.uptime() < bootTime)
+		return m.boots > 0 && !m.isDeclaredOff() && (m.system == nil || m.system.uptime() < bootTime)
 	}
 	if len(w.faults) > 0 {
 		w.judge.noteStep()
 		w.setFaults(nil)
 	}
 	for _, m := range w.resolve("all") {
-		if len(m.faults) > 0 || !m.isRunning() {
+		if slices.ContainsFunc(m.views, func(own *machine) bool { return len(own.faults) > 0 }) || !m.isRunning() {
 			w.judge.noteStep()
 			m.repair()
 		}
-		if m.system == nil && w.operator.nodes[m.index].absence != nil && w.find(isBooting) != nil {
+		if m.system == nil && m.isDeclaredOff() && w.find(isBooting) != nil {
 			w.after(time.Second, m.powerOn) // the operator has promised to keep it off until it can reach the cluster
 
 			continue
@@ -166,6 +176,12 @@ func (w *world) await(limit time.Duration, holds func() bool) bool {
 	}
 
 	return true
+}
+
+func (s *site) settleAll() {
+	for _, w := range s.worlds {
+		w.settle()
+	}
 }
 
 // settle waits until the service is steady or the judge has decided. If cssc cannot bring the service back by itself, the operator

@@ -47,9 +47,10 @@ func (j *judge) checkExclusion() {
 	if j.checkMasters(); j.initial.Has("old_tool") {
 		j.checkOldTool()
 	}
+	j.checkOwners()
 	for i, a := range j.world.machines {
 		if a.boots > 0 && (!a.isRunning() || a.isOffNetwork() || j.world.hidesHolders() ||
-			a.hasLease() && !a.system.holds(history.MasterAddress)) {
+			a.hasLease() && !a.system.holds(j.world.address())) {
 			j.hiddenAt = j.world.now()
 		}
 		for _, b := range j.world.machines[:i] {

@@ -12,6 +12,7 @@ func needs(settings history.Settings, service string) []string {
 	units := []string{unitOf(service)}
 	units = append(units, map[string][]string{
 		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit}, "apart": {addressUnit, sharedUnit},
+		"app": {appAddressUnit},
 	}[settings["address"]]...)
 	if settings.Has("resource") && settings.Role(service) == "master" || settings["resource"] == "all" {
 		units = append(units, resourceUnit)

@@ -71,6 +71,8 @@ func meetings() map[string]meeting {
 		"master lost while a board fails":        lost(both(with("two_node"), has(faultBoardFails))),
 		"master lost beside a stopped stand-in":  lost(has(faultStandInStopped)),
 		"master lost beside a witness":           lost(with("cssc_witness")),
+		"master of a group lost":                 lost(func(w *world, _ *machine) bool { return w.group != "" }),
+		"machine withdrawn from a group":         {"lock shutdown os-reboot rolling-reboot", with("group")},
 		"move with a script that acts":           {"migrate", (*world).hasActingScript},
 		"agent lost during a command":            {agentFault, isBusy},
 		"change with a node away":                {stateChange, (*world).lacksNode},
@@ -83,7 +85,7 @@ func meetings() map[string]meeting {
 		"boot alone, available":                  boot(both(with("available"), (*world).lacksNode)),
 		"boot in a pause":                        boot(isPaused),
 		"boot of a locked node":                  boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].lock == lockSet }),
-		"boot of a node that was declared off":   boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].absence != nil }),
+		"boot of a node that was declared off":   boot(func(w *world, m *machine) bool { return m.absence != nil }),
 		"boot of a removed node":                 boot(func(_ *world, m *machine) bool { return m.isRemoved() }),
 	}
 }

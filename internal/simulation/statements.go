@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -17,6 +18,10 @@ type absence struct {
 	record election.RecordNumber
 	// cutAt is when it last ran without a member in reach, or 0.
 	cutAt time.Duration
+}
+
+func (h *hardware) isDeclaredOff() bool {
+	return slices.ContainsFunc(h.views, func(m *machine) bool { return m.absence != nil })
 }
 
 func (m *machine) savedRecord() election.RecordNumber {
@@ -44,20 +49,20 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 
 // knowsOfHeir reports whether the machine was declared off, and has saved that a node which it has removed has taken over.
 func (j *judge) knowsOfHeir(m *machine) bool {
-	return j.hasSeen(m, "declared-off") && bytes.Contains(m.state.durable, []byte(`"taken_over_by"`))
+	return j.hasSeen(m, "declared-off") && bytes.Contains(m.cluster().state.durable, []byte(`"taken_over_by"`))
 }
 
 // declareOff records the statement on a machine that the named ones are off. It is also true of one that answers, if that has lost its
 // state or cannot save it.
 func (o *operator) declareOff(by *machine, isNamed func(*machine) bool) {
 	j := &o.world.judge
-	o.nodes[by.index].absence = nil
+	by.absence = nil
 	for _, m := range o.world.resolve("all") {
 		isSilent := m != by && !m.talksTo(by)
 		if !isNamed(m) || !isSilent && j.hasSeen(m, "wiped") {
 			continue
 		}
-		o.nodes[m.index].absence = &absence{record: m.savedRecord()}
+		m.absence = &absence{record: m.savedRecord()}
 		o.hasLied = o.hasLied || m.system != nil && (isSilent || !m.has(faultDiskReadOnly))
 		j.noteEvent(m, "declared-off")
 	}
@@ -66,12 +71,12 @@ func (o *operator) declareOff(by *machine, isNamed func(*machine) bool) {
 
 // checkStatement notes whether a node that was declared off is elected while it can reach no member, or has got their record.
 func (o *operator) checkStatement(m *machine) {
-	w, a := o.world, o.nodes[m.index].absence
+	w, a := o.world, m.absence
 	if a == nil || m.agent() == nil || o.hasLied {
 		return
 	}
 	member := w.find(func(other *machine) bool {
-		return o.nodes[other.index].absence == nil && other.listener() != nil && other.agent() != nil && m.hasClearLink(other) &&
+		return other.absence == nil && other.listener() != nil && other.agent() != nil && m.hasClearLink(other) &&
 			other.savedRecord().Compare(a.record) > 0
 	})
 	if member == nil || m.system.process.peers == nil { // a cluster of one that remembers no other node has no network
@@ -81,6 +86,6 @@ func (o *operator) checkStatement(m *machine) {
 	if o.hasLied = isElected && a.cutAt != 0 && w.now()-a.cutAt <= w.judge.calmTime(); o.hasLied {
 		w.log("%s was declared off, and is elected while it can reach no member", m.name)
 	} else if member != nil && m.savedRecord() == member.savedRecord() {
-		o.nodes[m.index].absence = nil
+		m.absence = nil
 	}
 }

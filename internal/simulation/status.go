@@ -67,9 +67,12 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if j.hidesAdapter(m, status) {
 		return "adapter"
 	}
+	if m.misreportsGroup(status) {
+		return "group"
+	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
-	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, "web"):
+	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, j.world.side):
 		return "serving"
 	case status.MayBeServing() && j.world.has(faultSilentGateway):
 		return ""

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"io/fs"
 	"maps"
@@ -66,13 +67,21 @@ func (d *systemd) load(name string) *unit {
 
 func (d *systemd) runsAny() bool { return slices.ContainsFunc(d.units, (*unit).isRunning) }
 
+// generate is a run of the generator for all groups.
+func (b *boot) generate() {
+	for _, s := range b.systems {
+		s.systemd.generate()
+	}
+}
+
 // generate makes the units of the active configuration members of their targets.
 func (d *systemd) generate() {
-	c := d.system.run.config
+	c := cmp.Or(d.system.run.config, d.system.systems[0].run.config)
 	if c == nil {
 		loaded, _ := d.system.parse(d.system.etc.text) // an invalid file gives no units
 		c = &loaded
 	}
+	c, _ = c.OfGroup(d.system.world.group)
 	d.marker, d.members, d.stopped = activeconfig.Marker(c), map[levels.Target][]string{}, nil
 	d.addresses = map[string][]string{}
 	if c.Levels.Eligible {

@@ -14,6 +14,7 @@ const (
 	addressUnit     = "cssc-address@" + history.MasterAddress + ".service"
 	sharedUnit      = "cssc-addresses@master.service"
 	viceAddressUnit = "cssc-address@" + history.ViceAddress + ".service"
+	appAddressUnit  = "cssc-address@" + history.AppAddress + ".service"
 	resourceUnit    = "cssc-resource@fs.service"
 	monitorUnit     = "cssc-monitor@fs.service"
 )
@@ -216,7 +217,9 @@ func (u *unit) stop(by stopper) {
 	if u.stops++; !u.isRunning() || u.state == unitDeactivating {
 		return
 	}
-	u.system.world.judge.noteStop(u, by)
+	if u.system.world.judge.noteStop(u, by); u.short == "app" && u.system.world.plant == plantSharedTargets {
+		u.system.systems[0].systemd.load(unitOf("web")).stop(by)
+	}
 	if u.short == "web" && (u.system.has(faultWebClosed) || u.has(faultErrors)) && u.system.world.judge.lastMaster == u.system.machine {
 		u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
 	}

@@ -32,7 +32,7 @@ func (f unitsPort) Reload(ctx context.Context) error {
 	return f.p.do(func() error {
 		err := f.p.sleep(ctx, reloadTime)
 		if err == nil {
-			f.p.systemd.generate()
+			f.p.generate()
 		}
 
 		return err
@@ -152,7 +152,7 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 		return func() levels.Member { return u.result(levels.OutcomeWaiting, "") }
 	case slices.ContainsFunc(action.Keep, isWanted) && !slices.Contains(action.NotKept, u.name):
 		return func() levels.Member { return u.result(levels.OutcomeSkipped, "retained") }
-	case !u.isRunning():
+	case !u.isRunning(), u.system.world.plant == plantKeptUnits && u.system.world.group != "":
 		return func() levels.Member { return u.result(levels.OutcomeAlready, "") }
 	case action.Kill:
 		u.kill(byAgent)
@@ -311,8 +311,9 @@ func (f unitsPort) InspectServices(_ context.Context, list serviceunit.List, nam
 	return read(f.p, func() map[string]serviceunit.State {
 		states := map[string]serviceunit.State{}
 		for _, name := range names {
-			u := f.p.systemd.load(name)
+			u := f.p.of(list.Group).systemd.load(name)
 			state := serviceunit.State{Unit: name, IsActive: u.state == unitActive || u.state == unitActivating}
+			state.IsActive = state.IsActive || u.isRunning() && len(f.p.systems) > 1 // a change of its group awaits the stop
 			if !u.hasFile() && !list.IsWitness {
 				state.Obstacle = "it has no unit file"
 			}

@@ -40,6 +40,7 @@ type witnessVoter struct {
 	*witness.Voter
 
 	host        *witnessProcess
+	id          string
 	files       *witnessFiles
 	connections []*witnessConnection
 	// wakeAt is when the timer fires, or election.Forever.
@@ -97,7 +98,7 @@ func (p *witnessProcess) voter(id string) *witnessVoter {
 	if len(files.saves) > 0 && !files.isCopy {
 		options.Saved = files.saves[len(files.saves)-1].Saved
 	}
-	p.voters[id] = &witnessVoter{Voter: witness.NewVoter(options), host: p, files: files, wakeAt: election.Forever}
+	p.voters[id] = &witnessVoter{Voter: witness.NewVoter(options), host: p, id: id, files: files, wakeAt: election.Forever}
 
 	return p.voters[id]
 }
@@ -160,21 +161,23 @@ func (v *witnessVoter) receive(c *witnessConnection, frame *witness.Frame) {
 	case !isAccepted:
 		v.close(c)
 	case frame.Kind == witness.KindRekey:
-		v.write(func() { v.host.setCredential(v.files, *frame.Credential) }, func(witness.Disk) {})
+		v.write(func() { v.host.setCredential(v.id, *frame.Credential) }, func(witness.Disk) {})
 	}
 }
 
-// setCredential closes the connections that have another key.
-func (m *machine) setCredential(files *witnessFiles, credential witness.Credential) {
-	if bytes.Equal(files.credential.Nodes, credential.Nodes) {
-		return
-	}
-	files.credential = credential
-	if p := m.runningWitness(); p != nil {
-		for _, v := range p.voters {
-			if v.files == files {
-				v.closeAll()
-			}
+// setCredential applies to the voters of all groups, and closes the connections that have another key.
+func (h *hardware) setCredential(id string, credential witness.Credential) {
+	for _, m := range h.views {
+		if m.state.witnessFiles == nil {
+			m.state.witnessFiles = map[string]*witnessFiles{}
+		}
+		files := cmp.Or(m.state.witnessFiles[id], &witnessFiles{})
+		if bytes.Equal(files.credential.Nodes, credential.Nodes) {
+			continue
+		}
+		files.credential, m.state.witnessFiles[id] = credential, files
+		if p := m.runningWitness(); p != nil && p.voters[id] != nil {
+			p.voters[id].closeAll()
 		}
 	}
 }
@@ -203,19 +206,14 @@ func (w *world) giveToken(from *machine, settings history.Settings) {
 	if !m.isRunning() || m.has(faultDiskReadOnly) {
 		return
 	}
-	if m.state.witnessFiles[id] == nil {
-		if m.state.witnessFiles == nil {
-			m.state.witnessFiles = map[string]*witnessFiles{}
-		}
-		m.state.witnessFiles[id] = &witnessFiles{}
-	}
 	w.log("%s gets the token for %s from %s", m.name, id, from.name)
-	m.setCredential(m.state.witnessFiles[id], witness.DeriveKeys(from.etc.keys, history.WitnessMachine, id).Secrets[0].Credential())
+	m.setCredential(id, witness.DeriveKeys(from.etc.keys, history.WitnessMachine, id).Secrets[0].Credential())
 	w.judge.noteStep()
 }
 
 // renewToken follows the advice of a status that the witness needs a token.
-func (w *world) renewToken() {
+func (s *site) renewToken() {
+	w := s.cluster()
 	reference := w.judge.reference()
 	member := w.find(func(m *machine) bool {
 		return reference.Lists(m.name) && m.settings().WitnessID() == reference.WitnessID()
@@ -232,8 +230,16 @@ func (w *world) renewToken() {
 
 // restore reboots the witness with the votes of some time ago, from a copy of the files or from a snapshot of the disk.
 func (m *machine) restore(step history.Step) {
-	w := m.world
 	m.powerOff()
+	for _, own := range m.views {
+		own.restoreVotes(step)
+	}
+	m.noteWipe()
+	m.powerOn()
+}
+
+func (m *machine) restoreVotes(step history.Step) {
+	w := m.world
 	for id, files := range m.state.witnessFiles {
 		kept := slices.IndexFunc(files.saves, func(save witnessSave) bool { return save.at > w.now()-step.Duration("age") })
 		if kept < 0 {
@@ -249,8 +255,6 @@ func (m *machine) restore(step history.Step) {
 			w.judge.ledger.isSetLost = true
 		}
 	}
-	w.judge.noteWipe(m)
-	m.powerOn()
 }
 
 // hidesRollback reports whether some node has seen no later save of this witness than the newest one on its disk.

@@ -12,11 +12,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
-// world is a cluster with everything around it. It must be made and used in a synctest bubble.
+// site is a cluster with everything around it. It must be made and used in a synctest bubble.
 //
-// One lock guards the world and all that it refers to. The ports, the functions of after and the goroutines of spawn take it;
+// One lock guards the site and all that it refers to. The ports, the functions of after and the goroutines of spawn take it;
 // every other function expects it. Nothing waits while it holds the lock, because the virtual clock would stop.
-type world struct {
+type site struct {
 	mu       sync.Mutex
 	begin    time.Time
 	hasEnded bool
@@ -25,7 +25,8 @@ type world struct {
 	trace io.Writer
 	plant plant
 
-	machines []*machine
+	// worlds has one for each group that the history may have, the default one first.
+	worlds []*world
 	// faults are those of the clients' network.
 	faults []string
 	// keysMade numbers the keys.
@@ -33,13 +34,25 @@ type world struct {
 	// votersMade numbers the voters of the witness. credentials is the cache of credentialOf.
 	votersMade  uint64
 	credentials map[string]witness.Credential
+
+	counts   Counts
+	meetings map[string]meeting
+	memory   memory
+	findings findings
+}
+
+// world is the site as one group has it, see groups.go.
+type world struct {
+	*site
+
+	// group is empty for the default group. side is its first service, web or app.
+	group, side string
+	machines    []*machine
 	// isGossipDue reports that a round of gossip is scheduled.
 	isGossipDue bool
 
 	operator operator
 	judge    judge
-	counts   Counts
-	meetings map[string]meeting
 }
 
 // plant is a deliberate fault in a port, with which a test shows that an invariant can fail.
@@ -68,18 +81,30 @@ const (
 	plantHiddenLocks     plant = "a prediction overlooks that nodes are locked"
 	plantFalseLocks      plant = "a prediction calls all nodes locked"
 	plantUnreadableVote  plant = "a saved vote cannot be read"
+	plantSharedTargets   plant = "the stop of a group's service also stops that of the other group"
+	plantEarlyResult     plant = "an operation counts as done when it has begun"
+	plantKeptUnits       plant = "systemd reports the units of a named group as stopped, and lets them run"
 )
 
-func newWorld(settings history.Settings, trace io.Writer) *world {
-	w := &world{begin: time.Now(), trace: trace, credentials: map[string]witness.Credential{}}
+// newWorld returns the world of the default group.
+func newWorld(h history.History, trace io.Writer) *world {
+	s := &site{begin: time.Now(), trace: trace, credentials: map[string]witness.Credential{}}
+	s.counts, s.meetings = Counts{Exceptions: map[string]int{}, Situations: map[string]int{}}, meetings()
+	if s.addWorld("", h.Settings); h.HasGroup() {
+		s.addWorld(history.Group, h.Settings)
+	}
+
+	return s.cluster()
+}
+
+func (s *site) addWorld(group string, settings history.Settings) {
+	w := &world{site: s, group: group, side: settings.SideOf(group)}
+	s.worlds = append(s.worlds, w)
 	for i := range history.MaxNodes {
 		w.machines = append(w.machines, newMachine(w, i))
 	}
-	w.counts, w.meetings = Counts{Exceptions: map[string]int{}, Situations: map[string]int{}}, meetings()
 	w.operator.init(w)
-	w.judge.init(w, settings)
-
-	return w
+	w.judge.init(w, settings.Of(group))
 }
 
 // now returns the time since the start.
@@ -87,6 +112,9 @@ func (w *world) now() time.Duration { return time.Since(w.begin) }
 
 func (w *world) log(format string, values ...any) {
 	if w.trace != nil && !w.hasEnded {
+		if w.group != "" {
+			format = "[" + w.group + "] " + format
+		}
 		_, _ = fmt.Fprintf(w.trace, "%9.4f "+format+"\n", append([]any{w.now().Seconds()}, values...)...)
 	}
 }

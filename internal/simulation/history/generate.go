@@ -203,7 +203,7 @@ func Generate(seed uint64) History {
 		}
 	}
 
-	return withStandIn(withNetworks(withOldTool(withWitness(withEpisodes(h, seed), seed), seed), seed), seed)
+	return withGroup(withStandIn(withNetworks(withOldTool(withWitness(withEpisodes(h, seed), seed), seed), seed), seed), seed)
 }
 
 func (d dice) settings() Settings {

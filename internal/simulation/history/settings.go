@@ -64,6 +64,8 @@ func (s Settings) MasterAddresses() []string {
 		return []string{MasterAddress, SecondAddress}
 	case "apart":
 		return []string{MasterAddress, ApartAddress}
+	case "app":
+		return []string{AppAddress}
 	default:
 		return []string{MasterAddress}
 	}
@@ -101,12 +103,12 @@ func (s Settings) Lease() time.Duration {
 func (s Settings) HasFenceDevices() bool { return s.Has("fence") || s.Has("two_node") }
 
 // Services returns the names of all services that settings can have. Only db is replicated.
-func Services() []string { return []string{"web", "dns", "db"} }
+func Services() []string { return []string{"app", "web", "dns", "db"} }
 
-// Role returns the role of a service, or "" if there is no such service. Every cluster has web.
+// Role returns the role of a service, or "" if there is no such service. Every cluster has web, but only in one group.
 func (s Settings) Role(service string) string {
 	if service == "web" && len(s) > 0 {
-		return cmp.Or(s[service], "master")
+		return strings.TrimPrefix(cmp.Or(s[service], "master"), "none")
 	}
 
 	return s[service]
@@ -162,8 +164,8 @@ func (s Settings) TOML() string {
 	d.addMastership()
 	d.addNodes()
 	d.addWitness()
-	d.addServices()
-	d.addAdapter()
+	d.addEntries("")
+	d.addGroup()
 
 	return d.String()
 }
@@ -201,7 +203,7 @@ func (d *document) addServices() {
 	const single, list = `ip = "` + MasterAddress + `/24"`, "ips = ['" + SecondAddress + "/24']"
 	for _, ips := range map[string][]string{
 		"yes": {single}, "list": {"ips = ['" + MasterAddress + "/24']"}, "split": {single, list}, "apart": {single},
-		"two": {"ips = ['" + SecondAddress + "/24', '" + MasterAddress + "/24']"},
+		"two": {"ips = ['" + SecondAddress + "/24', '" + MasterAddress + "/24']"}, "app": {`ip = "` + AppAddress + `/24"`},
 	}[d.settings["address"]] {
 		d.add("[[address]]\n%s\ninterface = \"eth0\"", ips)
 	}

@@ -160,7 +160,6 @@ func (s Settings) TOML() string {
 	d.addSet("on_member_failure", "[role.master]\non_member_failure = \"$\"")
 	d.addSet("compat", "[compat]\n$ = true")
 	d.addSet("alert", "[[alert]]\nname = \"mail\"\ncommand = [\"/bin/true\"]")
-	d.addSet("hook", "[[hook]]\nname = \"cloud\"\nmaster = [\"/bin/true\"]")
 	d.addMastership()
 	d.addNodes()
 	d.addWitness()
@@ -234,6 +233,7 @@ func (d *document) addServices() {
 	case "minor":
 		d.add("minor = true\nunit = \"web.service\"")
 	}
+	d.addSet("hook", "[[hook]]\nname = \"cloud\"\nmaster = [\"/bin/true\"]")
 	d.addSet("script", "[[check]]\nname = \"script\"\ncommand = [\"/bin/true\"]\nkeepalived = true")
 	d.addSet("stand_in", "[[check]]\nname = \"keepalived\"\nstand_in = \"keepalived\"")
 	d.addSet("ping", "[[check]]\nname = \"gateway\"\nping = \""+Gateway+"\"")

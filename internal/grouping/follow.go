@@ -61,7 +61,9 @@ func Next(m Machine, i Instance) (request levels.OperationRequested) {
 	case !m.IsLocked:
 		return levels.OperationRequested{Kind: levels.OperationQualify, By: ByMachine}
 	case i.State == levels.StateUp: // until then a hold keeps it from the roles
-		return levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true, By: levels.ByClusterState, Reason: "its machine is locked"}
+		return levels.OperationRequested{
+			Kind: levels.OperationDisqualify, Force: true, By: levels.ByClusterState, Reason: "its machine is locked",
+		}
 	}
 
 	return request

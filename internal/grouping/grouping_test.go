@@ -19,7 +19,9 @@ const (
 func TestNext(t *testing.T) {
 	t.Parallel()
 	reboot, forced := request{Kind: shutdown, Mode: levels.ModeReboot}, request{Kind: shutdown, Mode: noboot, Force: true}
-	announced, lingering := request{Kind: shutdown, Mode: levels.ModeReboot, By: ByLogind}, request{Kind: shutdown, Mode: noboot, KeepVoting: true}
+	removal := request{Kind: shutdown, Mode: noboot, KeepVoting: true, By: levels.ByClusterState}
+	announced := request{Kind: shutdown, Mode: levels.ModeReboot, By: ByLogind}
+	lingering := request{Kind: shutdown, Mode: noboot, KeepVoting: true}
 	idle, stopping := Instance{State: up}, Instance{State: levels.StateShuttingDown, Operation: request{Kind: shutdown}}
 	starting := Instance{State: levels.StateJoining, IsLocked: true, Operation: request{Kind: levels.OperationStart}}
 	lock := request{Kind: levels.OperationDisqualify, Force: true, By: levels.ByClusterState}
@@ -44,7 +46,7 @@ func TestNext(t *testing.T) {
 		"all, without a vote": {Machine{Shutdown: reboot, IsOfAll: true}, idle, ofAll},
 		"all, refused":        {Machine{Shutdown: lingering, IsOfAll: true}, Instance{State: up, WasRefused: true}, lingering},
 		"all, long ago":       {Machine{Shutdown: lingering}, idle, lingering},
-		"removal":             {Machine{HasDropped: true}, idle, request{Kind: shutdown, Mode: noboot, KeepVoting: true, By: levels.ByClusterState}},
+		"removal":             {Machine{HasDropped: true}, idle, removal},
 		"removal, forced":     {Machine{HasDropped: true, Shutdown: forced}, stopping, forced},
 		"removed":             {Machine{HasDropped: true}, Instance{State: down}, request{}},
 	} {

@@ -147,7 +147,8 @@ func (j *judge) checkOwners() {
 			return u.isMasterWork() && w.cluster().hasUnit(func(other *unit) bool {
 				isTwice := other.name == u.name && other.system.boot != u.system.boot && other.isMasterWork()
 				if isTwice {
-					j.fail(InvariantOnePlace, "rival:group", u.system.in(j.world), "runs %s, and so does %s for the default group", u.name, other.system.name)
+					j.fail(InvariantOnePlace, "rival:group", u.system.in(j.world),
+						"runs %s, and so does %s for the default group", u.name, other.system.name)
 				}
 
 				return isTwice

@@ -51,7 +51,8 @@ func running(h *host.Host) levels.OperationRequested {
 	if view.Kind != levels.OperationShutdown && !h.View.State.HasLeft() {
 		return levels.OperationRequested{Kind: view.Kind}
 	}
-	request, saved := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine}, h.Levels.Save()
+	request := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine}
+	saved := h.Levels.Save()
 	if op := saved.Operation; op != nil {
 		request.Mode, request.Reason, request.Force, request.CallbacksOnly = op.Mode, op.Reason, op.Forced, op.CallbacksOnly
 		if request.KeepVoting = op.KeepVoting || op.AwaitsStandbys; op.BySystem && op.Mode != levels.ModeNoboot {

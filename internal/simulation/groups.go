@@ -176,6 +176,11 @@ func (j *judge) keepsGroup(m *machine) bool {
 		(m.system.run.config != nil || m.system.systemd.runsAny())
 }
 
+// hasDroppedGroup reports whether the status is that of a group which has shut down because the machine's file no longer lists it.
+func (m *machine) hasDroppedGroup(status *levels.Status) bool {
+	return m.world.group != "" && !m.settings().Has("group") && status.State.HasLeft()
+}
+
 // misreportsGroup reports whether the status of the cluster omits a group that runs, or contradicts that group's own.
 func (m *machine) misreportsGroup(status *levels.Status) bool {
 	return m.world.group == "" && slices.ContainsFunc(m.views[1:], func(other *machine) bool {

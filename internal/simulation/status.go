@@ -47,7 +47,7 @@ func (j *judge) checkStatuses(ctx context.Context) {
 // falseClaim names what a status says and is not so, or is empty.
 func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if status == nil || m.agent() == nil || m.settings() == nil || m.system.process.hasLeft() ||
-		j.world.operator.nodes[m.index].mayHaveLeft() {
+		j.world.operator.nodes[m.index].mayHaveLeft() || m.hasDroppedGroup(status) {
 		return ""
 	}
 	for i := range status.Nodes {

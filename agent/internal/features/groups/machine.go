@@ -4,7 +4,6 @@ package groups
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -67,7 +66,7 @@ func running(h *host.Host) levels.OperationRequested {
 
 // namesAll reports whether a shutdown has the reason that a coordinator gives it.
 func namesAll(shutdown levels.OperationRequested) bool {
-	return strings.HasPrefix(shutdown.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
+	return (&levels.RunRecord{OperationReason: shutdown.Reason}).ClusterOperation() == levels.OperationClusterShutdown
 }
 
 func (p *machinePart) publish() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -150,6 +151,28 @@ func (r *reader) readGroups(paths, texts []string) {
 		r.config.Groups = append(r.config.Groups, c)
 	}
 	r.checkCheckedUnits()
+	r.checkProbeRate()
+}
+
+// checkProbeRate warns if the groups of a pair would wait for each other's probes. Each probes four times per lease while the other node
+// is silent, and a third of the rate is left to announcements and the check of the port.
+func (r *reader) checkProbeRate() {
+	c, probes := &r.config, map[netip.Prefix]int{}
+	if !c.IsAvailable() || len(c.Groups) == 0 || c.ARPRate() == 0 {
+		return
+	}
+	needed := 0
+	for _, own := range c.WithGroups() {
+		for _, address := range own.ProbedAddresses() {
+			probes[address.IP.Masked()] += 4
+			needed = max(needed, int(1.5*float64(probes[address.IP.Masked()])/c.Mastership.Lease.Seconds()))
+		}
+	}
+	if place := r.groups[0].place; needed > c.ARPRate() {
+		place.Key = "address"
+		r.warnAt(place, "the ARP probes of all groups exceed limits.arp_rate = %d, which delays a takeover by seconds; "+
+			"set it to %d if the switch allows that, or use a witness", c.ARPRate(), needed)
+	}
 }
 
 // checkCheckedUnits refuses the check of a service that another group may run on another node.

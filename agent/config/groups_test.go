@@ -87,3 +87,15 @@ func TestInvalidGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestManyGroupsOfAPairNeedAHigherARPRate(t *testing.T) {
+	t.Parallel()
+	var tables strings.Builder
+	tables.WriteString("[mastership]\ntwo_node = \"available\"\n[[address]]\nip = \"192.0.2.99/24\"\n")
+	for i := range 4 {
+		fmt.Fprintf(&tables, "[[group]]\nname = \"g%d\"\n[[address]]\nip = \"192.0.2.10%[1]d/24\"\ngroup = \"g%[1]d\"\n", i)
+		if got := fmt.Sprint(loadGroups(t, tables.String()).Warnings); strings.Contains(got, "arp_rate = 12") != (i == 3) {
+			t.Errorf("%d groups have the warnings %s", i+2, got)
+		}
+	}
+}

@@ -44,6 +44,9 @@ func (g groupPorts) Run(ctx context.Context, group string, create func(agent.Opt
 	n := newNode(ctx, s, slog.New(handler), group, g.cluster.machine)
 	defer n.end()
 	active, _ := activeconfig.Load(s.runDir, s.configDir) // the agent runs with it
+	if !slices.Contains(g.Started(), group) && activeconfig.NeedsGuard(&active) {
+		n.startGuard(ctx)
+	}
 	options, state, err := n.wireGroup(s, &active, g.options.Incarnation)
 	if err != nil {
 		return err
@@ -64,6 +67,15 @@ func (g groupPorts) Run(ctx context.Context, group string, create func(agent.Opt
 	defer n.machine.groups.Delete(group)
 
 	return errors.Join(n.run(), state.Close())
+}
+
+// startGuard spares a new group the alert that its guard does not run. After a failure, the group tries again and reports it.
+func (n *node) startGuard(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	inactive := levels.SequenceTarget(levels.Position{Sequence: levels.Qualify, Level: levels.Last})
+	order := levels.StartUnits{Target: inactive, Units: []string{names.UnitOf(n.group, names.GuardUnit)}}
+	_, _ = n.driver.Start(ctx, order, func(levels.Member) {})
 }
 
 // makeGroupDir creates the group's part of a directory with the mode of that, whatever the umask. A vote must not vanish with it.

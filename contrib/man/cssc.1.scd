@@ -834,6 +834,8 @@ or else to the default one, with these exceptions:
 - *unlock* unlocks the machine, and ends its back-off in all groups. With *--group* it only ends the back-off in that one.
 - The other commands of a machine or the cluster, such as *lock*, *shutdown*, *apply* and *node add*, refuse *--group*. They and *unlock*
   ignore *CSSC_GROUP*.
+- *import* turns independent instances and resource groups into groups, or says why it cannot. *migrate* moves and proves each of them.
+- A command that only some groups accept has failed, and names the others.
 
 In the plain output, a list with rows of a group has the last column GROUP, and its lines *service* and *check* end with *group=*.
 

@@ -116,5 +116,5 @@ func (c cluster) requireStarts(service, want string) {
 func (c cluster) awaitWhole() {
 	c.T.Helper()
 	c.WaitRolesAndVotes()
-	harness.AwaitSuccess(c.T, c.Members()[0], "cssc reboot --rolling --dry-run && CSSC_GROUP=db cssc switchover --dry-run")
+	harness.AwaitSuccess(c.T, c.Members()[0], "cssc reboot --rolling --dry-run && cssc switchover --group db --dry-run")
 }

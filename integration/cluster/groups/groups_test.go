@@ -27,7 +27,7 @@ func TestGroupsMoveByThemselves(t *testing.T) {
 	c.awaitWhole()
 	c.requireStarts("db", "n2")
 
-	c.run(n1, 0, "CSSC_GROUP=db cssc switchover --yes --to n3")
+	c.run(n1, 0, "cssc switchover --group db --yes --to n3")
 	c.requirePlace("db", "n3")
 	c.awaitWhole()
 	resume := n3.Hang(t, "cssc-agent.service") // only its guard can stop the service
@@ -63,14 +63,19 @@ func TestMachineActsOnAllGroups(t *testing.T) {
 	n1, n2 := nodes[0], nodes[1]
 	c.apply(n1, 0, twoGroups)
 	c.awaitWhole()
+	c.run(n2, 0, `. /run/cssc/groups/db/role.env; echo x | cssc checkpoint set note --group db --term "$CSSC_TERM"`)
+	n1.WriteFile(t, "/etc/pair.toml", strings.Replace(c.Text(), "[mastership]\n", "[mastership]\ntwo_node = \"available\"\n", 1)+
+		twoGroups+"[[address]]\nip = \"192.0.2.100/24\"\n[[address]]\nip = \"192.0.2.101/24\"\ngroup = \"db\"\n")
+	c.run(n1, refused, "cssc apply --yes /etc/pair.toml", "group db: .*checkpoint")
+	c.run(n1, 1, "cssc log | grep 'does not run'")
 	c.run(n1, 0, "cssc lock --yes n2")
 	c.requirePlace("db", "n1")
 	c.run(n1, 0, "cssc unlock n2")
 	c.awaitWhole()
 
 	c.run(n1, 0, "cssc pause")
-	c.run(n1, refused, "CSSC_GROUP=db cssc switchover --yes", "paused")
-	c.run(n1, 0, "cssc resume && CSSC_GROUP=db cssc switchover --yes")
+	c.run(n1, refused, "cssc switchover --group db --yes", "paused")
+	c.run(n1, 0, "cssc resume && cssc switchover --group db --yes")
 	c.awaitWhole()
 	harness.NodeOf(t, n2).End("systemctl", "--no-block", "reboot")
 	n2.WaitExit(t)
@@ -78,7 +83,7 @@ func TestMachineActsOnAllGroups(t *testing.T) {
 	c.Boot(t, n2)
 	c.awaitWhole()
 
-	c.run(n1, 0, "CSSC_GROUP=db cssc switchover --yes")
+	c.run(n1, 0, "cssc switchover --group db --yes")
 	c.awaitWhole()
 	c.CutPower(t, n2)
 	harness.AwaitSuccess(t, n1, "cssc failover --yes --fenced n2")
@@ -87,7 +92,7 @@ func TestMachineActsOnAllGroups(t *testing.T) {
 	c.Boot(t, n2)
 	c.awaitWhole()
 
-	c.run(n1, 0, "CSSC_GROUP=db cssc switchover --yes")
+	c.run(n1, 0, "cssc switchover --group db --yes")
 	c.awaitWhole()
 	c.run(n1, 0, "cssc shutdown --all --noboot --yes")
 	c.requirePlace("db", "")

@@ -180,7 +180,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	if err != nil {
 		return result, err
 	}
-	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen), r.checkGroups(ctx)); err != nil {
+	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen), r.checkGroups(ctx), r.checkGroupData(ctx)); err != nil {
 		return result, err
 	}
 	if err := r.checkMembers(ctx); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -89,6 +90,24 @@ func (r *applyRun) checkGroups(ctx context.Context) error {
 	}
 	for _, m := range r.Family.Members() {
 		if err := r.checkVotersOf(ctx, m); err != nil {
+			return problems.InGroup(m.Name, err)
+		}
+	}
+
+	return nil
+}
+
+// checkGroupData refuses two_node = "available" while a group has data that two masters would damage.
+func (r *applyRun) checkGroupData(ctx context.Context) error {
+	if r.now.IsAvailable() || !r.next.IsAvailable() {
+		return nil
+	}
+	for _, m := range r.Family.Members() {
+		state, err := agreed.State{}, core.ErrJustStarted
+		if m.Status() != nil {
+			state, err = m.Host.Register.ReadUnderMaster(ctx)
+		}
+		if err = cmp.Or(err, state.SetAvailable(true)); err != nil {
 			return problems.InGroup(m.Name, err)
 		}
 	}

@@ -94,7 +94,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	if h.Group == "" {
 		h.Add(host.Hooks{Follow: f.publishAgreed})
 	} else {
-		group := &groupPart{Feature: f}
+		group := &groupPart{Feature: f, writer: h.Register.NewKeeper("end of the probe", register.RetryInterval)}
 		h.Progress = group.progress
 		h.Add(host.Hooks{Follow: group.follow, Deadline: group.deadline, Hold: group.hold, Describe: group.describe})
 	}

@@ -3,14 +3,19 @@ package configuring
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"reflect"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -35,6 +40,7 @@ type groupPart struct {
 	isHeld    bool
 	// protected is the last generation for which the master has extended its lease.
 	protected uint64
+	writer    *register.Keeper
 }
 
 // publishAgreed runs in the loop of the default group.
@@ -64,7 +70,13 @@ func (p *groupPart) isBehind() bool {
 func (p *groupPart) mayReload() bool { return !p.isRunning && p.files.mayBegin() && p.isBehind() }
 
 func (p *groupPart) deadline() levels.Instant {
-	return min(timers.If(p.mayReload(), p.retryAt), timers.If(p.isHeld, p.holdUntil))
+	return min(timers.If(p.mayReload(), p.retryAt), timers.If(p.isHeld, p.holdUntil), p.writer.Deadline(p.hasStaleProof()))
+}
+
+// hasStaleProof reports whether this master must do what an apply does for the default group at the end of two_node = "available".
+// A migration records its proof before the group has an address.
+func (p *groupPart) hasStaleProof() bool {
+	return p.Register.Stored().Probe.IsProven && p.Election.HasLease() && !p.Config().IsAvailable() && len(p.Config().Addresses) > 0
 }
 
 func (p *groupPart) follow(now levels.Instant) {
@@ -77,6 +89,9 @@ func (p *groupPart) follow(now levels.Instant) {
 	p.isHeld = now < p.holdUntil
 	if p.Facts.AwaitsConfiguration = p.isHeld || p.files.awaitsUnits; p.Election.HasLease() {
 		p.followAsMaster(state)
+	}
+	if now >= p.writer.Deadline(p.hasStaleProof()) {
+		p.writer.Write(func(state *agreed.State) error { return state.SetAvailable(false) })
 	}
 	if wanted, _ := p.Wanted(); p.mayReload() && (now >= p.retryAt || wanted.Digest != p.tried) {
 		p.isRunning, p.tried, p.err = true, wanted.Digest, nil
@@ -157,4 +172,17 @@ func (f *Feature) withGroups(ctx context.Context, answer rolloutResponse) rollou
 	}
 
 	return answer
+}
+
+// awaitGroups returns when each group has followed a reload, or has failed to.
+func (f *Feature) awaitGroups(ctx context.Context) error {
+	for f.hasLaggingGroup() {
+		if answer := f.withGroups(ctx, rolloutResponse{State: levels.RolloutActive}); answer.State == levels.RolloutFailed {
+			return errors.New("reload: " + answer.Detail)
+		} else if !async.Sleep(ctx, settleInterval) {
+			return fmt.Errorf("reload: %w: %s", levels.ErrTryAgain, answer.Detail)
+		}
+	}
+
+	return nil
 }

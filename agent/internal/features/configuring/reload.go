@@ -27,9 +27,12 @@ func (f *Feature) Reload(ctx context.Context) error {
 	err := f.Tasks.Enter(ctx, func() {
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
 			next, _ := f.ports.Load() // reload reports the error
-			err := f.checkOwners(&next)
+			restarts, err := false, f.checkOwners(&next)
 			if err == nil {
-				_, err = f.reload(ctx)
+				restarts, err = f.reload(ctx)
+			}
+			if err == nil && !restarts {
+				err = f.awaitGroups(ctx)
 			}
 			result <- err
 

@@ -188,13 +188,13 @@ func (s *Server) Alive(ctx context.Context, clients []levels.ClientID) (map[leve
 			continue
 		}
 		s.watchClients(clients...)
-		names, err := current.names(ctx)
+		present, err := current.names(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("look up clients on the bus: %w", decodeError(err))
 		}
 		alive := make(map[levels.ClientID]bool, len(clients))
 		for _, client := range clients {
-			alive[client] = slices.Contains(names, string(client))
+			alive[client] = slices.Contains(present, string(client))
 			if !alive[client] {
 				s.unwatchClient(client)
 			}

@@ -46,7 +46,7 @@ func (t *tree) foreignMembers() map[string]string {
 // withNeeds returns a unit, and those without which it does not run or that it starts, directly or not.
 func (t *tree) withNeeds(unit string) []string {
 	all := []string{unit}
-	for i := 0; i < min(len(all), maxUnitFiles); i++ {
+	for i := 0; i < len(all) && i < maxUnitFiles; i++ {
 		if slices.Contains(bootTargets(), all[i]) || isOwnUnit(all[i]) {
 			continue
 		}

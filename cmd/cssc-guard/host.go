@@ -132,12 +132,12 @@ func (w *systemHost) forbidStarts() {
 	_ = units.RoleFiles{RunDir: w.runDir}.Set(levels.RoleMaster, false)
 }
 
-func (w *systemHost) stop(names []string) {
-	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.stop = lists.AppendNew(p.stop, names...) })
+func (w *systemHost) stop(members []string) {
+	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.stop = lists.AppendNew(p.stop, members...) })
 }
 
-func (w *systemHost) kill(names []string) {
-	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.kill = lists.AppendNew(p.kill, names...) })
+func (w *systemHost) kill(members []string) {
+	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.kill = lists.AppendNew(p.kill, members...) })
 }
 
 func (w *systemHost) killGroup(group string) error { return w.killMember(group) }

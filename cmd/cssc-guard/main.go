@@ -35,7 +35,8 @@ type settings struct {
 func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	var s settings
 	flags := flag.NewFlagSet("cssc-guard", flag.ContinueOnError)
-	flags.StringVar(&s.record, "record", names.DirOf(names.OwnGroup(), names.RunDir)+"/"+filepath.Base(lease.Path), "file with the lease record")
+	record := filepath.Join(names.DirOf(names.OwnGroup(), names.RunDir), filepath.Base(lease.Path))
+	flags.StringVar(&s.record, "record", record, "file with the lease record")
 	flags.StringVar(&s.groups, "groups", "", "root of the control groups (default: detected)")
 	if status, isDone := program.Parse(flags, args, out, errOut); isDone {
 		return status

@@ -37,7 +37,7 @@ func redirectUnits(group replicated.Group) error {
 	for unit, targets := range wantedBy {
 		path := "/etc/systemd/system/" + unit + ".d/50-group.conf"
 		if group != "" {
-			text := "# Written by cssc-postgresql(8).\n[Install]\nWantedBy=\nWantedBy=" + targets + "\n"
+			text := "# Written by cssc-postgresql(8).\n[Install]\nWantedBy=\n" + "WantedBy=" + targets + "\n"
 			if err := replaceFile(path, []byte(text), publicMode, true); err != nil {
 				return err
 			}

@@ -2,13 +2,15 @@ package main
 
 import (
 	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/rogpeppe/go-internal/testscript"
-	"slices"
-	"strings"
 )
 
 // scriptGroup is "group NAME STATE [LOG]". It gives the agent a group, in place of one with that name. The group has the unit

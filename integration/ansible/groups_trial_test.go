@@ -12,7 +12,7 @@ import (
 
 // TestTrialAnsibleFoundsGroups founds a cluster from a file with a group. The package is then installed again and purged on that group's master.
 func TestTrialAnsibleFoundsGroups(t *testing.T) {
-	s := newSite(t, 3)
+	s := newSite(t)
 	nodes := s.Nodes()
 	for _, node := range nodes {
 		for _, unit := range []string{"store", "attached"} {

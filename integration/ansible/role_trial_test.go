@@ -15,7 +15,7 @@ import (
 // TestTrialAnsibleConvergesTheExample runs the example of contrib/ansible on bare nodes, again without a change, with a changed
 // file, and after the master, which is the first host of the inventory, was reinstalled.
 func TestTrialAnsibleConvergesTheExample(t *testing.T) {
-	s := newSite(t, 3)
+	s := newSite(t)
 	nodes, text := s.Nodes(), s.read("cssc.toml")
 	requireText(t, s.converge(true, "--check"), "run on n1: cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3")
 	s.requireOutside(nodes...)
@@ -59,7 +59,7 @@ func TestTrialAnsibleConvergesTheExample(t *testing.T) {
 // TestTrialAnsibleFoundsNoSecondCluster hides the cluster from a reinstalled first node in three ways. It also tries files that
 // cssc refuses, before and after the cluster exists.
 func TestTrialAnsibleFoundsNoSecondCluster(t *testing.T) {
-	s := newSite(t, 3)
+	s := newSite(t)
 	nodes, text := s.Nodes(), s.read("cssc.toml")
 	s.write("cssc.toml", text+"colour = \"red\"\n")
 	s.requireRefusal("cssc.toml:29:1")
@@ -89,7 +89,7 @@ func TestTrialAnsibleFoundsNoSecondCluster(t *testing.T) {
 // TestTrialAnsibleAddsAHost makes the file from the inventory with a template. Its first node is a witness, and the host that is
 // added later gets the packages by name.
 func TestTrialAnsibleAddsAHost(t *testing.T) {
-	s := newSite(t, 3)
+	s := newSite(t)
 	nodes := s.Nodes()
 	const head = "[cluster]\nname = \"db\"\n[security]\nkeyring = \"/etc/cssc/keyring\"\n"
 	s.write("cssc.toml.j2", head+`{% for host in groups.web %}

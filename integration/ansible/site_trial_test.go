@@ -26,8 +26,8 @@ type site struct {
 	folder string
 }
 
-// newSite boots nodes without cssc, which alternate between the suites. The inventory is that of the example.
-func newSite(t *testing.T, size int) *site {
+// newSite boots three nodes without cssc, which alternate between the suites. The inventory is that of the example.
+func newSite(t *testing.T) *site {
 	t.Helper()
 	packages, err := lab.Packages(lab.Deb, lab.NewerVersion)
 	if err != nil {
@@ -50,7 +50,7 @@ ssh_args = -F none -i %[1]s/key -o IdentityAgent=none -o UserKnownHostsFile=%[1]
   -o ControlMaster=auto -o ControlPersist=10s
 `, s.folder))
 	s.HostAddress(t)
-	for i := range size {
+	for i := range 3 {
 		node := s.Node(t, lab.NodeConfig{Suite: lab.Suites()[i%2], Extra: lab.WithNginxSSH})
 		node.WriteFile(t, "/etc/ssh/keys", s.read("key.pub"))
 		node.WriteFile(t, "/etc/ssh/sshd_config.d/lab.conf", "AuthorizedKeysFile /etc/ssh/keys\nUsePAM no\n")

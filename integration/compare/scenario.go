@@ -161,20 +161,24 @@ func (s *Scenario) parseLine(line string) error {
 	case "important":
 		s.IsImportant = true
 	default:
-		delay, err := time.ParseDuration(word)
-		if err != nil || word[0] != '+' {
-			return errors.New("this is neither a setting nor a step such as +2s power-cut n1")
-		}
-		st, err := parseStep(delay, rest)
-		s.steps = append(s.steps, st)
-		if _, unit := cutWord(st.rest); err == nil && st.verb == "service" {
-			err = oneOf([]string{service{unit: unit}.fullName()}, s.units()...)
-		}
-
-		return err
+		return s.addStep(word, rest)
 	}
 
 	return nil
+}
+
+func (s *Scenario) addStep(word, rest string) error {
+	delay, err := time.ParseDuration(word)
+	if err != nil || word[0] != '+' {
+		return errors.New("this is neither a setting nor a step such as +2s power-cut n1")
+	}
+	st, err := parseStep(delay, rest)
+	s.steps = append(s.steps, st)
+	if _, unit := cutWord(st.rest); err == nil && st.verb == "service" {
+		err = oneOf([]string{service{unit: unit}.fullName()}, s.units()...)
+	}
+
+	return err
 }
 
 // parseFigures reads words such as "outage=5s".

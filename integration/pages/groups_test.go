@@ -3,11 +3,12 @@
 package pages_test
 
 import (
+	"testing"
+	"time"
+
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/integration/manual"
-	"testing"
-	"time"
 )
 
 // TestGroupsPage

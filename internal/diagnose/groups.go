@@ -1,11 +1,12 @@
 package diagnose
 
 import (
+	"slices"
+
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
-	"slices"
 )
 
 // InGroup makes the commands of a problem select a group. A lock is the machine's, but a back-off is the group's.

@@ -1,9 +1,10 @@
 package diagnose
 
 import (
+	"testing"
+
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
-	"testing"
 )
 
 func TestIdleDefaultGroupWithoutMasterIsAWarning(t *testing.T) {

@@ -57,6 +57,17 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 			list = append(list, "harm:"+string(c.harm.by))
 		}
 	}
+	list = append(list, j.groupFacts(subject)...)
+	if j.lastMaster == subject {
+		list = append(list, "self:master")
+	}
+	list = append(list, j.world.operator.facts()...)
+	slices.Sort(list)
+
+	return slices.Compact(list)
+}
+
+func (j *judge) groupFacts(subject *machine) (list []string) {
 	if j.world.group != "" {
 		list = append(list, "in-group")
 	}
@@ -65,13 +76,8 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 			list = append(list, lists.Map(other.world.judge.machineFacts(other, ""), func(fact string) string { return "beside:" + fact })...)
 		}
 	}
-	if j.lastMaster == subject {
-		list = append(list, "self:master")
-	}
-	list = append(list, j.world.operator.facts()...)
-	slices.Sort(list)
 
-	return slices.Compact(list)
+	return list
 }
 
 func (m *machine) linkFacts(subject *machine) (list []string) {

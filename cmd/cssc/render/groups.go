@@ -3,6 +3,7 @@ package render
 import (
 	"cmp"
 	"context"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/grouping"

@@ -4,13 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/spf13/cobra"
-	"strconv"
-	"strings"
 )
 
 // OverviewList returns a command "list" that prints a part of the overview.

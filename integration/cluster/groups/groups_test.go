@@ -96,6 +96,7 @@ func TestMachineActsOnAllGroups(t *testing.T) {
 	c.awaitWhole()
 	c.run(n1, 0, "cssc shutdown --all --noboot --yes")
 	c.requirePlace("db", "")
+	c.requirePlace("web", "")
 	c.requireStarts("db", "n2 n1 n2 n1 n2 n1 n2")
 	started := n2.Background(t, "cssc", "start")
 	c.run(n1, 0, "cssc start")

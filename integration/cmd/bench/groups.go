@@ -125,6 +125,7 @@ func (c groupCluster) cost() (processor time.Duration, megabytes float64) {
 		if _, err := fmt.Sscan(anonymous, &kilobytes); err != nil {
 			c.t.Fatalf("memory of %s: %v", unit, err)
 		}
+		c.t.Logf("%d groups: %s has used %v, and has %.0f kB", len(c.groups), unit, used, kilobytes)
 		processor, megabytes = processor+used, megabytes+kilobytes*1024/1e6
 	}
 

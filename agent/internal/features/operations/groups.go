@@ -40,19 +40,25 @@ func (f *Feature) checkGroups(ctx context.Context, operation levels.OperationReq
 		if mayRefuse := status.Role == levels.RoleMaster && !operation.Force || status.Pause != nil; err != nil && isLock && mayRefuse {
 			return nil, problems.InGroup(m.Name, err)
 		}
-		if end := slices.Index(steps, "leave the cluster"); end >= 0 { // the machine decides how it ends
-			steps = steps[:end]
-		}
-		for _, step := range steps {
-			text, isWarning := strings.CutPrefix(step, levels.PlanWarning)
-			if text = "group " + m.Name + ": " + text; isWarning {
-				text = levels.PlanWarning + text
-			}
-			plan = append(plan, text)
-		}
+		plan = append(plan, stepsOfGroup(m.Name, steps)...)
 	}
 
 	return plan, nil
+}
+
+func stepsOfGroup(name string, steps []string) (plan []string) {
+	if end := slices.Index(steps, "leave the cluster"); end >= 0 { // the machine decides how it ends
+		steps = steps[:end]
+	}
+	for _, step := range steps {
+		text, isWarning := strings.CutPrefix(step, levels.PlanWarning)
+		if text = "group " + name + ": " + text; isWarning {
+			text = levels.PlanWarning + text
+		}
+		plan = append(plan, text)
+	}
+
+	return plan
 }
 
 func (f *Feature) checkGroupsForReboot(isForced bool) error {

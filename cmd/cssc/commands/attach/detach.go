@@ -3,9 +3,11 @@ package attach
 import (
 	"context"
 	"fmt"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/spf13/cobra"
 )
 
 func detachCommand(a *cli.App) *cobra.Command {

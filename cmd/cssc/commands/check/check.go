@@ -2,11 +2,12 @@
 package check
 
 import (
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/spf13/cobra"
 )
 
 // Command returns cssc check.

@@ -4,6 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -16,11 +23,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
-	"github.com/spf13/cobra"
-	"os"
-	"path/filepath"
-	"slices"
-	"time"
 )
 
 // finding is one result of cssc verify.

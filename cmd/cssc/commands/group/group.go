@@ -3,13 +3,15 @@ package group
 
 import (
 	"context"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/spf13/cobra"
 )
 
 // Command returns cssc group.

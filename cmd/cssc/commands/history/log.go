@@ -3,6 +3,13 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/advice"
@@ -10,11 +17,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/spf13/cobra"
-	"maps"
-	"slices"
-	"strings"
-	"time"
 )
 
 func logCommand(a *cli.App) *cobra.Command {

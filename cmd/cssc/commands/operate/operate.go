@@ -3,13 +3,15 @@ package operate
 
 import (
 	"context"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/spf13/cobra"
-	"regexp"
-	"strings"
 )
 
 // Commands returns the commands of this family.

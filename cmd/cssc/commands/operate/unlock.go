@@ -3,11 +3,13 @@ package operate
 import (
 	"cmp"
 	"context"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/spf13/cobra"
 )
 
 func unlockCommand(a *cli.App) *cobra.Command {

@@ -3,6 +3,11 @@ package status
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
@@ -10,9 +15,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
-	"github.com/spf13/cobra"
-	"slices"
-	"strings"
 )
 
 func explainCommand(a *cli.App) *cobra.Command {

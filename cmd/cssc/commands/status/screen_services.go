@@ -2,13 +2,14 @@ package status
 
 import (
 	"fmt"
+	"slices"
+	"strings"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
-	"slices"
-	"strings"
 )
 
 // maxRunningRows bounds the rows of running services on a terminal. The others are always shown.

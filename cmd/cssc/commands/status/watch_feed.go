@@ -2,15 +2,16 @@ package status
 
 import (
 	"context"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
-	"maps"
-	"sync"
-	"sync/atomic"
-	"time"
 )
 
 // overviewInterval is the interval at which cssc watch asks the other nodes without a signal.

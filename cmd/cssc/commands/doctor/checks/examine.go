@@ -2,10 +2,11 @@ package checks
 
 import (
 	"cmp"
+	"slices"
+
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
-	"slices"
 )
 
 // check is a named check.

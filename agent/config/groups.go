@@ -103,6 +103,9 @@ func (r *reader) checkGroups() {
 	for i := range c.Addresses {
 		c.Addresses[i].Group = c.Group
 	}
+	for i := range c.Resources {
+		c.Resources[i].Group = c.Group
+	}
 	if own.failback != nil {
 		c.Levels.Recovery.Failback = *own.failback
 	}
@@ -226,14 +229,32 @@ func (c Config) owned() (all []string) {
 	}
 	for _, resource := range c.Resources {
 		all = append(all, "resource "+resource.Name)
-		for _, key := range []string{"device", "raiddev", "vgname", "volgrpname"} {
-			if disk := resource.Parameters[key]; disk != "" && resource.MayHoldData() {
-				all = append(all, fmt.Sprintf("disk %q", disk))
-			}
+		if disk := resource.Disk(); disk != "" {
+			all = append(all, fmt.Sprintf("disk %q", disk))
+		}
+		ip, err := netip.ParseAddr(cmp.Or(resource.Parameters["ip"], resource.Parameters["ipv6addr"]))
+		if err == nil && (strings.Contains(resource.Agent, ":IPaddr") || strings.HasSuffix(resource.Agent, ":IPv6addr")) {
+			all = append(all, "address "+ip.String())
 		}
 	}
 
 	return all
+}
+
+// Disk returns the device or the volume group that the parameters of the usual agents name, or "".
+func (r Resource) Disk() string {
+	p := r.Parameters
+	disk := cmp.Or(p["device"], p["raiddev"], p["vgname"], p["volgrpname"])
+	for prefix, kind := range map[string]string{"UUID=": "uuid", "-U": "uuid", "LABEL=": "label", "-L": "label"} {
+		if name, hasPrefix := strings.CutPrefix(disk, prefix); hasPrefix {
+			return "/dev/disk/by-" + kind + "/" + strings.Trim(name, ` "`)
+		}
+	}
+	if !r.MayHoldData() || disk == "tmpfs" || disk == "none" {
+		return ""
+	}
+
+	return disk
 }
 
 // Owners returns the group of each service, address, resource and disk, by descriptions such as "service nginx.service".

@@ -67,6 +67,7 @@ func TestInvalidGroups(t *testing.T) {
 	}
 	const disk = "[[resource]]\nagent = \"ocf:heartbeat:Filesystem\"\nparameters = { device = \"/dev/sdb\" }\n"
 	for tables, want := range map[string]string{
+		"[[resource]]\nname = \"a\"\nagent = \"ocf:heartbeat:IPaddr2\"\nparameters = { ip = \"192.0.2.101\" }": "address 192.0.2.101 is in",
 		many.String():                                                                "more than 16 groups",
 		"[[group]]\nname = \"db\"":                                                   `group "db" is listed twice`,
 		"[[group]]\nname = \"../x\"":                                                 "is not the name of a group",

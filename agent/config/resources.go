@@ -47,6 +47,8 @@ type Resource struct {
 	// Instance is the number of this node among the Instances of a resource of all nodes, from 0. Only [Config.InstanceOf] sets them.
 	Instance  int `json:",omitempty"`
 	Instances int `json:",omitempty"`
+	// Group is the [[group]] of the resource, or empty.
+	Group string `json:",omitempty"`
 }
 
 // Role returns "master", "vice" or [RoleAll].

@@ -21,7 +21,7 @@ import (
 type Kind string
 
 // The kinds. A User is in /etc/passwd, and a SystemUser is one that systemd resolves. A Network is the interface of an address.
-// An IP is none of the cluster's addresses, so the node must have it.
+// An IP is none of the cluster's addresses, so the node must have it. An OwnDisk need not exist, but must be no disk of another group.
 const (
 	Program    Kind = "program"
 	User       Kind = "user"
@@ -33,6 +33,7 @@ const (
 	Table      Kind = "table"
 	File       Kind = "file"
 	Unit       Kind = "unit"
+	OwnDisk    Kind = "own-disk"
 )
 
 const routingKey = "routing"
@@ -99,6 +100,12 @@ func Of(c *config.Config, node levels.NodeID) []Need {
 	l.addresses = c.Addresses
 	for _, a := range c.Addresses {
 		l.needs = append(l.needs, Need{Name{Kind: Network, Text: a.Interface, Address: a}, "address", a.IP.Addr().String()})
+	}
+	for _, r := range c.Resources {
+		if slices.ContainsFunc(c.Resources, func(other config.Resource) bool { return other.Group != r.Group && other.Disk() != "" }) {
+			l.begin("resource", r.Name)
+			l.add(OwnDisk, r.Disk())
+		}
 	}
 	l.checks(c.Checks)
 	l.hooks(c.Hooks, node)

@@ -99,6 +99,7 @@ var exempt = map[string]string{
 	"the guard reports it, and so does doctor":  `Mastership.Watchdog`,
 	"the unit may exist on some nodes only":     `HealthCheck.Unit ComponentConfig.Unit`,
 	"package config compares it with the nodes": `Fence.Node Local.Node Config.Node`,
+	"it names a [[group]]":                      `Address.Group Config.Group Resource.Group`,
 	"a route or rule has the names":             `Routing.Routes Routing.Rules`,
 	"it is an address, or only an agent knows its meaning": `Endpoints.Listen Node.Address Node.MoreAddresses Witness.Address
 		HealthCheck.Host Fence.Decimals Fence.Options Resource.Parameters Resource.SecretNames`,
@@ -122,7 +123,9 @@ func collectTexts(value reflect.Value, field string, into map[string][]string) {
 			}
 		}
 	case slices.Contains([]reflect.Kind{reflect.Slice, reflect.Array, reflect.Map, reflect.Pointer}, kind):
-		collectTexts(reflect.Zero(value.Type().Elem()), field, into)
+		if field != "Config.Groups" { // the type contains itself
+			collectTexts(reflect.Zero(value.Type().Elem()), field, into)
+		}
 		if kind != reflect.Pointer {
 			for _, element := range value.Seq2() {
 				collectTexts(element, field, into)

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/needs"
 	"github.com/cssc-ha/cssc/internal/routing"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -86,6 +87,8 @@ func (m Machine) find(c *config.Config, name needs.Name) (err error) {
 		if _, err = os.Stat(name.Text); errors.Is(err, fs.ErrNotExist) {
 			err = fmt.Errorf("file %s does not exist; copy it to this node", name.Text)
 		}
+	case needs.OwnDisk:
+		return checkOwnDisk(c.Resources, name.Text)
 	case needs.Unit:
 		err = m.findUnit(name.Text)
 	}
@@ -114,4 +117,17 @@ func (m Machine) findUnit(unit string) error {
 	default:
 		return fmt.Errorf("unit %s has the load state %s; see: systemctl status %s", unit, state, shell.Quote(unit))
 	}
+}
+
+// checkOwnDisk finds a resource of another group that reaches the disk by another path.
+func checkOwnDisk(resources []config.Resource, disk string) error {
+	own, _ := lists.Find(resources, func(r config.Resource) bool { return r.Disk() == disk })
+	file, _ := os.Stat(disk) // SameFile is false for nil
+	for _, r := range resources {
+		if other, _ := os.Stat(r.Disk()); r.Group != own.Group && os.SameFile(file, other) {
+			return fmt.Errorf("%s is the disk of the resource %s in %s; keep it in one group", disk, r.Name, config.DescribeGroup(r.Group))
+		}
+	}
+
+	return nil
 }

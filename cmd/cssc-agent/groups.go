@@ -98,7 +98,7 @@ func (g groupPorts) Remove(ctx context.Context, group string) error {
 		return err
 	}
 
-	return cmp.Or(os.RemoveAll(names.DirOf(group, g.settings.runDir)), g.cluster.driver.Reload(ctx))
+	return cmp.Or(os.RemoveAll(names.DirOf(group, g.settings.runDir)), driver{g.cluster.driver, g.cluster.machine}.Reload(ctx))
 }
 
 // Forget deletes the state of the other groups.

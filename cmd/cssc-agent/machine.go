@@ -3,10 +3,13 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -18,6 +21,11 @@ type machine struct {
 	groups, hung sync.Map
 	// alerts maps the unit of each alert to a channel that is full while it runs.
 	alerts sync.Map
+
+	// reloading has capacity 1, and an entry during a reload of systemd. It guards reloaded, the number of the last one that has succeeded.
+	reloading chan struct{}
+	reloads   atomic.Uint64
+	reloaded  uint64
 
 	mu sync.Mutex
 	// binders are the groups that need ip_nonlocal_bind now, by family.
@@ -65,6 +73,33 @@ func (r alertRunner) Run(ctx context.Context, action alert.Action, environment [
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// driver is that of one group.
+type driver struct {
+	*units.Driver
+
+	machine *machine
+}
+
+// Reload lets one reload serve all groups that have asked before it began. systemd starts no unit meanwhile.
+func (d driver) Reload(ctx context.Context) error {
+	m := d.machine
+	begun := m.reloads.Load()
+	if !async.Send(ctx.Done(), m.reloading, struct{}{}) {
+		return fmt.Errorf("wait for another reload of systemd: %w", context.Cause(ctx))
+	}
+	defer func() { <-m.reloading }()
+	if m.reloaded > begun {
+		return nil
+	}
+	number := m.reloads.Add(1)
+	err := d.Driver.Reload(ctx)
+	if err == nil {
+		m.reloaded = number
+	}
+
+	return err
 }
 
 // roleFiles are those of one group.

@@ -75,7 +75,7 @@ func serve(ctx context.Context, s settings, complaints io.Writer) error {
 
 // serveNode runs the agent and the components around it.
 func serveNode(ctx context.Context, s settings, handler slog.Handler, level *slog.LevelVar) error {
-	n := newNode(ctx, s, slog.New(handler), "", &machine{binders: map[string][]string{}})
+	n := newNode(ctx, s, slog.New(handler), "", &machine{reloading: make(chan struct{}, 1), binders: map[string][]string{}})
 	defer n.end()
 	incarnation, err := n.incarnation(ctx, s)
 	if err != nil {
@@ -214,7 +214,8 @@ func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (ag
 
 	return agent.Options{
 		Ports: agent.Ports{
-			Units: port.Units(n.driver), RoleFiles: port.RoleFiles(files), System: port.System(n.system), Store: port.Store(state),
+			Units: port.Units(driver{n.driver, n.machine}), RoleFiles: port.RoleFiles(files),
+			System: port.System(n.system), Store: port.Store(state),
 			NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, FenceRight: fenceRight, Pause: pause, Bus: n.server,
 			DialChecker: dialChecker, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
 			Alerts: alerts, Addresses: addressProber{n.system}, Witness: n.witness,

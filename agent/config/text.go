@@ -154,7 +154,8 @@ func Changes(from, to Config) []string {
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		isGroupName := strings.HasPrefix(key, "group.") && strings.HasSuffix(key, ".name")
-		if !isGroupName && from.Settings[key] != to.Settings[key] {
+		leavesGroup := strings.HasPrefix(key, "address.") && strings.HasSuffix(key, ".group") && to.Settings[key] == ""
+		if !isGroupName && !leavesGroup && from.Settings[key] != to.Settings[key] {
 			lines = append(lines, fmt.Sprintf("%s: %s → %s", key, shownValue(from.Settings, key), shownValue(to.Settings, key)))
 		}
 	}

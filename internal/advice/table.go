@@ -402,7 +402,9 @@ const (
 	GroupNotRunning    = "[group-failed] it does not run on this node: %v; the agent tries again\n{journalctl -b -u cssc-agent}"
 	GroupLags          = "[task-failed] it has not followed its machine: %v; the agent tries again\n{cssc operations}"
 	GroupsNeedAllNodes = "%w: a group is added or removed only while every node answers, and %s does not; start it, or remove it: cssc node remove NODE"
-	AbsentNodeMayHave  = "%w: %s does not answer, and may still have %s in group %s; start it, or remove it: cssc node remove NODE"
+	AbsentNodeMayHave  = "%w: %s does not answer, and may still have %s in %s; start it, or remove it: cssc node remove NODE"
 	RivalMaster        = "%w: %s still answers as the master of a separate cluster; see: cssc status"
+	FounderLocked      = "%w: %s would be the first master of group %s, and is locked; prefer another node, or first run: cssc unlock %[2]s"
+	AllNeedMaster      = "%w: the default group has no master to coordinate it; run on each node instead: cssc shutdown --force"
 	GroupCannotRemove  = "%w: no other master answers that could take the vote of %s; see: cssc status --group %s"
 )

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/holder"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // State is the cluster state. Each field is a section of the encoding. The zero value is the state before the first write.
@@ -24,6 +25,8 @@ type State struct {
 	FormerAddresses map[levels.NodeID]string `json:"former_addresses,omitempty"`
 	// Released has what a change has taken from a group, with the name of that group, until every node is known to have followed.
 	Released map[string]string `json:"released,omitempty"`
+	// Dormant has the voters of the cluster at the removal of each group. Their disks keep its votes.
+	Dormant map[string][]election.VoterID `json:"dormant,omitempty"`
 
 	// Locks has an entry for each listed node that was ever locked.
 	Locks map[levels.NodeID]Lock `json:"locks,omitempty"`

@@ -40,6 +40,9 @@ func Needs(status *levels.Status, node levels.NodeID, present []levels.NodeID) s
 	if status.Master == "" || !status.MasterReady {
 		return "it has no ready master"
 	}
+	if status.Pause != nil {
+		return "it is paused"
+	}
 	cluster, hasSuccessor := takeover.Of(status), false
 	for _, other := range status.Nodes {
 		switch isOther := other.Node != node; {

@@ -180,7 +180,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	if err != nil {
 		return result, err
 	}
-	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen), r.checkGroups(ctx), r.checkGroupData(ctx)); err != nil {
+	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen), r.checkGroups(ctx)); err != nil {
 		return result, err
 	}
 	if err := r.checkMembers(ctx); err != nil {
@@ -299,7 +299,7 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}
 
-		state.Released = r.released()
+		state.Released, state.Dormant = r.released(), r.dormant()
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
 
 		return state.Replace(change)

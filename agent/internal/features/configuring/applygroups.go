@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // Each node and each group loads a text at its own time, and the masters of two groups know nothing of each other. So a service, an
@@ -34,7 +35,7 @@ func (f *Feature) checkOwners(next *config.Config) error {
 		owners := c.Owners()
 		if thing := movedThing(owners, wanted); thing != "" {
 			return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
-				"remove it with one change, and add it to %s with the next", levels.ErrRefused,
+				"remove it with one change, and add it to %s when it has stopped", levels.ErrRefused,
 				thing, config.DescribeGroup(owners[thing]), config.DescribeGroup(wanted[thing]))
 		}
 	}
@@ -74,15 +75,19 @@ func groupHashes(c *config.Config) (hashes map[string]string) {
 	return hashes
 }
 
-// checkGroups refuses what an absent node or the master of a group could not follow.
 func (r *applyRun) checkGroups(ctx context.Context) error {
+	return cmp.Or(r.checkFollowers(ctx), r.checkNewGroups(), r.checkGroupData(ctx))
+}
+
+// checkFollowers refuses what an absent node or the master of a group could not follow.
+func (r *applyRun) checkFollowers(ctx context.Context) error {
 	sorted := func(c *config.Config) []string { return slices.Sorted(slices.Values(c.GroupNames())) }
 	changesGroups := !slices.Equal(sorted(&r.now), sorted(&r.next))
 	switch thing := movedThing(r.state.Released, r.next.Owners()); {
 	case changesGroups && len(r.away) > 0:
 		return fmt.Errorf(advice.GroupsNeedAllNodes, levels.ErrRefused, problems.Names(r.away))
 	case thing != "" && len(r.away) > 0:
-		return fmt.Errorf(advice.AbsentNodeMayHave, levels.ErrRefused, problems.Names(r.away), thing, r.state.Released[thing])
+		return fmt.Errorf(advice.AbsentNodeMayHave, levels.ErrRefused, problems.Names(r.away), thing, config.DescribeGroup(r.state.Released[thing]))
 	case changesGroups && r.state.IsPaused():
 		return r.Election.RefuseInPause(ctx)
 	case len(r.removed)+len(r.running) == 0 && slices.Equal(r.now.Election().Nodes, r.next.Election().Nodes):
@@ -95,6 +100,50 @@ func (r *applyRun) checkGroups(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// checkNewGroups refuses a group that would get no master.
+func (r *applyRun) checkNewGroups() error {
+	voters := r.voterIDs()
+	for i := range r.next.Groups {
+		c := &r.next.Groups[i]
+		switch {
+		case slices.Contains(r.now.GroupNames(), c.Group):
+		case r.state.Locks[founderOf(c)].IsLocked:
+			return fmt.Errorf(advice.FounderLocked, levels.ErrRefused, founderOf(c), c.Group)
+		case slices.ContainsFunc(r.state.Dormant[c.Group], func(id election.VoterID) bool { return !slices.Contains(voters, id) }):
+			return fmt.Errorf("%w: the removed group %s cannot resume, because one of its voters has left or was replaced since; "+
+				"choose another name", levels.ErrRefused, c.Group)
+		}
+	}
+
+	return nil
+}
+
+// founderOf returns "" without a node table.
+func founderOf(c *config.Config) levels.NodeID {
+	founder, _ := lists.Find(c.Nodes, func(node config.Node) bool { return node.Eligible && node.Vote })
+
+	return founder.Name
+}
+
+// voterIDs identifies the state disks that the voters have now.
+func (r *applyRun) voterIDs() []election.VoterID {
+	return lists.Map(r.cluster.Election.Record.Voters, func(voter election.Voter) election.VoterID { return voter.ID })
+}
+
+// dormant returns the next value of agreed.State.Dormant.
+func (r *applyRun) dormant() map[string][]election.VoterID {
+	dormant := map[string][]election.VoterID{}
+	maps.Copy(dormant, r.state.Dormant)
+	for _, group := range r.now.GroupNames() {
+		dormant[group] = r.voterIDs()
+	}
+	for _, group := range r.next.GroupNames() {
+		delete(dormant, group)
+	}
+
+	return dormant
 }
 
 // checkGroupData refuses two_node = "available" while a group has data that two masters would damage.
@@ -129,7 +178,7 @@ func (r *applyRun) checkVotersOf(ctx context.Context, m host.Member) error {
 	return cmp.Or(m.Host.Election.RefuseInPause(ctx), r.removal().Check(status))
 }
 
-// released returns the next value of agreed.State.Released. The master of the default group always has the agreed text.
+// released returns the next value of agreed.State.Released.
 func (r *applyRun) released() map[string]string {
 	released, wanted := map[string]string{}, r.next.Owners()
 	lags := func(answer checkResponse) bool {
@@ -142,7 +191,7 @@ func (r *applyRun) released() map[string]string {
 	maps.DeleteFunc(released, func(thing, group string) bool {
 		_, stays := wanted[thing]
 
-		return stays || group == ""
+		return stays || group == "" && len(r.next.Groups) == 0
 	})
 
 	return released
@@ -176,7 +225,6 @@ func (f *Feature) statusOf(c *config.Config) *levels.Status {
 	if m, exists := f.Family.Find(c.Group); exists {
 		return m.Status()
 	}
-	founder, _ := lists.Find(c.Nodes, func(node config.Node) bool { return node.Eligible && node.Vote })
 
-	return &levels.Status{View: levels.View{Node: f.Self(), State: levels.StateJoining, Master: cmp.Or(founder.Name, f.Self())}}
+	return &levels.Status{View: levels.View{Node: f.Self(), State: levels.StateJoining, Master: cmp.Or(founderOf(c), f.Self())}}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -62,6 +63,11 @@ func stepsOfGroup(name string, steps []string) (plan []string) {
 }
 
 func (f *Feature) checkGroupsForReboot(isForced bool) error {
+	for _, m := range f.Family.Members() {
+		if own := m.Status(); own != nil && own.Pause != nil { // no force overrides a pause
+			return problems.InGroup(m.Name, fmt.Errorf("%w: %s", levels.ErrRefused, problems.Of(advice.ResumeFirst).Text))
+		}
+	}
 	status := f.Status()
 	if status == nil || isForced {
 		return nil
@@ -74,6 +80,21 @@ func (f *Feature) checkGroupsForReboot(isForced bool) error {
 	}
 
 	return nil
+}
+
+// withoutCoordinator turns a forced shutdown of all nodes into that of the last one, if the default group has no master. Another group
+// may still serve there.
+func (f *Feature) withoutCoordinator(operation levels.OperationRequested) (levels.OperationRequested, error) {
+	status := f.Status()
+	if operation.Kind != levels.OperationClusterShutdown || status == nil || status.Master != "" || len(status.Groups) == 0 {
+		return operation, nil
+	}
+	if !operation.Force || slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Alive && !n.Self && !n.Witness }) {
+		return operation, fmt.Errorf(advice.AllNeedMaster, levels.ErrRefused)
+	}
+	operation.Kind = levels.OperationShutdown
+
+	return operation, nil
 }
 
 // markNeeded tells a rolling reboot which nodes a group cannot spare.

@@ -21,6 +21,10 @@ const requestTries = 3
 func (f *Feature) StartOn(
 	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
 ) (levels.OperationID, []string, error) {
+	operation, err := f.withoutCoordinator(operation)
+	if err != nil {
+		return 0, nil, fmt.Errorf("%s: %w", operation.Kind, err)
+	}
 	status := f.Status()
 	ofMaster := operation.Kind == levels.OperationSwitchover || operation.Kind.OfCluster()
 	if node == "" && ofMaster && status != nil {

@@ -38,6 +38,8 @@ type Configuration struct {
 	Addresses map[levels.NodeID][]string `json:"addresses,omitempty"`
 	// Groups has the hash of each group's settings. The history omits it.
 	Groups map[string]string `json:"groups,omitempty"`
+	// Owners has the group of each service, address and disk, if there are groups. The history omits it.
+	Owners map[string]string `json:"owners,omitempty"`
 }
 
 // Replacement is a change of the agreed configuration.
@@ -80,7 +82,7 @@ func (s *State) Replace(r Replacement) error {
 	isListed := func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 }
 	s.noteFormer(r.Removed, isListed)
 	if s.Configuration = next; previous.Generation != 0 {
-		previous.Addresses, previous.Groups = nil, nil
+		previous.Addresses, previous.Groups, previous.Owners = nil, nil, nil
 		s.History = bounded(slices.Insert(s.History, 0, previous))
 	}
 	for _, node := range r.Removed { // the next machine of that name is another one

@@ -38,6 +38,8 @@ type Agreed struct {
 	Generation uint64
 	Hashes     map[string]string
 	MovesNodes bool
+	// Owners are those of the agreed text, while this node has loaded an edit that another one may lack.
+	Owners map[string]string
 }
 
 // Member is a group that runs on this node, or should.

@@ -110,6 +110,11 @@ func (d dice) moveService(s Settings) []Step {
 	if s.Has("with_app") {
 		to = "with_app="
 	}
+	if d.chance(25) { // the reload refuses the edit, but the next agent loads it
+		edit := d.step(kind{name: "edit", pattern: "n1|n2|all " + to}, s)
+
+		return []Step{edit, d.step(kind{name: d.pick("kill-agent|os-reboot"), pattern: "n1|n2|all"}, s)}
+	}
 
 	return []Step{
 		d.step(kind{name: d.pick("power-cut|isolate|stop-agent|kill-agent"), pattern: anyNode + " for=1s|for=8s|for=25s"}, s),

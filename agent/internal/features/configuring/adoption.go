@@ -161,10 +161,12 @@ func describeFile(shared string, c *config.Config) agreed.Configuration {
 	for _, node := range withoutUnlisted(*c).Nodes {
 		addresses[node.Name] = []string{node.Address}
 	}
-
-	return agreed.Configuration{
-		Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses, Groups: groupHashes(c),
+	described := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses}
+	if len(c.Groups) > 0 {
+		described.Groups, described.Owners = groupHashes(c), c.Owners()
 	}
+
+	return described
 }
 
 // agreedConfig returns the settings of the agreed text on this node. It returns the active ones if there is no such text, or if it

@@ -31,6 +31,11 @@ func (f *Feature) checkOwners(next *config.Config) error {
 		}
 	}
 	wanted := next.Owners()
+	for thing, group := range f.agreedOwners() { // holdMoved has kept it there
+		if wanted[thing] == group {
+			delete(wanted, thing)
+		}
+	}
 	for _, c := range slices.DeleteFunc(loaded, func(c *config.Config) bool { return c == nil }) {
 		owners := c.Owners()
 		if thing := movedThing(owners, wanted); thing != "" {

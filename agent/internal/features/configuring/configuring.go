@@ -91,8 +91,9 @@ func New(h *host.Host, ports Ports) *Feature {
 	})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
+	h.Add(host.Hooks{Hold: f.holdMoved, Describe: f.describeMoved})
 	if h.Group == "" {
-		h.Add(host.Hooks{Follow: f.publishAgreed})
+		h.Add(host.Hooks{Start: func() { f.publishAgreed(0) }, Follow: f.publishAgreed})
 	} else {
 		group := &groupPart{Feature: f, writer: h.Register.NewKeeper("end of the probe", register.RetryInterval)}
 		h.Progress = group.progress

@@ -38,7 +38,7 @@ type Agreed struct {
 	Generation uint64
 	Hashes     map[string]string
 	MovesNodes bool
-	// Owners are those of the agreed text, while this node has loaded an edit that another one may lack.
+	// Owners are those on the other nodes, while this one has loaded an edit that contradicts them.
 	Owners map[string]string
 }
 

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 )
 
 // With the setting group, a cluster has two sides. One has app, with its check and its address, and the service that with_app names.
@@ -104,17 +105,26 @@ func groupKinds() []kind {
 	}
 }
 
+func otherSide(s Settings) string {
+	if s.Has("with_app") {
+		return "with_app="
+	}
+
+	return "with_app=dns"
+}
+
+// moveByHand returns an edit that the reload refuses, and the boot that loads it.
+func (d dice) moveByHand(s Settings) []Step {
+	nodes := d.pick("n1|n2|all")
+	restart := d.step(kind{name: "os-reboot", pattern: nodes}, s)
+	restart.After = time.Second
+
+	return []Step{d.step(kind{name: "edit", pattern: nodes + " " + otherSide(s)}, s), restart}
+}
+
 // moveService returns the two changes that give dns the other side, after one that tries it at once. A node may miss them.
 func (d dice) moveService(s Settings) []Step {
-	to := "with_app=dns"
-	if s.Has("with_app") {
-		to = "with_app="
-	}
-	if d.chance(25) { // the reload refuses the edit, but the next agent loads it
-		edit := d.step(kind{name: "edit", pattern: "n1|n2|all " + to}, s)
-
-		return []Step{edit, d.step(kind{name: d.pick("kill-agent|os-reboot"), pattern: "n1|n2|all"}, s)}
-	}
+	to := otherSide(s)
 
 	return []Step{
 		d.step(kind{name: d.pick("power-cut|isolate|stop-agent|kill-agent"), pattern: anyNode + " for=1s|for=8s|for=25s"}, s),
@@ -150,7 +160,11 @@ func withGroup(h History, seed uint64) History {
 		s = s.With("with_app=db")
 	} else if d.chance(30) {
 		s = s.With("dns=master", "dns_address=yes", d.pick("with_app=dns|with_app="))
-		h.Steps = d.mix(h.Steps, d.moveService(s)...)
+		if d.chance(25) {
+			h.Steps = slices.Insert(h.Steps, d.IntN(len(h.Steps)+1), d.moveByHand(s)...)
+		} else {
+			h.Steps = d.mix(h.Steps, d.moveService(s)...)
+		}
 	}
 	apply := func(change string) Step { return d.step(kind{name: "apply", pattern: anyNode + " " + change}, s) }
 	switch {

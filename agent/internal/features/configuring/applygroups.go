@@ -31,18 +31,25 @@ func (f *Feature) checkOwners(next *config.Config) error {
 		}
 	}
 	wanted := next.Owners()
-	for thing, group := range f.agreedOwners() { // holdMoved has kept it there
+	for thing, group := range f.contestedOwners() { // holdMoved has kept it there
 		if wanted[thing] == group {
 			delete(wanted, thing)
 		}
 	}
 	for _, c := range slices.DeleteFunc(loaded, func(c *config.Config) bool { return c == nil }) {
-		owners := c.Owners()
-		if thing := movedThing(owners, wanted); thing != "" {
-			return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
-				"remove it with one change, and add it to %s when it has stopped", levels.ErrRefused,
-				thing, config.DescribeGroup(owners[thing]), config.DescribeGroup(wanted[thing]))
+		if err := refuseMove(c.Owners(), wanted); err != nil {
+			return err
 		}
+	}
+
+	return nil
+}
+
+func refuseMove(from, to map[string]string) error {
+	if thing := movedThing(from, to); thing != "" {
+		return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
+			"remove it with one change, and add it to %s when it has stopped", levels.ErrRefused,
+			thing, config.DescribeGroup(from[thing]), config.DescribeGroup(to[thing]))
 	}
 
 	return nil
@@ -185,7 +192,7 @@ func (r *applyRun) checkVotersOf(ctx context.Context, m host.Member) error {
 
 // released returns the next value of agreed.State.Released.
 func (r *applyRun) released() map[string]string {
-	released, wanted := map[string]string{}, r.next.Owners()
+	released := map[string]string{}
 	lags := func(answer checkResponse) bool {
 		return answer.GroupLags || answer.Generation != r.state.Configuration.Generation
 	}
@@ -193,10 +200,16 @@ func (r *applyRun) released() map[string]string {
 		maps.Copy(released, r.state.Released)
 	}
 	maps.Copy(released, r.now.Owners())
+
+	return withoutOwned(released, &r.next)
+}
+
+func withoutOwned(released map[string]string, next *config.Config) map[string]string {
+	wanted := next.Owners()
 	maps.DeleteFunc(released, func(thing, group string) bool {
 		_, stays := wanted[thing]
 
-		return stays || group == "" && len(r.next.Groups) == 0
+		return stays || group == "" && len(next.Groups) == 0
 	})
 
 	return released

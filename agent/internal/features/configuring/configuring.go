@@ -130,6 +130,9 @@ func (f *Feature) registerMethods() {
 func (f *Feature) Load(vote *election.State, installed store.AppliedState, canResume bool) (c config.Config, isLoaded bool, _ error) {
 	c, rejection := f.ports.Load()
 	before, err := f.ports.Store.LoadConfig()
+	if rejection == nil && err == nil && canResume && config.SharedDigest(c.Main) != installed.Digest {
+		rejection = refuseMove(before.Owners(), c.Owners())
+	}
 	f.files.restore(installed, rejection == nil)
 	if rejection != nil {
 		f.Journal.Log(journal.ConfigRefused, "error", rejection.Error())

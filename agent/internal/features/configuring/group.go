@@ -5,12 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
-	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -52,58 +49,16 @@ func (f *Feature) publishAgreed(levels.Instant) {
 	if len(f.Config().Groups)+len(c.Groups) == 0 && f.Family.Agreed.Load() == nil {
 		return
 	}
-	var next host.Agreed
+	next := host.Agreed{Owners: f.files.revertMove()}
 	if state := f.Register.Committed(); state != nil {
 		next.Removed = state.Former
 	}
 	if f.files.isBehind(c) && c.Digest != f.files.loadedDigest() {
 		next.Generation, next.Hashes, next.MovesNodes = c.Generation, c.Groups, f.files.movesNodes(c)
 	}
-	if f.hasLoneEdit(c) {
-		next.Owners = c.Owners
-	}
 	if !reflect.DeepEqual(f.Family.Agreed.Swap(&next), &next) {
 		f.Family.WakeGroups()
 	}
-}
-
-func (f *Feature) hasLoneEdit(c *agreed.Configuration) bool {
-	loaded := f.files.loadedDigest()
-	if loaded == c.Digest || loaded == f.files.installed.Digest || loaded == f.files.current.Digest {
-		return false
-	}
-
-	return slices.ContainsFunc(f.Config().Nodes, func(node config.Node) bool {
-		return node.Name != f.Self() && f.GossipState(node.Name).FileDigest != loaded
-	})
-}
-
-func (f *Feature) agreedOwners() map[string]string {
-	if state := f.Family.Agreed.Load(); state != nil {
-		return state.Owners
-	}
-
-	return nil
-}
-
-// holdMoved keeps any group from serving what an edit has taken from another one. A reload refuses that, but a start cannot.
-func (f *Feature) holdMoved() (hold mastership.Hold) {
-	owners := f.agreedOwners()
-	if owners == nil {
-		return hold
-	}
-	own := f.Config().Owners()
-	maps.DeleteFunc(own, func(_, group string) bool { return group != f.Group })
-	if thing := movedThing(own, owners); thing != "" {
-		hold.Blocks, hold.Problem = mastership.Stand|mastership.Promote|mastership.Serve, problems.Of(advice.EditMoves, thing)
-	}
-
-	return hold
-}
-
-func (f *Feature) describeMoved(report *host.Report) {
-	problem := f.holdMoved().Problem
-	report.Found.PutIf(problem.Text != "", "moved by an edit", problem)
 }
 
 // isBehind reports whether the cluster has loaded other settings for this group.

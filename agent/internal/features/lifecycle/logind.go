@@ -54,7 +54,7 @@ func (f *Feature) queryLogind(ctx context.Context, found *systemState, inhibit b
 	if found.preparing, found.logindErr = system.PreparingForShutdown(ctx); found.logindErr != nil {
 		return
 	}
-	if inhibit {
+	if inhibit && !found.preparing { // no announcement would come to release it
 		found.inhibit = system.Inhibit(ctx)
 	}
 	found.window, found.logindErr = system.InhibitDelay(ctx)

@@ -164,7 +164,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
 		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() ||
-		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.lacksAdapter() || m.knowsItsRemoval() {
+		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.awaitsOtherGroup() || m.lacksAdapter() || m.knowsItsRemoval() {
 		return false
 	}
 	if own.Has("address") && m.findsStranger(m.world.address()) && !m.system.holds(m.world.address()) {

@@ -194,3 +194,10 @@ func (m *machine) misreportsGroup(status *levels.Status) bool {
 		})
 	})
 }
+
+// awaitsOtherGroup reports whether an announced shutdown waits for a unit of another group that does not stop.
+func (m *machine) awaitsOtherGroup() bool {
+	return m.system.isPreparing && slices.ContainsFunc(m.system.systems, func(s *system) bool {
+		return s != m.system && slices.ContainsFunc(s.systemd.units, (*unit).takesItsTime)
+	})
+}

@@ -170,6 +170,9 @@ func (s *session) tryCommands() {
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
 		if err := s.follow(next); err != nil {
+			if strings.Contains(err.Error(), "has taken effect") { // a person reads the status after the election
+				s.world.pass(time.Second)
+			}
 			if hadNoEffect(err) {
 				j.lastStep = lastStep
 			}

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && trials
 
 package pages_test
 
@@ -11,11 +11,11 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-// TestGroupsPage
+// TestTrialGroupsPage
 //
 // Goal: the page gives nginx a master of its own, moves it, and removes the group. nginx runs only where the page says.
 // Method: the page is typed on a cluster without services. In between, the commands that cover all groups examine it.
-func TestGroupsPage(t *testing.T) {
+func TestTrialGroupsPage(t *testing.T) {
 	t.Parallel()
 	const page = "docs/groups.md"
 	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, Extra: lab.WithNginx}, 4*time.Second)

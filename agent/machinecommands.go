@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -61,7 +62,8 @@ func requireAll(results []error) (all error) {
 type needlessError struct{ error }
 
 // repairGroups applies an operator's statement to all groups. If one accepts it, those that do not need it may refuse.
-func (a *Agent) repairGroups(ctx context.Context, repair func(*Agent) error) error {
+// off are the nodes that it names.
+func (a *Agent) repairGroups(ctx context.Context, off []string, repair func(*Agent) error) error {
 	results := a.inGroups(func(group *Agent) error {
 		if len(a.loop.Family.Members()) == 0 {
 			return repair(group)
@@ -70,7 +72,7 @@ func (a *Agent) repairGroups(ctx context.Context, repair func(*Agent) error) err
 			return err
 		}
 		err := repair(group)
-		if errors.Is(err, levels.ErrRefused) && group.hasLiveMaster(ctx) {
+		if errors.Is(err, levels.ErrRefused) && group.hasLiveMaster(ctx, off) {
 			return needlessError{err}
 		}
 
@@ -102,12 +104,13 @@ func (a *Agent) requireNoRival(ctx context.Context) error {
 	})
 }
 
-func (a *Agent) hasLiveMaster(ctx context.Context) bool {
+// hasLiveMaster does not count a node that is said to be off: each group hears its last message at another time.
+func (a *Agent) hasLiveMaster(ctx context.Context, off []string) bool {
 	l := a.loop
 	isLive, _ := tasks.Get(ctx, l.Tasks, func() bool {
 		master := l.Election.Master()
 
-		return master == l.Self() || master != "" && l.Roster.IsHeard(master)
+		return master == l.Self() || master != "" && l.Roster.IsHeard(master) && !slices.Contains(off, string(master))
 	})
 
 	return isLive
@@ -158,8 +161,9 @@ func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) er
 	if request.Fenced == "" {
 		return a.loop.features.fencing.Failover(ctx, request)
 	}
+	off := lists.Map(strings.Split(string(request.Fenced), ","), strings.TrimSpace)
 
-	return a.repairGroups(ctx, func(group *Agent) error {
+	return a.repairGroups(ctx, off, func(group *Agent) error {
 		own := request
 		own.AcceptsDataLoss = request.AcceptsDataLoss && group == a
 
@@ -169,7 +173,7 @@ func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) er
 
 // ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
 func (a *Agent) ResetVoter(ctx context.Context, by string) error {
-	return a.repairGroups(ctx, func(group *Agent) error { return group.loop.features.voters.ResetVoter(ctx, by) })
+	return a.repairGroups(ctx, nil, func(group *Agent) error { return group.loop.features.voters.ResetVoter(ctx, by) })
 }
 
 // forgetGroups is host.Family.Forget.

@@ -170,9 +170,6 @@ func (s *session) tryCommands() {
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
 		if err := s.follow(next); err != nil {
-			if strings.Contains(err.Error(), "has taken effect") { // a person reads the status after the election
-				s.world.pass(time.Second)
-			}
 			if hadNoEffect(err) {
 				j.lastStep = lastStep
 			}
@@ -193,6 +190,9 @@ func (s *session) tryCommands() {
 // follow gives the command. The lock of a master is in force while its command still waits for a successor.
 func (s *session) follow(a advice) error {
 	err := s.run(a.machine, a.step)
+	if err != nil && strings.Contains(err.Error(), "has taken effect") { // a person reads the status after the election
+		s.world.pass(time.Second)
+	}
 	if a.step.Kind == "lock" && errors.Is(err, context.DeadlineExceeded) {
 		return nil
 	}

@@ -116,7 +116,7 @@ func (p *adoptionPart) propose(now levels.Instant, c *config.Config, state *agre
 		}
 	}
 	hasLostTable := len(c.Nodes) == 0 && len(state.Configuration.Addresses) > 1 // its file is missing or empty
-	isMove := movedThing(p.ownersElsewhere(state), c.Owners()) != ""
+	isMove := movedThing(ownersIn(state), c.Owners()) != ""
 	if hasLostTable || isMove || p.files.isRunning || len(c.Main) > config.MaxSize || !state.MayAdopt(loaded) {
 		return nil
 	}
@@ -142,7 +142,7 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 		if next.Configuration.Generation != change.Base {
 			return levels.ErrTryAgain
 		}
-		next.Released = releasedByEdit(next, c)
+		next.Released = withoutOwned(ownersIn(next), c)
 		_ = next.SetAvailable(c.IsAvailable()) // the text is active already, and an in-sync set prevents every takeover by a probe
 
 		return next.Replace(change)

@@ -48,7 +48,7 @@ func (f *Feature) checkOwners(next *config.Config) error {
 func refuseMove(from, to map[string]string) error {
 	if thing := movedThing(from, to); thing != "" {
 		return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
-			"remove it with one change, and add it to %s when it has stopped", levels.ErrRefused,
+			"remove it with one change, and when it has stopped, apply one that adds it to %s", levels.ErrRefused,
 			thing, config.DescribeGroup(from[thing]), config.DescribeGroup(to[thing]))
 	}
 
@@ -99,7 +99,8 @@ func (r *applyRun) checkFollowers(ctx context.Context) error {
 	case changesGroups && len(r.away) > 0:
 		return fmt.Errorf(advice.GroupsNeedAllNodes, levels.ErrRefused, problems.Names(r.away))
 	case thing != "" && len(r.away) > 0:
-		return fmt.Errorf(advice.AbsentNodeMayHave, levels.ErrRefused, problems.Names(r.away), thing, config.DescribeGroup(r.state.Released[thing]))
+		return fmt.Errorf(advice.AbsentNodeMayHave, levels.ErrRefused, problems.Names(r.away), thing,
+			config.DescribeGroup(r.state.Released[thing]))
 	case changesGroups && r.state.IsPaused():
 		return r.Election.RefuseInPause(ctx)
 	case len(r.removed)+len(r.running) == 0 && slices.Equal(r.now.Election().Nodes, r.next.Election().Nodes):

@@ -130,8 +130,8 @@ func (f *Feature) registerMethods() {
 func (f *Feature) Load(vote *election.State, installed store.AppliedState, canResume bool) (c config.Config, isLoaded bool, _ error) {
 	c, rejection := f.ports.Load()
 	before, err := f.ports.Store.LoadConfig()
-	if rejection == nil && err == nil && canResume && config.SharedDigest(c.Main) != installed.Digest {
-		rejection = refuseMove(before.Owners(), c.Owners())
+	if rejection == nil && err == nil && canResume && f.Group == "" {
+		rejection = refuseMoveAtRestart(&before, &c, vote)
 	}
 	f.files.restore(installed, rejection == nil)
 	if rejection != nil {

@@ -1,8 +1,8 @@
 package configuring
 
 import (
+	"cmp"
 	"maps"
-	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -12,20 +12,29 @@ import (
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // An edit by hand that moves something to another group is refused by a reload and by a restarted agent. After a boot there is no other
 // configuration, so that group takes no role here until the agreed text is back.
 
-// ownersElsewhere returns the groups in which the other nodes may have each service, address and disk.
-func (f *Feature) ownersElsewhere(state *agreed.State) map[string]string {
+// ownersIn returns the groups in which a node may have each service, address and disk. Only an apply asks whether one has stopped.
+func ownersIn(state *agreed.State) map[string]string {
 	owners := map[string]string{}
-	if slices.ContainsFunc(f.Config().Nodes, func(n config.Node) bool { return n.Name != f.Self() && !f.Roster.IsHeard(n.Name) }) {
-		maps.Copy(owners, state.Released)
-	}
+	maps.Copy(owners, state.Released)
 	maps.Copy(owners, state.Configuration.Owners)
 
 	return owners
+}
+
+// refuseMoveAtRestart compares the files with the configuration of the last agent, and with the saved cluster state. vote can be nil.
+func refuseMoveAtRestart(before, next *config.Config, vote *election.State) error {
+	if before.Digest == next.Digest {
+		return nil
+	}
+	state, _ := agreed.Decode(cmp.Or(vote, &election.State{}).Value) // the register reports damage
+
+	return cmp.Or(refuseMove(before.Owners(), next.Owners()), refuseMove(ownersIn(&state), next.Owners()))
 }
 
 // revertMove begins to replace such an edit. It returns the next value of host.Agreed.Owners.
@@ -34,13 +43,13 @@ func (p *filePart) revertMove() map[string]string {
 	if loaded == state.Configuration.Digest || loaded == p.installed.Digest || loaded == p.current.Digest {
 		return nil
 	}
-	owners := p.ownersElsewhere(state)
-	maps.Copy(owners, p.contestedOwners()) // a node that returns has not stopped it yet
+	owners := ownersIn(state)
 	if movedThing(owners, p.Config().Owners()) == "" {
 		return nil
 	}
 	// The installed text is known to be committed, so this needs no master.
-	if last, isKept := lists.Find(state.Configurations(), func(c agreed.Configuration) bool { return c.Digest == p.installed.Digest }); isKept {
+	last, isKept := lists.Find(state.Configurations(), func(c agreed.Configuration) bool { return c.Digest == p.installed.Digest })
+	if isKept {
 		p.fetched, p.installed = &installation{Configuration: last, cluster: p.Election.Machine.State().Cluster}, store.AppliedState{}
 	}
 
@@ -56,30 +65,28 @@ func (f *Feature) contestedOwners() map[string]string {
 	return nil
 }
 
-func (f *Feature) holdMoved() (hold mastership.Hold) {
+// movedHere returns what such an edit gives this group, or "".
+func (f *Feature) movedHere() string {
 	owners := f.contestedOwners()
 	if owners == nil {
-		return hold
+		return ""
 	}
 	own := f.Config().Owners()
 	maps.DeleteFunc(own, func(_, group string) bool { return group != f.Group })
-	if thing := movedThing(own, owners); thing != "" {
-		hold.Blocks, hold.Problem = mastership.Stand|mastership.Promote|mastership.Serve, problems.Of(advice.EditMoves, thing)
+
+	return movedThing(own, owners)
+}
+
+func (f *Feature) holdMoved() (hold mastership.Hold) {
+	if f.movedHere() != "" {
+		hold.Blocks, hold.Problem = mastership.Stand|mastership.Promote|mastership.Serve, notInstalled()
 	}
 
 	return hold
 }
 
 func (f *Feature) describeMoved(report *host.Report) {
-	problem := f.holdMoved().Problem
-	report.Found.PutIf(problem.Text != "", "moved by an edit", problem)
-}
-
-// releasedByEdit returns agreed.State.Released after the adoption of a configuration.
-func releasedByEdit(state *agreed.State, next *config.Config) map[string]string {
-	released := map[string]string{}
-	maps.Copy(released, state.Released)
-	maps.Copy(released, state.Configuration.Owners)
-
-	return withoutOwned(released, next)
+	if thing := f.movedHere(); thing != "" {
+		report.Found.Put("moved by an edit", problems.Of(advice.EditMoves, thing))
+	}
 }

@@ -165,9 +165,13 @@ func (p *filePart) hold() mastership.Hold {
 	default:
 		return mastership.Hold{
 			Blocks: mastership.Start | mastership.Stand, Keeps: mastership.KeepsMaster, Yields: mastership.YieldsNow,
-			Problem: levels.NewProblem(levels.ProblemConfigNotInstalled, levels.TakesNoRole+"the agreed configuration is not installed"),
+			Problem: notInstalled(),
 		}
 	}
+}
+
+func notInstalled() levels.Problem {
+	return levels.NewProblem(levels.ProblemConfigNotInstalled, levels.TakesNoRole+"the agreed configuration is not installed")
 }
 
 // hasFailed reports whether the last attempt to install has failed, or has kept a master waiting for too long.

@@ -25,7 +25,7 @@ import (
 func (f *Feature) Reload(ctx context.Context) error {
 	result := make(chan error, 1)
 	err := f.Tasks.Enter(ctx, func() {
-		elsewhere := f.ownersElsewhere(f.Register.Stored())
+		elsewhere := ownersIn(f.Register.Stored())
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
 			next, _ := f.ports.Load() // reload reports the error
 			restarts, err := false, cmp.Or(f.checkOwners(&next), refuseMove(elsewhere, next.Owners()))

@@ -62,6 +62,9 @@ func TestRandomSettingsCoverEveryKey(t *testing.T) {
 		if strings.HasPrefix(key, "witness.") { // the clusters have no such machine; the simulation changes it
 			continue
 		}
+		if strings.HasPrefix(key, "group.") || strings.HasSuffix(key, ".group") { // its judge knows one master; the simulation has groups
+			continue
+		}
 		if s := Initial(); !s.Draw(t, random, key) || file(s) == file(Initial()) {
 			t.Errorf("TestRandomChanges never changes %s; add valid values to Values", key)
 		}

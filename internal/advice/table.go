@@ -401,6 +401,7 @@ const (
 	GroupNotServing    = "[service-down] it does not serve, or has not started on this node; details: {cssc explain}"
 	GroupNotRunning    = "[group-failed] it does not run on this node: %v; the agent tries again\n{journalctl -b -u cssc-agent}"
 	EditMoves          = "[config-not-installed] takes no role: its edited cssc.toml moves %s from another group; undo that, and run: {cssc reload}"
+	MoveNeedsApply     = "%w: another node may still have %s in %s; to ask all nodes, run: cssc apply /etc/cssc/cssc.toml"
 	GroupLags          = "[task-failed] it has not followed its machine: %v; the agent tries again\n{cssc operations}"
 	GroupsNeedAllNodes = "%w: a group is added or removed only while every node answers, and %s does not; start it, or remove it: cssc node remove NODE"
 	AbsentNodeMayHave  = "%w: %s does not answer, and may still have %s in %s; start it, or remove it: cssc node remove NODE"

@@ -2,6 +2,7 @@ package configuring
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -12,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -27,6 +29,15 @@ func ownersIn(state *agreed.State) map[string]string {
 	return owners
 }
 
+// refuseEditedMove takes the result of ownersIn.
+func refuseEditedMove(owners map[string]string, next *config.Config) error {
+	if thing := movedThing(owners, next.Owners()); thing != "" {
+		return fmt.Errorf(advice.MoveNeedsApply, levels.ErrRefused, thing, config.DescribeGroup(owners[thing]))
+	}
+
+	return nil
+}
+
 // refuseMoveAtRestart compares the files with the configuration of the last agent, and with the saved cluster state. vote can be nil.
 func refuseMoveAtRestart(before, next *config.Config, vote *election.State) error {
 	if before.Digest == next.Digest {
@@ -34,7 +45,7 @@ func refuseMoveAtRestart(before, next *config.Config, vote *election.State) erro
 	}
 	state, _ := agreed.Decode(cmp.Or(vote, &election.State{}).Value) // the register reports damage
 
-	return cmp.Or(refuseMove(before.Owners(), next.Owners()), refuseMove(ownersIn(&state), next.Owners()))
+	return cmp.Or(refuseMove(before.Owners(), next.Owners()), refuseEditedMove(ownersIn(&state), next))
 }
 
 // revertMove begins to replace such an edit. It returns the next value of host.Agreed.Owners.

@@ -28,7 +28,7 @@ func (f *Feature) Reload(ctx context.Context) error {
 		elsewhere := ownersIn(f.Register.Stored())
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
 			next, _ := f.ports.Load() // reload reports the error
-			restarts, err := false, cmp.Or(f.checkOwners(&next), refuseMove(elsewhere, next.Owners()))
+			restarts, err := false, cmp.Or(f.checkOwners(&next), refuseEditedMove(elsewhere, &next))
 			if err == nil {
 				restarts, err = f.reload(ctx)
 			}

@@ -37,6 +37,8 @@ type Instance struct {
 	Operation levels.OperationRequested
 	// HasEnded reports that nothing is left to do before the machine ends.
 	HasEnded bool
+	// IsMerging reports that it moves to another cluster, and starts again by itself.
+	IsMerging bool
 	// WasRefused reports that the last request of Next has failed for a lasting reason.
 	WasRefused bool
 }
@@ -55,7 +57,7 @@ func Next(m Machine, i Instance) (request levels.OperationRequested) {
 		return levels.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, KeepVoting: true, By: levels.ByClusterState, Reason: "the group is removed",
 		}
-	case i.State == levels.StateDown && !m.AllStop:
+	case i.State == levels.StateDown && !m.AllStop && !i.IsMerging:
 		return levels.OperationRequested{Kind: levels.OperationStart, By: ByMachine}
 	case !isIdle, i.State.HasLeft(), m.IsLocked == i.IsLocked:
 	case !m.IsLocked:

@@ -57,6 +57,7 @@ func (p *follower) observe() grouping.Instance {
 	return grouping.Instance{
 		State: p.View.State, IsLocked: !p.View.Qualified, Serves: p.View.Role.Leads() || p.Role.HasLeftovers(), Operation: running(p.Host),
 		HasEnded: p.View.State.HasLeft() && (hasLeft || p.Role.MustStay() || p.Units.IsLeftToSystemd), WasRefused: p.failure != nil,
+		IsMerging: p.Election.Target != 0,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -172,27 +173,58 @@ func (a *App) SelectOwner(ctx context.Context, name string) {
 	if a.IsGroupNamed {
 		return
 	}
+	for _, owner := range a.findOwners(ctx, name, func(own *App, status *levels.Status) []*levels.Status {
+		if !diagnose.FindNode(status.Nodes, status.Node).Eligible { // it has no units of a role
+			status = cmp.Or(AskNodes(ctx, own, status)[status.Master], status)
+		}
+
+		return []*levels.Status{status}
+	}) {
+		*a = *a.InGroup(owner.Group)
+	}
+}
+
+// CheckSoleOwner refuses a unit that a reachable node has in another group than the selected one.
+func (a *App) CheckSoleOwner(ctx context.Context, name string) error {
+	owners := a.findOwners(ctx, name, func(own *App, status *levels.Status) []*levels.Status {
+		if own.Group == a.Group {
+			return nil
+		}
+
+		return slices.Collect(maps.Values(AskNodes(ctx, own, status)))
+	})
+	if len(owners) == 0 {
+		return nil
+	}
+	group := GroupName(owners[0].Group)
+
+	return Fail(Refused, fmt.Errorf("%s has it in the group %s, so it could run twice", owners[0].Node, group),
+		"give --group "+group+", or first remove or detach it on all nodes")
+}
+
+// findOwners returns, of the statuses that a function gives for each group, one that has the unit. Without groups it returns nil.
+func (a *App) findOwners(ctx context.Context, name string, statuses func(*App, *levels.Status) []*levels.Status) []*levels.Status {
 	cluster := AskBriefly(ctx, a.InGroup("").Status)
 	unit, err := units.UnitName(name)
 	if err != nil || cluster == nil || len(cluster.Groups) == 0 {
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, SystemTimeout)
 	defer cancel()
 	found, _ := a.Units.Inspect(ctx, unit) // only an alias needs it
 	isUnit := func(other string) bool { return other == unit || other == cmp.Or(found.Unit, unit) }
-	for _, answer := range AskGroups(ctx, a, append(cluster.Groups, levels.GroupView{}), func(own *App, status *levels.Status) (bool, error) {
-		if !diagnose.FindNode(status.Nodes, status.Node).Eligible { // it has no units of a role
-			status = cmp.Or(AskNodes(ctx, own, status)[status.Master], status)
-		}
+	answers := AskGroups(ctx, a, append(cluster.Groups, levels.GroupView{}), func(own *App, here *levels.Status) (*levels.Status, error) {
+		owner, _ := lists.Find(statuses(own, here), func(status *levels.Status) bool {
+			return slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return isUnit(s.Unit) }) ||
+				slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return isUnit(m.Unit) })
+		})
 
-		return slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return isUnit(s.Unit) }) ||
-			slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return isUnit(m.Unit) }), nil
-	}) {
-		if answer.Value {
-			*a = *a.InGroup(answer.Group)
-		}
-	}
+		return owner, nil
+	})
+
+	return lists.FilterMap(answers, func(answer GroupAnswer[*levels.Status]) (*levels.Status, bool) {
+		return answer.Value, answer.Value != nil
+	})
 }
 
 // AddGroups adds the column GROUP with the group of each row, unless all are the default one. For scripts it comes last.

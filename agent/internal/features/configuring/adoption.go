@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
@@ -138,11 +139,19 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 	if state.Configuration.Generation != 0 {
 		change.Next.Changes = config.Changes(f.agreedConfig(ctx, state), withoutUnlisted(*c))
 	}
+	var voters []election.Voter
+	if len(state.Configuration.Groups) > 0 {
+		cluster, err := f.Roster.Fetch(ctx)
+		if err != nil {
+			return
+		}
+		voters = cluster.Election.Record.Voters
+	}
 	_, _ = f.Register.UpdateForGood(ctx, func(next *agreed.State) error {
 		if next.Configuration.Generation != change.Base {
 			return levels.ErrTryAgain
 		}
-		next.Released = withoutOwned(ownersIn(next), c)
+		next.Released, next.Dormant = withoutOwned(ownersIn(next), c), dormantAfter(next, c, voters)
 		_ = next.SetAvailable(c.IsAvailable()) // the text is active already, and an in-sync set prevents every takeover by a probe
 
 		return next.Replace(change)

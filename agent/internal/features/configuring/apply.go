@@ -299,7 +299,7 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}
 
-		state.Released, state.Dormant = r.released(), r.dormant()
+		state.Released, state.Dormant = r.released(), dormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
 
 		return state.Replace(change)

@@ -117,7 +117,7 @@ func (r *applyRun) checkFollowers(ctx context.Context) error {
 
 // checkNewGroups refuses a group that would get no master.
 func (r *applyRun) checkNewGroups() error {
-	voters := r.voterIDs()
+	voters := voterIDs(r.cluster.Election.Record.Voters)
 	for i := range r.next.Groups {
 		c := &r.next.Groups[i]
 		switch {
@@ -140,19 +140,19 @@ func founderOf(c *config.Config) levels.NodeID {
 	return founder.Name
 }
 
-// voterIDs identifies the state disks that the voters have now.
-func (r *applyRun) voterIDs() []election.VoterID {
-	return lists.Map(r.cluster.Election.Record.Voters, func(voter election.Voter) election.VoterID { return voter.ID })
+// voterIDs identifies the state disks that the voters have.
+func voterIDs(voters []election.Voter) []election.VoterID {
+	return lists.Map(voters, func(voter election.Voter) election.VoterID { return voter.ID })
 }
 
-// dormant returns the next value of agreed.State.Dormant.
-func (r *applyRun) dormant() map[string][]election.VoterID {
+// dormantAfter returns the next value of agreed.State.Dormant.
+func dormantAfter(state *agreed.State, next *config.Config, voters []election.Voter) map[string][]election.VoterID {
 	dormant := map[string][]election.VoterID{}
-	maps.Copy(dormant, r.state.Dormant)
-	for _, group := range r.now.GroupNames() {
-		dormant[group] = r.voterIDs()
+	maps.Copy(dormant, state.Dormant)
+	for group := range state.Configuration.Groups {
+		dormant[group] = voterIDs(voters)
 	}
-	for _, group := range r.next.GroupNames() {
+	for _, group := range next.GroupNames() {
 		delete(dormant, group)
 	}
 

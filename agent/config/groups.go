@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -38,6 +39,7 @@ type groupUse struct {
 func (r *reader) group(t *table) {
 	entry := groupEntry{place: t.position("name")}
 	t.require("name", `every [[group]] needs one, like name = "db"`)
+	t.refuseDropIn("name")
 	isNamed := t.text("name", &entry.name)
 	r.name(t, "prefer", (*string)(&entry.prefer))
 	if failback := new(time.Duration); t.duration("failback", 0, maxDuration, failback) {
@@ -79,6 +81,22 @@ func (r *reader) ifOwn(read func(*table)) func(*table) {
 	}
 }
 
+// shared is ifOwn for what must be in one place. Nodes that gave it different groups could both have it, and they agree only on cssc.toml.
+func (r *reader) shared(read func(*table)) func(*table) {
+	return func(t *table) {
+		if group, _ := t.values["group"].(string); group != "" && group != names.DefaultGroup {
+			t.refuseDropIn("group")
+		}
+		r.ifOwn(read)(t)
+	}
+}
+
+func (t *table) refuseDropIn(key string) {
+	if filepath.Base(filepath.Dir(t.position(key).File)) == names.DropInName && !t.reader.ignoresGroups {
+		t.problem(key, "all nodes must agree on the groups, but conf.d belongs to one node; move this entry to cssc.toml")
+	}
+}
+
 // checkGroups checks the [[group]] entries, and applies that of this reading.
 func (r *reader) checkGroups() {
 	c := &r.config
@@ -105,6 +123,11 @@ func (r *reader) checkGroups() {
 	}
 	for i := range c.Resources {
 		c.Resources[i].Group = c.Group
+	}
+	for i := range c.Checks {
+		if c.Checks[i].Kind == CheckCommand {
+			c.Checks[i].Group = c.Group
+		}
 	}
 	if own.failback != nil {
 		c.Levels.Recovery.Failback = *own.failback

@@ -89,6 +89,23 @@ func TestInvalidGroups(t *testing.T) {
 	}
 }
 
+func TestDropInGivesAGroupNothingThatMustBeInOnePlace(t *testing.T) {
+	t.Parallel()
+	for tables, isRefused := range map[string]bool{
+		"[[group]]\nname = \"www\"":                                                   true,
+		"[[service]]\nunit = \"cron\"\ngroup = \"db\"":                                true,
+		"[[address]]\nip = \"192.0.2.102/24\"\ngroup = \"db\"":                        true,
+		"[[resource]]\nname = \"a\"\nagent = \"ocf:heartbeat:Dummy\"\ngroup = \"db\"": true,
+		"[[service]]\nunit = \"cron\"\ngroup = \"default\"":                           false,
+		"[[component]]\nname = \"a\"\ngroup = \"db\"":                                 false,
+	} {
+		_, err := load(write(t, "cssc.toml", groupNodes+groupDB, "conf.d/a.toml", tables), "n1")
+		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), "move this entry to cssc.toml") {
+			t.Errorf("%s\ngot %v, want a refusal: %v", tables, err, isRefused)
+		}
+	}
+}
+
 func TestManyGroupsOfAPairNeedAHigherARPRate(t *testing.T) {
 	t.Parallel()
 	var tables strings.Builder

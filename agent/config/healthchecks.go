@@ -66,6 +66,8 @@ type HealthCheck struct {
 	// Command is the program with its arguments, and User the user who runs it.
 	Command []string `json:",omitempty"`
 	User    string   `json:",omitempty"`
+	// Group is the [[group]] of a command, or empty.
+	Group string `json:",omitempty"`
 	// Keepalived means that the command runs by keepalived's rules, and IgnoresResult that the check passes however it ends.
 	Keepalived    bool `json:",omitempty"`
 	IgnoresResult bool `json:",omitempty"`

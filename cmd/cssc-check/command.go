@@ -17,6 +17,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
@@ -143,13 +144,16 @@ func prepareCommand(check config.HealthCheck) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
+	env := []string{
+		"PATH=" + config.CheckPath, commandLanguage, "USER=" + account.Username, "LOGNAME=" + account.Username, "HOME=" + account.HomeDir,
+		"CSSC_CHECK=" + check.Name, "CSSC_UNIT=" + check.Unit,
+	}
+	if check.Group != "" {
+		env = append(env, names.GroupVariable+"="+check.Group)
+	}
 
 	return &exec.Cmd{
-		Path: program, Args: check.Command, Dir: "/",
-		Env: []string{
-			"PATH=" + config.CheckPath, commandLanguage, "USER=" + account.Username, "LOGNAME=" + account.Username, "HOME=" + account.HomeDir,
-			"CSSC_CHECK=" + check.Name, "CSSC_UNIT=" + check.Unit,
-		},
+		Path: program, Args: check.Command, Dir: "/", Env: env,
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Credential: credentialOf(account)},
 	}, nil
 }

@@ -115,6 +115,9 @@ A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 *CSSC_UNIT*
 	The unit of the check, or empty.
 
+*CSSC_GROUP*
+	The group of the check, unless that is the default one.
+
 # FILES
 
 /run/cssc-check/socket

@@ -8,6 +8,14 @@ import (
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 )
 
+const checkOfGroup = `
+[[check]]
+name = "environment"
+group = "db"
+user = "root"
+command = ["/bin/sh", "-c", "echo $CSSC_GROUP >>/lab/checked"]
+`
+
 func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 	t.Parallel()
 	c, nodes := newCluster(t, 3)
@@ -17,6 +25,17 @@ func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 	c.run(n1, 0, "cssc unlock n2")
 	c.apply(n1, 0, twoGroups)
 	c.awaitWhole()
+	c.run(n2, 0, "cssc attach once@local --role master --group db")
+	c.awaitPlace("local", "n2")
+	c.run(n1, refused, "cssc attach once@local --role master", "n2 has it in the group db")
+	c.run(n1, 0, "cssc attach once@local --role master --group db")
+	c.apply(n1, 0, twoGroups+checkOfGroup+"[[group]]\nname = \"edited\"\n")
+	harness.AwaitOutput(t, n2, "db", "cat", "/lab/checked")
+	for _, node := range nodes {
+		node.WriteFile(t, "/etc/cssc/cssc.toml", c.Text()+twoGroups)
+		c.run(node, 0, "cssc reload")
+	}
+	harness.AwaitOutput(t, n1, "configuration 4", "cssc", "log")
 	c.run(n1, 0, "cssc group add old --yes && cssc group remove old --yes && cssc pause --group db")
 	c.run(n1, refused, "cssc reboot --rolling --yes --force", "group db: .*paused")
 	c.run(n1, 0, "cssc resume --yes")
@@ -27,6 +46,7 @@ func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 	c.run(n1, refused, "cssc service add once@web --group db --yes", "n3 does not answer, and may still have")
 	c.run(n1, 0, "cssc node remove n3 --yes")
 	c.run(n1, refused, "cssc group add old --yes", "choose another name")
+	c.run(n1, refused, "cssc group add edited --yes", "choose another name")
 
 	harness.AwaitOutput(t, n2, "voters=2", "cssc", "status", "--group", "db")
 	c.CutPower(t, n1)

@@ -79,7 +79,7 @@ func (t *tree) crossing(unit string, foreign map[string]string) string {
 	for _, other := range sortedUnits(foreign) {
 		switch {
 		case other == unit:
-			return fmt.Sprintf("it is in the group %s already; remove or detach it there first", groupOf(other))
+			return fmt.Sprintf("it is in the group %s already; first remove it there, or detach and stop it", groupOf(other))
 		case slices.Contains(needs, other):
 			return fmt.Sprintf("it depends on %s of the group %s, %s", other, groupOf(other), reason)
 		case slices.Contains(t.withNeeds(other), unit):

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -184,22 +185,33 @@ func (a *App) SelectOwner(ctx context.Context, name string) {
 	}
 }
 
-// CheckSoleOwner refuses a unit that a reachable node has in another group than the selected one.
+// CheckSoleOwner refuses a unit that another node has in another group than the selected one. A unit that is new to the group needs the
+// answer of every eligible node.
 func (a *App) CheckSoleOwner(ctx context.Context, name string) error {
-	owners := a.findOwners(ctx, name, func(own *App, status *levels.Status) []*levels.Status {
-		if own.Group == a.Group {
-			return nil
+	var silent atomic.Pointer[string]
+	owners := a.findOwners(ctx, name, func(own *App, here *levels.Status) []*levels.Status {
+		others := lists.Filter(here.Nodes, func(node levels.NodeView) bool { return node.Eligible && !node.Self })
+		answers, missing := Collect(ctx, own, others, StatusOfNode)
+		if len(missing) > 0 {
+			silent.Store(&missing[0].Node)
+		}
+		statuses := lists.Map(answers, func(there Answer[*levels.Status]) *levels.Status { return there.Value })
+		if own.Group == a.Group { // for the other groups of this node, the files are more recent
+			statuses = append(statuses, here)
 		}
 
-		return slices.Collect(maps.Values(AskNodes(ctx, own, status)))
+		return statuses
 	})
-	if len(owners) == 0 {
-		return nil
+	if other, exists := lists.Find(owners, func(owner *levels.Status) bool { return owner.Group != a.Group }); exists {
+		return Fail(Refused, fmt.Errorf("%s has it in the group %s, so it could run twice", other.Node, GroupName(other.Group)),
+			"give --group "+GroupName(other.Group)+"; or first remove the service, or detach and stop it on all nodes")
 	}
-	group := GroupName(owners[0].Group)
+	if node := silent.Load(); node != nil && len(owners) == 0 {
+		return Fail(Refused, fmt.Errorf("%s does not answer, and may have it in another group", *node),
+			"wait until it is back, or add the unit for all nodes: cssc service add "+shell.Quote(name))
+	}
 
-	return Fail(Refused, fmt.Errorf("%s has it in the group %s, so it could run twice", owners[0].Node, group),
-		"give --group "+group+", or first remove or detach it on all nodes")
+	return nil
 }
 
 // findOwners returns, of the statuses that a function gives for each group, one that has the unit. Without groups it returns nil.

@@ -1,11 +1,13 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -62,6 +64,23 @@ func OfGroups(status *levels.Status) (list []levels.Problem) {
 	}
 
 	return list
+}
+
+// NoteSharedUnits adds an error to Status.Groups for each unit that an earlier group of the overview has too. Only the unit files of
+// different nodes can cause that, so no agent sees it.
+func NoteSharedUnits(status *levels.Status, overview Overview) {
+	owners := map[string]string{}
+	for _, service := range overview.Services {
+		if service.Kind != levels.ServiceUnit {
+			continue
+		}
+		at := slices.IndexFunc(status.Groups, func(group levels.GroupView) bool { return group.Name == service.Group })
+		if other, isOwned := owners[service.Unit]; isOwned && other != service.Group && at >= 0 {
+			problem := advise(advice.UnitInTwoGroups, service.Unit, cmp.Or(other, names.DefaultGroup), shell.Quote(service.Unit))
+			status.Groups[at].Diagnosis = append(status.Groups[at].Diagnosis, problem)
+		}
+		owners[service.Unit] = service.Group
+	}
 }
 
 // groupProblems has an error for a group that does not serve, unless this node has left it and cannot tell.

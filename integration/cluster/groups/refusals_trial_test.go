@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 const checkOfGroup = `
@@ -42,6 +43,7 @@ func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 
 	c.CutPower(t, n3)
 	harness.AwaitOutput(t, n1, "voters_heard=2", "cssc", "status")
+	c.run(n1, refused, "cssc attach once@new --role master", "n3 does not answer")
 	c.run(n1, 0, "cssc service remove once@web --yes")
 	c.run(n1, refused, "cssc service add once@web --group db --yes", "n3 does not answer, and may still have")
 	c.run(n1, 0, "cssc node remove n3 --yes")
@@ -53,4 +55,27 @@ func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 	harness.AwaitSuccess(t, n2, "cssc shutdown --all --force --noboot --yes")
 	c.requirePlace("db", "")
 	c.requireStarts("db", "n2")
+}
+
+func TestTrialUnitIsEnabledInTwoGroups(t *testing.T) {
+	t.Parallel()
+	c, nodes := newCluster(t, 3)
+	c.apply(nodes[0], 0, twoGroups)
+	c.awaitWhole()
+	harness.AwaitSuccess(t, nodes[2], "cssc status --check")
+	for i, target := range []string{"cssc-master.target", "cssc-master@db.target"} {
+		nodes[i].WriteFile(t, "/etc/systemd/system/own.service", "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy="+target+"\n")
+		c.run(nodes[i], 0, "systemctl enable own")
+	}
+	harness.AwaitOutput(t, nodes[2], "own.service is also in the group default", "cssc", "status")
+	c.run(nodes[2], 6, "cssc status --check")
+	isActive := func(node *lab.Node) bool {
+		c.run(node, 0, "cssc status --wait")
+		_, code, err := node.Exec("systemctl", "is-active", "own")
+
+		return err == nil && code == 0
+	}
+	if isActive(nodes[0]) && isActive(nodes[1]) {
+		t.Error("own.service runs on the masters of both groups")
+	}
 }

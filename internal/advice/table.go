@@ -399,7 +399,7 @@ const (
 	GroupFailed        = "[group-failed] group %s: %s\n{cssc status --group %[1]s}"
 	GroupDegraded      = "[group-degraded] group %s: %s\n{cssc status --group %[1]s}"
 	GroupNotServing    = "[service-down] it does not serve, or has not started on this node; details: {cssc explain}"
-	UnitInTwoGroups    = "[group-failed] %s is also in the group %s on another node, so it can run twice; where it is wrong, stop it and run: {cssc detach %[3]s}"
+	UnitInTwoGroups    = "[group-failed] %s is also in the group %s on another node, so it can run twice; where it is wrong, run: {cssc detach %[3]s}; then stop it there"
 	GroupNotRunning    = "[group-failed] it does not run on this node: %v; the agent tries again\n{journalctl -b -u cssc-agent}"
 	EditMoves          = "[config-not-installed] takes no role: its edited cssc.toml moves %s from another group; undo that, and run: {cssc reload}"
 	MoveNeedsApply     = "%w: another node may still have %s in %s; to ask all nodes, run: cssc apply /etc/cssc/cssc.toml"

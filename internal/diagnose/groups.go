@@ -70,16 +70,13 @@ func OfGroups(status *levels.Status) (list []levels.Problem) {
 // different nodes can cause that, so no agent sees it.
 func NoteSharedUnits(status *levels.Status, overview Overview) {
 	owners := map[string]string{}
-	for _, service := range overview.Services {
-		if service.Kind != levels.ServiceUnit {
-			continue
-		}
-		at := slices.IndexFunc(status.Groups, func(group levels.GroupView) bool { return group.Name == service.Group })
-		if other, isOwned := owners[service.Unit]; isOwned && other != service.Group && at >= 0 {
-			problem := advise(advice.UnitInTwoGroups, service.Unit, cmp.Or(other, names.DefaultGroup), shell.Quote(service.Unit))
+	for _, a := range overview.attached {
+		at := slices.IndexFunc(status.Groups, func(group levels.GroupView) bool { return group.Name == a.group })
+		if other, isOwned := owners[a.unit]; isOwned && other != a.group && at >= 0 {
+			problem := advise(advice.UnitInTwoGroups, a.unit, cmp.Or(other, names.DefaultGroup), shell.Quote(a.unit))
 			status.Groups[at].Diagnosis = append(status.Groups[at].Diagnosis, problem)
 		}
-		owners[service.Unit] = service.Group
+		owners[a.unit] = a.group
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -208,7 +207,7 @@ func (a *App) CheckSoleOwner(ctx context.Context, name string) error {
 	}
 	if node := silent.Load(); node != nil && len(owners) == 0 {
 		return Fail(Refused, fmt.Errorf("%s does not answer, and may have it in another group", *node),
-			"wait until it is back, or add the unit for all nodes: cssc service add "+shell.Quote(name))
+			"wait until it is back, or add the unit for all nodes; see: cssc help service add")
 	}
 
 	return nil

@@ -63,12 +63,13 @@ func TestTrialUnitIsEnabledInTwoGroups(t *testing.T) {
 	c.apply(nodes[0], 0, twoGroups)
 	c.awaitWhole()
 	harness.AwaitSuccess(t, nodes[2], "cssc status --check")
-	for i, target := range []string{"cssc-master.target", "cssc-master@db.target"} {
+	for i, target := range []string{"cssc-master@db.target", "cssc-master.target"} {
 		nodes[i].WriteFile(t, "/etc/systemd/system/own.service", "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy="+target+"\n")
 		c.run(nodes[i], 0, "systemctl enable own")
 	}
 	harness.AwaitOutput(t, nodes[2], "own.service is also in the group default", "cssc", "status")
 	c.run(nodes[2], 6, "cssc status --check")
+	c.run(nodes[0], 0, "cssc switchover --to n2 --yes && cssc switchover --group db --to n1 --yes")
 	isActive := func(node *lab.Node) bool {
 		c.run(node, 0, "cssc status --wait")
 		_, code, err := node.Exec("systemctl", "is-active", "own")

@@ -23,6 +23,8 @@ type State struct {
 	Former []levels.NodeID `json:"former,omitempty"`
 	// FormerAddresses has their last addresses, unless version 0.4 has removed them.
 	FormerAddresses map[levels.NodeID]string `json:"former_addresses,omitempty"`
+	// SealedFor is set in a named group with a witness. It is the cluster's Keys.Version when this state was last encrypted for that.
+	SealedFor uint64 `json:"sealed_for,omitempty"`
 	// Released has what a change has taken from a group, with the name of that group, until every node is known to have followed.
 	Released map[string]string `json:"released,omitempty"`
 	// Dormant has the voters of the cluster at the removal of each group. Their disks keep its votes.

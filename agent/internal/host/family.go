@@ -33,6 +33,8 @@ type Family struct {
 type Agreed struct {
 	// Removed are the nodes that must lose their votes, unless they are listed.
 	Removed []levels.NodeID
+	// KeysVersion changes with each step of a key rotation.
+	KeysVersion uint64
 	// Generation is that of a configuration that this node has yet to load, or 0. Hashes are those of its groups, and MovesNodes reports
 	// that it changes the address of a node.
 	Generation uint64

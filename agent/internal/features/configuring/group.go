@@ -51,7 +51,7 @@ func (f *Feature) publishAgreed(levels.Instant) {
 	}
 	next := host.Agreed{Owners: f.files.revertMove()}
 	if state := f.Register.Committed(); state != nil {
-		next.Removed = state.Former
+		next.Removed, next.KeysVersion = state.Former, state.Keys.Version
 	}
 	if f.files.isBehind(c) && c.Digest != f.files.loadedDigest() {
 		next.Generation, next.Hashes, next.MovesNodes = c.Generation, c.Groups, f.files.movesNodes(c)

@@ -37,6 +37,9 @@ func New(h *host.Host, link witness.Link) *Feature {
 	f := &Feature{Host: h, link: link, gate: witness.Gate{Group: h.Group}}
 	h.Add(host.Hooks{Start: f.configure, Configured: f.configure, Follow: f.follow, Hold: f.hold})
 	h.Roster.DescribeWitness = f.describe
+	if h.Group != "" {
+		addResealing(h)
+	}
 
 	return f
 }

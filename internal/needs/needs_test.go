@@ -99,7 +99,7 @@ var exempt = map[string]string{
 	"the guard reports it, and so does doctor":  `Mastership.Watchdog`,
 	"the unit may exist on some nodes only":     `HealthCheck.Unit ComponentConfig.Unit`,
 	"package config compares it with the nodes": `Fence.Node Local.Node Config.Node`,
-	"it names a [[group]]":                      `Address.Group Config.Group Resource.Group`,
+	"it names a [[group]]":                      `Address.Group Config.Group HealthCheck.Group Resource.Group`,
 	"a route or rule has the names":             `Routing.Routes Routing.Rules`,
 	"it is an address, or only an agent knows its meaning": `Endpoints.Listen Node.Address Node.MoreAddresses Witness.Address
 		HealthCheck.Host Fence.Decimals Fence.Options Resource.Parameters Resource.SecretNames`,

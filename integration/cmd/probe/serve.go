@@ -261,10 +261,18 @@ func (c *client) register(ctx context.Context, position string) error {
 			return err
 		}
 	}
+	mayHaveRegistered := false
 
 	return c.retry(ctx, func(ctx context.Context) error {
-		return c.agent().CallWithContext(ctx, manager+".RegisterCallback", 0,
+		err := c.agent().CallWithContext(ctx, manager+".RegisterCallback", 0,
 			c.component, sequence, int32(level), map[string]dbus.Variant{}).Err
+		var refusal dbus.Error
+		if errors.As(err, &refusal) && refusal.Name == busName+".Error.AlreadyRegistered" && mayHaveRegistered {
+			return nil
+		}
+		mayHaveRegistered = mayHaveRegistered || refusal.Name == "org.freedesktop.DBus.Error.NoReply"
+
+		return err
 	})
 }
 

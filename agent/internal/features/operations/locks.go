@@ -27,6 +27,8 @@ type lockPart struct {
 	newest uint64
 	// newestTerm is the term at that time. Versions of different terms are not comparable after "cssc failover".
 	newestTerm levels.Term
+	// wasCurrent reports that this process has had the state of a master, and has followed its entry.
+	wasCurrent bool
 	// checkedAt is the time of the last batch.
 	checkedAt levels.Instant
 	writer    *register.Keeper
@@ -92,13 +94,26 @@ func (p *lockPart) isForgotten() bool {
 
 // hold keeps a node from a role if the cluster state may lock it: init waits for the master's state, and a forgotten lock counts.
 func (p *lockPart) hold() (hold mastership.Hold) {
-	if p.isForgotten() {
+	switch {
+	case p.isForgotten():
 		hold.Blocks = mastership.Stand | mastership.Init
-	} else if p.View.State == levels.StateJoining && p.Election.Master() != p.Self() && !p.Election.Machine.IsCurrent() {
-		hold.Blocks = mastership.Init
+	case p.View.State == levels.StateJoining:
+		if p.Election.Master() != p.Self() && !p.Election.Machine.IsCurrent() {
+			hold.Blocks = mastership.Init
+		}
+	case p.mayHaveMissedLock():
+		hold = mastership.Hold{Blocks: mastership.Stand | mastership.Promote, Keeps: mastership.KeepsMasterOrVice}
 	}
 
 	return hold
+}
+
+// mayHaveMissedLock is for a node whose init has not waited for the master's state, as with a read-only disk.
+func (p *lockPart) mayHaveMissedLock() bool {
+	master := p.Election.Master()
+	lags := master != "" && master != p.Self() && !p.Election.Machine.IsCurrent()
+
+	return !p.wasCurrent && p.View.Qualified && (lags || p.Register.Stored().Locks[p.Self()].Overrides(p.local()))
 }
 
 func (p *lockPart) describe(report *host.Report) {
@@ -116,6 +131,7 @@ func (p *lockPart) deadline() levels.Instant {
 // reconcile releases the permit of an operation that has ended, and resolves a difference between the node's lock and its entry.
 // isIdle means that no operation runs or is about to begin.
 func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
+	p.wasCurrent = p.wasCurrent || p.Election.Master() != "" && p.Election.Machine.IsCurrent() && !p.mayHaveMissedLock()
 	if p.checkedAt = now; !isIdle {
 		return
 	}

@@ -3,6 +3,8 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -245,7 +247,8 @@ func (u *unit) stopByHand(step history.Step) {
 	u.isStoppedByHand = true
 	s.world.repairLater(step, func() {
 		isUp := s.system == s && s.isRunning() && !s.isStopping
-		if isUp && u.isStoppedByHand && !u.isRunning() && u.hasFile() && s.systemd.mayStart(u.name) {
+		isMember := slices.Contains(slices.Concat(slices.Collect(maps.Values(s.systemd.members))...), u.name)
+		if isUp && isMember && u.isStoppedByHand && !u.isRunning() && u.hasFile() && s.systemd.mayStart(u.name) {
 			u.isRestarting = true // so the judge does not blame cssc for it
 			u.start()
 			u.isRestarting = false

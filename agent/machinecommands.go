@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -62,12 +63,12 @@ func requireAll(results []error) (all error) {
 type needlessError struct{ error }
 
 // repairGroups applies an operator's statement to all groups. If one accepts it, those that do not need it may refuse.
-// off are the nodes that it names.
+// off are the nodes that it names. The groups of an outcast can accept it only after the cluster.
 func (a *Agent) repairGroups(ctx context.Context, off []string, repair func(*Agent) error) error {
-	results := a.inGroups(func(group *Agent) error {
-		if len(a.loop.Family.Members()) == 0 {
-			return repair(group)
-		}
+	if len(a.loop.Family.Members()) == 0 {
+		return repair(a)
+	}
+	try := func(group *Agent) error {
 		if err := group.requireNoRival(ctx); err != nil {
 			return err
 		}
@@ -77,6 +78,17 @@ func (a *Agent) repairGroups(ctx context.Context, off []string, repair func(*Age
 		}
 
 		return err
+	}
+	tryOwn, isOutcast := sync.OnceValue(func() error { return try(a) }), a.loop.Family.Machine.Load().IsOutcast
+	results := a.inGroups(func(group *Agent) error {
+		if group == a {
+			return tryOwn()
+		}
+		if l := group.loop; isOutcast && tryOwn() == nil && l.Tasks.Do(ctx, func() { l.Facts.HasTakenOver = true }) == nil {
+			l.WaitPublished(ctx)
+		}
+
+		return try(group)
 	})
 	own := results[0]
 	results = slices.DeleteFunc(results, func(err error) bool { return errors.As(err, new(needlessError)) })

@@ -53,6 +53,8 @@ type Host struct {
 
 // Facts is what one feature tells the others. Each field has one writer.
 type Facts struct {
+	// HasTakenOver tells a named group that the cluster has accepted an operator's statement, until its machine is no outcast any more.
+	HasTakenOver bool
 	// HasCurrentUnits reports that the units of systemd match the active configuration.
 	HasCurrentUnits bool
 	// AwaitsConfiguration reports that this node stores a configuration that it has not loaded.

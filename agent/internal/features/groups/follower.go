@@ -46,7 +46,9 @@ type follower struct {
 func (p *follower) wanted() grouping.Machine {
 	m := *p.Family.Machine.Load()
 	_, isListed := p.Wanted()
-	m.HasDropped = !isListed
+	if m.HasDropped = !isListed; p.Facts.HasTakenOver {
+		m.IsOutcast, m.IsReplaced = false, false
+	}
 
 	return m
 }
@@ -77,6 +79,8 @@ func (p *follower) deadline() levels.Instant {
 // listen counts from the time at which the group has the node table of the cluster.
 func (p *follower) listen(now levels.Instant) {
 	switch {
+	case p.Facts.HasTakenOver:
+		p.listenUntil, p.Facts.HasTakenOver = 0, p.Family.Machine.Load().IsOutcast
 	case p.machine.IsOutcast, p.listenUntil != 0 && p.Facts.AwaitsConfiguration:
 		p.listenUntil = timers.Never
 	case p.Election.Master() != "", now >= p.listenUntil:

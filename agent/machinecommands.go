@@ -84,8 +84,8 @@ func (a *Agent) repairGroups(ctx context.Context, off []string, repair func(*Age
 		if group == a {
 			return tryOwn()
 		}
-		if l := group.loop; isOutcast && tryOwn() == nil && l.Tasks.Do(ctx, func() { l.Facts.HasTakenOver = true }) == nil {
-			l.WaitPublished(ctx)
+		if l := group.loop; isOutcast && tryOwn() == nil {
+			_ = l.Tasks.Do(ctx, func() { l.Facts.HasTakenOver = true }) // try would fail in the same way
 		}
 
 		return try(group)

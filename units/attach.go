@@ -76,7 +76,7 @@ func (a Attacher) Attach(ctx context.Context, text string, targets []levels.Targ
 		return nil, fmt.Errorf("attach %s: %w: no level named", name, levels.ErrInvalid)
 	}
 	err = a.with(ctx, func(ctx context.Context, s *session) error {
-		if err := cmp.Or(attachable(ctx, s, name, targets), a.CheckGroup(name)); err != nil {
+		if err := cmp.Or(attachable(ctx, s, name, targets), a.CheckGroup(name), a.checkListed(name, targets)); err != nil {
 			return err
 		}
 		content := a.attachment(name)

@@ -3,6 +3,9 @@ package units
 import (
 	"strings"
 	"testing"
+
+	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 func TestDependenciesAcrossGroups(t *testing.T) {
@@ -26,5 +29,28 @@ func TestDependenciesAcrossGroups(t *testing.T) {
 		if got := files.crossing(unit, listed.foreignUnits(files)); !strings.HasPrefix(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", unit, got, want)
 		}
+	}
+}
+
+func TestNamedGroupRunsOnlyListedUnits(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"job.service": "[Service]\n", "alias.service": "-> listed.service"}
+	for unit, target := range map[string]string{
+		"own.service": "master@db", "reader.service": "vice-1@db", "job.timer": "master-2@db", "other.mount": "master-0@db",
+		"listed.service": "master@db", "stopped.service": "master@db", "srv.mount": "master-0@db", "cssc-postgresql.service": "master-0@db",
+		"hook.service": "promote-1@db", "web.service": "master",
+	} {
+		files[unit] = "[Unit]\n"
+		files["/etc/systemd/system/cssc-"+target+".target.wants/"+unit] = "-> /usr/lib/systemd/system/" + unit
+	}
+	files["srv.mount"] += "After=cssc-drbd@data.service\n"
+	root := writeTree(t, files)
+	listed := Listed{Group: "db", Entries: []serviceunit.Entry{{Unit: "alias.service", Target: levels.PlainTarget("master")}}}
+	got := strings.Join(listed.Scan(root).unlisted([]string{"stopped.service"}), " ")
+	if want := "job.service job.timer other.mount own.service reader.service"; got != want {
+		t.Errorf("the group may not start %q, want %q", got, want)
+	}
+	if got := (Listed{}).Scan(root).unlisted(nil); got != nil {
+		t.Errorf("the default group may not start %q", got)
 	}
 }

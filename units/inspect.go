@@ -177,7 +177,7 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 	if err != nil {
 		return nil, err
 	}
-	var out []levels.Problem
+	out := unlistedProblems(s.group, lists.Filter(units, func(unit string) bool { return !slices.Contains(unloaded, unit) }))
 	for unit, st := range states {
 		switch outcome, reason := classifyLoad(st); {
 		case st.loadState == "masked":

@@ -26,7 +26,7 @@ const (
 	FindingMasked FindingKind = "masked"
 	// FindingOutside: a unit of a role starts processes that do not stop with it.
 	FindingOutside FindingKind = "outside"
-	// FindingGroups: a unit is in two groups, or depends on one of another group.
+	// FindingGroups: a unit is in two groups, depends on one of another group, or lacks the [[service]] that its group needs.
 	FindingGroups FindingKind = "groups"
 )
 
@@ -57,10 +57,12 @@ func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
 		}
 	}
 	out = append(out, Attacher{Root: root}.disabled()...)
-	foreign := l.foreignUnits(loaded)
+	foreign, unlisted := l.foreignUnits(loaded), installed.unlisted(l.Stopped)
 	for _, unit := range allUnits(installed.Wanted) {
 		if text := loaded.crossing(unit, foreign); text != "" {
 			out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: text})
+		} else if slices.Contains(unlisted, unit) {
+			out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: describeUnlisted(l.Group, unit)})
 		}
 	}
 	out = append(out, installed.maskedConditions()...)

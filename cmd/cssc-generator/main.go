@@ -99,6 +99,7 @@ func groupFiles(root string, loaded *config.Config, warn io.Writer) (files map[s
 	maps.Copy(files, generated.Files)
 	maps.Copy(files, units.RoleConditions(root, installed))
 	maps.Copy(files, units.StopConditions(installed, listed.Stopped))
+	maps.Copy(files, installed.UnlistedConditions(listed.Stopped))
 	maps.Copy(files, installed.GenerateGroupVariable())
 	maps.Copy(files, units.GenerateAddresses(addresses))
 	processes, unneeded := installed.GenerateAddressProcesses(addresses)

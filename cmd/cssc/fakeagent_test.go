@@ -50,8 +50,6 @@ type fakeAgent struct {
 	reports map[levels.NodeID]string
 	// refuse is the error of every request, or nil.
 	refuse error
-	// hasOwnUnits is set for a group if the default group has the units of the scenario.
-	hasOwnUnits bool
 }
 
 // step is a change of the status with its notices.
@@ -285,9 +283,6 @@ func (f *fakeAgent) NodeStatus(_ context.Context, node levels.NodeID) (string, e
 	there.Run = f.there[node]
 	clitest.DescribeServices(&there)
 	f.markStopped(there.Services)
-	if f.hasOwnUnits {
-		giveOwnUnits(&there)
-	}
 	text, err := json.Marshal(there)
 
 	return string(text), err

@@ -10,7 +10,6 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/grouping"
-	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -34,10 +33,6 @@ func scriptGroup(ts *testscript.TestScript, _ bool, args []string) {
 		status.Members = []levels.MemberView{{Unit: name + ".service", Target: levels.RoleTarget(levels.RoleMaster, 3)}}
 		diagnose.Complete(status)
 		own := &scriptEnv{agent: newFakeAgent(status)}
-		s.agent.change(func(cluster *levels.Status) { own.agent.hasOwnUnits = len(cluster.Services) > 0 })
-		if own.agent.hasOwnUnits {
-			giveOwnUnits(&own.agent.status)
-		}
 		if len(args) > 2 {
 			own.agent.logs = map[levels.NodeID][]string{status.Node: slices.Collect(strings.Lines(ts.ReadFile(args[2])))}
 		}
@@ -48,14 +43,4 @@ func scriptGroup(ts *testscript.TestScript, _ bool, args []string) {
 	s.agent.change(func(status *levels.Status) {
 		status.Groups = append(slices.DeleteFunc(status.Groups, func(old levels.GroupView) bool { return old.Name == name }), view)
 	})
-}
-
-// giveOwnUnits turns web.service into web@GROUP.service, and so on.
-func giveOwnUnits(status *levels.Status) {
-	for i := range status.Services {
-		if service := &status.Services[i]; service.Kind == levels.ServiceUnit {
-			service.Unit = names.UnitOf(status.Group, service.Unit)
-			service.Name = service.Unit
-		}
-	}
 }

@@ -1,13 +1,11 @@
 package diagnose
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -64,20 +62,6 @@ func OfGroups(status *levels.Status) (list []levels.Problem) {
 	}
 
 	return list
-}
-
-// NoteSharedUnits adds an error to Status.Groups for each unit that an earlier group of the overview has too. Only the unit files of
-// different nodes can cause that, so no agent sees it.
-func NoteSharedUnits(status *levels.Status, overview Overview) {
-	owners := map[string]string{}
-	for _, a := range overview.attached {
-		at := slices.IndexFunc(status.Groups, func(group levels.GroupView) bool { return group.Name == a.group })
-		if other, isOwned := owners[a.unit]; isOwned && other != a.group && at >= 0 {
-			problem := advise(advice.UnitInTwoGroups, a.unit, cmp.Or(other, names.DefaultGroup), shell.Quote(a.unit))
-			status.Groups[at].Diagnosis = append(status.Groups[at].Diagnosis, problem)
-		}
-		owners[a.unit] = a.group
-	}
 }
 
 // groupProblems has an error for a group that does not serve, unless this node has left it and cannot tell.

@@ -21,11 +21,7 @@ type NodeCheck struct {
 type Overview struct {
 	Services []levels.ServiceView `json:"cluster_services"`
 	Checks   []NodeCheck          `json:"cluster_checks"`
-	// attached also has the units that a node would run in another role.
-	attached []attachment
 }
-
-type attachment struct{ unit, group string }
 
 // NodesToAsk returns the other nodes whose status an overview needs: the master, the vice, and then the first eligible ones
 // and the first of the rest.
@@ -75,17 +71,11 @@ func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) O
 
 // Join appends the overview of other groups.
 func Join(o, other Overview) Overview {
-	return Overview{
-		Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks),
-		attached: slices.Concat(o.attached, other.attached),
-	}
+	return Overview{Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks)}
 }
 
 func (o *Overview) add(status *levels.Status) {
 	for _, service := range status.Services {
-		if service.Kind == levels.ServiceUnit {
-			o.attached = append(o.attached, attachment{service.Unit, status.Group})
-		}
 		if service.Wanted || service.State != levels.ServiceStopped {
 			service.Node = status.Node
 			o.Services = append(o.Services, service)

@@ -46,7 +46,9 @@ func (s shell) addAddress(ctx context.Context) error { return s.applyChanges(ctx
 
 // addService lists a unit for the master, or else gives the check of web a start period.
 func (s shell) addService(ctx context.Context) error {
-	if unit := s.step.Option("unit"); unit != "" {
+	if unit := s.step.Option("unit"); s.step.Has("group") {
+		return s.applyChanges(ctx, unit+"=master", "with_app="+unit)
+	} else if unit != "" {
 		return s.applyChanges(ctx, unit+"=master")
 	}
 	if !s.process.settings().Has("web_check") {

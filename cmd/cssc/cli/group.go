@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -173,69 +172,27 @@ func (a *App) SelectOwner(ctx context.Context, name string) {
 	if a.IsGroupNamed {
 		return
 	}
-	for _, owner := range a.findOwners(ctx, name, func(own *App, status *levels.Status) []*levels.Status {
-		if !diagnose.FindNode(status.Nodes, status.Node).Eligible { // it has no units of a role
-			status = cmp.Or(AskNodes(ctx, own, status)[status.Master], status)
-		}
-
-		return []*levels.Status{status}
-	}) {
-		*a = *a.InGroup(owner.Group)
-	}
-}
-
-// CheckSoleOwner refuses a unit that another node has in another group than the selected one. A unit that is new to the group needs the
-// answer of every eligible node.
-func (a *App) CheckSoleOwner(ctx context.Context, name string) error {
-	var silent atomic.Pointer[string]
-	owners := a.findOwners(ctx, name, func(own *App, here *levels.Status) []*levels.Status {
-		others := lists.Filter(here.Nodes, func(node levels.NodeView) bool { return node.Eligible && !node.Self })
-		answers, missing := Collect(ctx, own, others, StatusOfNode)
-		if len(missing) > 0 {
-			silent.Store(&missing[0].Node)
-		}
-		statuses := lists.Map(answers, func(there Answer[*levels.Status]) *levels.Status { return there.Value })
-		if own.Group == a.Group { // for the other groups of this node, the files are more recent
-			statuses = append(statuses, here)
-		}
-
-		return statuses
-	})
-	if other, exists := lists.Find(owners, func(owner *levels.Status) bool { return owner.Group != a.Group }); exists {
-		return Fail(Refused, fmt.Errorf("%s has it in the group %s, so it could run twice", other.Node, GroupName(other.Group)),
-			"give --group "+GroupName(other.Group)+"; or first remove the service, or detach and stop it on all nodes")
-	}
-	if node := silent.Load(); node != nil && len(owners) == 0 {
-		return Fail(Refused, fmt.Errorf("%s does not answer, and may have it in another group", *node),
-			"wait until it is back, or add the unit for all nodes; see: cssc help service add")
-	}
-
-	return nil
-}
-
-// findOwners returns, of the statuses that a function gives for each group, one that has the unit. Without groups it returns nil.
-func (a *App) findOwners(ctx context.Context, name string, statuses func(*App, *levels.Status) []*levels.Status) []*levels.Status {
 	cluster := AskBriefly(ctx, a.InGroup("").Status)
 	unit, err := units.UnitName(name)
 	if err != nil || cluster == nil || len(cluster.Groups) == 0 {
-		return nil
+		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, SystemTimeout)
 	defer cancel()
 	found, _ := a.Units.Inspect(ctx, unit) // only an alias needs it
 	isUnit := func(other string) bool { return other == unit || other == cmp.Or(found.Unit, unit) }
-	answers := AskGroups(ctx, a, append(cluster.Groups, levels.GroupView{}), func(own *App, here *levels.Status) (*levels.Status, error) {
-		owner, _ := lists.Find(statuses(own, here), func(status *levels.Status) bool {
-			return slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return isUnit(s.Unit) }) ||
-				slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return isUnit(m.Unit) })
-		})
+	for _, answer := range AskGroups(ctx, a, append(cluster.Groups, levels.GroupView{}), func(own *App, status *levels.Status) (bool, error) {
+		if !diagnose.FindNode(status.Nodes, status.Node).Eligible { // it has no units of a role
+			status = cmp.Or(AskNodes(ctx, own, status)[status.Master], status)
+		}
 
-		return owner, nil
-	})
-
-	return lists.FilterMap(answers, func(answer GroupAnswer[*levels.Status]) (*levels.Status, bool) {
-		return answer.Value, answer.Value != nil
-	})
+		return slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return isUnit(s.Unit) }) ||
+			slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return isUnit(m.Unit) }), nil
+	}) {
+		if answer.Value {
+			*a = *a.InGroup(answer.Group)
+		}
+	}
 }
 
 // AddGroups adds the column GROUP with the group of each row, unless all are the default one. For scripts it comes last.

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
-	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 const checkOfGroup = `
@@ -26,10 +25,7 @@ func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 	c.run(n1, 0, "cssc unlock n2")
 	c.apply(n1, 0, twoGroups)
 	c.awaitWhole()
-	c.run(n2, 0, "cssc attach once@local --role master --group db")
-	c.awaitPlace("local", "n2")
-	c.run(n1, refused, "cssc attach once@local --role master", "n2 has it in the group db")
-	c.run(n1, 0, "cssc attach once@local --role master --group db")
+	c.run(n2, refused, "cssc attach once@local --role master --group db", "cssc service add once@local.service --group db")
 	c.apply(n1, 0, twoGroups+checkOfGroup+"[[group]]\nname = \"edited\"\n")
 	harness.AwaitOutput(t, n2, "db", "cat", "/lab/checked")
 	for _, node := range nodes {
@@ -43,7 +39,6 @@ func TestTrialGroupsRefuseWhatTheyCannotFollow(t *testing.T) {
 
 	c.CutPower(t, n3)
 	harness.AwaitOutput(t, n1, "voters_heard=2", "cssc", "status")
-	c.run(n1, refused, "cssc attach once@new --role master", "n3 does not answer")
 	c.run(n1, 0, "cssc service remove once@web --yes")
 	c.run(n1, refused, "cssc service add once@web --group db --yes", "n3 does not answer, and may still have")
 	c.run(n1, 0, "cssc node remove n3 --yes")
@@ -63,20 +58,23 @@ func TestTrialUnitIsEnabledInTwoGroups(t *testing.T) {
 	c.apply(nodes[0], 0, twoGroups)
 	c.awaitWhole()
 	harness.AwaitSuccess(t, nodes[2], "cssc status --check")
-	for i, target := range []string{"cssc-master@db.target", "cssc-master.target"} {
-		nodes[i].WriteFile(t, "/etc/systemd/system/own.service", "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy="+target+"\n")
-		c.run(nodes[i], 0, "systemctl enable own")
+	n1, n2, n3 := nodes[0], nodes[1], nodes[2]
+	for i, target := range []string{"cssc-master.target", "cssc-master@db.target"} {
+		nodes[i].WriteFile(t, "/etc/systemd/system/once@own.service", onceUnit+"[Install]\nWantedBy="+target+"\n")
+		c.run(nodes[i], 0, "systemctl enable --now once@own")
 	}
-	harness.AwaitOutput(t, nodes[2], "own.service is also in the group default", "cssc", "status")
-	c.run(nodes[2], 6, "cssc status --check")
-	c.run(nodes[0], 0, "cssc switchover --to n2 --yes && cssc switchover --group db --to n1 --yes")
-	isActive := func(node *lab.Node) bool {
-		c.run(node, 0, "cssc status --wait")
-		_, code, err := node.Exec("systemctl", "is-active", "own")
+	harness.AwaitOutput(t, n2, "cssc service add once@own.service --group db", "cssc", "status")
+	harness.AwaitOutput(t, n3, "n2 cannot start once@own.service", "cssc", "status", "--group", "db")
+	c.run(n1, 0, "cssc switchover --group db --to n3 --yes && cssc switchover --group db --to n2 --yes")
+	c.requirePlace("db", "n2")
+	c.requireStarts("own", "n1")
 
-		return err == nil && code == 0
-	}
-	if isActive(nodes[0]) && isActive(nodes[1]) {
-		t.Error("own.service runs on the masters of both groups")
-	}
+	c.run(n2, refused, "cssc service add once@own --group db --yes", "n1: .*in the group default already")
+	c.run(n1, 0, "cssc detach once@own && systemctl stop once@own")
+	c.run(n2, 0, "cssc service add once@own --group db --yes")
+	c.awaitPlace("own", "n2")
+	harness.AwaitSuccess(t, n3, "cssc status --check")
+	c.run(n2, refused, "cssc service remove once@own --yes", "cssc detach once@own.service")
+	c.run(n2, 0, "cssc detach once@own && cssc service remove once@own --yes")
+	c.requirePlace("own", "")
 }

@@ -111,9 +111,6 @@ func attachUnit(ctx context.Context, a *cli.App, unit string, targets []levels.T
 	ctx, cancel := a.Limited(ctx, cli.ReloadTimeout)
 	defer cancel()
 	a.SelectOwner(ctx, unit)
-	if err := a.CheckSoleOwner(ctx, unit); err != nil {
-		return cli.Prefixed("attach "+unit, err)
-	}
 	wait := cli.BeginWait(ctx, awaitedReload)
 	before, _ := a.Units.Inspect(ctx, unit) // attach reports the same error
 	warnings, err := a.Units.Attach(ctx, unit, targets)

@@ -60,9 +60,7 @@ func runStatus(ctx context.Context, a *cli.App, args []string, check, wait bool)
 	if missing != nil {
 		a.PrintWarning("not shown: " + missing.Error())
 	}
-	overview := diagnose.Join(diagnose.NewOverview(status, others), ofGroups)
-	diagnose.NoteSharedUnits(status, overview)
-	if err := cmp.Or(showStatus(a, status, overview), unasked); err != nil {
+	if err := cmp.Or(showStatus(a, status, diagnose.Join(diagnose.NewOverview(status, others), ofGroups)), unasked); err != nil {
 		return err
 	}
 	if check && (missing != nil || !passesCheck(status) || !diagnose.AreGroupsHealthy(status)) {

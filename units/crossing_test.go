@@ -13,7 +13,7 @@ func TestDependenciesAcrossGroups(t *testing.T) {
 	root := writeTree(t, map[string]string{
 		"db.service": "[Unit]\nRequires=cache.service\n", "cache.service": "[Unit]\n", "alias.service": "-> db.service",
 		"proxy.service": "[Unit]\nBindsTo=db.service\n", "app.service": "[Unit]\nWants=proxy.service\n",
-		"files.service": "[Unit]\nRequiresMountsFor=/srv/data/files\n", "srv-data.mount": "[Mount]\n",
+		"files.service": "[Unit]\nRequiresMountsFor=/srv/data/files\n", "srv-data.mount": "[Unit]\nAfter=cssc-drbd@data.service\n",
 		"ordered.service": "[Unit]\nAfter=db.service\n",
 		"/etc/systemd/system/cssc-master-0@disk.target.wants/srv-data.mount": "-> /usr/lib/systemd/system/srv-data.mount",
 	})
@@ -38,19 +38,29 @@ func TestNamedGroupRunsOnlyListedUnits(t *testing.T) {
 	for unit, target := range map[string]string{
 		"own.service": "master@db", "reader.service": "vice-1@db", "job.timer": "master-2@db", "other.mount": "master-0@db",
 		"listed.service": "master@db", "stopped.service": "master@db", "srv.mount": "master-0@db", "cssc-postgresql.service": "master-0@db",
-		"hook.service": "promote-1@db", "web.service": "master",
+		"hook.service": "promote-1@db", "web.service": "master", "of-default.service": "master@db", "of-db.service": "master",
 	} {
 		files[unit] = "[Unit]\n"
 		files["/etc/systemd/system/cssc-"+target+".target.wants/"+unit] = "-> /usr/lib/systemd/system/" + unit
 	}
 	files["srv.mount"] += "After=cssc-drbd@data.service\n"
+	files["/etc/systemd/system/cssc-mine.service"] = "[Unit]\n"
+	files["/etc/systemd/system/cssc-master@db.target.requires/cssc-mine.service"] = "-> ../cssc-mine.service"
 	root := writeTree(t, files)
-	listed := Listed{Group: "db", Entries: []serviceunit.Entry{{Unit: "alias.service", Target: levels.PlainTarget("master")}}}
-	got := strings.Join(listed.Scan(root).unlisted([]string{"stopped.service"}), " ")
-	if want := "job.service job.timer other.mount own.service reader.service"; got != want {
-		t.Errorf("the group may not start %q, want %q", got, want)
-	}
-	if got := (Listed{}).Scan(root).unlisted(nil); got != nil {
-		t.Errorf("the default group may not start %q", got)
+	ofDB := Listed{
+		Group: "db", Entries: []serviceunit.Entry{{Unit: "alias.service", Target: levels.PlainTarget("master")}},
+		Stopped: []string{"stopped.service"}, Foreign: map[string]string{"of-default.service": ""},
+	}.Scan(root)
+	ofDefault := Listed{Foreign: map[string]string{"of-db.service": "db"}}.Scan(root)
+	for want, got := range map[string][]string{
+		"cssc-mine.service job.timer other.mount own.service reader.service":            ofDB.unlisted(),
+		"cssc-postgresql.service hook.service listed.service srv.mount stopped.service": allUnits(ofDB.Wanted),
+		"":                                       ofDefault.unlisted(),
+		"web.service":                            allUnits(ofDefault.Wanted),
+		"cssc-master.target.wants/of-db.service": ofDefault.IgnoredLinks(),
+	} {
+		if strings.Join(got, " ") != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -22,7 +22,6 @@ const generatedFile = "generated-members"
 func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 	output := openTree(r.Root, generatorPath())
 	output.group = r.Group
-	generated := output.levelMembers()
 	var lines []string
 	for _, whole := range sortedUnits(output.partOfIndex()) {
 		for _, unit := range output.partOfIndex()[whole] {
@@ -31,8 +30,8 @@ func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 			}
 		}
 	}
-	for _, target := range sortedUnits(generated) {
-		for _, unit := range slices.DeleteFunc(generated[target], isGeneratedMember) {
+	for _, target := range output.levelTargets() {
+		for _, unit := range slices.DeleteFunc(output.wantedUnless(target, func(_, _ string) bool { return false }), isGeneratedMember) {
 			lines = append(lines, target+" "+unit)
 		}
 	}
@@ -62,9 +61,13 @@ func (i *Installed) addGenerated(root string) {
 	lines, _ := readLines(filepath.Join(root, names.DirOf(i.group, names.RunDir), generatedFile))
 	for _, line := range lines {
 		target, unit, _ := strings.Cut(line, " ")
-		if !isLevelTarget(target) && hasUnitType(unit) {
+		switch {
+		case !hasUnitType(unit):
+		case !isLevelTarget(target):
 			i.tree.addSubunit(target, unit)
-		} else if hasUnitType(unit) && !slices.Contains(i.Wanted[target], unit) {
+		case i.tree.ignoresLink(target, unit):
+			i.ignored[target+".wants/"+unit], i.ignored[target+".requires/"+unit] = unit, unit
+		case !slices.Contains(i.Wanted[target], unit):
 			i.Wanted[target] = append(i.Wanted[target], unit)
 			slices.Sort(i.Wanted[target])
 			i.generated[unit] = true

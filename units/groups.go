@@ -28,13 +28,13 @@ func (i *Installed) GenerateGroupVariable() map[string]string {
 	return out
 }
 
-// foreignMembers returns the group of each unit that is attached to a level of another group.
+// foreignMembers returns the group of each unit that is attached to a level of another group, or would be without its [[service]].
 func (t *tree) foreignMembers() map[string]string {
 	found := map[string]string{}
 	for folder := range t.folders {
 		target := strings.TrimSuffix(folder, filepath.Ext(folder))
 		if group, _ := names.SplitUnit(target); group != t.group && isLevelTarget(target) {
-			for _, unit := range t.wantedByFiles(target) {
+			for _, unit := range t.wantedUnless(target, t.needsEntry) {
 				found[unit] = group
 			}
 		}

@@ -159,13 +159,16 @@ func (d *Driver) Unstartable(ctx context.Context, units []string) (map[string]st
 	}
 	reasons := map[string]string{}
 	for _, problem := range problems {
-		reasons[problem.Unit] = problem.Text
+		if slices.Contains(units, problem.Unit) {
+			reasons[problem.Unit] = problem.Text
+		}
 	}
 
 	return reasons, nil
 }
 
-// TypedUnstartable returns the result of Unstartable as problems, in no particular order.
+// TypedUnstartable returns the result of Unstartable as problems, in no particular order. A named group adds the units that are enabled
+// for its roles without being listed.
 func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels.Problem, error) {
 	s, err := d.link.session(ctx)
 	if err != nil {
@@ -177,7 +180,7 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 	if err != nil {
 		return nil, err
 	}
-	out := unlistedProblems(s.group, lists.Filter(units, func(unit string) bool { return !slices.Contains(unloaded, unit) }))
+	out := unlistedProblems(s.group)
 	for unit, st := range states {
 		switch outcome, reason := classifyLoad(st); {
 		case st.loadState == "masked":

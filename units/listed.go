@@ -25,10 +25,16 @@ type Listed serviceunit.List
 // open lists the unit files below root, with the listed units as members of their targets.
 func (l Listed) open(root string, path []string) *tree {
 	t := openTree(root, path)
-	t.group, t.absent = l.Group, map[string][]string{}
+	t.group, t.absent, t.owners = l.Group, map[string][]string{}, map[string]string{}
+	for unit, group := range l.Foreign {
+		t.owners[t.canonical(unit)] = group
+	}
+	for _, unit := range l.Stopped {
+		t.owners[t.canonical(unit)] = l.Group
+	}
 	for _, entry := range l.Entries {
 		unit, target := t.canonical(entry.Unit), targetUnitOf(l.Group, entry.Target)
-		if !l.IsWitness || t.loadState(unit) == "loaded" {
+		if t.owners[unit] = l.Group; !l.IsWitness || t.loadState(unit) == "loaded" {
 			t.listed[target] = lists.AppendNew(t.listed[target], unit)
 		} else {
 			t.absent[target] = lists.AppendNew(t.absent[target], unit)

@@ -38,6 +38,8 @@ type Installed struct {
 
 	tree  *tree
 	group string
+	// ignored has the unit of each link that does not count, by its linkName.
+	ignored map[string]string
 	// generated are the members that other generators have added.
 	generated       map[string]bool
 	ignoresSubunits bool
@@ -62,6 +64,7 @@ func Scan(root string, generated ...GeneratedMember) *Installed {
 func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 	t := l.open(root, searchPath())
 	found := &Installed{Wanted: t.levelMembers(), Before: map[string][]string{}, tree: t, group: l.Group, generated: map[string]bool{}}
+	found.ignored = t.ignoredLinks()
 	found.addGenerated(root)
 	queue := []string{names.AgentUnit}
 	for _, target := range sortedUnits(found.Wanted) {
@@ -173,6 +176,8 @@ type tree struct {
 	listed map[string][]string
 	// absent does the same for the listed units without a file on a witness. They are no members, but a generator may create them.
 	absent map[string][]string
+	// owners has the group of each unit that a [[service]] lists.
+	owners map[string]string
 	// consistsOf is nil until partOfIndex is called.
 	consistsOf map[string][]string
 }
@@ -234,16 +239,32 @@ func (t *tree) wanted(target string) []string {
 
 // wantedByFiles returns the units that a target wants or requires by links or by drop-ins.
 func (t *tree) wantedByFiles(target string) []string {
-	found := unitsIn(t.options(target), wantKinds()...)
+	return t.wantedUnless(target, t.ignoresLink)
+}
+
+func (t *tree) wantedUnless(target string, ignoresLink func(target, unit string) bool) []string {
+	found := lists.Map(unitsIn(t.options(target), wantKinds()...), t.canonical)
+	for _, unit := range t.linksOf(target) {
+		if !ignoresLink(target, unit) {
+			found = append(found, unit)
+		}
+	}
+
+	return sortedSet(found)
+}
+
+// linksOf returns the unit of each link of a target, by its linkName.
+func (t *tree) linksOf(target string) map[string]string {
+	found := map[string]string{}
 	for _, kind := range []string{".wants", ".requires", ".upholds"} {
 		for name, path := range t.listing(target + kind) {
 			if strings.Contains(name, ".") && !t.masks(path) {
-				found = append(found, name)
+				found[linkName(path)] = t.canonical(name)
 			}
 		}
 	}
 
-	return sortedSet(lists.Map(found, t.canonical))
+	return found
 }
 
 // overlay returns the matching files of the directories. One takes precedence over those of the same name in later directories.

@@ -57,13 +57,14 @@ func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
 		}
 	}
 	out = append(out, Attacher{Root: root}.disabled()...)
-	foreign, unlisted := l.foreignUnits(loaded), installed.unlisted(l.Stopped)
+	foreign := l.foreignUnits(loaded)
 	for _, unit := range allUnits(installed.Wanted) {
 		if text := loaded.crossing(unit, foreign); text != "" {
 			out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: text})
-		} else if slices.Contains(unlisted, unit) {
-			out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: describeUnlisted(l.Group, unit)})
 		}
+	}
+	for _, unit := range installed.unlisted() {
+		out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: describeUnlisted(l.Group, unit)})
 	}
 	out = append(out, installed.maskedConditions()...)
 	out = append(out, installed.outsideStarts()...)

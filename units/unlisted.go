@@ -2,6 +2,7 @@ package units
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,81 +11,126 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Links belong to one node. If they could choose the group, the masters of two groups could run the same unit. So the master and the vice
-// of a named group run only what the agreed file lists.
+// Links belong to one node. If they could choose the group, the masters of two groups could run the same unit. So the agreed file decides:
+// a link cannot take a unit from the group that lists it, nor give an unlisted one to the master or the vice of a named group.
 
 // unlistedDropIn has a condition that never holds, like stoppedDropIn.
 const unlistedDropIn = "zz-cssc-unlisted.conf"
 
-// hasAgreedGroup reports whether no other node can have the unit in another group. Our own units come from the configuration, or
-// from an adapter, which has its in-sync set in one group.
-func (t *tree) hasAgreedGroup(unit string) bool {
-	isOfDRBD := func(other string) bool { return strings.HasPrefix(other, names.DRBDUnitPrefix) }
+// unlistedFile names the units with that drop-in. systemd ignores it.
+func unlistedFile(group string) string { return names.UnitPrefix + "unlisted/" + group }
 
-	return t.group == "" || t.listedAt(unit) != nil || strings.HasPrefix(unit, names.UnitPrefix) ||
-		unitType(unit) == "mount" && slices.ContainsFunc(unitsIn(t.options(unit), "After"), isOfDRBD)
+// ignoresLink reports whether a link does not make a unit a member of a level target.
+func (t *tree) ignoresLink(target, unit string) bool {
+	if group, isListed := t.owners[unit]; isListed {
+		return isLevelTarget(target) && !isTargetOf(group, target)
+	}
+
+	return t.needsEntry(target, unit)
 }
 
-// unlisted returns the units that only a link gives to a role of a named group, with what they start.
-func (i *Installed) unlisted(stopped []string) []string {
+// needsEntry reports whether only a [[service]] can give the unit to the target.
+func (t *tree) needsEntry(target, unit string) bool {
+	if group, _ := names.SplitUnit(target); group == "" {
+		return false
+	}
+	parsed, _ := parseTarget(target)
+	role, err := levels.ParseRole(parsed.Group)
+
+	return err == nil && role.Leads() && !t.isOfCSSC(unit)
+}
+
+// isOfCSSC reports whether a unit comes from the configuration, or from an adapter, which has its in-sync set in one group.
+func (t *tree) isOfCSSC(unit string) bool {
+	if unitType(unit) == "mount" {
+		isOfDRBD := func(other string) bool { return strings.HasPrefix(other, names.DRBDUnitPrefix) }
+
+		return slices.ContainsFunc(unitsIn(t.options(unit), "After"), isOfDRBD)
+	}
+	dirs := slices.Concat(t.files[unit], t.files[template(unit)])
+
+	return strings.HasPrefix(unit, names.UnitPrefix) && (len(dirs) == 0 || !strings.HasPrefix(t.systemPath(dirs[len(dirs)-1]), "/etc/"))
+}
+
+func (t *tree) ignoredLinks() map[string]string {
+	found := map[string]string{}
+	for _, target := range t.levelTargets() {
+		for link, unit := range t.linksOf(target) {
+			if t.ignoresLink(target, unit) {
+				found[link] = unit
+			}
+		}
+	}
+
+	return found
+}
+
+// IgnoredLinks returns the links of the group's targets that do not count, like the masks of [Listed.Generate].
+func (i *Installed) IgnoredLinks() []string { return sortedUnits(i.ignored) }
+
+// unlisted returns the units that a role of the group should run by their links or its drop-ins, and that belong to no group.
+func (i *Installed) unlisted() []string {
 	if i.group == "" {
 		return nil
 	}
-	bound, _ := i.roleUnits()
-	agreed := append(lists.Filter(allUnits(i.Wanted), i.tree.hasAgreedGroup), allUnits(i.tree.absent)...)
-	for _, unit := range i.withStarted(append(agreed, lists.Map(stopped, i.tree.canonical)...)) {
-		delete(bound, unit)
-		delete(bound, template(unit))
+	t, found := i.tree, slices.Collect(maps.Values(i.ignored))
+	var members []string
+	for target, units := range i.Wanted {
+		for _, unit := range units {
+			if t.needsEntry(target, unit) {
+				found = append(found, unit)
+			} else {
+				members = append(members, unit)
+			}
+		}
 	}
+	members = i.withStarted(slices.Concat(members, sortedUnits(t.owners), sortedUnits(t.foreignMembers())))
 
-	return sortedUnits(bound)
+	return sortedSet(lists.Filter(found, func(unit string) bool { return mayKill(unit) && !slices.Contains(members, unit) }))
 }
 
-// UnlistedConditions renders the drop-ins that keep a named group from starting a unit without a [[service]], with keys as in [Generated].
-func (i *Installed) UnlistedConditions(stopped []string) map[string]string {
+// UnlistedConditions renders what keeps those units from starting in any other way, with keys as in [Generated].
+func (i *Installed) UnlistedConditions() map[string]string {
 	out := map[string]string{}
-	for _, unit := range i.unlisted(stopped) {
+	for _, unit := range i.unlisted() {
+		out[unlistedFile(i.group)] += unit + "\n"
 		out[unit+".d/"+unlistedDropIn] = "# Made by cssc-generator: the group " + i.group + " does not list this unit, see cssc-units(7).\n" +
-			"[Unit]\nConditionPathExists=" + unlistedPath(i.group) + "\n"
+			"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-add") + "\n"
 	}
 
 	return out
 }
 
-func unlistedPath(group string) string {
-	return filepath.Join(names.DirOf(group, names.RunDir), "cssc-service-add")
-}
-
 func describeUnlisted(group, unit string) string {
-	return fmt.Sprintf(advice.UnlistedInGroup, group, shell.Quote(unit))
+	return fmt.Sprintf(advice.EnabledOnly, group, shell.Quote(unit))
 }
 
-// unlistedProblems returns a problem for each of the units that has the condition of this group.
-func unlistedProblems(group string, units []string) []levels.Problem {
+// unlistedProblems returns a problem for each unit that has the condition of this group.
+func unlistedProblems(group string) []levels.Problem {
 	if group == "" {
 		return nil
 	}
+	text, _ := os.ReadFile(filepath.Join(normalOutput, unlistedFile(group))) // most groups have none
 
-	return lists.FilterMap(units, func(unit string) (levels.Problem, bool) {
-		text, _ := os.ReadFile(filepath.Join(normalOutput, unit+".d", unlistedDropIn)) // most have none
-		problem := levels.NewProblem(levels.ProblemUnitUnstartable, describeUnlisted(group, unit)).WithUnit(unit)
-
-		return problem, strings.Contains(string(text), unlistedPath(group))
+	return lists.Map(strings.Fields(string(text)), func(unit string) levels.Problem {
+		return levels.NewProblem(levels.ProblemUnitUnstartable, describeUnlisted(group, unit)).WithUnit(unit)
 	})
 }
 
-// checkListed refuses an attachment that would get that condition.
+// checkListed refuses an attachment whose link would be ignored.
 func (a Attacher) checkListed(unit string, targets []levels.Target) error {
-	if a.Group == "" || !slices.ContainsFunc(targets, serviceunit.IsExclusive) {
+	if a.Group == "" {
 		return nil
 	}
-	if t := activeListed(a.Root, a.Group).open(a.Root, loadPath()); !t.hasAgreedGroup(t.canonical(unit)) {
-		return fmt.Errorf("%w: %s", levels.ErrRefused, describeUnlisted(a.Group, unit))
+	t := activeListed(a.Root, a.Group).open(a.Root, loadPath())
+	if slices.ContainsFunc(targets, func(target levels.Target) bool {
+		return t.ignoresLink(targetUnitOf(a.Group, target), t.canonical(unit))
+	}) {
+		return fmt.Errorf(advice.UnlistedInGroup, levels.ErrRefused, a.Group, shell.Quote(unit))
 	}
 
 	return nil

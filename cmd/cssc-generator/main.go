@@ -64,7 +64,7 @@ func run(args []string, root string, warn io.Writer) int {
 	files, late := machineFiles(root, new(loaded.Merged()))
 	var masks []string
 	for _, own := range loaded.WithGroups() {
-		ofGroup, unneeded := groupFiles(root, own, warn)
+		ofGroup, unneeded := groupFiles(root, own, activeconfig.Foreign(&loaded, own.Group), warn)
 		masks = append(masks, unneeded...)
 		for name, text := range ofGroup { // a section may be repeated, so each group can add its dependencies to a file
 			files[name] += text
@@ -86,9 +86,10 @@ func run(args []string, root string, warn io.Writer) int {
 }
 
 // groupFiles returns the targets of one group, and what makes units their members.
-func groupFiles(root string, loaded *config.Config, warn io.Writer) (files map[string]string, masks []string) {
+func groupFiles(root string, loaded *config.Config, foreign map[string]string, warn io.Writer) (files map[string]string, masks []string) {
 	addresses, resources, members := generatedUnits(loaded)
 	listed := units.Listed(activeconfig.Services(loaded))
+	listed.Foreign = foreign
 	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
 	installed.SetCompat(loaded.Levels.Compat)
 	generated := units.Generate(ranges, installed)
@@ -99,7 +100,7 @@ func groupFiles(root string, loaded *config.Config, warn io.Writer) (files map[s
 	maps.Copy(files, generated.Files)
 	maps.Copy(files, units.RoleConditions(root, installed))
 	maps.Copy(files, units.StopConditions(installed, listed.Stopped))
-	maps.Copy(files, installed.UnlistedConditions(listed.Stopped))
+	maps.Copy(files, installed.UnlistedConditions())
 	maps.Copy(files, installed.GenerateGroupVariable())
 	maps.Copy(files, units.GenerateAddresses(addresses))
 	processes, unneeded := installed.GenerateAddressProcesses(addresses)
@@ -109,7 +110,7 @@ func groupFiles(root string, loaded *config.Config, warn io.Writer) (files map[s
 		maps.Copy(files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
 	}
 
-	return files, append(masks, unneeded...)
+	return files, slices.Concat(masks, unneeded, installed.IgnoredLinks())
 }
 
 // machineFiles returns what a node has once for all groups.

@@ -49,8 +49,9 @@ A _[[group]]_ has its own instance of each target, such as _cssc-master-3@db.tar
 _cssc-hooks@.service_. The files that this page names in _/run/cssc_ are in _/run/cssc/groups/NAME_. Its services get the variable
 *CSSC_GROUP*, by which *cssc* and the client libraries select the group.
 
-The master and the vice of such a group run only its _[[service]]_ entries and the units of cssc and its adapters. Any other unit that their
-targets want gets the drop-in _zz-cssc-unlisted.conf_, whose condition never holds, because another node could have enabled it for another group.
+The master and the vice of such a group run only its _[[service]]_ entries and the units of cssc and its adapters. Any other link of their
+targets is masked, because another node could have enabled that unit for another group. The unit gets the drop-in _zz-cssc-unlisted.conf_, whose
+condition never holds. The links of all groups to a service that another one lists are masked too.
 
 Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends. A unit must not
 depend on a unit of another group.

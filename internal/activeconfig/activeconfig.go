@@ -79,3 +79,17 @@ func Services(c *config.Config) serviceunit.List {
 
 	return list
 }
+
+// Foreign returns serviceunit.List.Foreign for a group of the cluster.
+func Foreign(cluster *config.Config, group string) map[string]string {
+	foreign := map[string]string{}
+	for _, other := range cluster.WithGroups() {
+		for _, service := range other.Services {
+			if other.Group != group {
+				foreign[service.Unit] = other.Group
+			}
+		}
+	}
+
+	return foreign
+}

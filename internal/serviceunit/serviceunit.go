@@ -82,10 +82,3 @@ type State struct {
 func StartsJobs(unit string) bool {
 	return strings.HasSuffix(unit, ".timer") || strings.HasSuffix(unit, ".path")
 }
-
-// IsExclusive reports whether only the master or only the vice starts a target.
-func IsExclusive(target levels.Target) bool {
-	role, err := levels.ParseRole(target.Group)
-
-	return err == nil && role.Leads()
-}

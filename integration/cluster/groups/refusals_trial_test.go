@@ -74,7 +74,8 @@ func TestTrialUnitIsEnabledInTwoGroups(t *testing.T) {
 	c.run(n2, 0, "cssc service add once@own --group db --yes")
 	c.awaitPlace("own", "n2")
 	harness.AwaitSuccess(t, n3, "cssc status --check")
-	c.run(n2, refused, "cssc service remove once@own --yes", "cssc detach once@own.service")
-	c.run(n2, 0, "cssc detach once@own && cssc service remove once@own --yes")
+	c.run(n1, 0, "systemctl enable once@own && cssc switchover --to n3 --yes && cssc switchover --group db --to n1 --yes")
+	c.requirePlace("own", "n1")
+	c.run(n1, 0, "cssc switchover --group db --to n2 --yes && cssc service remove once@own --yes")
 	c.requirePlace("own", "")
 }

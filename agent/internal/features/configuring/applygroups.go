@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -226,14 +227,9 @@ type groupChange struct {
 // byGroup returns the change of each group, that of now itself first.
 func byGroup(now, next *config.Config) []groupChange {
 	return lists.Map(lists.AppendNew(append([]string{now.Group}, now.GroupNames()...), next.GroupNames()...), func(group string) groupChange {
-		change := groupChange{foreign: map[string]string{}}
+		change := groupChange{foreign: activeconfig.Foreign(next, group)}
 		change.now, _ = now.OfGroup(group)
 		change.next, _ = next.OfGroup(group)
-		for _, other := range lists.Filter(next.WithGroups(), func(c *config.Config) bool { return c.Group != group }) {
-			for _, service := range other.Services {
-				change.foreign[service.Unit] = other.Group
-			}
-		}
 
 		return change
 	})

@@ -115,10 +115,7 @@ func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
 
 // obstacle says why the next configuration cannot have the service on this node, or returns "".
 func (c *serviceChange) obstacle(next *config.Config) string {
-	role, hasRole := lists.Find(c.Attached, serviceunit.IsExclusive)
 	switch _, err := config.ServiceUnit(c.Unit); {
-	case next.Group != "" && hasRole && len(c.Listed) == 0 && !c.isStopped && next.Levels.Eligible:
-		return fmt.Sprintf(advice.AttachedInGroup, role, shell.Quote(c.Unit))
 	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.name)) == 0 || c.isStopped:
 		return ""
 	case err != nil && c.Unit != c.name:

@@ -344,12 +344,7 @@ func readLimits(ctx context.Context) systemLimits {
 func checkGraph(all config.Config, group string) []finding {
 	own, _ := all.OfGroup(group)
 	listed := listedUnits(*own)
-	listed.Foreign = map[string]string{}
-	for _, other := range lists.Filter(all.WithGroups(), func(c *config.Config) bool { return c.Group != group }) {
-		for _, service := range other.Services {
-			listed.Foreign[service.Unit] = other.Group
-		}
-	}
+	listed.Foreign = activeconfig.Foreign(&all, group)
 
 	return lists.Map(listed.CheckGraph("", units.LevelRangesOf(own.Levels)), graphFinding)
 }

@@ -178,6 +178,8 @@ type (
 		NewOnly bool `json:",omitempty"`
 		// Unit, unless empty, is the only member to start. Such a request also gets ErrBusy during a sync.
 		Unit string `json:",omitempty"`
+		// EvenIfSkipped tries Unit again if its condition was not met. The boot log of version 0.4 lacks it.
+		EvenIfSkipped bool `json:",omitempty"`
 	}
 )
 

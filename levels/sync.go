@@ -13,7 +13,7 @@ import (
 // request during a sync causes another one after it.
 func (m *Machine) sync(ev SyncRequested) error {
 	if ev.Unit != "" {
-		return m.syncUnit(ev.Unit)
+		return m.syncUnit(ev.Unit, ev.EvenIfSkipped)
 	}
 	if m.state.Run == nil && !ev.NewOnly {
 		m.forget(func(f failure) bool { return f.Kind == gaveUpWith })
@@ -39,11 +39,16 @@ func (m *Machine) sync(ev SyncRequested) error {
 }
 
 // syncUnit starts one unit, and leaves alone what else an operator has stopped.
-func (m *Machine) syncUnit(unit string) error {
+func (m *Machine) syncUnit(unit string, evenIfSkipped bool) error {
 	if !m.isAtRest() || m.state.Sync != nil {
 		return fmt.Errorf("start %s: %w: the node is starting or stopping units; repeat the command when that has ended", unit, ErrBusy)
 	}
 	queue := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.activeTargets), compareSync), func(t Target) bool { return !m.wants(t, unit) })
+	for _, target := range queue {
+		if evenIfSkipped && !m.isStalled() && !m.hasEnded(unit) && m.outcomes[memberKey{target, unit}].Outcome == OutcomeSkipped {
+			m.setMemberOutcome(target, Member{Unit: unit, Outcome: OutcomeWaiting})
+		}
+	}
 	m.state.Sync = &SyncState{Only: unit, FailedOnly: m.isStalled(), Queue: queue}
 	m.syncNext()
 

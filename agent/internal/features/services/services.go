@@ -144,7 +144,7 @@ func (f *Feature) restart(ctx context.Context, unit string) error {
 
 // start returns when the levels have tried to start the unit. The status has the result.
 func (f *Feature) start(ctx context.Context, unit string) error {
-	if _, err := f.Ask(ctx, core.Request{Event: levels.SyncRequested{Unit: unit}}); err != nil {
+	if _, err := f.Ask(ctx, core.Request{Event: levels.SyncRequested{Unit: unit, EvenIfSkipped: true}}); err != nil {
 		return err
 	}
 	for {

@@ -257,6 +257,11 @@ func (c serviceControl) runOn(ctx context.Context, agent *cli.Agent, node levels
 		if isGivingUp(status, c.unit) {
 			return diagnose.Verdict{Failure: string(node) + " has given up its role meanwhile", Hints: []string{"find out why: cssc log"}}
 		}
+		for i := range status.Services { // a level may continue without a service of the master, but it then runs nowhere
+			if service := &status.Services[i]; service.Target.Group == levels.RoleMaster.String() {
+				service.Optional = false
+			}
+		}
 
 		return diagnose.ServiceVerdict(status, func(subject string) bool { return subject == c.unit })
 	}

@@ -173,6 +173,11 @@ func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) er
 	if request.Fenced == "" {
 		return a.loop.features.fencing.Failover(ctx, request)
 	}
+	if !request.Force {
+		if err := a.cluster.loop.features.configuring.RequireNoRejecter(ctx); err != nil {
+			return err
+		}
+	}
 	off := lists.Map(strings.Split(string(request.Fenced), ","), strings.TrimSpace)
 
 	return a.repairGroups(ctx, off, func(group *Agent) error {
@@ -185,6 +190,10 @@ func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) er
 
 // ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
 func (a *Agent) ResetVoter(ctx context.Context, by string) error {
+	if err := a.cluster.loop.features.configuring.RequireNoRejecter(ctx); err != nil {
+		return err
+	}
+
 	return a.repairGroups(ctx, nil, func(group *Agent) error { return group.loop.features.voters.ResetVoter(ctx, by) })
 }
 

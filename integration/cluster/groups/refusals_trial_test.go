@@ -79,3 +79,35 @@ func TestTrialUnitIsEnabledInTwoGroups(t *testing.T) {
 	c.run(n1, 0, "cssc switchover --group db --to n2 --yes && cssc service remove once@own --yes")
 	c.requirePlace("own", "")
 }
+
+func TestTrialRemovedNodeTakesOverWithItsGroup(t *testing.T) {
+	t.Parallel()
+	c, nodes := newCluster(t, 2)
+	n1, n2 := nodes[0], nodes[1]
+	c.apply(n1, 0, twoGroups)
+	c.awaitWhole()
+	harness.NodeOf(t, n2).End("systemctl", "--no-block", "poweroff")
+	n2.WaitExit(t)
+	harness.AwaitSuccess(t, n1, "cssc node remove n2 --yes")
+	c.Boot(t, n2)
+	harness.AwaitOutput(t, n2, "not in the node table", "cssc", "status")
+	c.run(n2, refused, "cssc failover --fenced n1 --yes", "n1 has power")
+	c.run(n2, refused, "cssc voter reset --yes", "n1 has power")
+	c.CutPower(t, n1)
+	c.run(n2, 0, "cssc failover --fenced n1 --yes")
+	c.awaitPlace("web", "n2")
+	c.awaitPlace("db", "n2")
+}
+
+func TestTrialSkippedServiceIsStartedOnRequest(t *testing.T) {
+	t.Parallel()
+	c, nodes := newCluster(t, 2)
+	n1 := nodes[0]
+	n1.WriteFile(t, "/etc/systemd/system/once@db.service", onceUnit+"[Unit]\nConditionPathExists=/etc/allowed\n")
+	c.apply(n1, 0, twoGroups)
+	c.awaitWhole()
+	c.run(n1, 0, "cssc switchover --group db --to n1 --yes")
+	c.run(n1, 1, "cssc service restart once@db", "does not run on n1")
+	c.run(n1, 0, "touch /etc/allowed && cssc service restart once@db")
+	c.requirePlace("db", "n1")
+}

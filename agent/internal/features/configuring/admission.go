@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -29,6 +30,8 @@ const (
 	maxAdmissionDelay = 16 * time.Second
 	// maxAdmissionQuestions limits the nodes that are asked in a round.
 	maxAdmissionQuestions = 8
+	// rejecterTimeout bounds the question before an operator's statement.
+	rejecterTimeout = time.Second
 )
 
 // admissionPart finds out whether silent nodes reject this one, which may have been removed while it was away. They drop its messages
@@ -102,6 +105,28 @@ func (p *admissionPart) ask(ctx context.Context, keyring string, node config.Nod
 	p.Tasks.Send(ctx, func() { _ = p.Election.Step(event) })
 
 	return err
+}
+
+// RequireNoRejecter refuses the statement that the silent nodes are off while one of them rejects this node. The election does not hear
+// such a node, and its last answer may be old.
+func (f *Feature) RequireNoRejecter(ctx context.Context) error {
+	p := &f.admission
+	nodes, err := tasks.Get(ctx, f.Tasks, func() []config.Node {
+		return lists.Filter(p.silent, func(node config.Node) bool { return slices.Contains(p.rejectedBy, node.Name) })
+	})
+	if len(nodes) == 0 {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, rejecterTimeout)
+	defer cancel()
+	keyring := p.Config().Security.Keyring
+	answers := async.MapParallel(nodes, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
+	if at := slices.IndexFunc(answers, isNotListed); at >= 0 {
+		return fmt.Errorf("%w: %s has power and may be serving: it answers that it does not list this node; switch it off first",
+			levels.ErrRefused, nodes[at].Name)
+	}
+
+	return nil
 }
 
 // elected keeps the notice current, because a change of the record causes no batch.

@@ -52,7 +52,7 @@ func failoverCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&fenced, "fenced", "", "the `NODE` that is off; separate several with commas")
 	cmd.Flags().BoolVar(&acceptsLoss, "accept-data-loss", false, "promote this node once, although it may not be in sync")
-	cmd.Flags().BoolVar(&force, "force", false, "go on although a fence device reports that the node has power")
+	cmd.Flags().BoolVar(&force, "force", false, "go on although a fence device or a rejection shows that the node has power")
 	cli.AddReasonFlag(cmd, &reason)
 	cli.AddYesFlag(cmd, &yes)
 	cli.SetCompletion(cmd, "fenced", cli.CompleteNodes(a, silentVoter))

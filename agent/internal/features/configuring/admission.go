@@ -30,8 +30,8 @@ const (
 	maxAdmissionDelay = 16 * time.Second
 	// maxAdmissionQuestions limits the nodes that are asked in a round.
 	maxAdmissionQuestions = 8
-	// rejecterTimeout bounds the question before an operator's statement.
-	rejecterTimeout = time.Second
+	// rejecterTimeout bounds the question before an operator's statement, which a dead node thus delays.
+	rejecterTimeout = 500 * time.Millisecond
 )
 
 // admissionPart finds out whether silent nodes reject this one, which may have been removed while it was away. They drop its messages
@@ -108,12 +108,10 @@ func (p *admissionPart) ask(ctx context.Context, keyring string, node config.Nod
 }
 
 // RequireNoRejecter refuses the statement that the silent nodes are off while one of them rejects this node. The election does not hear
-// such a node, and its last answer may be old.
+// such a node, and the last round may have missed it.
 func (f *Feature) RequireNoRejecter(ctx context.Context) error {
 	p := &f.admission
-	nodes, err := tasks.Get(ctx, f.Tasks, func() []config.Node {
-		return lists.Filter(p.silent, func(node config.Node) bool { return slices.Contains(p.rejectedBy, node.Name) })
-	})
+	nodes, err := tasks.Get(ctx, f.Tasks, p.silentNodes)
 	if len(nodes) == 0 {
 		return err
 	}

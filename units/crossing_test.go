@@ -52,10 +52,16 @@ func TestNamedGroupRunsOnlyListedUnits(t *testing.T) {
 		Stopped: []string{"stopped.service"}, Foreign: map[string]string{"of-default.service": ""},
 	}.Scan(root)
 	ofDefault := Listed{Foreign: map[string]string{"of-db.service": "db"}}.Scan(root)
+	if text := describeUnlisted("reader.service", ofDB.unlisted()["reader.service"]); !strings.Contains(text, "db --role vice --level 1;") {
+		t.Errorf("the advice changes the target: %s", text)
+	}
+	if ofDB.UnlistedConditions()["job.service.d/"+unlistedDropIn] == "" {
+		t.Error("the service of an unlisted timer may start")
+	}
 	for want, got := range map[string][]string{
-		"cssc-mine.service job.timer other.mount own.service reader.service":            ofDB.unlisted(),
+		"cssc-mine.service job.timer other.mount own.service reader.service":            sortedUnits(ofDB.unlisted()),
 		"cssc-postgresql.service hook.service listed.service srv.mount stopped.service": allUnits(ofDB.Wanted),
-		"":                                       ofDefault.unlisted(),
+		"":                                       sortedUnits(ofDefault.unlisted()),
 		"web.service":                            allUnits(ofDefault.Wanted),
 		"cssc-master.target.wants/of-db.service": ofDefault.IgnoredLinks(),
 	} {

@@ -202,10 +202,14 @@ func roleWord(target levels.Target) string {
 
 // serviceCommand returns the command that lists a unit for a target.
 func serviceCommand(unit string, target levels.Target) string {
-	command := "cssc service add " + shell.Quote(unit) + " --role " + roleWord(target)
+	return "cssc service add " + shell.Quote(unit) + " " + serviceFlags(target)
+}
+
+func serviceFlags(target levels.Target) string {
+	flags := "--role " + roleWord(target)
 	if !target.Plain && target.Level != levels.Last {
-		command += " --level " + target.Level.String()
+		flags += " --level " + target.Level.String()
 	}
 
-	return command
+	return flags
 }

@@ -63,8 +63,8 @@ func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
 			out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: text})
 		}
 	}
-	for _, unit := range installed.unlisted() {
-		out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: describeUnlisted(l.Group, unit)})
+	for unit, target := range installed.unlisted() {
+		out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: describeUnlisted(unit, target)})
 	}
 	out = append(out, installed.maskedConditions()...)
 	out = append(out, installed.outsideStarts()...)

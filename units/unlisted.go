@@ -3,7 +3,6 @@ package units
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,7 +20,7 @@ import (
 // unlistedDropIn has a condition that never holds, like stoppedDropIn.
 const unlistedDropIn = "zz-cssc-unlisted.conf"
 
-// unlistedFile names the units with that drop-in. systemd ignores it.
+// unlistedFile has a line with the unit and the target for each result of Installed.unlisted. systemd ignores it.
 func unlistedFile(group string) string { return names.UnitPrefix + "unlisted/" + group }
 
 // ignoresLink reports whether a link does not make a unit a member of a level target.
@@ -72,41 +71,64 @@ func (t *tree) ignoredLinks() map[string]string {
 // IgnoredLinks returns the links of the group's targets that do not count, like the masks of [Listed.Generate].
 func (i *Installed) IgnoredLinks() []string { return sortedUnits(i.ignored) }
 
-// unlisted returns the units that a role of the group should run by their links or its drop-ins, and that belong to no group.
-func (i *Installed) unlisted() []string {
+// unlisted returns the units that a role of the group should run and that belong to no group, each with one of its targets.
+func (i *Installed) unlisted() map[string]string {
 	if i.group == "" {
 		return nil
 	}
-	t, found := i.tree, slices.Collect(maps.Values(i.ignored))
-	var members []string
-	for target, units := range i.Wanted {
-		for _, unit := range units {
-			if t.needsEntry(target, unit) {
-				found = append(found, unit)
-			} else {
-				members = append(members, unit)
-			}
+	t, found := i.tree, map[string]string{}
+	for _, link := range i.IgnoredLinks() {
+		folder := filepath.Dir(link)
+		found[i.ignored[link]] = strings.TrimSuffix(folder, filepath.Ext(folder))
+	}
+	for _, target := range sortedUnits(i.Wanted) {
+		for _, unit := range i.Wanted[target] { // by a drop-in of the target
+			found[unit] = target
 		}
 	}
-	members = i.withStarted(slices.Concat(members, sortedUnits(t.owners), sortedUnits(t.foreignMembers())))
+	owned := i.owned()
+	maps.DeleteFunc(found, func(unit, target string) bool {
+		return !t.needsEntry(target, unit) || !mayKill(unit) || slices.Contains(owned, unit)
+	})
 
-	return sortedSet(lists.Filter(found, func(unit string) bool { return mayKill(unit) && !slices.Contains(members, unit) }))
+	return found
+}
+
+// owned returns the units that some group may run.
+func (i *Installed) owned() []string {
+	members := append(sortedUnits(i.tree.owners), sortedUnits(i.tree.foreignMembers())...)
+	for target, units := range i.Wanted {
+		members = append(members, lists.Filter(units, func(unit string) bool { return !i.tree.needsEntry(target, unit) })...)
+	}
+
+	return i.withStarted(members)
 }
 
 // UnlistedConditions renders what keeps those units from starting in any other way, with keys as in [Generated].
 func (i *Installed) UnlistedConditions() map[string]string {
-	out := map[string]string{}
-	for _, unit := range i.unlisted() {
-		out[unlistedFile(i.group)] += unit + "\n"
-		out[unit+".d/"+unlistedDropIn] = "# Made by cssc-generator: the group " + i.group + " does not list this unit, see cssc-units(7).\n" +
-			"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-add") + "\n"
+	out, unlisted := map[string]string{}, i.unlisted()
+	if len(unlisted) == 0 {
+		return nil
+	}
+	for _, unit := range sortedUnits(unlisted) {
+		out[unlistedFile(i.group)] += unit + " " + unlisted[unit] + "\n"
+	}
+	owned := i.owned()
+	for _, unit := range lists.Filter(i.withStarted(sortedUnits(unlisted)), mayKill) {
+		if !slices.ContainsFunc(owned, func(other string) bool { return other == unit || template(other) == unit }) {
+			out[unit+".d/"+unlistedDropIn] = "# Made by cssc-generator: the group " + i.group + " does not list this unit, see cssc-units(7).\n" +
+				"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-add") + "\n"
+		}
 	}
 
 	return out
 }
 
-func describeUnlisted(group, unit string) string {
-	return fmt.Sprintf(advice.EnabledOnly, group, shell.Quote(unit))
+func describeUnlisted(unit, targetUnit string) string {
+	group, _ := names.SplitUnit(targetUnit)
+	target, _ := parseTarget(targetUnit)
+
+	return fmt.Sprintf(advice.EnabledOnly, group, shell.Quote(unit), serviceFlags(target))
 }
 
 // unlistedProblems returns a problem for each unit that has the condition of this group.
@@ -114,10 +136,12 @@ func unlistedProblems(group string) []levels.Problem {
 	if group == "" {
 		return nil
 	}
-	text, _ := os.ReadFile(filepath.Join(normalOutput, unlistedFile(group))) // most groups have none
+	lines, _ := readLines(filepath.Join(normalOutput, unlistedFile(group))) // the next resync tries again
 
-	return lists.Map(strings.Fields(string(text)), func(unit string) levels.Problem {
-		return levels.NewProblem(levels.ProblemUnitUnstartable, describeUnlisted(group, unit)).WithUnit(unit)
+	return lists.Map(lines, func(line string) levels.Problem {
+		unit, target, _ := strings.Cut(line, " ")
+
+		return levels.NewProblem(levels.ProblemUnitUnstartable, describeUnlisted(unit, target)).WithUnit(unit)
 	})
 }
 
@@ -127,10 +151,10 @@ func (a Attacher) checkListed(unit string, targets []levels.Target) error {
 		return nil
 	}
 	t := activeListed(a.Root, a.Group).open(a.Root, loadPath())
-	if slices.ContainsFunc(targets, func(target levels.Target) bool {
-		return t.ignoresLink(targetUnitOf(a.Group, target), t.canonical(unit))
-	}) {
-		return fmt.Errorf(advice.UnlistedInGroup, levels.ErrRefused, a.Group, shell.Quote(unit))
+	for _, target := range targets {
+		if t.ignoresLink(targetUnitOf(a.Group, target), t.canonical(unit)) {
+			return fmt.Errorf(advice.UnlistedInGroup, levels.ErrRefused, a.Group, shell.Quote(unit), serviceFlags(target))
+		}
 	}
 
 	return nil

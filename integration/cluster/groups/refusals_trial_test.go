@@ -90,7 +90,7 @@ func TestTrialRemovedNodeTakesOverWithItsGroup(t *testing.T) {
 	n2.WaitExit(t)
 	harness.AwaitSuccess(t, n1, "cssc node remove n2 --yes")
 	c.Boot(t, n2)
-	harness.AwaitOutput(t, n2, "not in the node table", "cssc", "status")
+	harness.AwaitOutput(t, n2, "n1 has power", "sh", "-c", "cssc failover --fenced n1 --yes 2>&1")
 	c.run(n2, refused, "cssc failover --fenced n1 --yes", "n1 has power")
 	c.run(n2, refused, "cssc voter reset --yes", "n1 has power")
 	c.CutPower(t, n1)
@@ -110,4 +110,18 @@ func TestTrialSkippedServiceIsStartedOnRequest(t *testing.T) {
 	c.run(n1, 1, "cssc service restart once@db", "does not run on n1")
 	c.run(n1, 0, "touch /etc/allowed && cssc service restart once@db")
 	c.requirePlace("db", "n1")
+}
+
+func TestTrialTargetOfAnotherGroupWantsAService(t *testing.T) {
+	t.Parallel()
+	c, nodes := newCluster(t, 3)
+	n3 := nodes[2]
+	c.apply(n3, 0, twoGroups)
+	c.awaitWhole()
+	n3.WriteFile(t, "/etc/systemd/system/cssc-master@db.target.d/own.conf", "[Unit]\nWants=once@web.service\n")
+	c.run(n3, 0, "systemctl daemon-reload && cssc switchover --to n3 --yes")
+	if c.placeOf("web") == "" {
+		t.Fatal("no node runs web")
+	}
+	c.requirePlace("web", "n3")
 }

@@ -242,11 +242,11 @@ func (t *tree) wantedByFiles(target string) []string {
 	return t.wantedUnless(target, t.ignoresLink)
 }
 
-func (t *tree) wantedUnless(target string, ignoresLink func(target, unit string) bool) []string {
+func (t *tree) wantedUnless(target string, ignoresLink func(target, name string) bool) []string {
 	found := lists.Map(unitsIn(t.options(target), wantKinds()...), t.canonical)
-	for _, unit := range t.linksOf(target) {
-		if !ignoresLink(target, unit) {
-			found = append(found, unit)
+	for _, name := range t.linksOf(target) {
+		if !ignoresLink(target, name) {
+			found = append(found, name)
 		}
 	}
 

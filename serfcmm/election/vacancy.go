@@ -131,8 +131,8 @@ func (p *peer) lacksDisk() bool { return p.cannotSave || p.resignation == Resign
 // save goes first, unless clients reach only this one.
 func (m *Machine) twinHeardAt() Instant {
 	switch p := m.peers[m.Twin()]; {
-	case m.isMaster() && p.rivalSince != 0: // one that hears the refusals gives up within a lease
-		return min(p.lastMessageAt, p.rivalSince.Add(m.config.Lease))
+	case m.isMaster() && p.rivalSince != 0: // one that hears the refusals gives up within a lease, of which a probe waits half anyway
+		return min(p.lastMessageAt, p.rivalSince.Add(m.config.Lease/2))
 	case p.cluster != 0, p.hasRecord && m.knowsMaster():
 		return p.lastMessageAt
 	case !p.hasRecord, m.IsReplaced(m.Twin()) && m.state.Record.find(m.me()) >= 0:

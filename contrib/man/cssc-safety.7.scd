@@ -22,7 +22,7 @@ _two-nodes.md_ and _fencing.md_ there say what to configure for two nodes, and f
 
 Each _[[group]]_ has its own master, voters and lease, and this page applies to each of them. *cssc apply* gives a service, an address or a
 disk to another group only when no node can still have it in the former one. A move by an edit is refused while the cluster state exists.
-The links of a node cannot give a unit to the master of another group; see *cssc-units*(7).
+Links cannot give a unit to two groups, but its unlisted dependencies can run twice; see *cssc-units*(7).
 An in-sync set belongs to one group, so keep the services and the address of replicated data in the group of that data.
 
 # THE LEASE

@@ -14,6 +14,8 @@ import (
 
 // absence is what the judge knows of a node that was declared off.
 type absence struct {
+	// by has got the statement.
+	by *machine
 	// record is the one that it had then.
 	record election.RecordNumber
 	// cutAt is when it last ran without a member in reach, or 0.
@@ -56,17 +58,36 @@ func (j *judge) knowsOfHeir(m *machine) bool {
 // state or cannot save it.
 func (o *operator) declareOff(by *machine, isNamed func(*machine) bool) {
 	j := &o.world.judge
-	by.absence = nil
+	if !by.hasAbsentMajority() {
+		by.absence = nil
+	}
 	for _, m := range o.world.resolve("all") {
 		isSilent := m != by && !m.talksTo(by)
 		if !isNamed(m) || !isSilent && j.hasSeen(m, "wiped") {
 			continue
 		}
-		m.absence = &absence{record: m.savedRecord()}
+		m.absence = &absence{by: by, record: m.savedRecord()}
 		o.hasLied = o.hasLied || m.system != nil && (isSilent || !m.has(faultDiskReadOnly))
 		j.noteEvent(m, "declared-off")
 	}
 	j.forgetClusterState()
+}
+
+// hasAbsentMajority reports whether the machine talks to a majority of its voters that were all declared off. A statement there founds
+// nothing, so it does not replace the earlier one.
+func (m *machine) hasAbsentMajority() bool {
+	if m.state.vote == nil {
+		return false
+	}
+	reached, all := 0, 0
+	for _, voter := range m.state.vote.Record.Voters {
+		if other := m.world.machine(string(voter.Node)); other != nil && other.absence != nil && m.talksTo(other) {
+			reached++
+		}
+		all += voter.Votes
+	}
+
+	return reached > 1 && 2*reached > all
 }
 
 // checkStatement notes whether a node that was declared off is elected while it can reach no member, or has got their record.
@@ -76,7 +97,9 @@ func (o *operator) checkStatement(m *machine) {
 		return
 	}
 	member := w.find(func(other *machine) bool {
-		return other.absence == nil && other.listener() != nil && other.agent() != nil && m.hasClearLink(other) &&
+		isListed := other == a.by || other.isWitness() || a.by.settings().Lists(other.name) || w.judge.reference().Lists(other.name)
+
+		return isListed && other.absence == nil && other.listener() != nil && other.agent() != nil && m.hasClearLink(other) &&
 			other.savedRecord().Compare(a.record) > 0
 	})
 	if member == nil || m.system.process.peers == nil { // a cluster of one that remembers no other node has no network

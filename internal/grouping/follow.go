@@ -41,6 +41,8 @@ type Instance struct {
 	IsMerging bool
 	// WasRefused reports that the last request of Next has failed for a lasting reason.
 	WasRefused bool
+	// Failure is the error of the last lock or shutdown that has begun for this state of the machine, or "".
+	Failure string
 }
 
 // ByMachine is the requester of what a group does for its machine.
@@ -102,6 +104,14 @@ func HasFollowed(m Machine, i Instance) bool {
 	default:
 		return isSettled
 	}
+}
+
+// FailsMachine reports whether the lock or the shutdown of a machine fails with that of an instance, as it would with a unit of its own.
+// The other groups may need the node meanwhile.
+func FailsMachine(m Machine, i Instance) bool {
+	mustContinue := m.Shutdown.Force || m.Shutdown.KeepVoting || m.IsOfAll
+
+	return i.Failure != "" && i.Operation.Kind == levels.OperationUnknown && !mustContinue && !HasFollowed(m, i)
 }
 
 // Hold keeps an instance from taking a role before it has followed. Only the operation takes a role away from a node that is up, because

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -36,7 +37,9 @@ type follower struct {
 	retryAt         levels.Instant
 	// failure is why the last attempt for this state of the machine has failed.
 	failure error
-	wasDown bool
+	// stopFailure is grouping.Instance.Failure.
+	stopFailure string
+	wasDown     bool
 	// listenUntil ends the wait of a former outcast for the group's master, or is 0. The record of its voters is as old as that of the
 	// default group was.
 	listenUntil levels.Instant
@@ -59,7 +62,7 @@ func (p *follower) observe() grouping.Instance {
 	return grouping.Instance{
 		State: p.View.State, IsLocked: !p.View.Qualified, Serves: p.View.Role.Leads() || p.Role.HasLeftovers(), Operation: running(p.Host),
 		HasEnded: p.View.State.HasLeft() && (hasLeft || p.Role.MustStay() || p.Units.IsLeftToSystemd), WasRefused: p.failure != nil,
-		IsMerging: p.Election.Target != 0,
+		IsMerging: p.Election.Target != 0, Failure: p.stopFailure,
 	}
 }
 
@@ -92,7 +95,7 @@ func (p *follower) listen(now levels.Instant) {
 
 func (p *follower) follow(now levels.Instant) {
 	if next := p.wanted(); next != p.machine {
-		p.machine, p.retryAt, p.failure = next, now, nil
+		p.machine, p.retryAt, p.failure, p.stopFailure = next, now, nil, ""
 		if namesAll(next.Shutdown) && !next.IsOfAll {
 			p.retryAt = now.Add(gossipDelay)
 		}
@@ -135,6 +138,9 @@ func (p *follower) noteResult(now levels.Instant, action levels.Action) {
 	ended, hasEnded := action.(levels.ReportOperationFinished)
 	if op := &ended.Operation; hasEnded && op.Result == levels.ResultFailed && op.Kind != levels.OperationSwitchover {
 		p.failure, p.retryAt = fmt.Errorf("%v: %s", op.Kind, op.Error), now.Add(failureDelay)
+		if op.Kind == levels.OperationDisqualify || op.Kind == levels.OperationShutdown {
+			p.stopFailure, _, _ = strings.Cut(op.Error, "; fix the cause") // the machine's operation adds that
+		}
 	}
 }
 

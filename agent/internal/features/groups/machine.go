@@ -30,6 +30,8 @@ type machinePart struct {
 	// open is the invocation that waits for the groups, or 0.
 	open         levels.Tag
 	isRegistered bool
+	// stalled is the last operation whose demote was held.
+	stalled levels.OperationID
 }
 
 // Add adds the part of the feature that the loop needs.
@@ -69,10 +71,27 @@ func namesAll(shutdown levels.OperationRequested) bool {
 	return (&levels.RunRecord{OperationReason: shutdown.Reason}).ClusterOperation() == levels.OperationClusterShutdown
 }
 
+// isStalled reports whether the demote of the operation has been held. The groups may use the node again until that ends.
+func (p *machinePart) isStalled(operation levels.OperationRequested) bool {
+	run := p.View.Run
+	view, isRunning := lists.Find(p.View.Operations, core.IsRunning)
+	if !isRunning || run == nil || run.Sequence != levels.Demote || operation.Force || operation.KeepVoting || namesAll(operation) {
+		return false
+	}
+	if run.Phase == levels.PhaseHeld {
+		p.stalled = view.ID
+	}
+
+	return p.stalled == view.ID
+}
+
 func (p *machinePart) publish() {
 	operation, vote, durable := running(p.Host), p.Election.Machine.State(), p.Disk.Durable()
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
+	if p.isStalled(operation) {
+		operation, isForgotten = levels.OperationRequested{}, false // the entry is that of this lock
+	}
 	next := grouping.Machine{
 		IsLocked:   !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
 		IsReplaced: durable.TakenOverBy != "", MayBeReplaced: p.Facts.AwaitsFormerNode,
@@ -100,21 +119,32 @@ func (p *machinePart) follow(levels.Instant) {
 	if len(members) > 0 || len(p.Config().Groups) > 0 {
 		p.publish()
 	}
-	isBehind := func(m host.Member) bool {
-		if m.Host == nil {
-			return true
-		}
-		instance := m.Host.Instance.Load()
-
-		return instance == nil || !grouping.HasFollowed(*p.Family.Machine.Load(), *instance)
-	}
-	if p.open != 0 && !slices.ContainsFunc(members, isBehind) {
-		p.Push(levels.CallbackDone{Tag: p.open, Client: Client, OK: true})
-		p.open = 0
+	if p.open != 0 {
+		p.answer(members)
 	}
 	if isWanted := len(members) > 0; isWanted != p.isRegistered && !p.Startup.MustResume() {
 		p.isRegistered = isWanted
 		p.register()
+	}
+}
+
+// answer ends the open invocation when all groups have followed, or one has failed to. Only a disqualify can be undone.
+func (p *machinePart) answer(members []host.Member) {
+	machine, done := *p.Family.Machine.Load(), levels.CallbackDone{Tag: p.open, Client: Client, OK: true}
+	mayFail := p.View.Run != nil && p.View.Run.Sequence == levels.Disqualify && slices.ContainsFunc(p.View.Operations, core.IsRunning)
+	for _, m := range members {
+		var instance *grouping.Instance
+		if m.Host != nil {
+			instance = m.Host.Instance.Load()
+		}
+		done.OK = done.OK && instance != nil && grouping.HasFollowed(machine, *instance)
+		if mayFail && instance != nil && grouping.FailsMachine(machine, *instance) {
+			done.Message = "group " + m.Name + ": " + instance.Failure
+		}
+	}
+	if done.OK || done.Message != "" {
+		p.Push(done)
+		p.open = 0
 	}
 }
 
@@ -126,9 +156,13 @@ func (p *machinePart) register() {
 		return
 	}
 	for _, sequence := range []levels.Sequence{levels.Disqualify, levels.Qualify, levels.Shut} {
-		p.Push(levels.Registered{Registration: levels.Registration{
+		registration := levels.Registration{
 			Component: component, Client: Client, Position: levels.Position{Sequence: sequence}, Timeout: p.Config().Shutdown.Timeout,
-		}})
+		}
+		if sequence == levels.Disqualify {
+			registration.OnFailure = levels.PolicyAbort
+		}
+		p.Push(levels.Registered{Registration: registration})
 	}
 }
 

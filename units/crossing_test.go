@@ -70,3 +70,22 @@ func TestNamedGroupRunsOnlyListedUnits(t *testing.T) {
 		}
 	}
 }
+
+func TestDropInOfATargetCountsLikeALink(t *testing.T) {
+	t.Parallel()
+	const dropIn = "cssc-master@db.target.d/own.conf"
+	root := writeTree(t, map[string]string{
+		"web.service": "[Unit]\n", "own.service": "[Unit]\n",
+		"/etc/systemd/system/" + dropIn: "[Unit]\nWants=web.service \\\n cssc-x.service\nRequires=own.service\nAfter=web.service\n",
+	})
+	ofDB := Listed{Group: "db", Foreign: map[string]string{"web.service": ""}}.Scan(root)
+	if got := ofDB.Replacements()[dropIn]; !strings.HasSuffix(got, "\n[Unit]\nWants=cssc-x.service\nRequires=\nAfter=web.service\n") {
+		t.Errorf("the copy is %q", got)
+	}
+	if got := strings.Join(sortedUnits(ofDB.unlisted()), " "); got != "own.service" {
+		t.Errorf("the status names %q", got)
+	}
+	if got := RoleConditions(root, ofDB)["web.service.d/"+roleDropIn]; got != "" {
+		t.Errorf("web gets a condition of db: %s", got)
+	}
+}

@@ -134,8 +134,7 @@ func StopConditions(installed *Installed, stopped []string) map[string]string {
 	for _, name := range stopped {
 		service := installed.tree.canonical(name)
 		for _, unit := range installed.withStarted([]string{service}) {
-			isNeeded := func(other string) bool { return other == unit || template(other) == unit }
-			if unit == service || mayKill(unit) && !slices.ContainsFunc(needed, isNeeded) {
+			if unit == service || mayKill(unit) && !hasInstanceOf(needed, unit) {
 				out[unit+".d/"+stoppedDropIn] = "# Made by cssc-generator: this service is stopped on all nodes, see cssc-units(7).\n" +
 					"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-start") + "\n"
 			}
@@ -143,6 +142,11 @@ func StopConditions(installed *Installed, stopped []string) map[string]string {
 	}
 
 	return out
+}
+
+// hasInstanceOf reports whether a drop-in of the unit or template applies to one of the units.
+func hasInstanceOf(units []string, unit string) bool {
+	return slices.ContainsFunc(units, func(other string) bool { return other == unit || template(other) == unit })
 }
 
 // stoppedDropIn has a condition that never holds. systemctl status shows its path, which names the command that ends it.

@@ -244,6 +244,7 @@ func (t *tree) wantedByFiles(target string) []string {
 
 func (t *tree) wantedUnless(target string, ignoresLink func(target, name string) bool) []string {
 	found := lists.Map(unitsIn(t.options(target), wantKinds()...), t.canonical)
+	found = slices.DeleteFunc(found, func(name string) bool { return mayIgnoreWant(name) && ignoresLink(target, name) })
 	for _, name := range t.linksOf(target) {
 		if !ignoresLink(target, name) {
 			found = append(found, name)
@@ -293,7 +294,7 @@ func (t *tree) listing(folder string) map[string]string {
 		}
 		for _, entry := range entries {
 			path := filepath.Join(dir, folder, entry.Name())
-			isOfList := entry.Name() == serviceDropIn || strings.HasSuffix(dir, earlyOutput) && t.masks(path)
+			isOfList := entry.Name() == serviceDropIn || strings.HasSuffix(dir, earlyOutput) && (t.masks(path) || t.isReplacement(path))
 			if _, shadowed := out[entry.Name()]; !shadowed && !isOfList {
 				out[entry.Name()] = path
 			}

@@ -63,6 +63,11 @@ func (t *tree) ignoredLinks() map[string]string {
 				found[link] = unit
 			}
 		}
+		for _, name := range unitsIn(t.options(target), wantKinds()...) {
+			if t.ignoresWant(target, name) {
+				found[target+".wants/"+name] = t.canonical(name)
+			}
+		}
 	}
 
 	return found
@@ -80,11 +85,6 @@ func (i *Installed) unlisted() map[string]string {
 	for _, link := range i.IgnoredLinks() {
 		folder := filepath.Dir(link)
 		found[i.ignored[link]] = strings.TrimSuffix(folder, filepath.Ext(folder))
-	}
-	for _, target := range sortedUnits(i.Wanted) {
-		for _, unit := range i.Wanted[target] { // by a drop-in of the target
-			found[unit] = target
-		}
 	}
 	owned := i.owned()
 	maps.DeleteFunc(found, func(unit, target string) bool {
@@ -115,7 +115,7 @@ func (i *Installed) UnlistedConditions() map[string]string {
 	}
 	owned := i.owned()
 	for _, unit := range lists.Filter(i.withStarted(sortedUnits(unlisted)), mayKill) {
-		if !slices.ContainsFunc(owned, func(other string) bool { return other == unit || template(other) == unit }) {
+		if !hasInstanceOf(owned, unit) {
 			out[unit+".d/"+unlistedDropIn] = "# Made by cssc-generator: the group " + i.group + " does not list this unit, see cssc-units(7).\n" +
 				"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-add") + "\n"
 		}

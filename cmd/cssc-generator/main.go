@@ -52,7 +52,7 @@ func (k kernelLogWriter) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// run writes the units to the first of the three directories that systemd passes, masks to the second, and placeholders to the
+// run writes the units to the first of the three directories that systemd passes, overrides to the second, and placeholders to the
 // third. An invalid configuration is not a failure: without the targets the boot could hang, so they get the default levels.
 func run(args []string, root string, warn io.Writer) int {
 	if len(args) != 3 {
@@ -63,14 +63,16 @@ func run(args []string, root string, warn io.Writer) int {
 	loaded, valid := configuration(root, warn)
 	files, late := machineFiles(root, new(loaded.Merged()))
 	var masks []string
+	early := map[string]string{}
 	for _, own := range loaded.WithGroups() {
-		ofGroup, unneeded := groupFiles(root, own, activeconfig.Foreign(&loaded, own.Group), warn)
+		ofGroup, replacements, unneeded := groupFiles(root, own, activeconfig.Foreign(&loaded, own.Group), warn)
+		maps.Copy(early, replacements)
 		masks = append(masks, unneeded...)
 		for name, text := range ofGroup { // a section may be repeated, so each group can add its dependencies to a file
 			files[name] += text
 		}
 	}
-	err := errors.Join(writeMasks(args[1], masks), writeFiles(args[0], files), writeFiles(args[2], late))
+	err := errors.Join(writeMasks(args[1], masks), writeFiles(args[1], early), writeFiles(args[0], files), writeFiles(args[2], late))
 	for _, own := range loaded.WithGroups() {
 		if err == nil && valid { // last, because it vouches for the others
 			err = write(filepath.Join(args[0], activeconfig.Marker(own)), markerText)
@@ -86,7 +88,9 @@ func run(args []string, root string, warn io.Writer) int {
 }
 
 // groupFiles returns the targets of one group, and what makes units their members.
-func groupFiles(root string, loaded *config.Config, foreign map[string]string, warn io.Writer) (files map[string]string, masks []string) {
+func groupFiles(
+	root string, loaded *config.Config, foreign map[string]string, warn io.Writer,
+) (files, early map[string]string, masks []string) {
 	addresses, resources, members := generatedUnits(loaded)
 	listed := units.Listed(activeconfig.Services(loaded))
 	listed.Foreign = foreign
@@ -110,7 +114,7 @@ func groupFiles(root string, loaded *config.Config, foreign map[string]string, w
 		maps.Copy(files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
 	}
 
-	return files, slices.Concat(masks, unneeded, installed.IgnoredLinks())
+	return files, installed.Replacements(), slices.Concat(masks, unneeded, installed.IgnoredLinks())
 }
 
 // machineFiles returns what a node has once for all groups.

@@ -120,8 +120,8 @@ func TestTrialTargetOfAnotherGroupWantsAService(t *testing.T) {
 	c.awaitWhole()
 	n3.WriteFile(t, "/etc/systemd/system/cssc-master@db.target.d/own.conf", "[Unit]\nWants=once@web.service\n")
 	c.run(n3, 0, "systemctl daemon-reload && cssc switchover --to n3 --yes")
-	if c.placeOf("web") == "" {
-		t.Fatal("no node runs web")
-	}
+	c.requirePlace("web", "n3")
+	c.run(n3, 0, "cssc switchover --group db --to n3 --yes && cssc switchover --group db --to n2 --yes")
+	c.requireStarts("web", "n1 n3")
 	c.requirePlace("web", "n3")
 }

@@ -43,6 +43,8 @@ type Instance struct {
 	WasRefused bool
 	// Failure is the error of the last lock or shutdown that has begun for this state of the machine, or "".
 	Failure string
+	// Held says why it has been unable to finish a level of a demote for a while, or is "".
+	Held string
 }
 
 // ByMachine is the requester of what a group does for its machine.
@@ -106,12 +108,17 @@ func HasFollowed(m Machine, i Instance) bool {
 	}
 }
 
-// FailsMachine reports whether the lock or the shutdown of a machine fails with that of an instance, as it would with a unit of its own.
+// Failure returns why the lock or the shutdown of a machine fails with that of an instance, as it would with a unit of its own, or "".
 // The other groups may need the node meanwhile.
-func FailsMachine(m Machine, i Instance) bool {
-	mustContinue := m.Shutdown.Force || m.Shutdown.KeepVoting || m.IsOfAll
-
-	return i.Failure != "" && i.Operation.Kind == levels.OperationUnknown && !mustContinue && !HasFollowed(m, i)
+func Failure(m Machine, i Instance) string {
+	switch mustContinue := m.Shutdown.Force || m.Shutdown.KeepVoting || m.IsOfAll; {
+	case mustContinue, HasFollowed(m, i):
+		return ""
+	case i.Held != "", i.Operation.Kind != levels.OperationUnknown:
+		return i.Held
+	default:
+		return i.Failure
+	}
 }
 
 // Hold keeps an instance from taking a role before it has followed. Only the operation takes a role away from a node that is up, because

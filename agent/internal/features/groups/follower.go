@@ -39,6 +39,7 @@ type follower struct {
 	failure error
 	// stopFailure is grouping.Instance.Failure.
 	stopFailure string
+	stall       grouping.Stall
 	wasDown     bool
 	// listenUntil ends the wait of a former outcast for the group's master, or is 0. The record of its voters is as old as that of the
 	// default group was.
@@ -62,7 +63,7 @@ func (p *follower) observe() grouping.Instance {
 	return grouping.Instance{
 		State: p.View.State, IsLocked: !p.View.Qualified, Serves: p.View.Role.Leads() || p.Role.HasLeftovers(), Operation: running(p.Host),
 		HasEnded: p.View.State.HasLeft() && (hasLeft || p.Role.MustStay() || p.Units.IsLeftToSystemd), WasRefused: p.failure != nil,
-		IsMerging: p.Election.Target != 0, Failure: p.stopFailure,
+		IsMerging: p.Election.Target != 0, Failure: p.stopFailure, Held: p.stall.Reason(),
 	}
 }
 
@@ -76,7 +77,7 @@ func (p *follower) hold() mastership.Hold {
 func (p *follower) askAt() levels.Instant { return timers.If(p.isDue && !p.isAsking, p.retryAt) }
 
 func (p *follower) deadline() levels.Instant {
-	return min(p.askAt(), timers.If(p.listenUntil != 0, p.listenUntil))
+	return min(p.askAt(), timers.If(p.listenUntil != 0, p.listenUntil), timers.If(p.stall.Due()))
 }
 
 // listen counts from the time at which the group has the node table of the cluster.
@@ -101,6 +102,7 @@ func (p *follower) follow(now levels.Instant) {
 		}
 	}
 	p.listen(now)
+	p.stall.Observe(now, p.View.Run)
 	isDown := p.View.State == levels.StateDown
 	if isDown && !p.wasDown && p.Startup.AcceptsRequests {
 		p.retryAt = now.Add(startDelay)

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/grouping"
@@ -30,8 +31,7 @@ type machinePart struct {
 	// open is the invocation that waits for the groups, or 0.
 	open         levels.Tag
 	isRegistered bool
-	// stalled is the last operation whose demote was held.
-	stalled levels.OperationID
+	stall        grouping.Stall
 }
 
 // Add adds the part of the feature that the loop needs.
@@ -43,7 +43,7 @@ func Add(h *host.Host) {
 		return
 	}
 	p := &machinePart{Host: h}
-	h.Add(host.Hooks{Start: p.publish, Follow: p.follow, Perform: p.noteCall, Stepped: p.noteLoss, Describe: p.describe})
+	h.Add(host.Hooks{Start: p.publish, Follow: p.follow, Deadline: p.deadline, Perform: p.noteCall, Stepped: p.noteLoss, Describe: p.describe})
 }
 
 // running returns the operation in progress as a request. After a shutdown, that is the shutdown.
@@ -71,26 +71,12 @@ func namesAll(shutdown levels.OperationRequested) bool {
 	return (&levels.RunRecord{OperationReason: shutdown.Reason}).ClusterOperation() == levels.OperationClusterShutdown
 }
 
-// isStalled reports whether the demote of the operation has been held. The groups may use the node again until that ends.
-func (p *machinePart) isStalled(operation levels.OperationRequested) bool {
-	run := p.View.Run
-	view, isRunning := lists.Find(p.View.Operations, core.IsRunning)
-	if !isRunning || run == nil || run.Sequence != levels.Demote || operation.Force || operation.KeepVoting || namesAll(operation) {
-		return false
-	}
-	if run.Phase == levels.PhaseHeld {
-		p.stalled = view.ID
-	}
-
-	return p.stalled == view.ID
-}
-
 func (p *machinePart) publish() {
 	operation, vote, durable := running(p.Host), p.Election.Machine.State(), p.Disk.Durable()
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
-	if p.isStalled(operation) {
-		operation, isForgotten = levels.OperationRequested{}, false // the entry is that of this lock
+	if p.stall.IsLasting && !operation.Force && !operation.KeepVoting && !namesAll(operation) { // the groups may use the node meanwhile
+		operation, isForgotten = levels.OperationRequested{}, isForgotten && operation.Kind != levels.OperationDisqualify
 	}
 	next := grouping.Machine{
 		IsLocked:   !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
@@ -114,8 +100,11 @@ func (p *machinePart) publish() {
 	}
 }
 
-func (p *machinePart) follow(levels.Instant) {
+func (p *machinePart) deadline() levels.Instant { return timers.If(p.stall.Due()) }
+
+func (p *machinePart) follow(now levels.Instant) {
 	members := p.Family.Members()
+	p.stall.Observe(now, p.View.Run)
 	if len(members) > 0 || len(p.Config().Groups) > 0 {
 		p.publish()
 	}
@@ -137,9 +126,14 @@ func (p *machinePart) answer(members []host.Member) {
 		if m.Host != nil {
 			instance = m.Host.Instance.Load()
 		}
-		done.OK = done.OK && instance != nil && grouping.HasFollowed(machine, *instance)
-		if mayFail && instance != nil && grouping.FailsMachine(machine, *instance) {
-			done.Message = "group " + m.Name + ": " + instance.Failure
+		if instance == nil {
+			done.OK = false
+
+			continue
+		}
+		done.OK = done.OK && grouping.HasFollowed(machine, *instance)
+		if why := grouping.Failure(machine, *instance); mayFail && why != "" {
+			done.Message = "group " + m.Name + ": " + why
 		}
 	}
 	if done.OK || done.Message != "" {

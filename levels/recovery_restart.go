@@ -47,7 +47,8 @@ func (m *Machine) isRestarting(unit string) bool {
 
 func (m *Machine) isRestartable(fault *localFault) bool {
 	isAllowed := !m.recoversRolesOnly(fault) || m.isRestartOnly(fault) || m.isUnstarted(fault.unit)
-	hasUnit := fault.unit != "" && m.activeTargets[fault.target] && fault.Kind != FaultMissing
+	isGone := fault.Kind == FaultMissing && !m.restartOf(fault.unit).IsStuck // only another kill shows that a stuck one has stopped
+	hasUnit := fault.unit != "" && m.activeTargets[fault.target] && !isGone
 
 	return isAllowed && hasUnit && !fault.isBlocking && !fault.check.isWeak()
 }

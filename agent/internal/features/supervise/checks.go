@@ -46,7 +46,7 @@ type checkPart struct {
 	isObserved bool
 	writer     *register.Keeper
 
-	isStandInStopped bool
+	isStandInStopped, hasCheckerFailed bool
 }
 
 // trackedCheck is a check of the active configuration.
@@ -108,6 +108,9 @@ func (p *checkPart) track(c *config.Config) {
 			}
 			next.order.HasPassed = old.State == levels.CheckFailing && !old.NeverPassed
 			next.hasLoggedFailure = next.result.State == levels.CheckFailing
+			if check.Kind == config.CheckStandIn && old.State == levels.CheckPassing { // it may have been stopped while no agent ran
+				next.result = checkwire.Result{State: levels.CheckUnknown}
+			}
 		}
 		p.tracked = append(p.tracked, next)
 	}
@@ -164,7 +167,7 @@ func (p *checkPart) connect(isNeeded bool) {
 		p.Tasks.Go(func(context.Context) { p.keepConnected(ctx, requests) })
 	case !isNeeded && p.requests != nil:
 		p.disconnect()
-		p.requests, p.disconnect = nil, nil
+		p.requests, p.disconnect, p.hasCheckerFailed = nil, nil, false
 		p.Problems.Clear("checker")
 	}
 }
@@ -196,7 +199,8 @@ func (p *checkPart) keepConnected(ctx context.Context, requests chan checkwire.R
 
 // applyReport records the results of the checker, or that it has failed. The next batch passes them on.
 func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
-	p.Problems.PutIf(failure != nil, "checker", problems.Of(advice.CheckerFailed, checkwire.Service, failure))
+	p.hasCheckerFailed = failure != nil
+	p.Problems.PutIf(p.hasCheckerFailed, "checker", problems.Of(advice.CheckerFailed, checkwire.Service, failure))
 	for _, check := range p.tracked {
 		i := slices.IndexFunc(results, func(result checkwire.Result) bool { return result.ID == check.order.ID })
 		switch {

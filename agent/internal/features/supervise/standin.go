@@ -1,6 +1,8 @@
 package supervise
 
 import (
+	"slices"
+
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -21,6 +23,10 @@ func (p *checkPart) noteStandIn() {
 // A pause leaves it its role.
 func (p *checkPart) holdForStandIn() (hold mastership.Hold) {
 	if !p.isStandInStopped {
+		if !p.hasCheckerFailed && slices.ContainsFunc(p.tracked, isUnreadStandIn) {
+			hold.Blocks, hold.Wait = mastership.Start, "first checks whether its keepalived was stopped"
+		}
+
 		return hold
 	}
 	hold.Blocks = mastership.Stand | mastership.Promote
@@ -32,4 +38,9 @@ func (p *checkPart) holdForStandIn() (hold mastership.Hold) {
 	}
 
 	return hold
+}
+
+// isUnreadStandIn reports whether the checker has yet to look at the stand-in. While it waits for its start, there is an output.
+func isUnreadStandIn(check *trackedCheck) bool {
+	return check.order.Check.Kind == config.CheckStandIn && check.result.State == levels.CheckUnknown && check.result.Output == ""
 }

@@ -19,7 +19,7 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 		return splitProblems(status, split)
 	}
 	if reason, applies := NotListed(status); applies {
-		return notListedProblems(status, reason)
+		return append(notListedProblems(status, reason), fitnessProblems(status)...)
 	}
 	quorum, namesVoters := quorumProblems(status)
 

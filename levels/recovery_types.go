@@ -143,7 +143,7 @@ type Peer struct {
 	IsPreferred bool `json:"preferred,omitempty"`
 	// IsLastResort means that its only obstacle is a configuration that differs.
 	IsLastResort bool `json:"last_resort,omitempty"`
-	// IsInitializing means that its only obstacle is an init that has not ended.
+	// IsInitializing means that its only obstacle, apart from such a configuration, is an init that has not ended.
 	IsInitializing bool `json:"initializing,omitempty"`
 	// MayClaim means that it cannot be handed the role, but may take it if this node lets go. IsTwin means that it needs a probe
 	// for that, and no vote, so nothing shows whether it runs.

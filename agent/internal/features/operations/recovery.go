@@ -86,10 +86,11 @@ func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
 			continue
 		}
 		obstacles := cluster.Takeover.Obstacles(node.NodeView, takeover.Evidence{}).For(takeover.Forced)
+		besideFile := slices.DeleteFunc(slices.Clone(obstacles), func(o takeover.Obstacle) bool { return o.Kind == levels.ProblemConfigDiffers })
 		other := levels.Peer{
 			Node: node.Node, CanTakeOver: len(obstacles) == 0 && node.Answers(), IsPreferred: i < self, Standing: node.Gossip.Standing,
 			IsLastResort:   obstacles.IsOnly(levels.ProblemConfigDiffers),
-			IsInitializing: obstacles.IsOnly(levels.ProblemWrongState) && node.State == levels.StateInitializing,
+			IsInitializing: besideFile.IsOnly(levels.ProblemWrongState) && node.State == levels.StateInitializing,
 		}
 		for _, fault := range node.Faults {
 			other.Faults = append(other.Faults, levels.Fault{Kind: fault.Kind, Name: fault.Name})

@@ -16,7 +16,7 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 		return []levels.Problem{advise(advice.Left).WithNode(status.Node)}
 	}
 	if split, exists := SplitOf(status); exists {
-		return splitProblems(status, split)
+		return append(splitProblems(status, split), fitnessProblems(status)...)
 	}
 	if reason, applies := NotListed(status); applies {
 		return append(notListedProblems(status, reason), fitnessProblems(status)...)

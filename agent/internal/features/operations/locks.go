@@ -1,8 +1,10 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -135,7 +137,7 @@ func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 	if p.checkedAt = now; !isIdle {
 		return
 	}
-	if p.written != 0 || p.isSavedAhead {
+	if p.written = max(p.written, p.failedEntry()); p.written != 0 || p.isSavedAhead {
 		p.saveLocal(max(p.written, p.local().Seen))
 	}
 	if now < p.writer.Deadline(true) || !p.Register.Exists() || p.View.State.HasLeft() {
@@ -150,6 +152,22 @@ func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 	case entry.Version != local.Seen && entry.IsLocked == local.IsLocked && hasWriter && p.Election.Machine.IsCurrent():
 		p.saveLocal(entry.Version)
 	}
+}
+
+// failedEntry returns the version of the entry that an earlier process has written for a lock that has failed since, or 0. The node has not
+// missed that lock, and must not repeat it.
+func (p *lockPart) failedEntry() uint64 {
+	state, ended := p.Register.Stored(), p.View.Operations
+	entry := state.Locks[p.Self()]
+	if len(ended) == 0 || state.Operation.Owner != p.Self() || !entry.IsLocked || !entry.Overrides(p.local()) {
+		return 0
+	}
+	last := slices.MaxFunc(ended, func(a, b levels.OperationView) int { return cmp.Compare(a.ID, b.ID) })
+	if last.Kind != levels.OperationDisqualify || last.Result != levels.ResultFailed || last.By == levels.ByClusterState {
+		return 0
+	}
+
+	return entry.Version
 }
 
 func (p *lockPart) mayChangeLock(entry agreed.Lock) bool {

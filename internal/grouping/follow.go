@@ -45,6 +45,8 @@ type Instance struct {
 	Failure string
 	// Held says why it has been unable to finish a level of a demote for a while, or is "".
 	Held string
+	// Stuck describes the units of an ended mastership that it has been unable to stop for a while, or is "".
+	Stuck string
 }
 
 // ByMachine is the requester of what a group does for its machine.
@@ -111,11 +113,13 @@ func HasFollowed(m Machine, i Instance) bool {
 // Failure returns why the lock or the shutdown of a machine fails with that of an instance, as it would with a unit of its own, or "".
 // The other groups may need the node meanwhile.
 func Failure(m Machine, i Instance) string {
-	switch mustContinue := m.Shutdown.Force || m.Shutdown.KeepVoting || m.IsOfAll; {
-	case mustContinue, HasFollowed(m, i):
+	switch {
+	case m.Shutdown.Force, HasFollowed(m, i):
 		return ""
 	case i.Held != "", i.Operation.Kind != levels.OperationUnknown:
 		return i.Held
+	case i.Stuck != "" && !m.IsStopping(): // a reboot is the way to end them
+		return i.Stuck
 	default:
 		return i.Failure
 	}

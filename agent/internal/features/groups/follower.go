@@ -1,18 +1,21 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/grouping"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -37,10 +40,13 @@ type follower struct {
 	retryAt         levels.Instant
 	// failure is why the last attempt for this state of the machine has failed.
 	failure error
-	// stopFailure is grouping.Instance.Failure.
-	stopFailure string
-	stall       grouping.Stall
-	wasDown     bool
+	// stopFailure is grouping.Instance.Failure. broken describes the last participant that has failed in the newest operation.
+	stopFailure, broken string
+	stall               grouping.Stall
+	// ofAll is the unforced shutdown of all nodes that this one has requested, or 0. Only the status has its result.
+	ofAll levels.OperationID
+	// stopsAlone reports that the last request was for a shutdown of only this node.
+	wasDown, stopsAlone bool
 	// listenUntil ends the wait of a former outcast for the group's master, or is 0. The record of its voters is as old as that of the
 	// default group was.
 	listenUntil levels.Instant
@@ -57,13 +63,17 @@ func (p *follower) wanted() grouping.Machine {
 	return m
 }
 
-func (p *follower) observe() grouping.Instance {
+func (p *follower) observe(now levels.Instant) grouping.Instance {
 	hasLeft := p.Facts.HasLeft && !p.Facts.IsLeaving
+	stuck := ""
+	if at, units := p.Role.StuckAt(), p.Role.StillRunning(); at != 0 && now >= at && len(units) > 0 {
+		stuck = "it " + clusterview.DescribeLeftovers(units).Text
+	}
 
 	return grouping.Instance{
 		State: p.View.State, IsLocked: !p.View.Qualified, Serves: p.View.Role.Leads() || p.Role.HasLeftovers(), Operation: running(p.Host),
 		HasEnded: p.View.State.HasLeft() && (hasLeft || p.Role.MustStay() || p.Units.IsLeftToSystemd), WasRefused: p.failure != nil,
-		IsMerging: p.Election.Target != 0, Failure: p.stopFailure, Held: p.stall.Reason(),
+		IsMerging: p.Election.Target != 0, Failure: p.stopFailure, Held: p.stall.Reason(), Stuck: stuck,
 	}
 }
 
@@ -96,7 +106,7 @@ func (p *follower) listen(now levels.Instant) {
 
 func (p *follower) follow(now levels.Instant) {
 	if next := p.wanted(); next != p.machine {
-		p.machine, p.retryAt, p.failure, p.stopFailure = next, now, nil, ""
+		p.machine, p.retryAt, p.failure, p.stopFailure, p.ofAll = next, now, nil, "", 0
 		if namesAll(next.Shutdown) && !next.IsOfAll {
 			p.retryAt = now.Add(gossipDelay)
 		}
@@ -104,11 +114,12 @@ func (p *follower) follow(now levels.Instant) {
 	p.listen(now)
 	p.stall.Observe(now, p.View.Run)
 	isDown := p.View.State == levels.StateDown
-	if isDown && !p.wasDown && p.Startup.AcceptsRequests {
+	if isDown && !p.wasDown && p.Startup.AcceptsRequests && !p.stopsAlone {
 		p.retryAt = now.Add(startDelay)
 	}
 	p.wasDown = isDown
-	instance := p.observe()
+	p.followAll(now)
+	instance := p.observe(now)
 	if last := p.Instance.Swap(&instance); last == nil || *last != instance {
 		p.Family.Cluster.Wake()
 	}
@@ -119,16 +130,19 @@ func (p *follower) follow(now levels.Instant) {
 }
 
 func (p *follower) ask(request levels.OperationRequested) {
-	p.isAsking = true
+	p.isAsking, p.stopsAlone = true, request.Kind == levels.OperationShutdown && !p.machine.IsOfAll
 	machine := p.machine
 	p.Tasks.Run(failureDelay, func(ctx context.Context) tasks.Result {
-		_, _, err := p.Operations.StartOn(ctx, "", request)
+		id, _, err := p.Operations.StartOn(ctx, "", request)
 
 		return func() {
 			if p.isAsking = false; machine != p.machine {
 				return
 			}
 			p.retryAt = max(p.retryAt, p.Clock().Add(refusalDelay))
+			if err == nil && request.Kind == levels.OperationClusterShutdown && !request.Force {
+				p.ofAll = id
+			}
 			if err != nil && !errors.Is(err, levels.ErrOperationInProgress) && !errors.Is(err, levels.ErrTryAgain) {
 				p.failure = err
 			}
@@ -136,13 +150,38 @@ func (p *follower) ask(request levels.OperationRequested) {
 	})
 }
 
+// followAll keeps the node from repeating a shutdown of all nodes that has failed elsewhere.
+func (p *follower) followAll(now levels.Instant) {
+	if p.ofAll == 0 || now < p.retryAt {
+		return
+	}
+	switch op, exists := lists.Find(p.Status().Operations, func(op levels.OperationView) bool { return op.ID == p.ofAll }); {
+	case exists && core.IsRunning(op):
+		p.retryAt = now.Add(refusalDelay)
+	case op.Result == levels.ResultFailed:
+		p.ofAll, p.broken = 0, ""
+		p.noteFailure(now, &op)
+	}
+}
+
 func (p *follower) noteResult(now levels.Instant, action levels.Action) {
-	ended, hasEnded := action.(levels.ReportOperationFinished)
-	if op := &ended.Operation; hasEnded && op.Result == levels.ResultFailed && op.Kind != levels.OperationSwitchover {
-		p.failure, p.retryAt = fmt.Errorf("%v: %s", op.Kind, op.Error), now.Add(failureDelay)
-		if op.Kind == levels.OperationDisqualify || op.Kind == levels.OperationShutdown {
-			p.stopFailure, _, _ = strings.Cut(op.Error, "; fix the cause") // the machine's operation adds that
+	switch action := action.(type) {
+	case levels.ReportOperationStarted:
+		p.broken = ""
+	case levels.ReportFailed:
+		p.broken = action.Participant.Name + ": " + action.Participant.Reason
+	case levels.ReportOperationFinished:
+		if op := &action.Operation; op.Result == levels.ResultFailed && op.Kind != levels.OperationSwitchover {
+			p.noteFailure(now, op)
 		}
+	default:
+	}
+}
+
+func (p *follower) noteFailure(now levels.Instant, op *levels.OperationView) {
+	p.failure, p.retryAt, p.stopsAlone = fmt.Errorf("%v: %s", op.Kind, op.Error), now.Add(failureDelay), false
+	if op.Kind != levels.OperationStart && op.Kind != levels.OperationQualify {
+		p.stopFailure = cmp.Or(p.broken, op.Error)
 	}
 }
 

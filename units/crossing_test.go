@@ -76,14 +76,19 @@ func TestDropInOfATargetCountsLikeALink(t *testing.T) {
 	const dropIn = "cssc-master@db.target.d/own.conf"
 	root := writeTree(t, map[string]string{
 		"web.service": "[Unit]\n", "own.service": "[Unit]\n",
-		"/etc/systemd/system/" + dropIn: "[Unit]\nWants=web.service \\\n cssc-x.service\nRequires=own.service\nAfter=web.service\n",
+		"/etc/systemd/system/cssc-vice@.target.wants/linked.service": "-> /usr/lib/systemd/system/linked.service",
+		"/etc/systemd/system/cssc-master@.target.d/own.conf": "[Unit]\nWants=web.service \\\n cssc-x.service\n" +
+			"Requires=own.service x@%i.service\nAfter=web.service\n",
 	})
 	ofDB := Listed{Group: "db", Foreign: map[string]string{"web.service": ""}}.Scan(root)
 	if got := ofDB.Replacements()[dropIn]; !strings.HasSuffix(got, "\n[Unit]\nWants=cssc-x.service\nRequires=\nAfter=web.service\n") {
 		t.Errorf("the copy is %q", got)
 	}
-	if got := strings.Join(sortedUnits(ofDB.unlisted()), " "); got != "own.service" {
-		t.Errorf("the status names %q", got)
+	if got := strings.Join(ofDB.IgnoredLinks(), " "); got != "cssc-vice@db.target.wants/linked.service" {
+		t.Errorf("the masks are %q", got)
+	}
+	if ofDB.UnlistedConditions()["own.service.d/"+unlistedDropIn] != "" {
+		t.Error("a dependency cannot start for other units")
 	}
 	if got := RoleConditions(root, ofDB)["web.service.d/"+roleDropIn]; got != "" {
 		t.Errorf("web gets a condition of db: %s", got)

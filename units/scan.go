@@ -121,7 +121,7 @@ func (t *tree) levelMembers() map[string][]string {
 func (t *tree) levelTargets() []string {
 	targets := sortedUnits(t.listed)
 	for folder := range t.folders {
-		target := strings.TrimSuffix(folder, filepath.Ext(folder))
+		target := strings.Replace(strings.TrimSuffix(folder, filepath.Ext(folder)), "@.", "@"+t.group+".", 1) // a template is for all groups
 		if isTargetOf(t.group, target) {
 			targets = append(targets, target)
 		}
@@ -258,9 +258,14 @@ func (t *tree) wantedUnless(target string, ignoresLink func(target, name string)
 func (t *tree) linksOf(target string) map[string]string {
 	found := map[string]string{}
 	for _, kind := range []string{".wants", ".requires", ".upholds"} {
-		for name, path := range t.listing(target + kind) {
+		links := map[string]string{}
+		if parent := template(target); parent != "" && isLevelTarget(target) {
+			links = t.listing(parent + kind)
+		}
+		maps.Copy(links, t.listing(target+kind))
+		for name, path := range links {
 			if strings.Contains(name, ".") && !t.masks(path) {
-				found[linkName(path)] = t.canonical(name)
+				found[target+kind+"/"+name] = t.canonical(name)
 			}
 		}
 	}

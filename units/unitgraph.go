@@ -66,6 +66,7 @@ func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
 	for unit, target := range installed.unlisted() {
 		out = append(out, Finding{Kind: FindingGroups, Unit: unit, Text: describeUnlisted(unit, target)})
 	}
+	out = append(out, installed.tree.ignoredWantFindings()...)
 	out = append(out, installed.maskedConditions()...)
 	out = append(out, installed.outsideStarts()...)
 	slices.SortStableFunc(out, func(a, b Finding) int {

@@ -63,11 +63,6 @@ func (t *tree) ignoredLinks() map[string]string {
 				found[link] = unit
 			}
 		}
-		for _, name := range unitsIn(t.options(target), wantKinds()...) {
-			if t.ignoresWant(target, name) {
-				found[target+".wants/"+name] = t.canonical(name)
-			}
-		}
 	}
 
 	return found

@@ -64,8 +64,8 @@ func TestTrialStuckGroupFailsLockAndShutdown(t *testing.T) {
 	c, nodes := newMountCluster(t, 2, "db", "")
 	n1, n2 := nodes[0], nodes[1]
 	leave := fixture.OccupyMount(c.Cluster, n2)
-	for _, command := range []string{"lock", "lock --force", "shutdown --noboot"} {
-		c.run(n1, 1, "timeout 60 cssc "+command+" --yes n2", "group db: .*srv-data.mount")
+	for _, command := range []string{"lock n2", "lock --force n2", "shutdown --noboot n2", "shutdown --noboot --all"} {
+		c.run(n1, 1, "timeout 60 cssc "+command+" --yes", "group db: .*srv-data.mount")
 		c.requireMount("n2")
 		c.awaitPlace("db", "n2")
 		harness.AwaitSuccess(t, n1, "cssc switchover --group app --to n2 --yes")
@@ -100,9 +100,9 @@ func TestTrialDropInRequiresAnUnlistedUnit(t *testing.T) {
 	n1 := nodes[0]
 	c.apply(n1, 0, twoGroups)
 	c.awaitWhole()
-	n1.WriteFile(t, "/etc/systemd/system/cssc-master@db.target.d/own.conf", "[Unit]\nRequires=once@own.service\n")
+	n1.WriteFile(t, "/etc/systemd/system/cssc-master-3@.target.d/own.conf", "[Unit]\nRequires=once@own.service\n")
 	n1.WriteFile(t, "/etc/systemd/system/once@own.service.d/dep.conf", "[Unit]\nWants=once@dep.service\n")
-	c.run(n1, 0, "systemctl daemon-reload && cssc verify", "cssc service add once@own.service --group db")
+	c.run(n1, 0, "systemctl daemon-reload && cssc verify", "does not start once@own.service.*own.conf")
 	c.run(n1, 0, "cssc switchover --group db --to n1 --yes")
 	c.requirePlace("db", "n1")
 	c.requireStarts("own", "")

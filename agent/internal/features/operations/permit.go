@@ -157,9 +157,12 @@ func (f *Feature) requireOthersIdle(ctx context.Context, recorded agreed.Operati
 		return err
 	}
 	suspects := cluster.Others(func(node *roster.Node) bool {
-		isBusy := node.Operation() != levels.OperationUnknown && (!isUnlock || node.Operation() != levels.OperationStart)
+		isBusy, isOwner := node.Operation() != levels.OperationUnknown, node.Node == recorded.Owner
+		if isUnlock && node.Operation() == levels.OperationStart { // so its recorded shutdown has ended
+			isBusy, isOwner = false, isOwner && recorded.Kind != levels.OperationShutdown && recorded.Kind != levels.OperationClusterShutdown
+		}
 
-		return node.IsPresent() && (node.Node == recorded.Owner || isBusy)
+		return node.IsPresent() && (isOwner || isBusy)
 	})
 	for _, result := range f.busy.All(ctx, suspects, struct{}{}) {
 		text, kind := peer.Clean(result.Answer.Text), recorded.Kind

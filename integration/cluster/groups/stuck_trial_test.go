@@ -94,6 +94,44 @@ func TestTrialGroupsUseANodeWhoseLockIsHeld(t *testing.T) {
 	c.requireAllOn("n1")
 }
 
+func TestTrialRestartedAgentDoesNotRepeatAFailedLock(t *testing.T) {
+	t.Parallel()
+	c, nodes := newMountCluster(t, 3, "default", "[sequence.demote]\non_failure = \"hold\"\n")
+	n1, n2 := nodes[0], nodes[1]
+	fixture.OccupyMount(c.Cluster, n2)
+	starts := c.read("web.starts")
+	const held = 6
+	c.run(n2, held, "cssc lock --yes", "demote is held")
+	c.awaitPlace("db", "n1")
+	c.run(n2, 0, "systemctl kill -s KILL cssc-agent")
+	harness.AwaitSuccess(t, n2, "cssc sequence abort")
+	c.awaitPlace("web", "n2")
+	harness.AwaitSuccess(t, n1, "cssc switchover --group db --to n2 --yes")
+	c.awaitWhole() // a second lock would be held too
+	c.requirePlace("web", "n2")
+	c.requireStarts("web", starts+" n2")
+	c.requireMount("n2")
+}
+
+func TestTrialLeftoversOfALostLeaseFailALock(t *testing.T) {
+	t.Parallel()
+	c, nodes := newMountCluster(t, 3, "db", "")
+	n1, n2 := nodes[0], nodes[1]
+	leave := fixture.OccupyMount(c.Cluster, n2)
+	c.run(n2, 0, "systemctl kill -s STOP cssc-agent")
+	for _, service := range []string{"web", "db", "app"} {
+		c.awaitPlace(service, "n1")
+	}
+	c.run(n2, 0, "systemctl kill -s CONT cssc-agent")
+	harness.AwaitSuccess(t, n1, "cssc status | grep 'n2 still runs srv-data.mount'")
+	c.run(n1, 1, "timeout 60 cssc lock --yes n2", "group db: .*srv-data.mount")
+	harness.AwaitSuccess(t, n1, "cssc switchover --group app --to n2 --yes")
+	c.requirePlace("app", "n2")
+	leave()
+	harness.AwaitSuccess(t, n1, "cssc lock --yes n2")
+	c.requireMount("n1")
+}
+
 func TestTrialDropInRequiresAnUnlistedUnit(t *testing.T) {
 	t.Parallel()
 	c, nodes := newCluster(t, 2)

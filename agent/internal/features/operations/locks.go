@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -16,6 +17,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// relockDelay follows a failed attempt at a missed lock, because each one restarts the services.
+const relockDelay = time.Minute
 
 // lockPart keeps this node's lock and permit in line with the cluster state, between its operations.
 type lockPart struct {
@@ -157,17 +161,23 @@ func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 // failedEntry returns the version of the entry that an earlier process has written for a lock that has failed since, or 0. The node has not
 // missed that lock, and must not repeat it.
 func (p *lockPart) failedEntry() uint64 {
-	state, ended := p.Register.Stored(), p.View.Operations
+	state := p.Register.Stored()
 	entry := state.Locks[p.Self()]
-	if len(ended) == 0 || state.Operation.Owner != p.Self() || !entry.IsLocked || !entry.Overrides(p.local()) {
-		return 0
-	}
-	last := slices.MaxFunc(ended, func(a, b levels.OperationView) int { return cmp.Compare(a.ID, b.ID) })
-	if last.Kind != levels.OperationDisqualify || last.Result != levels.ResultFailed || last.By == levels.ByClusterState {
+	last, hasFailed := p.failedLock()
+	if !hasFailed || last.By == levels.ByClusterState || state.Operation.Owner != p.Self() || !entry.Overrides(p.local()) || !entry.IsLocked {
 		return 0
 	}
 
 	return entry.Version
+}
+
+// failedLock returns the newest operation, and whether that is a lock that has failed.
+func (p *lockPart) failedLock() (last levels.OperationView, hasFailed bool) {
+	if len(p.View.Operations) > 0 {
+		last = slices.MaxFunc(p.View.Operations, func(a, b levels.OperationView) int { return cmp.Compare(a.ID, b.ID) })
+	}
+
+	return last, last.Kind == levels.OperationDisqualify && last.Result == levels.ResultFailed
 }
 
 func (p *lockPart) mayChangeLock(entry agreed.Lock) bool {
@@ -212,6 +222,9 @@ func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, 
 
 // follow locks or unlocks this node as its entry says, which needs no permit.
 func (p *lockPart) follow(entry agreed.Lock) {
+	if last, hasFailed := p.failedLock(); hasFailed && entry.IsLocked && p.Clock() < last.Ended.Add(relockDelay) {
+		return
+	}
 	request := levels.OperationRequested{Kind: levels.OperationQualify, By: levels.ByClusterState, Reason: "this node has missed the change"}
 	if entry.IsLocked {
 		request.Kind, request.Force = levels.OperationDisqualify, true

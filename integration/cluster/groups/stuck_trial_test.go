@@ -64,7 +64,7 @@ func TestTrialStuckGroupFailsLockAndShutdown(t *testing.T) {
 	c, nodes := newMountCluster(t, 2, "db", "")
 	n1, n2 := nodes[0], nodes[1]
 	leave := fixture.OccupyMount(c.Cluster, n2)
-	for _, command := range []string{"lock n2", "lock --force n2", "shutdown --noboot n2", "shutdown --noboot --all"} {
+	for _, command := range []string{"lock n2", "lock --force n2", "shutdown --noboot n2"} {
 		c.run(n1, 1, "timeout 60 cssc "+command+" --yes", "group db: .*srv-data.mount")
 		c.requireMount("n2")
 		c.awaitPlace("db", "n2")
@@ -75,6 +75,20 @@ func TestTrialStuckGroupFailsLockAndShutdown(t *testing.T) {
 	leave()
 	c.run(n1, 0, "cssc lock --yes n2")
 	c.requireAllOn("n1")
+}
+
+func TestTrialStuckGroupFailsAShutdownOfAll(t *testing.T) {
+	t.Parallel()
+	c, nodes := newMountCluster(t, 2, "db", "")
+	fixture.OccupyMount(c.Cluster, nodes[1])
+	c.run(nodes[0], 1, "timeout 60 cssc shutdown --noboot --all --yes", "for the reason: cssc log|srv-data.mount")
+	harness.AwaitSuccess(t, nodes[0], "cssc log | grep 'failed.*srv-data.mount'")
+	c.awaitPlace("db", "n2")
+	c.awaitPlace("web", "n2")
+	c.awaitWhole()
+	if starts := strings.Fields(c.read("db.starts")); len(starts) > 1+len(nodes) {
+		t.Errorf("db has started %d times, but each node may try only once", len(starts))
+	}
 }
 
 func TestTrialGroupsUseANodeWhoseLockIsHeld(t *testing.T) {

@@ -35,6 +35,8 @@ type lockPart struct {
 	newestTerm levels.Term
 	// wasCurrent reports that this process has had the state of a master, and has followed its entry.
 	wasCurrent bool
+	// hadBadDisk reports that this process has been unable to save the state.
+	hadBadDisk bool
 	// checkedAt is the time of the last batch.
 	checkedAt levels.Instant
 	writer    *register.Keeper
@@ -114,10 +116,11 @@ func (p *lockPart) hold() (hold mastership.Hold) {
 	return hold
 }
 
-// mayHaveMissedLock is for a node whose init has not waited for the master's state, as with a read-only disk.
+// mayHaveMissedLock is for a node whose init has not waited for the master's state, as with a read-only disk. One that lags with a good
+// disk stays a candidate, because its master may be deaf.
 func (p *lockPart) mayHaveMissedLock() bool {
 	master := p.Election.Master()
-	lags := master != "" && master != p.Self() && !p.Election.Machine.IsCurrent()
+	lags := p.hadBadDisk && master != "" && master != p.Self() && !p.Election.Machine.IsCurrent()
 
 	return !p.wasCurrent && p.View.Qualified && (lags || p.Register.Stored().Locks[p.Self()].Overrides(p.local()))
 }
@@ -137,6 +140,7 @@ func (p *lockPart) deadline() levels.Instant {
 // reconcile releases the permit of an operation that has ended, and resolves a difference between the node's lock and its entry.
 // isIdle means that no operation runs or is about to begin.
 func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
+	p.hadBadDisk = p.hadBadDisk || p.Disk.VoteProblem().Kind == levels.ProblemCannotVote
 	p.wasCurrent = p.wasCurrent || p.Election.Master() != "" && p.Election.Machine.IsCurrent() && !p.mayHaveMissedLock()
 	if p.checkedAt = now; !isIdle {
 		return

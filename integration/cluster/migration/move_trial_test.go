@@ -15,10 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialMoveAndReturn
-//
-// Goal: clients wait less than a second, the address stays on its node, and the way back leaves keepalived as it was.
-// Method: a client asks every 20 ms. keepalived is not enabled on n1. In one case its scripts start and stop nginx.
+// TestTrialMoveAndReturn also requires that clients wait less than a second. In one case keepalived's scripts start and stop nginx.
 func TestTrialMoveAndReturn(t *testing.T) {
 	t.Parallel()
 	const scripts = "notify_master \"/usr/bin/systemctl start nginx\"\nnotify_stop \"/usr/bin/systemctl stop nginx\""
@@ -27,28 +24,9 @@ func TestTrialMoveAndReturn(t *testing.T) {
 		role, extra string
 	}{"pair": {2, "all", ""}, "witness": {3, "all", ""}, "scripts": {2, "master", scripts}} {
 		t.Run(name, func(t *testing.T) {
-			s := newServingSite(t, c.size, c.role, c.extra)
-			harness.Shell(t, s.n1, "systemctl disable keepalived")
-			s.Expect(s.n1, 0, migrateLine+" --dry-run", "n2 becomes the master", "tcp://192.0.2.100:80")
-			wait := s.longestWait(func() { s.Expect(s.n1, 0, migrateLine, "cssc has taken over") })
-			if t.Logf("clients have waited for %v", wait); wait >= time.Second {
+			if wait := moveAndReturn(t, newServingSite(t, c.size, c.role, c.extra)); wait >= time.Second {
 				t.Errorf("clients have waited for %v, want less than 1s", wait)
 			}
-			fixture.AwaitPage(t, s.Lab, s.n2)
-			s.awaitKeepalived(false)
-			s.Expect(s.n2, 0, migrateLine, "^no changes")
-			harness.AwaitOutput(t, s.n1, map[int]string{2: "two masters only", 3: "one master at most"}[c.size], "cssc", "status")
-			s.n2.PowerCut(t)
-			fixture.AwaitPage(t, s.Lab, s.n1)
-			s.n2.Boot(t)
-			s.n2.Run(t, "cssc", "status", "--wait")
-
-			wait = s.longestWait(func() { s.Expect(s.n2, 0, backLine, "keepalived serves again") })
-			t.Logf("on the way back, clients have waited for %v", wait)
-			fixture.AwaitPage(t, s.Lab, s.n2)
-			const state = "echo $(systemctl is-enabled keepalived; systemctl is-active keepalived nginx; ls /var/lib/cssc | grep migration)"
-			s.Expect(s.n1, 0, state, "^disabled active active$")
-			s.Expect(s.n2, 0, state, "^enabled active active$")
 		})
 	}
 }

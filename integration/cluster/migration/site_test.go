@@ -1,4 +1,4 @@
-//go:build integration && trials
+//go:build integration
 
 package migration_test
 

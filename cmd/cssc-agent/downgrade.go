@@ -52,9 +52,12 @@ func downgrade(ctx context.Context, s settings, out io.Writer) error {
 	if err := check(ctx, s, out); err != nil {
 		return err
 	}
-	changes, err := prepareAddresses(ctx, s, "--drop-prefixes")
-	if err != nil {
-		return err
+	var changes string
+	if !s.release.KeepsPrefixes() {
+		var err error
+		if changes, err = prepareAddresses(ctx, s, "--drop-prefixes"); err != nil {
+			return err
+		}
 	}
 	_, _ = io.WriteString(out, changes)
 	switch {

@@ -64,6 +64,10 @@ const (
 	SecondRelease = "c99776e"
 	ThirdRelease  = "31f96baa"
 	FourthRelease = "fc79fd5d"
+	FifthRelease  = "74ed70d5"
+
+	// LastRelease is the only one that "make test" builds. The trials use the earlier ones.
+	LastRelease = FifthRelease
 )
 
 // CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.

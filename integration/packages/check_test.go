@@ -19,10 +19,15 @@ import (
 	"github.com/cssc-ha/cssc/internal/downgrade"
 )
 
-// TestReleasesRefuseWhatTheCheckNames gives every key and value of the random tests to "cssc verify" of each release. The check before
-// a downgrade must name the lines that the release refuses, and from 0.3 on no others.
-func TestReleasesRefuseWhatTheCheckNames(t *testing.T) {
+func TestLastReleaseRefusesWhatTheCheckNames(t *testing.T) {
 	t.Parallel()
+	compareWithCheck(t, map[string]downgrade.Release{lab.LastRelease: downgrade.V05})
+}
+
+// compareWithCheck gives every key and value of the random tests to "cssc verify" of each released commit. The check before a
+// downgrade must name the lines that the release refuses, and from 0.3 on no others.
+func compareWithCheck(t *testing.T, releases map[string]downgrade.Release) {
+	t.Helper()
 	texts, nodes := map[string]bool{}, []string{"n1", "n2", "n3"}
 	for key, values := range settings.Values() {
 		for value := range strings.SplitSeq(values, "|") {
@@ -31,7 +36,6 @@ func TestReleasesRefuseWhatTheCheckNames(t *testing.T) {
 			texts[s.Text(nodes)+"[local]\nnode = \"n1\"\n"] = true
 		}
 	}
-	releases := map[string]downgrade.Release{lab.SecondRelease: downgrade.V02, lab.ThirdRelease: downgrade.V03, lab.FourthRelease: downgrade.V04}
 	for commit, release := range releases {
 		tree, err := lab.CommitTree(commit)
 		if err != nil {

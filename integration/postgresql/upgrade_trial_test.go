@@ -24,27 +24,50 @@ const (
 
 // TestTrialPostgreSQLUpgradeByThePages
 //
-// Goal: no apt command of the manual, or of the previous one, stops the primary, and the status names what is left to do.
+// Goal: no apt command of the manual stops the primary, and the status names what is left to do.
 // Method: clients write while the commands are typed on a cluster of the last release, up to this version and back. Each folder has all
 // packages of its version.
 func TestTrialPostgreSQLUpgradeByThePages(t *testing.T) {
 	t.Parallel()
-	line := func(page, text string) string { return strings.TrimPrefix(manual.Line(t, page, text), "sudo ") }
-	install, upgrade := line("docs/packages.md", "apt install"), line("docs/upgrade.md", "./new/")
-	check, downgrade := line("docs/upgrade.md", "sudo cssc-agent downgrade"), line("docs/upgrade.md", "./old/")
-	playDatabaseCases(t, database.Config{UsesPackages: true, Release: lab.FourthRelease},
+	install := pageLine(t, "docs/packages.md", "apt install")
+	upgradeByThePages(t, lab.LastRelease, "0.5", func(t *testing.T, _ *database.Database, master, _ *lab.Node) {
+		requireRefused(t, master, "remove is disabled", "sh", "-c", "cd /var/tmp; "+install)
+	})
+}
+
+// TestTrialPostgreSQLUpgradeFromFourthRelease first upgrades only the agents, which must keep the adapter: its prerm stops the server.
+func TestTrialPostgreSQLUpgradeFromFourthRelease(t *testing.T) {
+	t.Parallel()
+	install := pageLine(t, "docs/packages.md", "apt install")
+	upgradeByThePages(t, lab.FourthRelease, "0.4", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
+		typeUnderLoad(t, d, master, master, strings.Replace(install, " --no-remove", "", 1)) // as the page of 0.4 has it
+		typeUnderLoad(t, d, master, vice, install)
+		for _, node := range d.Servers {
+			requireOutdated(t, d, node, "install the package cssc-postgresql")
+		}
+	})
+}
+
+func pageLine(t *testing.T, page, text string) string {
+	t.Helper()
+
+	return strings.TrimPrefix(manual.Line(t, page, text), "sudo ")
+}
+
+// upgradeByThePages plays forgetAdapter, the upgrade and the way back to the release, which has that number.
+func upgradeByThePages(t *testing.T, release, number string, forgetAdapter func(*testing.T, *database.Database, *lab.Node, *lab.Node)) {
+	t.Helper()
+	upgrade, downgrade := pageLine(t, "docs/upgrade.md", "./new/"), pageLine(t, "docs/upgrade.md", "./old/")
+	check := strings.Replace(pageLine(t, "docs/upgrade.md", "sudo cssc-agent downgrade"), "0.5", number, 1)
+	playDatabaseCases(t, database.Config{UsesPackages: true, Release: release},
 		databaseCase{"upgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			for _, node := range d.Nodes() {
-				copyPackages(t, node, lab.FourthRelease, "old")
+				copyPackages(t, node, release, "old")
 				copyPackages(t, node, lab.NewerVersion, "new")
 				harness.Shell(t, node, `cd /var/tmp; mkdir build; ln -s ../new build/deb; echo '# edited' >/etc/cssc/compat.toml; cssc reload
 					echo 'APT::Get::Assume-Yes true; APT::Install-Recommends false;' >/etc/apt/apt.conf.d/unattended`)
 			}
-			typeUnderLoad(t, d, master, master, strings.Replace(install, " --no-remove", "", 1)) // as the page of 0.4 has it
-			typeUnderLoad(t, d, master, vice, install)
-			for _, node := range d.Servers {
-				requireOutdated(t, d, node, "install the package cssc-postgresql")
-			}
+			forgetAdapter(t, d, master, vice)
 			for _, node := range d.Nodes() {
 				typeUnderLoad(t, d, master, node, upgrade)
 				requireInstalled(t, node, lab.NewerVersion)
@@ -57,7 +80,7 @@ func TestTrialPostgreSQLUpgradeByThePages(t *testing.T) {
 			requireRefused(t, master, "this command would remove cssc-postgresql", "sh", "-c", "cd /var/tmp; "+ofOldPage)
 			for _, node := range []*lab.Node{master, vice, d.Nodes()[2]} {
 				typeUnderLoad(t, d, master, node, check+"\n"+downgrade)
-				requireInstalled(t, node, lab.PackageVersion(lab.FourthRelease))
+				requireInstalled(t, node, lab.PackageVersion(release))
 			}
 			vice.Run(t, "systemctl", "restart", database.Unit)
 			d.Settle("after the restart of the standby")

@@ -18,18 +18,20 @@ const (
 	V02 Release = "0.2"
 	V03 Release = "0.3"
 	V04 Release = "0.4"
-	// v05 is this release.
-	v05 Release = "0.5"
+	V05 Release = "0.5"
 )
 
 // ParseRelease accepts the name of an earlier release.
 func ParseRelease(name string) (Release, error) {
-	if !slices.Contains([]Release{V01, V02, V03, V04}, Release(name)) {
-		return "", fmt.Errorf("%q is not an earlier release; want %s, %s, %s or %s", name, V01, V02, V03, V04)
+	if !slices.Contains([]Release{V01, V02, V03, V04, V05}, Release(name)) {
+		return "", fmt.Errorf("%q is not an earlier release; want %s, %s, %s, %s or %s", name, V01, V02, V03, V04, V05)
 	}
 
 	return Release(name), nil
 }
+
+// KeepsPrefixes reports whether the release can take over an address that has the prefix length of its network.
+func (r Release) KeepsPrefixes() bool { return !r.lacks(V05) }
 
 // lacks reports whether the release is older than the one that has added something.
 func (r Release) lacks(since Release) bool { return r < since }

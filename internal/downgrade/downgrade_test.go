@@ -139,17 +139,19 @@ func TestKeyOfTheUpgradeIsNoObstacle(t *testing.T) {
 	t.Parallel()
 	const text = "[compat]\nkeep_stopped_units = true\n"
 	dir := directory(t, map[string]string{"compat-0.4.toml": text})
-	for _, release := range []Release{V02, V03, V04} {
+	for _, release := range []Release{V02, V03, V04, V05} {
 		requireFindings(t, dir, Settings(dir, release))
 	}
 	dir = directory(t, map[string]string{"cssc.toml": text})
 	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:2: compat.keep_stopped_units is unknown")
+	requireFindings(t, dir, Settings(dir, V05))
 }
 
-func TestEarlierReleasesHaveNoGroups(t *testing.T) {
+func TestGroupsNeedTheFifthRelease(t *testing.T) {
 	t.Parallel()
 	dir := directory(t, map[string]string{"cssc.toml": "[[group]]\nname = 'db'\n[[service]]\nunit = 'a'\ngroup = 'db'\n" +
 		"[[address]]\nip = '192.0.2.100/24'\ngroup = 'default'\n" +
 		"[[resource]]\nname = 'web'\nagent = 'ocf:heartbeat:nginx'\nparameters = {group = 'www'}\n"})
 	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:1: group is unknown", "cssc.toml:5: service.group", "cssc.toml:8: address.group")
+	requireFindings(t, dir, Settings(dir, V05))
 }

@@ -24,7 +24,7 @@ type addition struct {
 	key, value string
 }
 
-// additions lists what earlier releases refuse. TestReleasesRefuseWhatTheCheckNames compares it with their programs.
+// additions lists what earlier releases refuse. integration/packages/check_test.go compares it with their programs.
 func additions() []addition {
 	return []addition{
 		{V02, `address|resource|role|mastership\.stray`, ""},
@@ -42,12 +42,12 @@ func additions() []addition {
 		{V04, `mastership\.two_node`, "available"},
 		{V04, `security\.remote_operations`, "pause|keys|fence|failover"},
 
-		{v05, `service\.unit`, `cssc-ipvs(\.service)?`},
-		{v05, `check\.(keepalived|counts|stand_in)|hook\.keepalived`, ""},
-		{v05, `group|(service|address|resource|check|hook|component|routing)\.group`, ""},
-		{v05, `address\.source`, ""},
-		{v05, `resource\.role`, "all"},
-		{v05, `compat\.keep_stopped_units`, ""},
+		{V05, `service\.unit`, `cssc-ipvs(\.service)?`},
+		{V05, `check\.(keepalived|counts|stand_in)|hook\.keepalived`, ""},
+		{V05, `group|(service|address|resource|check|hook|component|routing)\.group`, ""},
+		{V05, `address\.source`, ""},
+		{V05, `resource\.role`, "all"},
+		{V05, `compat\.keep_stopped_units`, ""},
 	}
 }
 
@@ -58,9 +58,9 @@ func Settings(dir string, release Release) []string {
 		return []string{fmt.Sprintf("the configuration is not valid; correct it: %v", err)}
 	}
 	var found []string
+	firstReaders := map[string]Release{filepath.Join(dir, names.CompatName): V04, filepath.Join(dir, names.Compat04Name): V05}
 	for _, name := range loaded.Files {
-		isUnread := name == filepath.Join(dir, names.Compat04Name) || name == filepath.Join(dir, names.CompatName) && release.lacks(V04)
-		if isUnread {
+		if release.lacks(firstReaders[name]) {
 			continue
 		}
 		data, err := os.ReadFile(name)
@@ -79,7 +79,7 @@ func Settings(dir string, release Release) []string {
 			found = append(found, fmt.Sprintf("%s:%d: %s", name, 1+strings.Count(text[:offset], "\n"), refused[offset]))
 		}
 	}
-	if release.lacks(v05) && loaded.IsAvailable() && len(loaded.Resources) > 0 {
+	if release.lacks(V05) && loaded.IsAvailable() && len(loaded.Resources) > 0 {
 		found = append(found, `two_node = "available" allows no [[resource]]; replace each by a [[service]], or set "hold" and add a witness`)
 	}
 	keys, _ := os.ReadFile(loaded.Security.Keyring) // no release starts with a keyring that cannot be read

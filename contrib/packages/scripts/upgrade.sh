@@ -23,7 +23,8 @@ write_compat() {
 # systemd may restart the agent at any time after that.
 prepare_upgrade() {
 	release=$(release_of "$1")
-	test -n "$release" || return 0
+	# This version behaves like 0.5. That release has read both files, so they stay as the operator has left them.
+	case $release in '' | 0.5) return 0 ;; esac
 	test -e "$root/etc/cssc/cssc.toml" || test -n "$(ls -A "$root/var/lib/cssc" 2>/dev/null)" || return 0 # it was never used
 	runs_here "$release" || return 1
 	mkdir -p "$root/etc/cssc"

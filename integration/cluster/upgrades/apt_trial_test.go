@@ -12,12 +12,24 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialUpgradeFromLastReleaseByApt is part of every release check.
-//
-// Goal: the upgrade from the packages of the last release, and the way back, change no role, end no service and keep the address.
-// Method: apt changes one node after the other, the master first. Switchovers show that each mix of versions can hand over.
+// TestTrialUpgradeFromLastReleaseByApt is part of every release check. Neither way writes a compat file or takes a prefix away.
 func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
-	const release = lab.FourthRelease
+	c := upgradeAndReturnByApt(t, lab.LastRelease, func(*harness.Cluster) {})
+	for _, node := range c.Members() {
+		c.Expect(node, 1, "ls /etc/cssc /run/cssc-address | grep -e compat -e no-prefix")
+	}
+}
+
+func TestTrialUpgradeFromFourthReleaseByApt(t *testing.T) {
+	upgradeAndReturnByApt(t, lab.FourthRelease, requireOldBehaviorAgreed)
+}
+
+// upgradeAndReturnByApt calls whenUpgraded between the two ways.
+//
+// Goal: the upgrade from the packages of a release, and the way back, change no role, end no service and keep the address.
+// Method: apt changes one node after the other, the master first. Switchovers show that each mix of versions can hand over.
+func upgradeAndReturnByApt(t *testing.T, release string, whenUpgraded func(*harness.Cluster)) *harness.Cluster {
+	t.Helper()
 	config := lab.ClusterConfig{Size: 3, Packages: release, More: "[[address]]\nip = \"" + harness.SharedAddress + "/24\"\n"}
 	c := harness.NewStoppedCluster(t, config, 4*time.Second)
 	c.Boot(t)
@@ -38,10 +50,12 @@ func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
 			c.WaitTakeover(before, c.Members())
 		}
 		if version != release {
-			requireOldBehaviorAgreed(c)
+			whenUpgraded(c)
 		}
 		c.WaitSameState()
 	}
+
+	return c
 }
 
 // requireOldBehaviorAgreed waits until each node has installed the agreement on the file of the upgrade, and says that it is in force.

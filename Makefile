@@ -15,21 +15,15 @@ BUILD    := build
 PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-routes cssc-resource cssc-check cssc-postgresql cssc-drbd cssc-witness
 TOOL     := $(GO) tool -modfile=contrib/tools/go.mod
 LINT     := $(TOOL) golangci-lint
-INTEGRATION := ./integration/... ./units/...
-# Tests that depend on leases, tests that need the machine for themselves, and tests that only compute.
-# The longest folders of clusters come first, so that none runs alone at the end.
-CLUSTERS := ./integration/cluster/election ./integration/cluster/services ./integration/cluster/...
-ALONE    := ./integration/timing ./integration/lab
-SEARCHES := ./levels/... ./serfcmm/election/... ./internal/agreed ./internal/simulation/...
-# $(call except,PATTERNS,EXCLUDED) lists packages in a recipe.
-except = $$($(GO) list -tags integration $(1) | grep -vxFf <($(GO) list -tags integration $(2)))
-# Without this option, every process that a test starts waits for a second before it exits.
-RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race
 
 # sudo drops this directory, into which Go's own archive is unpacked.
 export PATH := $(PATH):/usr/local/go/bin
-# A checkout owned by somebody else must build too; the linker sets the version.
-export GOFLAGS += -buildvcs=false
+# All targets compile with the same flags, so that they share Go's cache. A checkout owned by somebody else must build too, and the
+# linker sets the version. The linter runs vet, so the tests need not. The programs are stripped, so debug information only costs time.
+export GOFLAGS += -buildvcs=false -trimpath -vet=off -gcflags=all=-dwarf=false
+export CGO_ENABLED = 0
+# With fewer collections, the compiler and the linter take a fifth less time.
+check lint apidiff test test-all demo demo-web demo-cluster demo-database: export GOGC = 400
 # The property tests draw the same cases in each run. With 0 they draw fresh ones, as in "make trials".
 export RAPID_SEED ?= 1
 export CSSC_LAB_CACHE ?= /var/cache/cssc-lab
@@ -46,7 +40,7 @@ ifneq ($(CROSS),)
 BUILD := build/$(CROSS)
 endif
 
-MAIN := demo check test build install deb fmt compare release-check help-all
+MAIN := demo check test test-all build install deb fmt compare release-check help-all
 # $(call describe,PATTERN)
 describe = awk -F ':.*\#\# ' -v name="$(1)" '$$1 ~ "^" name "$$" && NF == 2 {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -85,7 +79,7 @@ endef
 build-deps: ## install what "make build docs libcssc deb rpm" needs besides Go, as root on Debian
 	$(call install_missing,$(BUILD_TOOLS) $(if $(CROSS),$(call cross_tools,$(CROSS))))
 
-GO_BUILD = CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X github.com/cssc-ha/cssc/internal/release.linked=$(VERSION)'
+GO_BUILD = $(GO) build -ldflags '-s -w -X github.com/cssc-ha/cssc/internal/release.linked=$(VERSION)'
 
 .PHONY: build
 build: ## the programs, their completions and their licences, into build/
@@ -206,14 +200,15 @@ dist: dist-deps ## a release into build/dist: source archive, .deb and .rpm for 
 # ---- checks that need no root --------------------------------------------------------
 
 .PHONY: check
-check: lint ## no root, two minutes: linters, format, vet, unit and architecture tests
-	$(GO) test ./...
+check: lint ## linters and unit tests, without root; 15 minutes the first time, and then what a change has touched
+	@echo "Running the unit tests ..."
+	@$(GO) test ./... | { grep -v 'no test files' || :; }
 
 .PHONY: lint
-lint: export GOGC = 300
 lint: export GOMEMLIMIT = 4GiB
 lint: ## linters, vet and format, as configured in .golangci.yml
-	$(LINT) run --allow-parallel-runners ./...
+	@echo "Running the linters; the first time, they and the sources are compiled before ..."
+	@$(LINT) run --allow-parallel-runners ./...
 
 # The releases whose exported Go API must keep working, and their simulators and test helpers, which may change.
 API_RELEASES := c99776e 31f96baa fc79fd5d 74ed70d5
@@ -222,7 +217,6 @@ API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim se
 
 # apidiff exits with 0 whatever it finds, so its output decides. It fails only if a package is missing or does not compile.
 .PHONY: apidiff
-apidiff: export GOGC = 400
 apidiff: ## incompatible changes of the exported Go API since the releases (needs the Git history)
 	@apidiff=$$($(TOOL) -n apidiff); release=$$(mktemp -d); trap 'rm -rf "$$release"' EXIT; failed=0; \
 	for commit in $(API_RELEASES); do old=$$release/$$commit; mkdir "$$old"; \
@@ -251,10 +245,6 @@ golden: ## rewrite the golden scenario files; read the diff before you commit it
 	$(GO) test ./cmd/cssc -run 'Manual|Golden' -update
 	@git --no-pager diff --stat -- '*testdata*'; echo "Read the diff: every line of it is a change of behaviour."
 
-.PHONY: race
-race: ## unit tests under the race detector, without the simulations (needs a C compiler)
-	$(RACE) $$($(GO) list ./... | grep -vxFf <($(GO) list $(SEARCHES)))
-
 .PHONY: cover
 cover: ## coverage of the unit tests, per function, into build/cover.txt
 	@mkdir -p $(BUILD)
@@ -279,8 +269,12 @@ python-check: ## types of the Python package, its tests and its example (needs m
 	@cd contrib/python && mypy
 
 .PHONY: cockpit-check
-cockpit-check: ## linter and unit tests of the Cockpit page (needs node 18 with npx)
-	@cd contrib/cockpit && npx --yes @biomejs/biome@2.6.11 check . ../../integration/browser && node --test test/
+cockpit-check: ## linter of the Cockpit page (needs node 18 with npx)
+	@cd contrib/cockpit && npx --yes @biomejs/biome@2.6.11 check . ../../integration/browser
+
+.PHONY: cockpit-test
+cockpit-test: ## unit tests of the Cockpit page (needs node 18)
+	@cd contrib/cockpit && node --test test/*.test.js
 
 PROMTOOL := $(or $(shell command -v promtool),$(BUILD)/promtool/usr/bin/promtool)
 
@@ -299,11 +293,11 @@ $(BUILD)/promtool/usr/bin/promtool:
 # ---- with root: real systemd ---------------------------------------------------------
 
 LAB_TOOLS := systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2
-TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) \
-         dbus-daemon=dbus mandoc=mandoc rumur=rumur lintian=lintian rpm=rpm c++=g++ valgrind=valgrind \
-         /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
-         ipmi_sim=openipmi ipmitool=ipmitool /usr/sbin/fence_virsh=fence-agents \
-         mypy=mypy npx=npm chromium-headless-shell=chromium-headless-shell
+TEST_TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) dbus-daemon=dbus c++=g++ valgrind=valgrind node=nodejs \
+  /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
+  ipmi_sim=openipmi ipmitool=ipmitool /usr/sbin/fence_virsh=fence-agents
+LINT_TOOLS := mandoc=mandoc mypy=mypy npx=npm
+ALL_TOOLS  := $(TEST_TOOLS) $(LINT_TOOLS) rumur=rumur lintian=lintian rpm=rpm chromium-headless-shell=chromium-headless-shell
 
 # Go needs the certificates to download modules.
 .PHONY: root
@@ -311,72 +305,52 @@ root:
 	@if test "$$(id -u)" != 0; then echo "This needs root, for containers with a systemd of their own: sudo make $(MAKECMDGOALS)" >&2; exit 1; fi
 	$(call install_missing,update-ca-certificates=ca-certificates)
 
-# "test" asks for this twice at a time.
-.PHONY: deps
-deps: root
-	@mkdir -p $(BUILD); flock -o $(BUILD)/deps.lock $(MAKE) -s --no-print-directory tools $(BUILD)/browser/node_modules/.package-lock.json $(PROMTOOL)
-
 .PHONY: tools
-tools:
-	$(call install_missing,$(TOOLS))
+tools: root ## install what "make test" needs, as root on Debian
+	$(call install_missing,$(TEST_TOOLS))
+
+.PHONY: lint-tools
+lint-tools: root ## install what the linters of the man pages, Python and JavaScript need, as root on Debian
+	$(call install_missing,$(LINT_TOOLS))
+
+.PHONY: all-tools
+all-tools: root ## install the Debian packages of "make test-all", as root
+	$(call install_missing,$(ALL_TOOLS))
+
+.PHONY: deps
+deps: all-tools $(BUILD)/browser/node_modules/.package-lock.json
 
 # What controls the browser of the tests, with the checksums of the lock file. go.mod hides npm's moving folders from the linter.
-$(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lock.json | tools
+$(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lock.json | all-tools
 	@mkdir -p $(BUILD)/browser && touch $(BUILD)/browser/go.mod && cp integration/browser/package*.json $(BUILD)/browser/
 	@npm ci --prefix $(BUILD)/browser --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
 	@touch $@
 
 .PHONY: lab
 lab: deps
-	$(GO) run ./integration/cmd/lab prepare
+	@$(GO) run ./integration/cmd/lab prepare
 
-# Cluster tests depend on leases, so only two run at a time, and not beside the tests that build packages or start a browser.
-# Two folders with one test each leave no gap at the end of a folder. "computed" gets the CPU time that the tests leave.
-# The linter runs vet, so the tests need not. With the flags of GO_BUILD, they share its compiled packages.
-# Without debug information and with fewer collections, the compiler takes a fifth less time.
-# The processors have work while packages are installed: first the linter, then the compilation for the race detector.
+# Only the command line sets these, so that a variable of the environment cannot shorten a run.
+STAGE   :=
+PACKAGE :=
+TEST    :=
+LINTERS :=
+
+# $(call run_suite,OPTIONS): integration/cmd/suite has the stages.
+define run_suite
+	@test -e $(BUILD)/suite || echo "Compiling the program that runs the tests ..."
+	@$(GO) build -o $(BUILD)/suite ./integration/cmd/suite
+	@CSSC_KEEP=$${CSSC_KEEP:-$(abspath $(BUILD))/failed} exec $(BUILD)/suite $(1) \
+	  -stage '$(value STAGE)' -package '$(value PACKAGE)' -test '$(value TEST)'
+endef
+
 .PHONY: test
-test: export GOFLAGS += -vet=off -trimpath -gcflags=all=-dwarf=false
-test: export GOGC = 400
-test: export CGO_ENABLED = 0
-test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
-test: root ## everything that CI runs, as root
-	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	others=$(call except,./...,./integration/... ./agent $(SEARCHES)); \
-	nodes=$(call except,./integration/...,$(CLUSTERS) $(ALONE)); { failed=0; \
-	  nice -n 19 make --no-print-directory -k lint apidiff deps computed >$(BUILD)/computed.txt 2>&1 & computed=$$!; \
-	  trap 'kill $$(jobs -p) 2>/dev/null || :' EXIT; \
-	  make --no-print-directory deps; \
-	  CGO_ENABLED=1 $(GO) list -race -tags integration -test -export $$others >/dev/null 2>&1 & \
-	  make --no-print-directory lab; wait $$! || :; \
-	  $(RACE) -json -tags integration -p 2 -timeout 18m $$others || failed=1; \
-	  $(GO) test -json -tags integration -p 2 -parallel 1 -timeout 25m $(CLUSTERS) || failed=1; \
-	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 25m $(ALONE) || failed=1; \
-	  $(GO) test -json -tags integration -p 2 -parallel 2 -timeout 25m $$nodes || failed=1; \
-	  wait $$computed || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
+test: root ## unit tests, simulations and the main stories on real nodes, as root; under 20 minutes, or only one STAGE
+	$(call run_suite,$(if $(LINTERS),-linters))
 
-.PHONY: computed
-computed: lint apidiff docs-check python-check cockpit-check prometheus-check search long-tests race-agent simulate ## the part of "test" that needs no nodes and no exact times
-
-.PHONY: search
-search: ## simulations and model checks of the levels and the election, and the known failures of "simulate"
-	@$(GO) test -json -tags integration -timeout 45m $(SEARCHES)
-
-# These run in virtual time, so unlike the other unit tests they can wait for a free processor. They get only one, because the race
-# detector can crash when two run the timers of a bubble at once (golang/go#78156).
-.PHONY: race-agent
-race-agent: ## the tests of the event loop under the race detector
-	@$(RACE) -json -tags integration -timeout 45m -cpu 1 ./agent
-
-# The long tests have the constraint !race. Those with real sockets stay out, since they need exact times and fixed ports.
-.PHONY: long-tests
-long-tests: ## the simulations with real Serf that are too long for the race detector
-	@$(GO) test -json -tags nosockets -timeout 45m ./serfcmm
-
-.PHONY: integration
-integration: lab ## only the tests with real systemds, as root
-	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	$(GO) test -json -tags integration -p 1 -parallel 2 -timeout 60m $(INTEGRATION) | $(BUILD)/summary
+.PHONY: test-all
+test-all: root ## also the linters and all other tests with fixed seeds, as root; about an hour
+	$(call run_suite,-all)
 
 .PHONY: bench
 bench: lab ## the figures that matter, each beside a reference in the same run, as root; 8 minutes (BENCH=-all: two hours)
@@ -386,11 +360,11 @@ bench: lab ## the figures that matter, each beside a reference in the same run, 
 compare: lab ## the same faults against cssc, its releases, keepalived and Pacemaker, as root; COMPARE has the arguments
 	$(GO) run ./integration/cmd/compare $(COMPARE)
 
-# $(call play_demo,STORY): the demo prepares the rest itself, and compiles with the flags of GO_BUILD to share its packages.
+# $(call play_demo,STORY): the demo prepares the rest itself.
 define play_demo
 	$(call install_missing,$(LAB_TOOLS))
 	@echo "Compiling the demo, which takes about a minute the first time ..."
-	@CGO_ENABLED=0 $(GO) run -trimpath ./integration/cmd/demo -story $(1)
+	@$(GO) run ./integration/cmd/demo -story $(1)
 endef
 
 .PHONY: demo
@@ -411,7 +385,7 @@ demo-database: root ## only the story with PostgreSQL: a client, one address, an
 
 .PHONY: ci
 ci: ## exactly what the CI machine runs
-	.ci/run
+	@.ci/run
 
 .PHONY: clean
 clean: ## remove build/; the lab's root file systems stay in $(CSSC_LAB_CACHE)

@@ -263,7 +263,7 @@ func TestEveryMakeTargetHasHelp(t *testing.T) {
 	for line := range strings.Lines(rules) {
 		name, found := strings.CutPrefix(line, ".PHONY: ")
 		name = strings.TrimSpace(name)
-		if !found || name == "root" || name == "deps" || name == "tools" || name == "lab" {
+		if !found || name == "root" || name == "deps" || name == "lab" {
 			continue
 		}
 		if !regexp.MustCompile(`(?m)^` + name + `:.*## \w`).MatchString(rules) {

@@ -1,4 +1,4 @@
-# Part of the Makefile: the searches and the trials, most of which are too long for CI.
+# Part of the Makefile: the searches and the trials, most of which are too long for "make test-all".
 
 # ---- the release check and all trials ------------------------------------------------
 
@@ -29,9 +29,9 @@ PORTABLE := ./agent/lease ./serfcmm/wire ./agent/store
 .PHONY: test-arm
 test-arm: ## unit tests of lease, wire and store for arm64, ARMv7 and ARMv6 (needs qemu-user)
 	$(call install_missing,qemu-aarch64=qemu-user)
-	CGO_ENABLED=0 GOARCH=arm64 $(GO) test -trimpath -vet=off -exec qemu-aarch64 $(PORTABLE)
-	CGO_ENABLED=0 GOARCH=arm $(GO) test -trimpath -vet=off -exec 'qemu-arm -cpu cortex-a7' $(PORTABLE)
-	CGO_ENABLED=0 GOARCH=arm $(GO) test -trimpath -vet=off -exec 'qemu-arm -cpu arm1176' $(PORTABLE)
+	GOARCH=arm64 $(GO) test -exec qemu-aarch64 $(PORTABLE)
+	GOARCH=arm $(GO) test -exec 'qemu-arm -cpu cortex-a7' $(PORTABLE)
+	GOARCH=arm $(GO) test -exec 'qemu-arm -cpu arm1176' $(PORTABLE)
 
 CHECKS ?= 2000
 SEED   ?= 0
@@ -57,11 +57,11 @@ FIRST ?= 1
 sim: ## SEEDS (1000000) simulated histories of the election from seed FIRST (1); a failure prints how to repeat it
 	$(GO) run ./integration/cmd/sim -histories $(SEEDS) -first $(FIRST)
 
-# CI plays this many, in about seven minutes of CPU time. STOP=true ends the run at the first new failure.
+# STOP=true ends the run at the first new failure.
 HISTORIES ?= 2500
 
 .PHONY: simulate
-simulate: ## HISTORIES of whole clusters of the real agent from seed FIRST (1), by default as many as in CI; prints the rate
+simulate: ## HISTORIES (2500) of whole clusters of the real agent from seed FIRST (1); prints the rate
 	$(GO) test -count=1 -timeout 8h ./internal/simulation -v -run '^TestRandomHistories$$' -histories $(HISTORIES) -first $(FIRST) $(if $(STOP),-stop)
 
 .PHONY: mutants
@@ -101,7 +101,7 @@ TRIALS ?= 1
 
 .PHONY: clusters
 clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
-	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h $(CLUSTERS) ./integration/timing
+	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h ./integration/cluster/... ./integration/timing
 
 SEQUENCES ?= 200
 JOBS      ?= 4

@@ -4,7 +4,7 @@ package node_test
 
 import "testing"
 
-// The variants and repetitions that the test of the same name leaves out of CI.
+// The variants and repetitions that the test of the same name leaves out.
 
 func TestTrialKilledAgentResumesExactly(t *testing.T) {
 	t.Parallel()

@@ -8,7 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialDemoRunsToTheEnd plays the stories that TestDemoRunsToTheEnd leaves out of CI.
+// TestTrialDemoRunsToTheEnd plays the stories that TestDemoRunsToTheEnd leaves out.
 func TestTrialDemoRunsToTheEnd(t *testing.T) {
 	t.Parallel()
 	runDemos(t, map[string][]string{lab.Trixie: {"-story", "node", "-suite", lab.Trixie}, "database": {"-story", "database"}})

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// randomTime is for how long a CI run begins sequences.
+	// randomTime is for how long "make test-all" begins sequences.
 	randomTime  = 20 * time.Second
 	randomSteps = 5 // of a sequence
 )

@@ -4,7 +4,9 @@
 //	go run ./integration/cmd/lab up -nodes N     boot one cluster of the nodes n1 to nN
 //	go run ./integration/cmd/lab exec NODE [COMMAND…]
 //	go run ./integration/cmd/lab down            remove all nodes
-//	go run ./integration/cmd/lab prepare         only create the root file systems
+//	go run ./integration/cmd/lab images          only create the root file systems of "make test"
+//	go run ./integration/cmd/lab prepare         the same for "make test-all"
+//	go run ./integration/cmd/lab programs        only build what "make test" installs
 //
 // A node that reboots boots again; one that powers off stays off.
 package main
@@ -18,9 +20,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -44,7 +44,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("which command? up [-nodes N] [SUITE…], exec NODE [COMMAND…], down, prepare")
+		return errors.New("which command? up [-nodes N] [SUITE…], exec NODE [COMMAND…], down, images, prepare, programs")
 	}
 	switch args[0] {
 	case "up":
@@ -55,31 +55,15 @@ func run(ctx context.Context, args []string) error {
 		return enter(ctx, args[1:])
 	case "down":
 		return down(ctx)
+	case "images":
+		return createImages(ctx, storyImages())
 	case "prepare":
-		return prepare(ctx)
+		return errors.Join(createImages(ctx, storyImages()), createImages(ctx, otherImages()))
+	case "programs":
+		return buildPrograms()
 	default:
-		return fmt.Errorf("unknown command %q; there are up, exec, down, prepare", args[0])
+		return fmt.Errorf("unknown command %q; there are up, exec, down, images, prepare, programs", args[0])
 	}
-}
-
-// prepare creates the root file systems of "make test", those of the two suites at the same time. Trials create their own.
-func prepare(ctx context.Context) error {
-	common := []lab.Extra{lab.Bare, lab.WithPolkit, lab.WithPython, lab.WithAgents, lab.WithCockpit, lab.WithPostgreSQL, lab.WithShells}
-	own := map[string][]lab.Extra{lab.Bookworm: {lab.WithHAProxy, lab.WithNginx}, lab.Trixie: {lab.WithFenceAgents}}
-	errs := make([]error, len(lab.Suites()))
-	var all sync.WaitGroup
-	for i, suite := range lab.Suites() {
-		all.Go(func() {
-			for _, extra := range slices.Concat(common, own[suite]) {
-				if _, errs[i] = lab.Prepare(ctx, suite, extra); errs[i] != nil {
-					return
-				}
-			}
-		})
-	}
-	all.Wait()
-
-	return errors.Join(errs...)
 }
 
 // wanted is what to boot: a cluster with this number of nodes, or one node of each suite.

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// ciHistories is HISTORIES of the Makefile.
-	ciHistories = 2500
+	// allHistories is how many "make test-all" plays.
+	allHistories = 2500
 	// mustFind is how many of agentBugs the random histories must find.
 	mustFind = 10
 	// bugSwitch is the placeholder in the new text of agentBugs. bugVariable names the one that is switched on.

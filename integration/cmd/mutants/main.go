@@ -6,7 +6,7 @@
 // growing number of histories, and the simulation of whole clusters. The exit status is 1 if a bug survives all
 // layers, and 2 if one could not be planted or built.
 //
-// With -agent it plants twelve plain bugs in the whole agent instead, and plays only CI's random histories of the
+// With -agent it plants twelve plain bugs in the whole agent instead, and plays only the random histories of the
 // simulation with each. The exit status is then 1 if they find fewer than ten, or miss one of a smaller selection.
 package main
 
@@ -42,7 +42,7 @@ func parse(args []string, out io.Writer) (options, error) {
 	flags.SetOutput(out)
 	only := flags.String("only", "", "plant only the bugs whose names this pattern matches")
 	flags.Uint64Var(&o.most, "histories", 300_000,
-		fmt.Sprintf("maximum number of histories of the election's simulator; 0 skips it; with -agent, of the simulation (%d)", ciHistories))
+		fmt.Sprintf("maximum number of histories of the election's simulator; 0 skips it; with -agent, of the simulation (%d)", allHistories))
 	flags.Uint64Var(&o.clusters, "clusters", 1000, "maximum number of histories of the simulation of whole clusters; 0 skips it")
 	flags.IntVar(&o.parallel, "parallel", 2, "number of bugs to run at the same time")
 	flags.BoolVar(&o.list, "list", false, "list the bugs, plant none")
@@ -54,7 +54,7 @@ func parse(args []string, out io.Writer) (options, error) {
 	hasHistories := false
 	flags.Visit(func(f *flag.Flag) { hasHistories = hasHistories || f.Name == "histories" })
 	if o.agent && !hasHistories {
-		o.most = ciHistories
+		o.most = allHistories
 	}
 	var err error
 	if o.only, err = regexp.Compile(*only); err != nil {

@@ -25,7 +25,7 @@ func (c commit) String() string {
 	return c.hash
 }
 
-// seed returns the first seed of the commit's searches. It is above those of CI.
+// seed returns the first seed of the commit's searches. It is above those of "make test-all".
 func (c commit) seed() uint64 {
 	number, _ := strconv.ParseUint(c.hash, 16, 32) // git prints hexadecimal digits
 

@@ -1,4 +1,4 @@
-// Command trials runs what is too long for CI, one trial after the other, and records each result. It needs root.
+// Command trials runs what is too long for "make test-all", one trial after the other, and records each result. It needs root.
 //
 //	trials [-only PATTERN]        "make trials": every trial that has not passed at this commit
 //	trials -release [-minutes N]  "make release-check": fresh seeds, the upgrade, the comparison, and the trials that have waited longest

@@ -1,0 +1,176 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const module = "github.com/cssc-ha/cssc"
+
+// record is one line of "go test -json"; see "go doc test2json".
+type record struct {
+	Action      string
+	Package     string
+	ImportPath  string // set instead of Package in build output
+	FailedBuild string
+	Test        string
+	Elapsed     float64
+	Output      string
+}
+
+// test is a package if the name is empty.
+type test struct{ pkg, name string }
+
+// folder returns the package as one types it.
+func (t test) folder() string { return strings.Replace(t.pkg, module, ".", 1) }
+
+// parent returns the name without its subtests. A subtest may depend on the ones before it, so it is repeated together with them.
+func (t test) parent() string {
+	name, _, _ := strings.Cut(t.name, "/")
+
+	return name
+}
+
+// failure is a failed test with its last messages.
+type failure struct {
+	test
+
+	messages []string
+}
+
+// results reads the output of one stage.
+type results struct {
+	// show gets the whole output of a test that has failed or was skipped, and ended each test that has passed and is no subtest.
+	show  func(text string)
+	ended func(name string, seconds float64)
+
+	passed, failed, skipped int
+	failures                []failure
+	// other has the lines that are no record, such as all of a stage without Go tests.
+	other   strings.Builder
+	partial []byte
+	output  map[test]*strings.Builder
+}
+
+// failureLine matches a test's message, or the start of a crash or a race. The end of the run repeats it for each failed test.
+var failureLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .*(\n {8}.*){0,40}|^(panic:|fatal error:|WARNING: DATA RACE).*(\n.*){0,20}`)
+
+// isNoCause reports whether a message is the end of a journal, which the lab prints for each node of a failed test, or names a seed.
+func isNoCause(message string) bool {
+	return strings.HasPrefix(strings.TrimSpace(message), "lab.go:") || strings.Contains(message, ": repeat with: ")
+}
+
+// isWaiting reports whether a parallel test has not begun. A crash leaves hundreds of those, which would hide its cause.
+func isWaiting(output string) bool {
+	return strings.Contains(output, "=== PAUSE") && !strings.Contains(output, "=== CONT")
+}
+
+const (
+	repeated     = 4
+	repeatedText = 4000
+)
+
+func (r *results) Write(data []byte) (int, error) {
+	r.partial = append(r.partial, data...)
+	for {
+		line, rest, isWhole := bytes.Cut(r.partial, []byte("\n"))
+		if !isWhole {
+			return len(data), nil
+		}
+		if one := (record{}); json.Unmarshal(line, &one) == nil && one.Action != "" {
+			r.add(one)
+		} else {
+			r.other.WriteString(string(line) + "\n")
+		}
+		r.partial = rest
+	}
+}
+
+// otherOutput returns what no test has printed.
+func (r *results) otherOutput() string { return r.other.String() + string(r.partial) }
+
+func (r *results) add(one record) {
+	key := test{cmp.Or(one.Package, one.ImportPath), one.Test}
+	switch one.Action {
+	case "start", "run", "output", "build-output":
+		if r.output[key] == nil {
+			r.output[key] = &strings.Builder{}
+		}
+		r.output[key].WriteString(one.Output)
+	case "pass", "fail", "skip":
+		if one.Test == "" {
+			r.endPackage(one, key)
+		} else {
+			r.endTest(one, key)
+		}
+		delete(r.output, key)
+	}
+}
+
+func (r *results) text(key test) string {
+	if r.output[key] == nil {
+		return ""
+	}
+
+	return r.output[key].String()
+}
+
+func (r *results) endTest(one record, key test) {
+	switch one.Action {
+	case "pass":
+		if r.passed++; key.name == key.parent() {
+			r.ended(key.name, one.Elapsed)
+		}
+	case "skip":
+		r.skipped++
+		r.show(fmt.Sprintf("SKIP %s %s\n%s", key.folder(), key.name, r.text(key)))
+	default:
+		r.fail("FAIL", key, r.text(key))
+	}
+}
+
+// endPackage finds the failures that no test has reported: a failed build, a panic, a timeout or an exit.
+func (r *results) endPackage(one record, key test) {
+	if one.Action != "fail" {
+		return
+	}
+	for _, other := range slices.SortedFunc(maps.Keys(r.output), func(a, b test) int { return cmp.Compare(a.name, b.name) }) {
+		if other.pkg == key.pkg && other.name != "" && !isWaiting(r.text(other)) {
+			r.fail("UNFINISHED", other, r.text(other))
+		}
+	}
+	text := r.text(test{pkg: one.FailedBuild}) + r.text(key)
+	if slices.ContainsFunc(r.failures, func(f failure) bool { return f.pkg == key.pkg }) {
+		r.show(text)
+	} else {
+		r.fail("FAIL", key, text)
+	}
+}
+
+func (r *results) fail(word string, key test, output string) {
+	r.failed++
+	r.show(fmt.Sprintf("%s %s %s\n%s", word, key.folder(), key.name, output))
+	messages := slices.DeleteFunc(failureLine.FindAllString(output, -1), isNoCause)
+	if len(messages) == 0 && key.name == "" {
+		messages = []string{lastLines(output)}
+	}
+	messages = messages[max(len(messages)-repeated, 0):]
+	for i, message := range messages {
+		messages[i] = message[:min(len(message), repeatedText)]
+	}
+	r.failures = append(r.failures, failure{key, messages})
+}
+
+// lastLines returns the end of a command's output, where the cause of its failure usually is.
+func lastLines(output string) string {
+	const most = 20
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+
+	return strings.Join(lines[max(len(lines)-most, 0):], "\n")
+}

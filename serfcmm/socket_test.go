@@ -1,5 +1,3 @@
-//go:build !nosockets
-
 package serfcmm_test
 
 import (

@@ -199,10 +199,11 @@ dist: dist-deps ## a release into build/dist: source archive, .deb and .rpm for 
 
 # ---- checks that need no root --------------------------------------------------------
 
+# Go's cache of results does not see the files that a child process reads, such as the sources of libcssc.
 .PHONY: check
-check: lint ## linters and unit tests, without root; 15 minutes the first time, and then what a change has touched
+check: lint ## linters and unit tests, without root
 	@echo "Running the unit tests ..."
-	@$(GO) test ./... | { grep -v 'no test files' || :; }
+	@$(GO) test -count=1 ./... | { grep -v 'no test files' || :; }
 
 .PHONY: lint
 lint: export GOMEMLIMIT = 4GiB
@@ -336,17 +337,20 @@ PACKAGE :=
 TEST    :=
 LINTERS :=
 
+# $(call quoted,VARIABLE) is its text as one word of the shell.
+quoted = '$(subst ','\'',$(value $(1)))'
+
 # $(call run_suite,OPTIONS): integration/cmd/suite has the stages.
 define run_suite
 	@test -e $(BUILD)/suite || echo "Compiling the program that runs the tests ..."
 	@$(GO) build -o $(BUILD)/suite ./integration/cmd/suite
 	@CSSC_KEEP=$${CSSC_KEEP:-$(abspath $(BUILD))/failed} exec $(BUILD)/suite $(1) \
-	  -stage '$(value STAGE)' -package '$(value PACKAGE)' -test '$(value TEST)'
+	  -stage $(call quoted,STAGE) -package $(call quoted,PACKAGE) -test $(call quoted,TEST)
 endef
 
 .PHONY: test
 test: root ## unit tests, simulations and the main stories on real nodes, as root; under 20 minutes, or only one STAGE
-	$(call run_suite,$(if $(LINTERS),-linters))
+	$(call run_suite,$(if $(filter yes,$(LINTERS)),-linters))
 
 .PHONY: test-all
 test-all: root ## also the linters and all other tests with fixed seeds, as root; about an hour

@@ -4,6 +4,7 @@
 //	go run ./integration/cmd/lab up -nodes N     boot one cluster of the nodes n1 to nN
 //	go run ./integration/cmd/lab exec NODE [COMMAND…]
 //	go run ./integration/cmd/lab down            remove all nodes
+//	go run ./integration/cmd/lab sweep           remove the nodes of tests that have crashed or were interrupted
 //	go run ./integration/cmd/lab images          only create the root file systems of "make test"
 //	go run ./integration/cmd/lab prepare         the same for "make test-all"
 //	go run ./integration/cmd/lab programs        only build what "make test" installs
@@ -44,7 +45,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("which command? up [-nodes N] [SUITE…], exec NODE [COMMAND…], down, images, prepare, programs")
+		return errors.New("which command? up [-nodes N] [SUITE…], exec NODE [COMMAND…], down, sweep, images, prepare, programs")
 	}
 	switch args[0] {
 	case "up":
@@ -55,6 +56,8 @@ func run(ctx context.Context, args []string) error {
 		return enter(ctx, args[1:])
 	case "down":
 		return down(ctx)
+	case "sweep":
+		return sweep(ctx)
 	case "images":
 		return createImages(ctx, storyImages())
 	case "prepare":
@@ -62,7 +65,7 @@ func run(ctx context.Context, args []string) error {
 	case "programs":
 		return buildPrograms()
 	default:
-		return fmt.Errorf("unknown command %q; there are up, exec, down, images, prepare, programs", args[0])
+		return fmt.Errorf("unknown command %q; there are up, exec, down, sweep, images, prepare, programs", args[0])
 	}
 }
 
@@ -243,6 +246,16 @@ func down(ctx context.Context) error {
 
 		return nil
 	})
+}
+
+// sweep creates an empty lab. Unlike lab.Sweep, that waits for the labs that other processes are creating.
+func sweep(ctx context.Context) error {
+	empty, err := lab.Make(ctx)
+	if err != nil {
+		return err
+	}
+
+	return empty.Close()
 }
 
 // supervisor returns the process ID of the running supervisor, or 0.

@@ -24,7 +24,8 @@ func main() {
 		fmt.Fprintln(os.Stderr, "make test:", err)
 		os.Exit(2)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	// The stages have process groups of their own, so they would outlive a signal that ends only this program.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	hasPassed := newRunner(os.Stdout).run(ctx, chosen)
 	if stop(); !hasPassed {
 		os.Exit(1)

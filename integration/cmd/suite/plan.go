@@ -121,11 +121,14 @@ func virtualTime() []string {
 
 const (
 	// Tests of clusters depend on leases, so only two run at a time. Two folders with one test each leave no gap at the end of a folder.
-	clusterFlags = "-count=1 -p 2 -parallel 1"
+	clusterFlags = "-p 2 -parallel 1"
 	// The race detector can crash when two processors run the timers of a synctest bubble at once (golang/go#78156).
 	loopFlags = "-cpu 1"
 
 	randomHistories = "TestRandomHistories"
+
+	// The nodes of a test that has crashed or was interrupted continue to run.
+	sweep = "go run ./integration/cmd/lab sweep"
 )
 
 func shortRun(sample []string) phase {
@@ -140,7 +143,7 @@ func shortRun(sample []string) phase {
 				needsRoot: true, packages: concurrentPackages(), skip: slowUnderRace(),
 			},
 			{name: "programs", about: "build the packages and the last release", command: "go run ./integration/cmd/lab programs"},
-			{name: "nodes", about: "stories on real nodes", needsRoot: true, flags: clusterFlags, packages: storyPackages, run: storyNames},
+			{name: "nodes", about: "stories on real nodes", needsRoot: true, cleanup: sweep, flags: clusterFlags, packages: storyPackages, run: storyNames},
 		},
 		second: []stage{
 			{name: "simulations", about: "unit tests in virtual time, and the saved histories", packages: virtualTime(), skip: []string{randomHistories}},
@@ -171,13 +174,13 @@ func longRun() phase {
 				name: "race-all", about: "all unit tests in real time under the race detector", isRace: true,
 				needsRoot: true, packages: []string{"./..."}, except: append(virtualTime(), "./integration/..."),
 			},
-			{name: "clusters", about: "the other tests of clusters", needsRoot: true, flags: clusterFlags, packages: clusters, skip: storyNames},
+			{name: "clusters", about: "the other tests of clusters", needsRoot: true, cleanup: sweep, flags: clusterFlags, packages: clusters, skip: storyNames},
 			{
 				name: "timing", about: "tests that need the machine for themselves",
-				needsRoot: true, flags: "-count=1 -p 1 -parallel 4", packages: alone, skip: storyNames,
+				needsRoot: true, cleanup: sweep, flags: "-p 1 -parallel 4", packages: alone, skip: storyNames,
 			},
 			{
-				name: "nodes-all", about: "the other tests on real nodes", needsRoot: true, flags: "-count=1 -p 2 -parallel 2",
+				name: "nodes-all", about: "the other tests on real nodes", needsRoot: true, cleanup: sweep, flags: "-p 2 -parallel 2",
 				packages: []string{"./integration/..."}, except: slices.Concat(clusters, alone), skip: storyNames,
 			},
 		},

@@ -19,14 +19,11 @@ func report(all []outcome, took time.Duration) string {
 		table = append(table, row(o.stage.name, o, r.passed+r.failed+r.skipped))
 		sum.cpu += o.cpu
 		passedTests, skippedTests = passedTests+r.passed, skippedTests+r.skipped
-		if o.verdict != failed {
-			continue
-		}
 		failedTests += len(r.failures)
 		for _, f := range r.failures {
 			causes = append(causes, "", strings.TrimSpace(fmt.Sprintf("failed in %s: %s %s", o.stage.name, f.folder(), f.name)))
 			causes = append(causes, f.messages...)
-			if command := "  " + o.stage.repeat(f.folder(), f.parent()); !slices.Contains(commands, command) {
+			if command := "  " + o.stage.repeat(f.folder(), f.toRepeat()); !slices.Contains(commands, command) {
 				commands = append(commands, command)
 			}
 		}
@@ -34,10 +31,9 @@ func report(all []outcome, took time.Duration) string {
 	sum.took = took
 	table = append(table, row("together", sum, passedTests+failedTests+skippedTests), "",
 		fmt.Sprintf("%d passed, %d failed, %d skipped", passedTests, failedTests, skippedTests))
-	switch {
-	case len(commands) > 0:
+	if len(commands) > 0 {
 		commands = append([]string{"", "To repeat what has failed, run:"}, commands...)
-	case slices.ContainsFunc(all, func(o outcome) bool { return o.verdict != passed }):
+	} else if slices.ContainsFunc(all, func(o outcome) bool { return o.verdict != passed }) {
 		table = append(table, "The run was interrupted, so it has not passed.")
 	}
 

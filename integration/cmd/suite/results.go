@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 const module = "github.com/cssc-ha/cssc"
@@ -42,13 +43,29 @@ type failure struct {
 	test
 
 	messages []string
+	// isUnfinished reports that the process has ended during the test. A goroutine of an earlier test may have been the cause.
+	isUnfinished bool
+}
+
+// toRepeat returns the test that shows the failure again, or "" for the whole package.
+func (f failure) toRepeat() string {
+	if f.isUnfinished {
+		return ""
+	}
+
+	return f.parent()
 }
 
 // results reads the output of one stage.
 type results struct {
-	// show gets the whole output of a test that has failed or was skipped, and ended each test that has passed and is no subtest.
+	// show gets the whole output of a test that has failed or was skipped, and ended each test that has passed.
 	show  func(text string)
 	ended func(name string, seconds float64)
+	// isInterrupted ends the reading, because the interrupt itself makes tests fail.
+	isInterrupted func() bool
+	// oldest is the name of the test that has run for the longest time. Only this field may be read while the stage runs.
+	oldest  atomic.Value
+	running []test
 
 	passed, failed, skipped int
 	failures                []failure
@@ -58,8 +75,12 @@ type results struct {
 	output  map[test]*strings.Builder
 }
 
-// failureLine matches a test's message, or the start of a crash or a race. The end of the run repeats it for each failed test.
-var failureLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .*(\n {8}.*){0,40}|^(panic:|fatal error:|WARNING: DATA RACE).*(\n.*){0,20}`)
+var (
+	// crashLine matches the start of a crash or a race.
+	crashLine = regexp.MustCompile(`(?m)^(panic:|fatal error:|WARNING: DATA RACE).*(\n.*){0,20}`)
+	// failureLine also matches a test's message. The end of the run repeats it for each failed test.
+	failureLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .*(\n {8}.*){0,40}|` + crashLine.String())
+)
 
 // isNoCause reports whether a message is the end of a journal, which the lab prints for each node of a failed test, or names a seed.
 func isNoCause(message string) bool {
@@ -77,6 +98,9 @@ const (
 )
 
 func (r *results) Write(data []byte) (int, error) {
+	if r.isInterrupted() {
+		return len(data), nil
+	}
 	r.partial = append(r.partial, data...)
 	for {
 		line, rest, isWhole := bytes.Cut(r.partial, []byte("\n"))
@@ -97,6 +121,7 @@ func (r *results) otherOutput() string { return r.other.String() + string(r.part
 
 func (r *results) add(one record) {
 	key := test{cmp.Or(one.Package, one.ImportPath), one.Test}
+	r.track(one.Action, key)
 	switch one.Action {
 	case "start", "run", "output", "build-output":
 		if r.output[key] == nil {
@@ -113,6 +138,23 @@ func (r *results) add(one record) {
 	}
 }
 
+// track keeps the tests that run in the order of their beginnings, so that a test which hangs comes first.
+func (r *results) track(action string, key test) {
+	switch action {
+	case "run", "cont":
+		r.running = append(r.running, key)
+	case "pause", "pass", "fail", "skip":
+		r.running = slices.DeleteFunc(r.running, func(other test) bool { return other == key || key.name == "" && other.pkg == key.pkg })
+	default:
+		return
+	}
+	if len(r.running) == 0 {
+		r.oldest.Store("")
+	} else {
+		r.oldest.Store(r.running[0].name)
+	}
+}
+
 func (r *results) text(key test) string {
 	if r.output[key] == nil {
 		return ""
@@ -124,14 +166,13 @@ func (r *results) text(key test) string {
 func (r *results) endTest(one record, key test) {
 	switch one.Action {
 	case "pass":
-		if r.passed++; key.name == key.parent() {
-			r.ended(key.name, one.Elapsed)
-		}
+		r.passed++
+		r.ended(key.name, one.Elapsed)
 	case "skip":
 		r.skipped++
 		r.show(fmt.Sprintf("SKIP %s %s\n%s", key.folder(), key.name, r.text(key)))
 	default:
-		r.fail("FAIL", key, r.text(key))
+		r.fail(failure{test: key}, r.text(key))
 	}
 }
 
@@ -142,29 +183,28 @@ func (r *results) endPackage(one record, key test) {
 	}
 	for _, other := range slices.SortedFunc(maps.Keys(r.output), func(a, b test) int { return cmp.Compare(a.name, b.name) }) {
 		if other.pkg == key.pkg && other.name != "" && !isWaiting(r.text(other)) {
-			r.fail("UNFINISHED", other, r.text(other))
+			r.fail(failure{test: other, isUnfinished: true}, r.text(other)+r.text(key))
 		}
 	}
 	text := r.text(test{pkg: one.FailedBuild}) + r.text(key)
 	if slices.ContainsFunc(r.failures, func(f failure) bool { return f.pkg == key.pkg }) {
 		r.show(text)
 	} else {
-		r.fail("FAIL", key, text)
+		r.fail(failure{test: key}, text)
 	}
 }
 
-func (r *results) fail(word string, key test, output string) {
+func (r *results) fail(f failure, output string) {
 	r.failed++
-	r.show(fmt.Sprintf("%s %s %s\n%s", word, key.folder(), key.name, output))
+	r.show(fmt.Sprintf("FAIL %s %s\n%s", f.folder(), f.name, output))
 	messages := slices.DeleteFunc(failureLine.FindAllString(output, -1), isNoCause)
-	if len(messages) == 0 && key.name == "" {
+	if f.isUnfinished && !crashLine.MatchString(output) || f.name == "" && len(messages) == 0 {
 		messages = []string{lastLines(output)}
 	}
-	messages = messages[max(len(messages)-repeated, 0):]
-	for i, message := range messages {
-		messages[i] = message[:min(len(message), repeatedText)]
+	for _, message := range messages[max(len(messages)-repeated, 0):] {
+		f.messages = append(f.messages, message[:min(len(message), repeatedText)])
 	}
-	r.failures = append(r.failures, failure{key, messages})
+	r.failures = append(r.failures, f)
 }
 
 // lastLines returns the end of a command's output, where the cause of its failure usually is.

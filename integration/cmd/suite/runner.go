@@ -42,7 +42,7 @@ type runner struct {
 	mutex    sync.Mutex
 	into     io.Writer
 	shownAt  time.Time
-	running  []string
+	running  []*outcome
 	outcomes map[string]outcome
 }
 
@@ -78,30 +78,35 @@ func (r *runner) run(ctx context.Context, p plan) bool {
 func (r *runner) runPhase(ctx context.Context, p phase) bool {
 	var second sync.WaitGroup
 	var isSecondGood bool
-	second.Go(func() { isSecondGood = r.runLane(ctx, p.second, p.isNeeded, []string{"nice", "-n", "19"}) })
-	isFirstGood := r.runLane(ctx, p.first, p.isNeeded, nil)
+	second.Go(func() { isSecondGood = r.runLane(ctx, p.second, p.isNeeded, true) })
+	isFirstGood := r.runLane(ctx, p.first, p.isNeeded, false)
 	second.Wait()
 
 	return isFirstGood && isSecondGood
 }
 
-// runLane starts the command of each stage by prefix.
-func (r *runner) runLane(ctx context.Context, lane []stage, isNeeded bool, prefix []string) bool {
+func (r *runner) runLane(ctx context.Context, lane []stage, isNeeded, isLow bool) bool {
 	isGood := true
 	for _, s := range lane {
 		if ctx.Err() != nil || isNeeded && !isGood {
 			return false
 		}
+		o := &outcome{stage: s, results: &results{output: map[test]*strings.Builder{}}}
 		r.mutex.Lock()
-		r.running = append(r.running, s.name)
+		r.running = append(r.running, o)
 		r.mutex.Unlock()
 		r.say(s.name, "begins: "+s.about)
 
-		o := r.runStage(ctx, s, prefix)
+		r.runStage(ctx, o, isLow)
 		isGood = isGood && o.verdict == passed
+		if o.verdict != passed && s.cleanup != "" {
+			if output, err := s.process(context.WithoutCancel(ctx), strings.Fields(s.cleanup)).CombinedOutput(); err != nil {
+				r.show(fmt.Sprintf("%sthe stage may have left processes behind (%v); as root, run: %s", output, err, s.cleanup))
+			}
+		}
 
 		r.mutex.Lock()
-		r.running, r.outcomes[s.name] = slices.DeleteFunc(r.running, func(name string) bool { return name == s.name }), o
+		r.running, r.outcomes[s.name] = slices.DeleteFunc(r.running, func(other *outcome) bool { return other == o }), *o
 		r.mutex.Unlock()
 		r.say(s.name, fmt.Sprintf("%s after %s", o.verdict, clock(o.took)))
 	}
@@ -109,36 +114,22 @@ func (r *runner) runLane(ctx context.Context, lane []stage, isNeeded bool, prefi
 	return isGood
 }
 
-func (r *runner) runStage(ctx context.Context, s stage, prefix []string) outcome {
-	begin, ended := time.Now(), map[string]bool{}
-	o := outcome{stage: s, verdict: passed, results: &results{output: map[test]*strings.Builder{}}}
-	o.results.show = func(text string) {
-		if ctx.Err() == nil { // the interrupt itself makes tests fail
-			r.show(text)
-		}
-	}
+// runStage completes the outcome.
+func (r *runner) runStage(ctx context.Context, o *outcome, isLow bool) {
+	s, begin, ended := o.stage, time.Now(), map[string]bool{}
+	o.results.show, o.results.isInterrupted = r.show, func() bool { return ctx.Err() != nil }
 	o.results.ended = func(name string, seconds float64) {
 		ended[name] = true
 		if i := slices.IndexFunc(stories(), func(one story) bool { return one.test == name }); i >= 0 {
 			r.say(s.name, fmt.Sprintf("  ok %3.0f s  %s", seconds, stories()[i].subject))
 		}
 	}
-	argv, err := s.argv(ctx)
+	argv, err := s.argv(ctx, isLow)
 	if err == nil {
-		process := s.process(ctx, slices.Concat(prefix, argv))
-		process.Stdout, process.Stderr = o.results, o.results
-		if err = process.Run(); errors.Is(err, exec.ErrWaitDelay) {
-			err = nil // the command has succeeded, and left a process with its output open
-		}
-		if process.ProcessState != nil {
-			if ctx.Err() != nil {
-				_ = syscall.Kill(-process.Process.Pid, syscall.SIGKILL) // those that have ignored the interrupt, if any
-			}
-			o.cpu = process.ProcessState.UserTime() + process.ProcessState.SystemTime()
-		}
+		o.cpu, err = execute(ctx, s.process(ctx, argv), o.results)
 	}
 	if err == nil && s.hasTests() {
-		err = checkComplete(s, ended, o.results)
+		err = checkComplete(s, ended)
 	}
 	switch o.took = time.Since(begin); {
 	case ctx.Err() != nil:
@@ -151,20 +142,37 @@ func (r *runner) runStage(ctx context.Context, s stage, prefix []string) outcome
 		output := o.results.otherOutput() + err.Error()
 		r.show(output)
 		o.results.failures = []failure{{messages: []string{lastLines(output)}}}
+	default:
+		o.verdict = passed
+	}
+}
+
+// execute runs the process, and returns the processor time of it and its children.
+func execute(ctx context.Context, process *exec.Cmd, output io.Writer) (time.Duration, error) {
+	process.Stdout, process.Stderr = output, output
+	err := process.Run()
+	if process.ProcessState == nil {
+		return 0, err
+	}
+	if errors.Is(err, exec.ErrWaitDelay) {
+		err = nil // the command has succeeded, and left a process with its output open
+	}
+	if ctx.Err() != nil {
+		_ = syscall.Kill(-process.Process.Pid, syscall.SIGKILL) // those that have ignored the interrupt, if any
 	}
 
-	return o
+	return process.ProcessState.UserTime() + process.ProcessState.SystemTime(), err
 }
 
 // checkComplete fails if a named test has not passed, because go test also succeeds if a pattern matches nothing.
-func checkComplete(s stage, ended map[string]bool, r *results) error {
-	if r.passed == 0 {
-		return errors.New("no test has run; check the names in PACKAGE and TEST, and that the stage has this test")
-	}
+func checkComplete(s stage, ended map[string]bool) error {
 	for _, name := range s.run {
-		if !s.isNarrowed && !ended[name] {
-			return fmt.Errorf("%s has not run; if it has another name now, correct integration/cmd/suite", name)
+		if !s.isPart && !ended[name] {
+			return fmt.Errorf("%s has not run; correct its name or package on the command line, or in integration/cmd/suite", name)
 		}
+	}
+	if len(ended) == 0 {
+		return errors.New("no test has run; check that the stage has tests in this package")
 	}
 
 	return nil
@@ -177,13 +185,26 @@ func (r *runner) showProgress(ctx context.Context) {
 			return
 		case <-ticks:
 		}
-		r.mutex.Lock()
-		running, silence := strings.Join(r.running, ", "), time.Since(r.shownAt)
-		r.mutex.Unlock()
-		if silence >= progressInterval {
+		if running, silence := r.progress(); silence >= progressInterval {
 			r.say("", "still running: "+running)
 		}
 	}
+}
+
+// progress returns the stages that run, each with its oldest test, and the time since the last output.
+func (r *runner) progress() (running string, silence time.Duration) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	var names []string
+	for _, o := range r.running {
+		name := o.stage.name
+		if oldest, _ := o.results.oldest.Load().(string); oldest != "" {
+			name += " (" + oldest + ")"
+		}
+		names = append(names, name)
+	}
+
+	return strings.Join(names, ", "), time.Since(r.shownAt)
 }
 
 // say writes a line with the time since the beginning of the run.

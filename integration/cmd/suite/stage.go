@@ -18,6 +18,8 @@ type stage struct {
 	name, about string
 	// command, flags and arguments are words with spaces between them. No shell reads them.
 	command string
+	// cleanup is a command that follows a stage which has not passed.
+	cleanup string
 
 	flags, arguments string
 	// packages and except are patterns of the go command.
@@ -26,13 +28,13 @@ type stage struct {
 	run, skip []string
 	// needsRoot includes the tests with the build tag integration.
 	needsRoot, isRace bool
-	// isNarrowed reports that the user has chosen a package or a test.
-	isNarrowed bool
+	// isPart reports that the user has chosen one package, which has only some of the tests in run.
+	isPart bool
 }
 
 const (
 	// packageTimeout is the limit of one package's tests. With a low priority, they may wait for most of a run.
-	packageTimeout = "90m"
+	packageTimeout, lowTimeout = "25m", "90m"
 	// grace is the time that the processes of a stage get to end after an interrupt.
 	grace = 10 * time.Second
 )
@@ -52,7 +54,7 @@ func (s stage) narrowed(pkg, test string) (stage, error) {
 	if !s.hasTests() && pkg+test != "" {
 		return s, fmt.Errorf("the stage %s has no Go tests; leave out PACKAGE and TEST", s.name)
 	}
-	s.isNarrowed = pkg+test != ""
+	s.isPart = pkg != "" && test == ""
 	if pkg != "" {
 		s.packages, s.except = []string{"./" + strings.TrimPrefix(pkg, "./")}, nil
 	}
@@ -77,11 +79,17 @@ func (s stage) repeat(pkg, test string) string {
 }
 
 // argv returns the command line of the stage.
-func (s stage) argv(ctx context.Context) ([]string, error) {
-	if !s.hasTests() {
-		return strings.Fields(s.command), nil
+func (s stage) argv(ctx context.Context, isLow bool) ([]string, error) {
+	var argv []string
+	timeout := packageTimeout
+	if isLow {
+		argv, timeout = []string{"nice", "-n", "19"}, lowTimeout
 	}
-	argv := slices.Concat([]string{"go", "test", "-json", "-timeout", packageTimeout}, s.tags(), strings.Fields(s.flags))
+	if !s.hasTests() {
+		return append(argv, strings.Fields(s.command)...), nil
+	}
+	// Go's cache of results does not see the files that a child process reads, such as the sources of libcssc and the Python package.
+	argv = slices.Concat(argv, []string{"go", "test", "-json", "-count=1", "-timeout", timeout}, s.tags(), strings.Fields(s.flags))
 	if s.isRace {
 		argv = append(argv, "-race")
 	}

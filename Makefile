@@ -22,8 +22,8 @@ export PATH := $(PATH):/usr/local/go/bin
 # linker sets the version. The linter runs vet, so the tests need not. The programs are stripped, so debug information only costs time.
 export GOFLAGS += -buildvcs=false -trimpath -vet=off -gcflags=all=-dwarf=false
 export CGO_ENABLED = 0
-# With fewer collections, the compiler and the linter take a fifth less time.
-check lint apidiff test test-all demo demo-web demo-cluster demo-database: export GOGC = 400
+# With fewer collections, the compiler and the tests take a fifth less time.
+check apidiff test test-all demo demo-web demo-cluster demo-database: export GOGC = 400
 # The property tests draw the same cases in each run. With 0 they draw fresh ones, as in "make trials".
 export RAPID_SEED ?= 1
 export CSSC_LAB_CACHE ?= /var/cache/cssc-lab
@@ -206,6 +206,7 @@ check: lint ## linters and unit tests, without root
 	@$(GO) test -count=1 ./... | { grep -v 'no test files' || :; }
 
 .PHONY: lint
+lint: export GOGC = off
 lint: export GOMEMLIMIT = 4GiB
 lint: ## linters, vet and format, as configured in .golangci.yml
 	@echo "Running the linters; the first time, they and the sources are compiled before ..."
@@ -296,9 +297,10 @@ $(BUILD)/promtool/usr/bin/promtool:
 LAB_TOOLS := systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2
 TEST_TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) dbus-daemon=dbus c++=g++ valgrind=valgrind node=nodejs \
   /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
-  ipmi_sim=openipmi ipmitool=ipmitool /usr/sbin/fence_virsh=fence-agents
+  ipmi_sim=openipmi ipmitool=ipmitool
 LINT_TOOLS := mandoc=mandoc mypy=mypy npx=npm
-ALL_TOOLS  := $(TEST_TOOLS) $(LINT_TOOLS) rumur=rumur lintian=lintian rpm=rpm chromium-headless-shell=chromium-headless-shell
+ALL_TOOLS  := $(TEST_TOOLS) $(LINT_TOOLS) /usr/sbin/fence_virsh=fence-agents \
+  rumur=rumur lintian=lintian rpm=rpm chromium-headless-shell=chromium-headless-shell
 
 # Go needs the certificates to download modules.
 .PHONY: root

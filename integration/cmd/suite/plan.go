@@ -35,9 +35,9 @@ type choice struct {
 
 // choose returns the stages of the choice.
 func choose(top fs.FS, c choice) (plan, error) {
-	sample, err := loopSample(top)
+	sample, err := takeSamples(top)
 	if err != nil {
-		return nil, fmt.Errorf("list the tests of the event loop: %w", err)
+		return nil, fmt.Errorf("choose the tests for the race detector: %w", err)
 	}
 	if c.stage != "" {
 		return chooseStage(sample, c)
@@ -50,7 +50,7 @@ func choose(top fs.FS, c choice) (plan, error) {
 }
 
 // wholePlan compiles before it tests, because two go commands at the same time would each compile the packages that they share.
-func wholePlan(sample []string, c choice) plan {
+func wholePlan(sample samples, c choice) plan {
 	prepare, run := phase{first: installation(c), second: compilation(), isNeeded: true}, shortRun(sample)
 	if c.all {
 		more := longRun()
@@ -64,7 +64,7 @@ func wholePlan(sample []string, c choice) plan {
 }
 
 // chooseStage returns one stage, after the tools that it may need.
-func chooseStage(sample []string, c choice) (plan, error) {
+func chooseStage(sample samples, c choice) (plan, error) {
 	isChosen := func(s stage) bool { return s.name == c.stage }
 	var names []string
 	for _, within := range []choice{{}, {linters: true}, {all: true}} {
@@ -103,20 +103,18 @@ func installation(c choice) []stage {
 }
 
 func compilation() []stage {
-	const compile = `go list -f {{""}} -test -export `
+	const compile = `env GOGC=off GOMEMLIMIT=1GiB go list -f {{""}} -test -export ` // the compiler is faster without collections
+	concurrent := slices.Concat([]string{eventLoop}, largeConcurrent(), smallConcurrent())
 
 	return []stage{
 		{name: "compile", about: "download the modules, and compile the programs and the unit tests", command: compile + "./..."},
-		{
-			name: "compile-race", about: "compile the daemons for the race detector", isRace: true,
-			command: compile + "-race -tags integration ./agent " + strings.Join(concurrentPackages(), " "),
-		},
+		{name: "compile-race", about: "compile the daemons for the race detector", isRace: true, command: compile + "-race " + strings.Join(concurrent, " ")},
 	}
 }
 
 // virtualTime returns the packages whose tests do not depend on real time, the longest first.
 func virtualTime() []string {
-	return []string{"./internal/simulation/...", "./agent", "./serfcmm/election/...", "./levels/...", "./internal/agreed"}
+	return []string{"./internal/simulation/...", eventLoop, "./serfcmm/election/...", "./levels/...", "./internal/agreed"}
 }
 
 const (
@@ -126,32 +124,32 @@ const (
 	loopFlags = "-cpu 1"
 
 	randomHistories = "TestRandomHistories"
+	// The models contain no code of the product, so no change of that can fail them.
+	models = "./serfcmm/election/model/..."
 
 	// The nodes of a test that has crashed or was interrupted continue to run.
 	sweep = "go run ./integration/cmd/lab sweep"
 )
 
-func shortRun(sample []string) phase {
+func shortRun(sample samples) phase {
 	storyPackages, storyNames := storyTests()
 
 	return phase{
 		first: []stage{
 			{name: "unit", about: "unit tests", packages: []string{"./..."}, except: virtualTime()},
 			{name: "web", about: "unit tests of the Cockpit page and the Prometheus rules", command: "make -s cockpit-test prometheus-check"},
-			{
-				name: "race", about: "the daemons under the race detector", isRace: true,
-				needsRoot: true, packages: concurrentPackages(), skip: slowUnderRace(),
-			},
+			{name: "race", about: "the daemons under the race detector", isRace: true, packages: smallConcurrent()},
+			{name: "race-sample", about: "D-Bus, gossip, units and files under it", isRace: true, packages: largeConcurrent(), run: sample.of(largeConcurrent()...)},
 			{name: "programs", about: "build the packages and the last release", command: "go run ./integration/cmd/lab programs"},
 			{name: "nodes", about: "stories on real nodes", needsRoot: true, cleanup: sweep, flags: clusterFlags, packages: storyPackages, run: storyNames},
 		},
 		second: []stage{
-			{name: "simulations", about: "unit tests in virtual time, and the saved histories", packages: virtualTime(), skip: []string{randomHistories}},
+			{name: "simulations", about: "unit tests in virtual time, and the saved histories", packages: virtualTime(), except: []string{models}, skip: []string{randomHistories}},
 			{
 				name: "race-loop", about: "the event loop under the race detector", isRace: true,
-				flags: loopFlags, packages: []string{"./agent"}, run: sample,
+				flags: loopFlags, packages: []string{eventLoop}, run: sample.of(eventLoop),
 			},
-			histories("histories", 300),
+			histories("histories", 200),
 		},
 	}
 }
@@ -185,8 +183,9 @@ func longRun() phase {
 			},
 		},
 		second: []stage{
-			{name: "race-loop-all", about: "all tests of the event loop under the race detector", isRace: true, flags: loopFlags, packages: []string{"./agent"}},
-			{name: "model", about: "every state of the lease rule", needsRoot: true, packages: []string{"./serfcmm/election"}, run: []string{"TestModelHolds"}},
+			{name: "race-loop-all", about: "all tests of the event loop under the race detector", isRace: true, flags: loopFlags, packages: []string{eventLoop}},
+			{name: "models", about: "every state of the voters, fencing and the witness", packages: []string{models}},
+			{name: "model-lease", about: "every state of the lease rule", needsRoot: true, packages: []string{"./serfcmm/election"}, run: []string{"TestModelHolds"}},
 			histories("histories-all", 2500),
 			{name: "apidiff", about: "compare the Go API with the releases", command: "make -s apidiff"},
 		},

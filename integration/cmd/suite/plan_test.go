@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,8 +22,8 @@ func declaredTests(t *testing.T) map[string][]string {
 		case err != nil || !strings.HasSuffix(file, "_test.go") || strings.HasSuffix(file, "_trial_test.go"):
 			return err
 		}
-		names, err := testsIn(top, file)
-		for _, name := range names {
+		text, err := fs.ReadFile(top, file)
+		for _, name := range testsIn(text) {
 			folders[name] = append(folders[name], path.Dir(file))
 		}
 
@@ -84,11 +83,11 @@ func (s stage) runs(folder, name string) bool {
 	return covers(s.packages, folder) && !covers(s.except, folder) && !slices.Contains(s.skip, name) && (s.run == nil || slices.Contains(s.run, name))
 }
 
-// TestNoTestIsLost checks that "make test" runs every test without a build tag, and "make test-all" also those with the tag integration.
+// TestNoTestIsLost checks that "make test" runs every unit test, and "make test-all" also the models and the tests with the tag integration.
 func TestNoTestIsLost(t *testing.T) {
 	t.Parallel()
 	short, long := mustChoose(t, choice{}), mustChoose(t, choice{all: true})
-	constraint, seen := regexp.MustCompile(`^//go:build (.*)`), 0
+	seen := 0
 	err := fs.WalkDir(top, ".", func(file string, _ fs.DirEntry, err error) error {
 		if err == nil && (file == "build" || file == ".git") {
 			return fs.SkipDir
@@ -96,17 +95,16 @@ func TestNoTestIsLost(t *testing.T) {
 		if err != nil || !strings.HasSuffix(file, "_test.go") {
 			return err
 		}
-		text, _ := fs.ReadFile(top, file) // testsIn reports the error
-		tags := string(constraint.Find(text))
+		text, err := fs.ReadFile(top, file)
+		tags := constraintOf(text)
 		if strings.Contains(tags, "trials") || strings.Contains(tags, "model") {
 			return nil
 		}
 		needsRoot, stages := strings.Contains(tags, "integration"), short
-		if needsRoot {
+		if needsRoot || covers([]string{models}, path.Dir(file)) {
 			stages = long
 		}
-		names, err := testsIn(top, file)
-		for _, name := range names {
+		for _, name := range testsIn(text) {
 			seen++
 			if !slices.ContainsFunc(stages, func(s stage) bool {
 				return s.runs(path.Dir(file), name) && (s.needsRoot || !needsRoot) && (!s.isRace || !strings.Contains(tags, "!race"))
@@ -130,7 +128,7 @@ func TestEachStageCanRunAlone(t *testing.T) {
 	}
 	for name, want := range map[string][]string{
 		"unit": {"tools", "unit"}, "tools": {"tools"}, "lint-other": {"tools", "tools-lint", "lint-other"},
-		"model": {"tools", "tools-lint", "tools-all", "model"},
+		"models": {"tools", "tools-lint", "tools-all", "models"},
 	} {
 		if got := namesOf(mustChoose(t, choice{stage: name})); !slices.Equal(got, want) {
 			t.Errorf("STAGE=%s runs %q, want %q", name, got, want)

@@ -21,7 +21,6 @@ type record struct {
 	ImportPath  string // set instead of Package in build output
 	FailedBuild string
 	Test        string
-	Elapsed     float64
 	Output      string
 }
 
@@ -60,7 +59,7 @@ func (f failure) toRepeat() string {
 type results struct {
 	// show gets the whole output of a test that has failed or was skipped, and ended each test that has passed.
 	show  func(text string)
-	ended func(name string, seconds float64)
+	ended func(name string)
 	// isInterrupted ends the reading, because the interrupt itself makes tests fail.
 	isInterrupted func() bool
 	// oldest is the name of the test that has run for the longest time. Only this field may be read while the stage runs.
@@ -167,7 +166,7 @@ func (r *results) endTest(one record, key test) {
 	switch one.Action {
 	case "pass":
 		r.passed++
-		r.ended(key.name, one.Elapsed)
+		r.ended(key.name)
 	case "skip":
 		r.skipped++
 		r.show(fmt.Sprintf("SKIP %s %s\n%s", key.folder(), key.name, r.text(key)))

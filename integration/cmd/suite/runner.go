@@ -118,10 +118,10 @@ func (r *runner) runLane(ctx context.Context, lane []stage, isNeeded, isLow bool
 func (r *runner) runStage(ctx context.Context, o *outcome, isLow bool) {
 	s, begin, ended := o.stage, time.Now(), map[string]bool{}
 	o.results.show, o.results.isInterrupted = r.show, func() bool { return ctx.Err() != nil }
-	o.results.ended = func(name string, seconds float64) {
+	o.results.ended = func(name string) {
 		ended[name] = true
 		if i := slices.IndexFunc(stories(), func(one story) bool { return one.test == name }); i >= 0 {
-			r.say(s.name, fmt.Sprintf("  ok %3.0f s  %s", seconds, stories()[i].subject))
+			r.say(s.name, "  ok: "+stories()[i].subject)
 		}
 	}
 	argv, err := s.argv(ctx, isLow)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,7 +32,6 @@ func stories() []story {
 		{"shutdown in reverse order", "node", "TestShutdownStopsInReverseOrder"},
 		{"groups", "cluster/groups", "TestGroupsMoveByThemselves"},
 		{"pair with a witness", "cluster/witness", "TestTakeoverWithAWitness"},
-		{"check before a downgrade", "packages", "TestLastReleaseRefusesWhatTheCheckNames"},
 	}
 }
 
@@ -44,14 +44,20 @@ func storyTests() (packages, names []string) {
 	return slices.Compact(packages), names
 }
 
-// concurrentPackages are the daemons, and those of their libraries in which goroutines share state. The event loop has a stage of its own.
-func concurrentPackages() []string {
-	return strings.Fields(`./serfcmm ./dbusapi/... ./units/... ./internal/fence ./internal/witness/... ./internal/async ./internal/replicated
-		./agent/endpoints ./agent/lease ./agent/resource ./agent/store ./agent/internal/...
-		./cmd/cssc-agent ./cmd/cssc-check ./cmd/cssc-guard ./cmd/cssc-witness ./cmd/cssc-address ./cmd/cssc-drbd ./cmd/cssc-postgresql`)
+// smallConcurrent are the daemons and the small libraries in which goroutines share state. The race detector sees all their tests.
+func smallConcurrent() []string {
+	return strings.Fields(`./cmd/cssc-agent ./cmd/cssc-check ./cmd/cssc-guard ./cmd/cssc-witness ./cmd/cssc-address ./cmd/cssc-drbd
+		./cmd/cssc-postgresql ./internal/fence ./internal/witness/... ./agent/endpoints ./agent/lease ./agent/resource ./agent/internal/...`)
 }
 
-// slowUnderRace are the tests that take more than ten seconds under the race detector. "make test" runs them without it.
+// largeConcurrent are the large ones, of whose tests it sees a sample. So it does of those of the event loop, which need no real time.
+func largeConcurrent() []string {
+	return []string{"./dbusapi", "./serfcmm", "./units", "./agent/store"}
+}
+
+const eventLoop = "./agent"
+
+// slowUnderRace are the tests that take more than ten seconds under the race detector. No sample has them.
 func slowUnderRace() []string {
 	return []string{
 		"TestStartRespectsTheCallLimitOfTheBus", "TestLeaveJoinCrash", "TestReturningNodesKnowEachOther", "TestHistoryOfLargeRunsIsComplete",
@@ -60,32 +66,45 @@ func slowUnderRace() []string {
 	}
 }
 
-// loopSample returns one test from each file of the event loop's tests. A file covers one feature, and the tests of a feature start the
-// same tasks, so the sample shows the race detector those tasks in a fifth of the time.
-func loopSample(top fs.FS) ([]string, error) {
-	files, err := fs.Glob(top, "agent/*_test.go")
-	if err != nil {
-		return nil, err
-	}
-	var sample []string
-	for _, file := range files {
-		names, err := testsIn(top, file)
-		if err != nil {
-			return nil, err
-		}
-		if i := slices.IndexFunc(names, func(name string) bool { return !slices.Contains(slowUnderRace(), name) }); i >= 0 {
-			sample = append(sample, names[i])
+// samples has the names of tests by their package.
+type samples map[string][]string
+
+// takeSamples returns one test from each file. A file covers one feature, and the tests of a feature start the same goroutines, so a
+// sample shows those to the race detector in a fifth of the time.
+func takeSamples(top fs.FS) (samples, error) {
+	taken := samples{}
+	for _, pkg := range append(largeConcurrent(), eventLoop) {
+		files, _ := fs.Glob(top, path.Join(pkg, "*_test.go")) // the pattern is valid
+		for _, file := range files {
+			text, err := fs.ReadFile(top, file)
+			if err != nil {
+				return nil, err
+			}
+			names := slices.DeleteFunc(testsIn(text), func(name string) bool { return slices.Contains(slowUnderRace(), name) })
+			if len(names) > 0 && constraintOf(text) == "" {
+				taken[pkg] = append(taken[pkg], names[0])
+			}
 		}
 	}
 
-	return sample, nil
+	return taken, nil
 }
 
-func testsIn(top fs.FS, file string) (names []string, err error) {
-	text, err := fs.ReadFile(top, file)
+func (s samples) of(packages ...string) (names []string) {
+	for _, pkg := range packages {
+		names = append(names, s[pkg]...)
+	}
+
+	return names
+}
+
+// constraintOf returns the line with the build constraint of a file, or "".
+func constraintOf(text []byte) string { return string(regexp.MustCompile(`^//go:build .*`).Find(text)) }
+
+func testsIn(text []byte) (names []string) {
 	for _, match := range regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`).FindAllSubmatch(text, -1) {
 		names = append(names, string(match[1]))
 	}
 
-	return names, err
+	return names
 }

@@ -63,6 +63,8 @@ type (
 		Units  []string
 		Since  Instant
 		Resume bool
+		// Spared must stay stopped. One of Units that would start one of them fails instead.
+		Spared []string
 	}
 	// StopUnits stops the members of Target, waits until they are inactive, and then stops the
 	// target. If Units is not empty, it stops only those units. A unit that a target in Keep wants

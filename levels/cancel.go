@@ -59,7 +59,7 @@ func (m *Machine) stopStarting(starting []int) {
 		}
 		units = append(units, participant.Name)
 		participant.StopAttempts = 1
-		m.setDeadline(i, m.retryLimit(participant))
+		m.limitStop(i, false)
 		m.reassign(i, id)
 	}
 	slices.Sort(units)

@@ -1,6 +1,9 @@
 package levels
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // CheckState is the verdict on a check.
 type CheckState string
@@ -18,7 +21,7 @@ type CheckFailure string
 
 // The ways in which a check fails although the process may work.
 const (
-	CheckBusy          CheckFailure = "busy"    // nothing has answered, but the unit uses CPU time
+	CheckBusy          CheckFailure = "busy"    // nothing has answered, but the unit uses CPU time or waits for a disk
 	CheckCommandFailed CheckFailure = "command" // the command has failed, which says nothing about the process
 	CheckWrongAnswer   CheckFailure = "answer"  // the process has answered with an error
 	CheckBackendFailed CheckFailure = "backend" // a proxy has answered that the server behind it has failed
@@ -50,6 +53,10 @@ type CheckView struct {
 	Failure     CheckFailure `json:"failure,omitempty"`
 	SinceStart  bool         `json:"since_start,omitempty"`
 	NeverPassed bool         `json:"never_passed,omitempty"`
+	// IsOccupied means that its unit was running or waiting for a disk at the last attempts. StopTime is the TimeoutStopSec= that the unit
+	// sets itself, or 0. The longest duration stands for infinity.
+	IsOccupied bool          `json:"occupied,omitempty"`
+	StopTime   time.Duration `json:"stop_time,omitempty"`
 	// Untested means that a check of a port passes without an answer from a machine outside the cluster.
 	Untested bool `json:"untested,omitempty"`
 	// PeerLost means that such a machine answers, but the only other node on that network has stopped doing so.

@@ -34,7 +34,7 @@ type Config struct {
 // SequenceConfig holds the settings of one sequence.
 type SequenceConfig struct {
 	LevelRange LevelRange `json:"Ladder"`
-	// Timeout bounds each participant, not the level or the run.
+	// Timeout bounds each participant, not the level or the run. See also RecoveryConfig.Untimed.
 	Timeout time.Duration
 	// OnFailure must not be PolicyInherit.
 	OnFailure Policy
@@ -71,7 +71,7 @@ func DefaultConfig(node NodeID) Config {
 		Eligible:                  true,
 		Components:                map[string]ComponentConfig{},
 		OnMemberFailure:           map[Role]FailureAction{RoleMaster: FailureSwitchover, RoleVice: FailureRestart},
-		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute},
+		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute, KeepsStops: true},
 		RegistrationTimeout:       90 * time.Second,
 		MaxRegistrations:          4096,
 		MaxRegistrationsPerClient: 1024,

@@ -21,7 +21,7 @@ func (m *Machine) tick() {
 		m.roleReleased(RoleReleased{Err: fmt.Sprintf("no response from the election within %v", releaseTimeout)})
 	}
 	for _, sync := range m.syncs() {
-		if m.now >= sync.Task.Deadline {
+		if sync.Task.Deadline != 0 && m.now >= sync.Task.Deadline {
 			m.finishTask(TaskFinished{Task: sync.Task.ID, Err: "timed out"})
 		}
 	}
@@ -124,12 +124,24 @@ func (m *Machine) requestUnitStop(i int, kill bool) {
 	units := []string{participant.Name}
 	id := m.openTask(Task{Units: units, Stop: true, Kill: kill, Since: m.now})
 	m.reassign(i, id)
-	m.setDeadline(i, m.retryLimit(participant))
+	m.limitStop(i, kill)
 	m.setTaskDeadline(id, 3*secondAttemptLimit)
 	m.emit(StopUnits{Task: id, Units: units, Kill: kill})
 }
 
-// retryLimit returns the time limit of a stop after a timeout or a cancellation.
+// limitStop sets the deadline of the stop that follows a timeout or a cancellation. A unit may have data to save by then, so that stop
+// has as much time as any other.
+func (m *Machine) limitStop(i int, kill bool) {
+	participant := &m.state.Run.Participants[i]
+	participant.Deadline, participant.IsOverdue = 0, false
+	if kill || !m.mayWait() {
+		m.setDeadline(i, m.retryLimit(participant))
+	} else {
+		m.setDeadline(i, m.effectiveTimeout(participant))
+	}
+}
+
+// retryLimit returns the time that a unit has to end after a kill.
 func (m *Machine) retryLimit(participant *ParticipantState) time.Duration {
 	return min(cmp.Or(m.effectiveTimeout(participant), secondAttemptLimit), secondAttemptLimit)
 }
@@ -170,6 +182,8 @@ func (m *Machine) updateWake() {
 		}
 	}
 	for _, task := range run.Tasks {
-		run.Wake = run.Wake.Earlier(task.Deadline)
+		if task.Deadline > m.now || !m.taskInUse(task.ID) {
+			run.Wake = run.Wake.Earlier(task.Deadline)
+		}
 	}
 }

@@ -26,7 +26,7 @@ type localFault struct {
 	isRelapse bool
 }
 
-// isAtWork reports whether a unit fails its check, but answers or uses CPU time.
+// isAtWork reports whether a unit fails its check, but answers, uses CPU time or waits for a disk.
 func (f *localFault) isAtWork() bool { return f.unit != "" && f.check.isAtWork() }
 
 // isSilent reports whether a unit that has answered before neither answers nor works.
@@ -37,6 +37,10 @@ func (f *localFault) isSilent() bool {
 // runsHereAlone reports whether the fault is one of the master, of which the vice shows nothing.
 func (m *Machine) runsHereAlone(fault *localFault) bool {
 	return fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit)
+}
+
+func (m *Machine) isOfMasterAlone(target Target, unit string) bool {
+	return m.runsHereAlone(&localFault{target: target, unit: unit})
 }
 
 // isOfMaster reports whether the fault concerns the work of the master, which a standby cannot test.
@@ -121,7 +125,7 @@ func (m *Machine) memberFaults() (faults, idle []localFault) {
 		if member.Component != "" {
 			fault.Kind, fault.unit, fault.handicap = FaultComponent, "", handicapService
 		} else if member.Outcome == OutcomeDone {
-			isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.staysStopped(member.Unit)
+			isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.isStopIgnored(member.Unit)
 			fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
 		}
 		switch counts := !member.Optional && !m.isOnlyReported(&fault); {

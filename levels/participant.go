@@ -77,7 +77,22 @@ type Member struct {
 	IsStuck bool `json:"stuck,omitempty"`
 	// WasStoppedAlong means that a unit which this stopped one requires has started again since.
 	WasStoppedAlong bool `json:"stopped_along,omitempty"`
+	// IsNeedAway means that such a unit is stopping or has stopped. LostNeed names one that has failed, or a device that is gone.
+	IsNeedAway bool   `json:"need_away,omitempty"`
+	LostNeed   string `json:"lost_need,omitempty"`
+	// Packages is set for a unit that is stopped or stopping.
+	Packages PackageActivity `json:"packages,omitempty"`
 }
+
+// PackageActivity says what the package manager of a node does.
+type PackageActivity string
+
+// The activities.
+const (
+	PackagesIdle     PackageActivity = ""
+	PackagesLocked   PackageActivity = "locked"   // it downloads, asks a question, or is between two steps
+	PackagesChanging PackageActivity = "changing" // it unpacks or configures packages, and runs their scripts
+)
 
 // Kind is the kind of a participant.
 type Kind uint8

@@ -20,7 +20,7 @@ func (m *Machine) startParticipant(i int, limit time.Duration) {
 	participant := &m.state.Run.Participants[i]
 	participant.Outcome, participant.Reason, participant.Policy = OutcomeRunning, "", PolicyInherit
 	participant.Started, participant.Ended, participant.Deadline, participant.StopAttempts = m.now, 0, 0, 0
-	participant.Extended, participant.LateKills, participant.WasKilled = false, 0, false
+	participant.Extended, participant.IsOverdue, participant.LateKills, participant.WasKilled = false, false, 0, false
 	m.setDeadline(i, limit)
 	m.setBusy(i, true)
 }
@@ -199,15 +199,17 @@ func (m *Machine) configuredPolicy(participant *ParticipantState) (policy Policy
 	return cmp.Or(policy, sequence.OnFailure, defaultPolicy(participant.Position.Sequence)), policy != PolicyInherit
 }
 
-// effectiveTimeout returns the time limit of the participant, in the same order of precedence.
+// effectiveTimeout returns the time limit of the participant, in the same order of precedence. It is 0 if that is left to systemd.
 func (m *Machine) effectiveTimeout(participant *ParticipantState) time.Duration {
-	sequence := m.state.Config.Sequences[m.state.Run.Sequence]
-	if m.isUrgentStop(participant) {
-		return idleStopTimeout
+	run := m.state.Run
+	sequence := m.state.Config.Sequences[run.Sequence]
+	if participant.Kind == KindMember && m.mayWait() {
+		sequence.Timeout = m.sequenceLimit(run.Sequence)
 	}
+
 	return cmp.Or(
 		m.state.Config.Components[participant.Name].Timeout,
-		sequence.Levels[m.state.Run.level()].Timeout,
+		sequence.Levels[run.level()].Timeout,
 		participant.Registration.Timeout,
 		sequence.Timeout,
 	)

@@ -61,6 +61,7 @@ const (
 	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
 	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
 	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address, a route or a resource reports a warning, or a job has failed
+	ProblemUnitSlow           ProblemKind = "unit-slow"            // the node waits for a unit that takes long to start or stop
 	ProblemProbeFailed        ProblemKind = "probe-failed"         // a resource cannot be probed
 	ProblemStartBlocked       ProblemKind = "start-blocked"        // a start waits until a resource has stopped on another node
 	ProblemHolderUnrecorded   ProblemKind = "holder-unrecorded"    // require_stopped is set, and the cluster state does not name the master

@@ -5,17 +5,22 @@ import (
 	"time"
 )
 
-// systemd does not publish EXTEND_TIMEOUT_USEC=, it only moves the unit's own timer. So the machine leaves the time limit to
-// systemd if that timer is as strict as the level's. A unit with a longer timer must show its progress by STATUS=.
+// A unit can extend a time limit that the configuration sets. systemd does not publish EXTEND_TIMEOUT_USEC=, it only moves the unit's own
+// timer. So the machine leaves the time limit to systemd if that timer is as strict as the level's. A unit with a longer timer must show its
+// progress by STATUS=.
 
 // progressGrace is how long a TaskProgressed remains valid. The next one follows within a second.
 const progressGrace = 5 * time.Second
 
-// TaskProgressed is an event from systemd. It is repeated while a task waits for services that may extend their time limit.
+// TaskProgressed is an event from systemd. It is repeated while a task waits for units.
 type TaskProgressed struct {
 	Task    TaskID
 	Working []UnitProgress
-	// Busy are the units whose stop has used CPU time since the last event that could tell.
+	// InTime are the units that are starting or stopping within their own time limits. Overdue are those that have outlasted them, and that
+	// systemd will not end. Both include units that stop with the members.
+	InTime  []string `json:",omitempty"`
+	Overdue []string `json:",omitempty"`
+	// Deprecated: only version 0.5 uses it.
 	Busy []BusyUnit `json:",omitempty"`
 	// Queued are the units of the task whose jobs wait for other jobs, or whose results wait for the end of the task.
 	Queued []string `json:",omitempty"`
@@ -32,7 +37,9 @@ type UnitProgress struct {
 	HasNewStatus bool `json:",omitempty"`
 }
 
-// BusyUnit describes a unit that is at work while it stops. The work may be that of a service that stops with it.
+// BusyUnit describes a unit that is at work while it stops.
+//
+// Deprecated: a stop has the time that its unit asks for, whether it works or not.
 type BusyUnit struct {
 	Unit string
 	// IsEndless means that systemd sets no limit to this work.
@@ -53,7 +60,7 @@ func (p UnitProgress) extension(limit time.Duration) time.Duration {
 	}
 }
 
-// observeProgress extends the time limits of the units that make progress or are at work, and of those that wait for them.
+// observeProgress extends the time limits of the units that make progress, and of those that wait for them.
 func (m *Machine) observeProgress(ev TaskProgressed) {
 	if m.selectSync(hasTask(ev.Task)) {
 		m.extendSync(&m.state.Sync.Task, ev)
@@ -63,10 +70,8 @@ func (m *Machine) observeProgress(ev TaskProgressed) {
 	if m.findTask(ev.Task) == nil {
 		return
 	}
-	isOverdue, isSpared := false, false
-	for _, busy := range ev.Busy {
-		isSpared = m.spareStop(ev, busy) || isSpared
-	}
+	m.followUntimed(ev)
+	isOverdue := false
 	for _, progress := range ev.Working {
 		if participant := m.runningMember(ev.Task, progress.Unit); participant != nil && m.mayExtend() {
 			limit := m.effectiveTimeout(participant)
@@ -78,29 +83,33 @@ func (m *Machine) observeProgress(ev TaskProgressed) {
 		if participant := m.runningMember(ev.Task, unit); participant != nil && isOverdue {
 			m.extend(participant, max(m.effectiveTimeout(participant), progressGrace), ev.ShutdownTimeout)
 		}
-		if isSpared {
-			m.spareStop(ev, BusyUnit{Unit: unit})
-		}
 	}
 	m.updateWake()
 }
 
 func (m *Machine) extendSync(task *Task, ev TaskProgressed) {
+	if task.Deadline == 0 {
+		if len(ev.InTime) == 0 && slices.ContainsFunc(ev.Overdue, func(unit string) bool { return m.hasHadItsTime(unit, task.Since) }) {
+			task.Deadline = m.now
+		}
+
+		return
+	}
 	for _, progress := range ev.Working {
 		if more := progress.extension(m.syncLimit(progress.Unit)); more > 0 {
 			task.Deadline = max(task.Deadline, m.now.Add(more+secondAttemptLimit+m.reloadTime()))
 		}
-	}
-	for _, busy := range ev.Busy {
-		task.Deadline = max(task.Deadline, m.now.Add(m.timeForWork(busy, task.Since, Demote)+m.reloadTime()))
 	}
 }
 
 // runningMember returns a participant of the task that has a time limit and has not failed, or nil.
 func (m *Machine) runningMember(id TaskID, unit string) *ParticipantState {
 	i, found := m.byTask[taskUnit{id, unit}]
-	if participants := m.state.Run.Participants; found && participants[i].Outcome == OutcomeRunning && participants[i].Deadline != 0 {
-		return &participants[i]
+	if !found {
+		return nil
+	}
+	if p := &m.state.Run.Participants[i]; p.Outcome == OutcomeRunning && p.Deadline != 0 && !p.IsOverdue {
+		return p
 	}
 
 	return nil
@@ -109,11 +118,11 @@ func (m *Machine) runningMember(id TaskID, unit string) *ParticipantState {
 // mayExtend reports whether the run has time for slow units.
 func (m *Machine) mayExtend() bool { return m.mayWait() && m.state.Run.Phase != PhaseCancelling }
 
-// mayWait reports whether the run has time for slow stops. A reboot by the operating system has, within shutdown.timeout.
+// mayWait reports whether the run has time for slow units. A reboot by the operating system has.
 func (m *Machine) mayWait() bool {
-	run := m.state.Run
+	op := m.state.Operation
 
-	return !run.LostLease && (!m.isForced(run) || m.state.Operation.BySystem)
+	return !m.state.Run.LostLease && (op == nil || op.Kind != OperationShutdown || !op.Forced || op.BySystem)
 }
 
 // extend lets a participant and its task take at least so long from now on.

@@ -7,13 +7,18 @@ import (
 	"time"
 )
 
-// progress parses a line such as: progress init-0 queued.service db.service=90s web.service=15m,status a.service=busy b.service=endless.
+// progress parses a line such as: progress init-0 queued.service db.service=90s web.service=15m,status a.service=in-time b.service=overdue.
 func (s *scenarioRunner) progress(plain []string, named map[string]string) TaskProgressed {
 	s.t.Helper()
 	event := TaskProgressed{Task: s.findTask(plain[0]).id, Queued: plain[1:], ShutdownTimeout: 2 * time.Minute}
 	for _, unit := range slices.Sorted(maps.Keys(named)) {
-		if value := named[unit]; value == "busy" || value == "endless" {
-			event.Busy = append(event.Busy, BusyUnit{Unit: unit, IsEndless: value == "endless"})
+		switch named[unit] {
+		case "in-time":
+			event.InTime = append(event.InTime, unit)
+
+			continue
+		case "overdue":
+			event.Overdue = append(event.Overdue, unit)
 
 			continue
 		}

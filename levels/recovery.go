@@ -55,7 +55,7 @@ func atOnce(*Machine, *localFault) Instant   { return 0 }
 
 // isReportOnly reports whether a setting forbids every step, or no other node could show that a doubtful check is right.
 func (m *Machine) isReportOnly(fault *localFault) bool {
-	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.staysStopped(fault.unit) ||
+	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.isStopIgnored(fault.unit) ||
 		fault.check.isWeak() && m.runsHereAlone(fault)
 }
 

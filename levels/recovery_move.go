@@ -96,7 +96,7 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 		}
 	}
 	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
-	if delay := m.state.Config.Recovery.Failback; best.to == "" && delay > 0 && i >= 0 {
+	if delay := m.state.Config.Recovery.Failback; best.to == "" && delay > 0 && i >= 0 && !m.keepsStop() {
 		due := max(peers[i].SteadySince, m.state.Recovery.MasterSince).Add(delay)
 
 		return plannedMove{to: peers[i].Node, at: max(due, m.retryTime(peers[i].Node))}
@@ -176,7 +176,7 @@ func (m *Machine) needsMove(fault *localFault) bool {
 // ownFaultTime returns from when on the fault is known to be one of this node alone. The peer may notice the beginning of a shared
 // fault later than this node, and its end earlier.
 func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
-	at, noticed := fault.since.Add(fault.grace), fault.since.Add(fault.timing.FallLag)
+	at, noticed := max(fault.since.Add(fault.grace), m.workEnd(fault)), fault.since.Add(fault.timing.FallLag)
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		at = max(at, m.state.Run.Started.Add(riseTime))
 	}

@@ -80,10 +80,8 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	switch {
 	case !m.isRestartable(fault), m.awaitsSync(fault), role.Leads() && !m.state.MasterKnown, isBlocked:
 		return never
-	case fault.Kind == FaultStopped && interruption.IsActive:
-		return never
 	case fault.Kind == FaultStopped:
-		return restart.StartAt
+		return m.startTime(fault.unit)
 	case fault.check.SinceStart && restart.WarmUps > 0 && fault.isAtWork():
 		delay = doubling(restart.WarmUps, steadyTime, m.memory())
 	case fault.check.SinceStart && restart.WarmUps > 0: // a slow unit gets enough time in the end
@@ -95,7 +93,7 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	if !fault.isAtWork() {
 		return at
 	}
-	if interruption.Until != 0 || !m.isMaster() {
+	if at = max(at, m.workEnd(fault)); interruption.Until != 0 || !m.isMaster() {
 		at = max(at, fault.since.Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace))
 	}
 	for _, peer := range m.peers() {
@@ -124,7 +122,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true, Beside: m.state.Sync}
 	m.state.Sync = sync
 	var running []string
-	var limit time.Duration
+	var limits []time.Duration
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
 		if m.now >= restart.At.Add(repairedTime) {
@@ -151,24 +149,26 @@ func (m *Machine) beginRestart(faults []localFault) {
 		if restart.IsStuck || m.isHung(&fault) {
 			running = append(running, fault.unit)
 		} else if restart.StoppingSince != 0 { // also if a change of the role has interrupted the last attempt
-			running, limit = append(running, fault.unit), max(limit, cmp.Or(m.setStopTime(fault.unit, Demote), idleStopTimeout))
+			running, limits = append(running, fault.unit), append(limits, m.restartStopLimit(fault.unit))
 		}
 		sync.Units, sync.Queue = append(sync.Units, fault.unit), append(sync.Queue, fault.target)
 		m.emit(ReportRestart{Unit: fault.unit, Attempt: restart.Attempts, Reason: fault.String()})
 	}
 	sync.Queue = slices.Compact(slices.SortedFunc(slices.Values(sync.Queue), compareSync))
 	if len(running) > 0 {
-		m.stopForRestart(running, limit)
+		m.stopForRestart(running, limits)
 	} else {
 		m.syncNext()
 	}
 }
 
-// stopForRestart kills the units if they have no time.
-func (m *Machine) stopForRestart(units []string, limit time.Duration) {
-	kill := limit == 0
-	limit = cmp.Or(limit, secondAttemptLimit)
-	task := Task{ID: m.nextTask(), Units: units, Stop: true, Kill: kill, Since: m.now, Deadline: m.now.Add(limit + m.reloadTime())}
+// stopForRestart stops the units within the longest of the limits. Without any, it kills them.
+func (m *Machine) stopForRestart(units []string, limits []time.Duration) {
+	kill := len(limits) == 0
+	if kill {
+		limits = append(limits, secondAttemptLimit)
+	}
+	task := Task{ID: m.nextTask(), Units: units, Stop: true, Kill: kill, Since: m.now, Deadline: m.syncDeadline(limits, 0)}
 	m.state.Sync.Task = task
 	m.emit(StopUnits{Task: task.ID, Units: units, Kill: kill})
 }
@@ -178,7 +178,7 @@ func (m *Machine) restartStopFinished(ev TaskFinished) {
 	task := m.state.Sync.Task
 	hasFailed := ev.Err != "" || slices.ContainsFunc(ev.Members, func(member Member) bool { return !succeeded(member.Outcome) })
 	if hasFailed && !task.Kill {
-		m.stopForRestart(task.Units, 0)
+		m.stopForRestart(task.Units, nil)
 
 		return
 	}
@@ -207,6 +207,7 @@ func (m *Machine) followRestarts() {
 	for i, r := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
 		if !m.hasEnded(r.Unit) {
 			r.StartAt, r.StoppingSince, r.StopReason, r.HasFailed, r.IsUnstarted = 0, 0, "", false, false
+			r.IsStopped, r.IsInUpgrade, r.StopsAlong = false, false, false
 			r.IsStuck = r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
 			m.state.Recovery.Restarts[i] = r
 		}

@@ -8,15 +8,9 @@ import (
 
 // Without an explicit on_failure, a change of role does not fail for a service that outlasts its time. The service is killed, and its
 // stop job then ends by itself, so that stop commands still run and the stop is still confirmed.
-//
-// No default time limit ends a stop that is at work, because the service may be saving its data. systemd ends it at the unit's own limit.
 
-const (
-	// idleStopTimeout is how long a stop may do no work while clients wait because of a fault, or after the time limit of its level.
-	idleStopTimeout = 10 * time.Second
-	// maxLateKills bounds the attempts after the time limit of the level.
-	maxLateKills = 2
-)
+// maxLateKills bounds the attempts after the time limit.
+const maxLateKills = 2
 
 // finishesStop reports whether the stop of the participant is completed by force.
 func (m *Machine) finishesStop(p *ParticipantState) bool {
@@ -27,62 +21,17 @@ func (m *Machine) finishesStop(p *ParticipantState) bool {
 		m.followsDefault(p) && slices.ContainsFunc(m.members[p.Target], isService)
 }
 
-// isUrgentStop reports whether clients wait for the participant because of a fault or on a new master, and no setting gives it a
-// time limit.
-func (m *Machine) isUrgentStop(p *ParticipantState) bool {
-	run, op := m.state.Run, m.operationOf(m.state.Run)
-	isFailover := run.From == RoleMaster && (m.state.MustReleaseRole || op != nil && op.By == ByFailedMember)
-
-	return m.finishesStop(p) && (isFailover || run.To == RoleMaster) && m.setStopTime(p.Name, Demote) == 0
-}
-
-// setStopTime returns the time that a setting gives the unit to stop, or 0. A restart in place gets the longest one of demote.
-func (m *Machine) setStopTime(unit string, sequence Sequence) (limit time.Duration) {
-	config, ofSequence := &m.state.Config, m.state.Config.Sequences[sequence].Timeout
-	if run := m.state.Run; run != nil && m.state.Sync == nil {
-		limit = config.Sequences[run.Sequence].Levels[run.level()].Timeout
-	} else {
-		for _, level := range config.Sequences[Demote].Levels {
-			if level.Timeout != 0 {
-				limit = max(limit, level.Timeout, ofSequence)
-			}
+// restartStopLimit returns the time that the unit has to stop for a restart in place, or 0 if that is left to systemd. The restart belongs
+// to no level, so it gets the longest time of demote.
+func (m *Machine) restartStopLimit(unit string) time.Duration {
+	limit := m.sequenceLimit(Demote)
+	for _, level := range m.state.Config.Sequences[Demote].Levels {
+		if limit != 0 {
+			limit = max(limit, level.Timeout)
 		}
 	}
-	if ofSequence != defaultTimeout || sequence == Demote && config.Recovery.HasStopTimeout {
-		limit = cmp.Or(limit, ofSequence)
-	}
 
-	return cmp.Or(config.Components[unit].Timeout, limit)
-}
-
-// timeForWork returns how long a stop that is at work may take from now on. The default limit counts only if the unit has none.
-func (m *Machine) timeForWork(busy BusyUnit, since Instant, sequence Sequence) time.Duration {
-	limit := m.setStopTime(busy.Unit, sequence)
-	if limit == 0 && !busy.IsEndless {
-		return idleStopTimeout
-	}
-
-	return min(idleStopTimeout, since.Add(cmp.Or(limit, defaultTimeout)).Sub(m.now))
-}
-
-// spareStop gives a stop that is at work more time, and reports whether it has some left. That includes the stop that ends a start.
-func (m *Machine) spareStop(ev TaskProgressed, busy BusyUnit) bool {
-	i, found := m.byTask[taskUnit{ev.Task, busy.Unit}]
-	if !found || !m.mayWait() {
-		return false
-	}
-	p := &m.state.Run.Participants[i]
-	since, isStopping := p.Started, p.Outcome == OutcomeRunning
-	if !p.Stop {
-		since, isStopping = m.findTask(ev.Task).Since, p.StopAttempts == 1
-	}
-	more := m.timeForWork(busy, since, m.state.Run.Sequence)
-	if !isStopping || p.Deadline == 0 || more <= 0 {
-		return false
-	}
-	m.extend(p, more, ev.ShutdownTimeout)
-
-	return true
+	return cmp.Or(m.state.Config.Components[unit].Timeout, limit)
 }
 
 // killOverdue handles the deadline of a stop by a kill and a new deadline. It returns false if the participant must fail instead.
@@ -91,9 +40,7 @@ func (m *Machine) killOverdue(i int) bool {
 	if !m.finishesStop(p) || p.LateKills == maxLateKills {
 		return false
 	}
-	if !m.isUrgentStop(p) || m.now >= p.Started.Add(m.state.Config.Sequences[p.Position.Sequence].Timeout) {
-		p.LateKills++
-	}
+	p.LateKills++
 	limit := m.retryLimit(p)
 	m.setDeadline(i, limit)
 	if task := m.findTask(p.Task); task != nil {
@@ -119,7 +66,7 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 	switch p, outcome := &run.Participants[i], ev.Members[0].Outcome; {
 	case outcome == OutcomeAlready && m.busyCount > 1:
 		m.handleMemberFinished(p.Task, Member{Unit: p.Name, Outcome: OutcomeDone})
-	case outcome == OutcomeFailed && p.WasKilled:
+	case outcome == OutcomeFailed && (p.WasKilled || ev.Members[0].IsStuck):
 		m.ensureRestart(p.Name).IsStuck = true
 		m.failParticipant(i, "it survives SIGKILL")
 		m.stopTimedOutMember(i)
@@ -135,9 +82,24 @@ func (m *Machine) noteForcedStop(p *ParticipantState, hasStopped bool) {
 	}
 }
 
-// isHung reports whether a unit is killed instead of stopped: it neither answers nor works, and has no time limit of its own.
+// isHung reports whether a unit is killed instead of stopped: it neither answers nor works, and nobody has asked for time to stop it. A
+// stop time of a few seconds, as nginx has, asks for an early kill instead.
 func (m *Machine) isHung(fault *localFault) bool {
-	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0
+	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0 && fault.check.StopTime < secondAttemptLimit
+}
+
+// workEnd returns until when a service of the master alone may fail its check while it works without pause, or 0. Its stop would have to
+// wait for the same work, so a move or a restart would only add to the outage.
+func (m *Machine) workEnd(fault *localFault) Instant {
+	if !fault.check.IsOccupied || !m.runsHereAlone(fault) || fault.check.StopTime == 0 {
+		return 0
+	}
+	limit := min(fault.check.StopTime, cmp.Or(m.restartStopLimit(fault.unit), fault.check.StopTime))
+	if limit >= never.Sub(fault.since) {
+		return never
+	}
+
+	return fault.since.Add(limit)
 }
 
 // hungUnitStages kills the hung units when a move for a fault begins. One that the vice runs too is left alone, unless the demote has

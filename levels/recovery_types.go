@@ -34,10 +34,16 @@ type RecoveryConfig struct {
 	Failback time.Duration `json:",omitempty"`
 	// Checks is indexed by the name of the check.
 	Checks map[string]CheckTiming `json:",omitempty"`
-	// Sequences are those whose OnFailure is only the default, which the recovery may override. HasStopTimeout means that the Timeout of
-	// demote is not the default.
-	Sequences      []Sequence `json:",omitempty"`
-	HasStopTimeout bool       `json:",omitempty"`
+	// Sequences are those whose OnFailure is only the default, which the recovery may override.
+	Sequences []Sequence `json:",omitempty"`
+	// Untimed are the sequences whose Timeout is only the default. It limits their callbacks, and leaves the time of their units to systemd.
+	Untimed []Sequence `json:",omitempty"`
+	// HasShutdownTimeout means that shutdown.timeout is set, so that it limits those units too.
+	HasShutdownTimeout bool `json:",omitempty"`
+	// HasStopTimeout means that the Timeout of demote is not the default. Only version 0.5 decides by it.
+	HasStopTimeout bool `json:",omitempty"`
+	// KeepsStops means that keep_stopped_units is not set to false.
+	KeepsStops bool `json:",omitempty"`
 	// Listed are the units of the [[service]] entries.
 	Listed map[Target][]string `json:",omitempty"`
 	// Stopped are the services that no node may run. They are not in Listed, and only version 0.4 decides by them.
@@ -178,7 +184,12 @@ type UnitRestart struct {
 	At Instant `json:"at"`
 	// Lasted is how long the unit had worked before that attempt, if it keeps failing.
 	Lasted time.Duration `json:"lasted,omitempty"`
-	// StartAt is set while something else has stopped the unit. WindowEnd is when the recovery last had to start it after such a stop.
+	// IsStopped means that something else has stopped the unit, or is doing so. IsInUpgrade means that a package manager was changing
+	// packages then, and StopsAlong that a unit which it requires was stopping too.
+	IsStopped   bool `json:"stopped,omitempty"`
+	IsInUpgrade bool `json:"in_upgrade,omitempty"`
+	StopsAlong  bool `json:"stops_along,omitempty"`
+	// StartAt is when the recovery starts it after such a stop, or 0. WindowEnd is when it last had to.
 	StartAt   Instant `json:"start_at,omitempty"`
 	WindowEnd Instant `json:"window_end,omitempty"`
 	// StopReason is set from the beginning of an attempt until the unit has started. systemd shows a stop like that by an operator.

@@ -16,8 +16,10 @@ func (m *Machine) resume() {
 		op.SuccessorWait.Until = max(op.SuccessorWait.Until, m.now.Add(secondAttemptLimit))
 	}
 	for _, sync := range m.syncs() {
-		sync.Task.Deadline = max(sync.Task.Deadline, m.now.Add(secondAttemptLimit))
-		m.emit(m.reissue(sync.Task))
+		if sync.Task.Deadline != 0 {
+			sync.Task.Deadline = max(sync.Task.Deadline, m.now.Add(secondAttemptLimit))
+		}
+		m.emit(m.reissue(sync.Task, m.sparedUnits(sync)))
 	}
 	if m.state.RegisterUntil != 0 {
 		m.startStoppedUnits()
@@ -64,7 +66,7 @@ func (m *Machine) resumeRun() {
 		if task.Deadline != 0 {
 			task.Deadline = max(task.Deadline, m.now.Add(secondAttemptLimit))
 		}
-		m.emit(m.reissue(*task))
+		m.emit(m.reissue(*task, nil))
 	}
 	m.updateWake()
 }
@@ -82,10 +84,10 @@ func (m *Machine) reissuePlainStarts() {
 	}
 }
 
-func (m *Machine) reissue(task Task) Action {
+func (m *Machine) reissue(task Task, spared []string) Action {
 	if task.Stop {
 		return StopUnits{Task: task.ID, Target: task.Target, Units: task.Units, Keep: task.Keep, NotKept: m.notKept(task.Target), Kill: task.Kill}
 	}
 
-	return StartUnits{Task: task.ID, Target: task.Target, Units: task.Units, Since: task.Since, Resume: true}
+	return StartUnits{Task: task.ID, Target: task.Target, Units: task.Units, Since: task.Since, Resume: true, Spared: spared}
 }

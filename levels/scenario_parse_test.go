@@ -2,6 +2,7 @@ package levels
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,10 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0
 		s.config.Recovery.Sequences = []Sequence{Init, Promote, Demote}
 		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}
+	case "untimed": // no sequence has a timeout, and the value says whether the shutdown has one
+		s.config.Recovery.Untimed, s.config.Recovery.HasShutdownTimeout = Sequences(), value == "but-shutdown"
+	case "keep_stopped_units":
+		s.config.Recovery.KeepsStops = value != "false"
 	case "stopped":
 		s.config.Recovery.Stopped = strings.Fields(value)
 	case "continues": // the [[component]] of this unit has on_failure = "continue"
@@ -331,16 +336,36 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	outcome, err := ParseOutcome(word)
 	s.requireNoError(err)
 
-	return Member{Unit: unit, Outcome: outcome, Reason: reason, IsRequested: reason == "requested", WasStoppedAlong: reason == "along"}
+	has := func(word string) bool { return slices.Contains(strings.Split(reason, ","), word) }
+	member := Member{
+		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
+		IsStuck: has("stuck"),
+	}
+	if has("lost-device") {
+		member.IsNeedAway, member.LostNeed = true, "dev-sdb.device"
+	}
+	for _, activity := range []PackageActivity{PackagesLocked, PackagesChanging} {
+		if has(string(activity)) {
+			member.Packages = activity
+		}
+	}
+
+	return member
 }
 
 // checksOf parses a line such as: checks gateway=passing web:web.service=failing. The state "falling" is passing with a failed
-// last attempt, and "cold" has not passed since the start of its unit.
+// last attempt, and "cold" has not passed since the start of its unit. A suffix such as ",stop=60s" is the stop time of the unit.
 func checksOf(named map[string]string) (observed ChecksObserved) {
 	for _, key := range slices.Sorted(maps.Keys(named)) {
 		name, unit, _ := strings.Cut(key, ":")
-		check := CheckView{Name: name, Kind: name, Unit: unit, State: CheckState(named[key])}
-		switch state := named[key]; state {
+		check := CheckView{Name: name, Kind: name, Unit: unit}
+		state, stopTime, _ := strings.Cut(named[key], ",stop=")
+		if check.StopTime, _ = time.ParseDuration(stopTime); stopTime == "infinity" {
+			check.StopTime = math.MaxInt64
+		}
+		switch check.State = CheckState(state); state {
+		case "occupied":
+			check.State, check.Failure, check.IsOccupied = CheckFailing, CheckBusy, true
 		case "falling":
 			check.State, check.Failures = CheckPassing, 1
 		case "untested":

@@ -25,7 +25,7 @@ func actionText(action Action) string {
 	case NotifyCanceled:
 		return fmt.Sprintf("notify canceled %v, last level %v, to %v", a.Sequence, a.LastLevel, a.Clients)
 	case StartUnits:
-		return fmt.Sprintf("start %v (task %d)%s%s", a.Target, a.Task, list(" only ", a.Units), flag(a.Resume, " resume"))
+		return fmt.Sprintf("start %v (task %d)%s%s", a.Target, a.Task, list(" only ", a.Units), list(" sparing ", a.Spared)+flag(a.Resume, " resume"))
 	case StopUnits:
 		var keep []string
 		for _, target := range a.Keep {

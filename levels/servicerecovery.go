@@ -57,7 +57,7 @@ func (m *Machine) RecoveryPlan() []RecoveryItem {
 		if at := m.situationOf(&faults[i]).restartAt(m, &faults[i]); at != never {
 			item.At, item.Attempt = at, item.Attempt+1
 			add(item)
-		} else if m.isSyncing(item.Unit) {
+		} else if m.isSyncing(item.Unit) || faults[i].Kind == FaultStopped && m.restartOf(item.Unit).IsInUpgrade {
 			add(item)
 		}
 	}

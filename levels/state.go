@@ -229,7 +229,9 @@ type ParticipantState struct {
 	Policy Policy `json:"policy"`
 	// Extended means that its progress has moved the deadline, see progress.go.
 	Extended bool `json:"extended,omitempty"`
-	// KillTask is the last kill of its overdue stop. LateKills counts those after the time limit of the level.
+	// IsOverdue means that it has a deadline only because of what systemd shows, see untimed.go.
+	IsOverdue bool `json:"overdue,omitempty"`
+	// KillTask is the last kill of its overdue stop, and LateKills counts those kills.
 	// WasKilled means that the last one has found processes.
 	WasKilled bool   `json:"was_killed,omitempty"`
 	KillTask  TaskID `json:"kill_task,omitempty"`
@@ -247,7 +249,7 @@ type Task struct {
 	Stop   bool     `json:"stop"`
 	Kill   bool     `json:"kill"`
 	Since  Instant  `json:"since"`
-	// Deadline is when the machine stops waiting for the result.
+	// Deadline is when the machine stops waiting for the result, or 0.
 	Deadline Instant `json:"deadline"`
 }
 

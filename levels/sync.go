@@ -112,24 +112,33 @@ func (m *Machine) syncNext() {
 		if all && len(units) == len(missing) {
 			named = nil
 		}
-		limit := secondAttemptLimit
-		for _, unit := range units {
-			limit = max(limit, m.syncLimit(unit)+secondAttemptLimit)
+		limits := make([]time.Duration, len(units))
+		for i, unit := range units {
+			limits[i] = m.syncLimit(unit)
 		}
-		sync.Task = Task{ID: m.nextTask(), Target: target, Units: named, Since: m.now, Deadline: m.now.Add(limit + m.reloadTime())}
+		sync.Task = Task{ID: m.nextTask(), Target: target, Units: named, Since: m.now, Deadline: m.syncDeadline(limits, secondAttemptLimit)}
 		if sync.Only == "" { // else a lost target stays lost, so that a later sync starts its other units
 			m.markActive(target)
 		}
-		m.emit(StartUnits{Task: sync.Task.ID, Target: target, Units: named, Since: m.now})
+		m.emit(StartUnits{Task: sync.Task.ID, Target: target, Units: named, Since: m.now, Spared: m.sparedUnits(sync)})
 
 		return
 	}
 	m.state.Sync = sync.Beside
 }
 
-// syncLimit returns the time limit of the unit in init.
+// syncLimit returns the time limit of the unit in init, or 0.
 func (m *Machine) syncLimit(unit string) time.Duration {
-	return cmp.Or(m.state.Config.Components[unit].Timeout, m.state.Config.Sequences[Init].Timeout)
+	return cmp.Or(m.state.Config.Components[unit].Timeout, m.sequenceLimit(Init))
+}
+
+// syncDeadline returns the end of the longest limit plus the slack. It is 0 if one of the units has no limit.
+func (m *Machine) syncDeadline(limits []time.Duration, slack time.Duration) Instant {
+	if slices.Contains(limits, 0) {
+		return 0
+	}
+
+	return m.now.Add(slices.Max(limits) + slack + m.reloadTime())
 }
 
 // missingMembers returns the members of a target that are not known to be active. The result all is

@@ -62,7 +62,7 @@ func (m *Machine) assignUnits(units []string, id TaskID, target Target, stop boo
 		m.reassign(i, id)
 		limit := m.effectiveTimeout(&run.Participants[i])
 		m.startParticipant(i, limit)
-		longest = max(longest, limit)
+		longest = max(longest, cmp.Or(limit, defaultTimeout))
 	}
 	if longest > 0 {
 		m.setTaskDeadline(id, longest+secondAttemptLimit)

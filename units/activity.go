@@ -1,9 +1,14 @@
 package units
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -16,14 +21,20 @@ type Activity struct {
 	Age time.Duration
 	// CPUTime is that of the processes of a service, or 0 if systemd does not count it.
 	CPUTime time.Duration
+	// IsOccupied means that one of their threads is running, or waits for a disk. Such a wait uses no CPU time.
+	IsOccupied bool
+	// StartTime and StopTime are the time limits that its files state, or 0. The longest duration stands for infinity.
+	StartTime, StopTime time.Duration
 }
 
-// Activity reads the state of a unit. The start, the reload and the CPU time of an active subunit count as those of the unit.
+// Activity reads the state of a unit. The start, the reload, the work and the time limits of an active subunit count as those of the unit.
 func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 	found, subunits, err := s.readActivity(ctx, unit)
 	for i := 0; i < len(subunits) && found.ActiveState == "active"; i++ {
 		if part, _, _ := s.readActivity(ctx, subunits[i]); (&state{activeState: part.ActiveState}).active() {
 			found.ActiveState, found.Age, found.CPUTime = part.ActiveState, min(found.Age, part.Age), found.CPUTime+part.CPUTime
+			found.IsOccupied = found.IsOccupied || part.IsOccupied
+			found.StartTime, found.StopTime = max(found.StartTime, part.StartTime), max(found.StopTime, part.StopTime)
 		}
 	}
 
@@ -42,9 +53,34 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 	}
 	st := parseState(all)
 	found = Activity{LoadState: st.loadState, ActiveState: st.activeState, SubState: st.subState, Age: monotonicNow().since(st.activeEnter)}
-	if used := value[uint64](session.typeProperties(ctx, unit, "CPUUsageNSec"), "CPUUsageNSec"); used <= math.MaxInt64 {
+	properties := session.typeProperties(ctx, unit, "CPUUsageNSec", "TimeoutStartUSec", "TimeoutStopUSec")
+	if used := value[uint64](properties, "CPUUsageNSec"); used <= math.MaxInt64 {
 		found.CPUTime = time.Duration(used)
 	}
+	stated, unknown := session.statedKeys(ctx, unit)
+	limit := func(verb string) time.Duration {
+		if unknown == nil && !stated["TimeoutSec"] && !stated["Timeout"+verb+"Sec"] {
+			return 0
+		}
+
+		return cmp.Or(limitOf(value[uint64](properties, "Timeout"+verb+"USec")), math.MaxInt64)
+	}
+	processes, _ := session.listProcesses(ctx, unit) // an unloaded unit has none
+	found.StartTime, found.StopTime, found.IsOccupied = limit("Start"), limit("Stop"), slices.ContainsFunc(processes, isOccupied)
 
 	return found, st.consistsOf, nil
+}
+
+// isOccupied reports whether a thread of the process has the state R or D; see proc_pid_stat(5). A thread that waits for a
+// FUSE file system, such as GlusterFS, has the state S, and only the name of its wait tells it from an idle one.
+func isOccupied(process unitProcess) bool {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", process.PID))
+
+	return slices.ContainsFunc(threads, func(thread string) bool {
+		text, _ := os.ReadFile(thread + "/stat") // the thread may have ended
+		state := text[bytes.LastIndexByte(text, ')')+1:]
+		wait, _ := os.ReadFile(thread + "/wchan")
+
+		return bytes.HasPrefix(state, []byte(" R ")) || bytes.HasPrefix(state, []byte(" D ")) || string(wait) == "request_wait_answer"
+	})
 }

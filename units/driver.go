@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/packagelock"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,6 +43,10 @@ type Driver struct {
 	jobResults statusWatch
 	// subunitFiles has the unit file of each subunit that was seen as a key.
 	subunitFiles sync.Map
+	// ownStops maps a unit to the last invocation that was seen stopping without a job.
+	ownStops sync.Map
+	// packages reads what the package manager does.
+	packages func() levels.PackageActivity
 	// progress maps a levels.TaskID to its *progressWatch.
 	progress sync.Map
 	// pollInterval is the interval at which a task reads the units' states, in case a signal was lost.
@@ -64,6 +69,7 @@ func NewDriver(options Options) *Driver {
 		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
 		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
 		restarts: restartWatch{histories: map[string]*restartHistory{}},
+		packages: func() levels.PackageActivity { return packagelock.Activity("/") },
 	}
 	d.link.onSignal = d.handleSignal
 	d.link.ready = d.subscribe

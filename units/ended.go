@@ -33,7 +33,8 @@ type unitWatch struct {
 	// isReading means that the units are being read. A signal then always makes the result outdated.
 	isReading bool
 	ended     []levels.Member
-	// recheck fires while a unit stops, because no signal tells that it survives SIGKILL.
+	// recheck fires while a unit stops or is stopped, because no signal tells that it survives SIGKILL, that a package manager has
+	// finished, or that a required unit is back which is not watched.
 	recheck *time.Timer
 }
 
@@ -107,14 +108,14 @@ func (w *unitWatch) forget() {
 	w.current, w.isReading = false, false
 }
 
-// readAgain ends the last reading after a while, and then calls changed.
-func (w *unitWatch) readAgain(changed func()) {
+// readAgain ends the last reading after the delay, and then calls changed.
+func (w *unitWatch) readAgain(delay time.Duration, changed func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.recheck != nil {
 		w.recheck.Stop()
 	}
-	w.recheck = time.AfterFunc(killTime/2, func() {
+	w.recheck = time.AfterFunc(delay, func() {
 		w.forget()
 		changed()
 	})
@@ -199,15 +200,17 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 
 			return nil, fmt.Errorf("read members: %w", err)
 		}
+		d.describeStops(ctx, s, states, ended)
 		d.watch.store(states, ended)
 		for unit, st := range states {
 			if st.waitsForRestart() {
 				d.restarts.add(unit)
 			} else if st.activeState == "deactivating" {
-				d.watch.readAgain(d.notifyChanged)
+				d.watch.readAgain(killTime/2, d.notifyChanged)
 			}
 		}
 	}
+	d.addPackageActivity(ended)
 	restarting, err := d.restartingMembers(ctx, s, units)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
@@ -219,7 +222,7 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 
 	for i := range ended {
 		if ended[i].Reason == conditionUnmet && d.keeps(levels.CompatKeepStoppedUnits) { // a script may keep it stopped in that way
-			ended[i].Outcome, ended[i].Reason = levels.OutcomeDone, "stopped on request"
+			ended[i].Outcome, ended[i].Reason = levels.OutcomeDone, stoppedOnRequest
 		}
 	}
 	ended = append(ended, lost...)
@@ -262,17 +265,12 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 
 			continue
 		}
-		var properties map[string]dbus.Variant
-		if st.activeState == "failed" || st.inactiveExit != 0 { // else systemd may have unloaded it, and would load it for each property
-			properties = s.typeProperties(ctx, unit, "Type", "ExecMainCode", "ExecMainStatus", "ExecMainExitTimestampMonotonic", "RuntimeMaxUSec",
-				"StatusErrno", "StatusText")
-		}
+		properties := s.endProperties(ctx, unit, st)
 		if outcome, reason := classifyEnd(unit, st, properties); outcome != levels.OutcomeWaiting {
 			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason}
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
 			}
-			member.WasStoppedAlong = outcome == levels.OutcomeDone && s.isNeededUnitBack(ctx, st)
 			ended = append(ended, member)
 		}
 	}
@@ -280,16 +278,14 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	return states, ended, nil
 }
 
-// isNeededUnitBack reports whether a unit with which a stopped one stops has started since. systemd passes on a stop, but no start.
-func (s *session) isNeededUnitBack(ctx context.Context, stopped *state) bool {
-	needed, _ := s.readAll(ctx, stopped.needs) // without them, the unit only starts later
-	for _, st := range needed {
-		if st.active() && stopped.activeExit != 0 && st.activeEnter > stopped.activeExit {
-			return true
-		}
+// endProperties returns those that classifyEnd needs.
+func (s *session) endProperties(ctx context.Context, unit string, st *state) map[string]dbus.Variant {
+	if st.activeState != "failed" && st.inactiveExit == 0 { // systemd may have unloaded it, and would load it for each property
+		return nil
 	}
 
-	return false
+	return s.typeProperties(ctx, unit, "Type", "ExecMainCode", "ExecMainStatus", "ExecMainExitTimestampMonotonic", "RuntimeMaxUSec",
+		"StatusErrno", "StatusText")
 }
 
 // isInterrupted reports whether a unit that should stay active is on its way down or up. A oneshot service and one that is started
@@ -306,7 +302,10 @@ func (s *session) isInterrupted(ctx context.Context, unit string, st *state) boo
 // hasEnded reports whether the unit is inactive and neither a job nor Restart= will start it.
 func (s *state) hasEnded() bool { return s.down() && !strings.Contains(s.subState, "auto-restart") }
 
-const conditionUnmet = "a condition for its start is not met"
+const (
+	conditionUnmet   = "a condition for its start is not met"
+	stoppedOnRequest = "stopped on request"
+)
 
 // classifyEnd returns the outcome of a started unit that is no longer active: failed, or done if it
 // was stopped on request. It returns OutcomeWaiting if the unit has finished its task, or will be
@@ -324,14 +323,14 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 	switch {
 	case s.activeState == "failed":
 		if stopped && isStopResult(result) && !s.reachedRuntimeLimit(properties) {
-			return levels.OutcomeDone, "stopped on request: " + resultText(properties, s)
+			return levels.OutcomeDone, stoppedOnRequest + ": " + resultText(properties, s)
 		}
 
 		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
 	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && unitType(unit) == "service": // a start has followed the stop
 		return levels.OutcomeFailed, conditionUnmet
 	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
-		return levels.OutcomeDone, "stopped on request"
+		return levels.OutcomeDone, stoppedOnRequest
 	case isOneshot || len(s.triggeredBy) > 0:
 		return levels.OutcomeWaiting, ""
 	default:

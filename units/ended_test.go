@@ -134,26 +134,6 @@ func TestMaskedAddressWasStopped(t *testing.T) {
 	}
 }
 
-func TestUnitThatWasStoppedWithAnotherOne(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		needed state
-		want   bool
-	}{
-		"which is back":          {state{activeState: "active", activeEnter: 20}, true},
-		"which is still stopped": {state{activeState: "inactive", activeEnter: 2}, false},
-		"which has kept running": {state{activeState: "active", activeEnter: 2}, false},
-	} {
-		f := newFake(t)
-		stopped := state{activeState: "inactive", activeEnter: 3, activeExit: 10, needs: []string{"db.service"}}
-		f.target("cssc-init-0.target", map[string]*fakeUnit{"app.socket": {state: stopped}, "db.service": {state: c.needed}})
-		members, err := newDriver(t, f).Ended(limited(t), []string{"app.socket"})
-		if err != nil || len(members) != 1 || members[0].WasStoppedAlong != c.want {
-			t.Errorf("%s: got %+v, %v", name, members, err)
-		}
-	}
-}
-
 func TestSkippedRestartIsAStopWhereStopsAreKept(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[levels.CompatKey]levels.Outcome{"": levels.OutcomeFailed, levels.CompatKeepStoppedUnits: levels.OutcomeDone} {

@@ -4,10 +4,30 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// isOverdue reports whether a unit has had its own time to start or stop, and systemd will not end the wait.
+func (s *session) isOverdue(ctx context.Context, p *part, st *state) bool {
+	resource := p.unit
+	if name, isMonitor := strings.CutPrefix(p.unit, names.MonitorPrefix); isMonitor { // its start may restart the resource
+		resource = names.ResourcePrefix + name
+	}
+	switch {
+	case isResource(resource):
+		return strings.HasPrefix(value[string](s.typeProperties(ctx, resource, "StatusText"), "StatusText"), names.StopFailed)
+	case p.terminatedAt != 0: // systemd has left these processes alone
+		limit := limitOf(value[uint64](s.typeProperties(ctx, p.unit, "TimeoutStopUSec"), "TimeoutStopUSec"))
+
+		return limit != 0 && monotonicNow().since(p.terminatedAt) >= limit
+	default:
+		return s.survivesKill(ctx, st)
+	}
+}
 
 // killOverdue implements StopUnits.Overdue, also for the units that stop with the named ones.
 func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.Duration) (members []levels.Member, err error) {
@@ -25,6 +45,9 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 			return nil, fmt.Errorf("kill %s: %w", unit, err)
 		}
 		member := levels.Member{Unit: unit, Outcome: s.killIfOverdue(ctx, unit, own, overdue)}
+		if s.survivesKill(ctx, own) {
+			member.Outcome, member.IsStuck = levels.OutcomeFailed, true
+		}
 		for name, st := range states {
 			if unitType(name) == "target" || d.memberCache.contains(name) {
 				continue

@@ -3,16 +3,14 @@ package units
 import (
 	"context"
 	"math"
-	"os/exec"
 	"reflect"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// TestProgressIsReported checks that a start reports only services that can extend a finite timeout, and their new status texts.
+// TestProgressIsReported checks that a start reports all its services, and the status texts of those that can extend a finite timeout.
 func TestProgressIsReported(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
@@ -35,6 +33,7 @@ func TestProgressIsReported(t *testing.T) {
 	start := startInBackground(t, d, levels.StartUnits{Task: 7, Target: level(0)})
 	for _, hasNewStatus := range []bool{false, true, false} {
 		want := levels.TaskProgressed{Task: 7, Working: []levels.UnitProgress{{Unit: "db.service", Timeout: 90 * time.Second, HasNewStatus: hasNewStatus}}}
+		want.InTime = sortedUnits(members)
 		select {
 		case got := <-events:
 			if !reflect.DeepEqual(got, want) {
@@ -50,93 +49,46 @@ func TestProgressIsReported(t *testing.T) {
 	start.wait(t)
 }
 
-// TestBusyStopsAreReported checks that CPU time counts for a stopping service and for the unit that it stops with, and so does an
-// unknown one.
-func TestBusyStopsAreReported(t *testing.T) {
+// TestOverdueStopsAreReported checks that a stop is overdue only where systemd will not end it, however long it has taken.
+func TestOverdueStopsAreReported(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	stopping := func(used, timeout uint64) *fakeUnit {
-		return &fakeUnit{stopHold: true, state: state{activeState: "deactivating", subState: "stop-sigterm"}, typed: map[string]any{
-			"NotifyAccess": "none", "CPUUsageNSec": used, "TimeoutStopUSec": timeout,
+	f.answer = func(member string, _ []any) ([]any, bool, error) {
+		return []any{[]unitProcess{{PID: 2}}}, member == "GetUnitProcesses", nil
+	}
+	stopping := func(subState, status string) *fakeUnit {
+		return &fakeUnit{stopHold: true, state: state{activeState: "deactivating", subState: subState, changedAt: 1}, typed: map[string]any{
+			"NotifyAccess": "none", "StatusText": status,
 		}}
 	}
-	members := map[string]*fakeUnit{
-		"db.service": stopping(1, 90e6), "endless.service": stopping(1, math.MaxUint64), "idle.service": stopping(1, 90e6),
-		"uncounted.service": stopping(math.MaxUint64, 90e6), "whole.service": stopping(1, 90e6),
+	leaving := func(usec uint64) *fakeUnit {
+		return &fakeUnit{state: state{activeState: "active"}, typed: map[string]any{"TimeoutStopUSec": usec}}
 	}
-	members["whole.service"].state.consistsOf = []string{"db.service"}
-	f.target("cssc-init-0.target", members)
+	members := map[string]*fakeUnit{
+		"saving.service": stopping("stop-sigterm", ""), "stuck.service": stopping("stop-sigterm", ""),
+		"cssc-resource@slow.service": stopping("stop", ""), "cssc-resource@busy.service": stopping("stop", "stop failed, retrying in 1s"),
+		"orphans.service": leaving(1), "patient-orphans.service": leaving(math.MaxUint64),
+		"queued.service": {stopHold: true, state: state{activeState: "active"}},
+	}
+	f.target("cssc-master-0.target", members)
 	d := newDriver(t, f)
-	events := make(chan levels.TaskProgressed, 100)
+	events := make(chan levels.TaskProgressed, 1000)
 	defer d.WatchProgress(7, func(event levels.TaskProgressed) {
 		f.set(func() {
-			members["db.service"].typed["CPUUsageNSec"], members["endless.service"].typed["CPUUsageNSec"] = uint64(2), uint64(2)
+			members["stuck.service"].state.subState, members["queued.service"].state.activeState = "stop-sigkill", "active"
 		})
 		events <- event
 	})()
-	stop := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Task: 7, Target: level(0)})
-	})
-	for _, want := range [][]levels.BusyUnit{
-		{{Unit: "uncounted.service"}},
-		{{Unit: "db.service"}, {Unit: "endless.service", IsEndless: true}, {Unit: "uncounted.service"}, {Unit: "whole.service"}},
-	} {
-		select {
-		case got := <-events:
-			if !reflect.DeepEqual(got.Busy, want) {
-				t.Errorf("got %+v, want %+v", got.Busy, want)
-			}
-		case <-limited(t).Done():
-			t.Fatal("no work is reported")
-		}
-	}
-	for unit := range members {
-		f.finish(unit)
-	}
-	stop.wait(t)
-}
-
-// TestPollingStopCommandIsNoWork gives two services the same busy stop command. Only the one that is busy itself is at work.
-func TestPollingStopCommandIsNoWork(t *testing.T) {
-	t.Parallel()
-	start := func(script string) unitProcess {
-		process := exec.CommandContext(t.Context(), "sh", "-c", script)
-		process.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-		if err := process.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = process.Wait() })
-
-		return unitProcess{PID: uint32(process.Process.Pid)} //nolint:gosec // a process ID
-	}
-	const spin = "while :; do :; done"
-	command, mains := start(spin), map[string]unitProcess{"hung.service": start("kill -STOP $$"), "saving.service": start(spin)}
-	f, members := newFake(t), map[string]*fakeUnit{}
-	f.answer = func(member string, args []any) ([]any, bool, error) {
-		if member != "GetUnitProcesses" {
-			return nil, false, nil
-		}
-
-		return []any{[]unitProcess{mains[args[0].(string)], command}}, true, nil
-	}
-	for name, main := range mains {
-		members[name] = &fakeUnit{stopHold: true, state: state{activeState: "deactivating", subState: "stop"}, typed: map[string]any{
-			"NotifyAccess": "none", "CPUUsageNSec": uint64(math.MaxUint64), "TimeoutStopUSec": uint64(90e6),
-			"MainPID": main.PID, "ControlPID": command.PID,
-		}}
-	}
-	f.target("cssc-init-0.target", members)
-	d := newDriver(t, f)
-	events := make(chan levels.TaskProgressed, 100)
-	defer d.WatchProgress(7, func(event levels.TaskProgressed) { events <- event })()
 	background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Task: 7, Target: level(0)})
+		return d.Stop(ctx, levels.StopUnits{Task: 7, Target: levels.RoleTarget(levels.RoleMaster, 0)})
 	})
-	ctx, want := limited(t), []levels.BusyUnit{{Unit: "saving.service"}}
-	for got := []levels.BusyUnit(nil); !reflect.DeepEqual(got, want); {
+	ctx, want := limited(t), levels.TaskProgressed{
+		Task: 7, InTime: []string{"cssc-resource@slow.service", "patient-orphans.service", "saving.service"},
+		Overdue: []string{"cssc-resource@busy.service", "orphans.service", "stuck.service"}, Queued: []string{"queued.service"},
+	}
+	for got := (levels.TaskProgressed{}); !reflect.DeepEqual(got, want); {
 		select {
-		case event := <-events:
-			got = event.Busy
+		case got = <-events:
 		case <-ctx.Done():
 			t.Fatalf("got %+v, want %+v", got, want)
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -21,18 +20,24 @@ func cleanRunTime(s *state, properties map[string]dbus.Variant) time.Duration {
 	return time.Duration(max(exit-s.inactiveExit, 1)) * time.Microsecond
 }
 
-// hasDefaultType reports whether no file of a service states Type=. On the bus, systemd shows the default like a stated type.
-func (s *session) hasDefaultType(ctx context.Context, name string) bool {
+// statedKeys returns the settings that the files of a service state. On the bus, systemd shows a default like a stated value. A file
+// that the sandbox hides, such as one in /home, states nothing.
+func (s *session) statedKeys(ctx context.Context, name string) (stated map[string]bool, err error) {
 	files, err := s.unitProperties(ctx, name, "Unit.FragmentPath", "Unit.DropInPaths")
-	paths := append(value[[]string](files, "DropInPaths"), value[string](files, "FragmentPath"))
+	stated = map[string]bool{}
+	for _, path := range append(value[[]string](files, "DropInPaths"), value[string](files, "FragmentPath")) {
+		text, _ := os.ReadFile(path)
+		for key := range settingsIn(parseUnitFile(bytes.NewReader(text)), "Service") {
+			stated[key] = true
+		}
+	}
 
-	return err == nil && !slices.ContainsFunc(paths, statesType)
+	return stated, err
 }
 
-// statesType reports whether a unit file states Type=. A file that the agent's sandbox hides, such as one in /home, states nothing.
-func statesType(path string) bool {
-	text, _ := os.ReadFile(path)
-	_, isStated := settingsIn(parseUnitFile(bytes.NewReader(text)), "Service")["Type"]
+// hasDefaultType reports whether no file of a service states Type=.
+func (s *session) hasDefaultType(ctx context.Context, name string) bool {
+	stated, err := s.statedKeys(ctx, name)
 
-	return isStated
+	return err == nil && !stated["Type"]
 }

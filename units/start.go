@@ -28,7 +28,7 @@ func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report fun
 	if action.Resume {
 		w.since = monotonicOf(action.Since)
 	}
-	start := starting{task: w, resume: action.Resume, lasting: !action.Target.Momentary()}
+	start := starting{task: w, resume: action.Resume, lasting: !action.Target.Momentary(), spared: action.Spared}
 
 	return d.runAttempts(ctx, w, start.attempt)
 }
@@ -39,6 +39,7 @@ type starting struct {
 	// resume is set as soon as an earlier attempt may have requested a job.
 	resume  bool
 	lasting bool
+	spared  []string
 	// requestedSubunits have got a job of their own.
 	requestedSubunits []string
 	retriedSockets    []string
@@ -116,12 +117,32 @@ func (w *starting) requestRead(ctx context.Context, s *session) error {
 	if len(w.only) == 0 {
 		w.addParts(target.members())
 	}
+	if err := w.refuseForSpared(ctx, s); err != nil {
+		return err
+	}
 	if w.resume {
 		return w.requestMissing(ctx, s, target)
 	}
 	w.resume = true // the next attempt must not repeat a request
 
 	return w.request(ctx, s, w.wanted())
+}
+
+// refuseForSpared fails the named units whose start would start a spared one.
+func (w *starting) refuseForSpared(ctx context.Context, s *session) error {
+	if len(w.spared) == 0 {
+		return nil
+	}
+	states, err := s.readAll(ctx, w.only)
+	for _, p := range w.parts {
+		if st := states[p.unit]; st != nil && !p.finished && st.down() {
+			if spared, isWanted := lists.Find(st.wants, func(unit string) bool { return slices.Contains(w.spared, unit) }); isWanted {
+				w.finishPart(p, levels.OutcomeFailed, "its start would start "+spared+", which is stopped")
+			}
+		}
+	}
+
+	return err
 }
 
 // readTarget reads the target. Only a resumed task needs its time stamps.
@@ -137,7 +158,7 @@ func (w *starting) readTarget(ctx context.Context, s *session) (*state, error) {
 // wanted returns the units to request. A job for the target includes its members.
 func (w *starting) wanted() []string {
 	if len(w.only) > 0 {
-		return w.only
+		return w.openUnits()
 	}
 
 	return []string{w.target}

@@ -267,7 +267,7 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 }
 
 // handleRemaining reports whether a unit that is no longer active may have processes. The part then fails, or wait asks again
-// until the time limit of the level.
+// until the machine ends the stop.
 func (w *stopping) handleRemaining(ctx context.Context, s *session, p *part, st *state) (mayRemain bool) {
 	left, known := s.countProcesses(ctx, p.unit)
 	switch {
@@ -277,8 +277,8 @@ func (w *stopping) handleRemaining(ctx context.Context, s *session, p *part, st 
 		if p.survived++; !w.kill || p.survived > maxSurvivals { // otherwise wait kills them again
 			w.finishPart(p, levels.OutcomeFailed, fmt.Sprintf("%d processes survive the stop", left))
 		}
-	case !p.isTerminated:
-		p.isTerminated = s.call(ctx, managerObject(), systemdManager+".KillUnit", p.unit, "all", int32(syscall.SIGTERM)).Err == nil
+	case p.terminatedAt == 0 && s.call(ctx, managerObject(), systemdManager+".KillUnit", p.unit, "all", int32(syscall.SIGTERM)).Err == nil:
+		p.terminatedAt = monotonicNow()
 	}
 
 	return true

@@ -48,8 +48,8 @@ type part struct {
 	member   levels.Member
 	// survived counts the reads that found processes in the inactive unit after SIGKILL.
 	survived int
-	// isTerminated reports that the processes of the inactive unit have got SIGTERM.
-	isTerminated bool
+	// terminatedAt is when the processes of the inactive unit have got SIGTERM, or 0.
+	terminatedAt monotonic
 }
 
 func (d *Driver) newTask(verb, target string, only []string) *task {

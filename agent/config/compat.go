@@ -68,6 +68,7 @@ func (r *reader) compat(t *table) {
 		}
 	}
 	slices.Sort(*keys)
+	t.flag(string(levels.CompatKeepStoppedUnits), &r.config.Levels.Recovery.KeepsStops) // true without the key, unlike the entry in Compat
 }
 
 func (r *reader) unsetCompat(unset ...levels.CompatKey) {

@@ -122,7 +122,11 @@ func (r *reader) checkMastership() {
 // deriveRecovery fills in the settings of the recovery that follow from other tables.
 func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
-	recovery.HasStopTimeout, recovery.Listed, recovery.Stopped = r.isSet("sequence.demote.timeout"), nil, nil
+	recovery.HasStopTimeout, recovery.HasShutdownTimeout = r.isSet("sequence.demote.timeout"), r.isSet("shutdown.timeout")
+	recovery.Listed, recovery.Stopped = nil, nil
+	recovery.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
+		return !r.isSet("sequence." + sequence.String() + ".timeout")
+	})
 	recovery.Sequences = lists.Filter([]levels.Sequence{levels.Init, levels.Promote, levels.Demote}, func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".on_failure")
 	})

@@ -11,10 +11,11 @@ import (
 // TestRecoveryFollowsTheSettings checks the limits and the timing that the recovery gets. The failback must not change the hash.
 func TestRecoveryFollowsTheSettings(t *testing.T) {
 	const checks = "[[check]]\nname = \"slow\"\nping = \"192.0.2.1\"\n[[check]]\nname = \"quick\"\nping = \"192.0.2.2\"\nfall = 1\n"
-	const limits = "[sequence.promote]\non_failure = \"abort\"\n[mastership]\nflap_limit = 5\nflap_window = \"1m\"\n"
+	const limits = "[sequence.promote]\non_failure = \"abort\"\ntimeout = \"90s\"\n[mastership]\nflap_limit = 5\nflap_window = \"1m\"\n"
 	c := loaded(t, three+checks+limits+"failback = \"90s\"\n")
 	want := levels.RecoveryConfig{
 		MoveLimit: 5, MoveWindow: time.Minute, Failback: 90 * time.Second, Sequences: []levels.Sequence{levels.Init, levels.Demote},
+		Untimed: []levels.Sequence{levels.Init, levels.Shut, levels.Demote, levels.Disqualify, levels.Qualify}, KeepsStops: true,
 		Checks: map[string]levels.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {FallLag: time.Second, RiseLag: 2 * time.Second}},
 	}
 	if !reflect.DeepEqual(c.Levels.Recovery, want) {
@@ -22,5 +23,16 @@ func TestRecoveryFollowsTheSettings(t *testing.T) {
 	}
 	if without := loaded(t, three+checks+limits); without.Hash != c.Hash {
 		t.Errorf("got the hash %s, want %s as without a failback", c.Hash, without.Hash)
+	}
+}
+
+func TestOnlyAnExplicitFalseKeepsTheTimerOfStoppedUnits(t *testing.T) {
+	for text, want := range map[string][2]bool{
+		"": {true, false}, "[compat]\nkeep_stopped_units = true\n": {true, true}, "[compat]\nkeep_stopped_units = false\n": {false, false},
+	} {
+		c := loaded(t, three+text).Levels
+		if got := [2]bool{c.Recovery.KeepsStops, c.Compat.Has(levels.CompatKeepStoppedUnits)}; got != want {
+			t.Errorf("%q: got %v for KeepsStops and the key, want %v", text, got, want)
+		}
 	}
 }

@@ -111,6 +111,7 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 	case err != nil:
 	case unit.ActiveState == "active" || unit.ActiveState == "reloading" || unit.ActiveState == "refreshing":
 		into.UnitStarted, into.IsReloading, into.CPUTime = time.Now().Add(-unit.Age), unit.ActiveState != "active", unit.CPUTime
+		into.IsOccupied, into.StartTime, into.StopTime = unit.IsOccupied, unit.StartTime, unit.StopTime
 	case strings.HasPrefix(unit.SubState, "auto-restart"):
 		into.Failure, into.UnitStarted, into.HasExited = name+" has exited and waits for its restart", time.Time{}, true
 	case unit.LoadState == "not-found" && !order.IsMember:

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/oldunits"
+	"github.com/cssc-ha/cssc/internal/packagelock"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/verdict"
 	"github.com/cssc-ha/cssc/levels"
@@ -98,28 +98,9 @@ func readStandIn(path string) (state standInState) {
 	if info, err := file.Stat(); err == nil {
 		state.startedAt = info.ModTime()
 	}
-	state.isRunning = isLocked(file)
+	state.isRunning = packagelock.IsLocked(file)
 
 	return state
-}
-
-func isLocked(file *os.File) bool {
-	lock := unix.Flock_t{Type: unix.F_RDLCK}
-
-	return unix.FcntlFlock(file.Fd(), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
-}
-
-// isChangingPackages reports whether dpkg or rpm holds the lock of its database.
-func isChangingPackages() bool {
-	return slices.ContainsFunc([]string{"/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"}, func(path string) bool {
-		file, err := os.Open(path)
-		if err != nil {
-			return false
-		}
-		defer func() { _ = file.Close() }()
-
-		return isLocked(file)
-	})
 }
 
 // failureAfter returns why the check fails, or "". A restart counts, because keepalived gives up the address for it.
@@ -157,7 +138,7 @@ func (h *host) watchStandIn(ctx context.Context, order checkwire.Order, report f
 	for last := (standInState{}); ctx.Err() == nil; async.Sleep(ctx, order.Check.Interval) {
 		// The removal of its package stops keepalived too. That stop is undone, unless one was seen while no package was being changed.
 		now := readStandIn(standInFile)
-		isSettled := now.isRunning || !isChangingPackages()
+		isSettled := now.isRunning || packagelock.Activity("/") == levels.PackagesIdle
 		if _, err := os.Stat(keepalivedProgram); err == nil {
 			if wasInstalled = true; isSettled {
 				isStopMeant = !now.isRunning

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
@@ -168,7 +169,7 @@ func (c *control) cleanUp(ctx context.Context) error {
 		if ctx.Err() != nil || c.isSystemStopping(ctx) { // the system shutdown stops everything
 			return err
 		}
-		text := fmt.Sprintf("stop failed, retrying in %s: %v", delay, err)
+		text := fmt.Sprintf("%s, retrying in %s: %v", names.StopFailed, delay, err)
 		_, _ = fmt.Fprintf(c.log, "<3>%s: %s\n", c.name, text)
 		c.notify("STATUS=" + text)
 		async.Sleep(ctx, delay)

@@ -139,6 +139,8 @@ checks[].output                                string, optional
 checks[].failure                               string, optional
 checks[].since_start                           boolean, optional
 checks[].never_passed                          boolean, optional
+checks[].occupied                              boolean, optional
+checks[].stop_time                             duration, optional
 checks[].untested                              boolean, optional
 checks[].peer_lost                             boolean, optional
 checks[].weight                                string, optional
@@ -320,6 +322,8 @@ cluster_checks[].output                        string, optional
 cluster_checks[].failure                       string, optional
 cluster_checks[].since_start                   boolean, optional
 cluster_checks[].never_passed                  boolean, optional
+cluster_checks[].occupied                      boolean, optional
+cluster_checks[].stop_time                     duration, optional
 cluster_checks[].untested                      boolean, optional
 cluster_checks[].peer_lost                     boolean, optional
 cluster_checks[].weight                        string, optional

@@ -115,7 +115,7 @@ has the agent's output; see _parameters_ in *cssc.toml*(5) for the secrets that 
 
 # EXAMPLES
 
-Repair a file system by hand while nothing monitors it. Without the pause, the monitor would start again after 20 s:
+Repair a file system by hand while nothing monitors it. The pause also keeps the role in place if the node has another fault:
 
 	# *cssc pause*++
 # *systemctl stop cssc-monitor@data*++

@@ -83,19 +83,23 @@ included. If it belongs to a level itself, it stops with its own level.
 :  nothing: it is ignored
 |  failed, timed out, was killed, or needs something that failed
 :  failed
-|  takes longer than the participant's time limit, without progress
+|  takes longer than a *timeout* in *cssc.toml*(5), without progress
 :  failed, and is stopped
 
 StartLimitBurst= does not apply to the agent's starts. *on_failure* in *cssc.toml*(5) sets the effect of a failure on the run.
 
 # SLOW STARTS AND STOPS
 
-A service can ask for more time with EXTEND_TIMEOUT_USEC=, see *sd_notify*(3). For each service that may send notifications, the agent goes
+Without a *timeout* in *cssc.toml*(5), the agent waits for a unit as long as systemd does. It ends a stop only where systemd would not:
+it kills the processes that *KillMode=* has left behind after one more *TimeoutStopSec=*, and gives up on a unit that has survived SIGKILL
+for 10 s, or on a resource whose stop still fails after 90 s.
+
+A service can extend a *timeout* with EXTEND_TIMEOUT_USEC=, see *sd_notify*(3). For each service that may send notifications, the agent goes
 by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 
 [[ *the service's timeout is*
 :[ *the time limit of its level*
-|  no longer than that limit, as by default
+|  no longer than that limit
 :  is left to systemd: the service has as long as it keeps asking
 |  longer
 :  counts again from each new STATUS= of the service
@@ -105,9 +109,7 @@ by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 If a service sends no STATUS= and you lower its time limit, lower its timeout as well. Units of the same level that wait for such a
 service get their whole time limit after it.
 
-The default time limit does not end the stop of a service that keeps using CPU time, unless its *TimeoutStopSec=* is infinity.
-
-Nothing is extended after a lost lease or by *cssc shutdown --force*, and no shutdown beyond *shutdown.timeout*.
+After a lost lease and with *cssc shutdown --force*, a unit has the time limit of its level, and nothing extends that.
 *cssc switchover* still waits only for the configured time limits of the next master, whose promote then continues.
 
 # AFTER THE START
@@ -117,7 +119,7 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 
 - *Restart=* starts the unit again, unless it is in a restart loop
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
-- the unit was stopped on request, for example with *systemctl stop*; it is started again after 20 s, see _services.md_ in
+- the unit was stopped on request, for example with *systemctl stop*; it stays stopped, see _services.md_ in
   /usr/share/doc/cssc/docs
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level

@@ -109,7 +109,8 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 
 *timeout*
 	The time limit of one participant of a level, unless a level or a component sets
-	another one. A service that makes progress can extend it: *cssc-units*(7). Default: "90s".
+	another one. A service that makes progress can extend it: *cssc-units*(7). Default: "90s" for a callback; a unit has
+	the time that systemd gives it.
 
 *on_failure*
 	The effect of a failed participant on the run, unless a level or a component sets another one. While none is set, the
@@ -353,7 +354,8 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 
 *start_period*
 	The time after each start of *unit* in which failures do not count, unless the check has passed since. Default: the time limit
-	of the unit's level, and "10s" for a check that has never passed on any node.
+	of the unit's level or "90s", and "10s" for a check that has never passed on any node. By default, a unit that works without pause
+	also has the _TimeoutStartSec=_ that it sets.
 
 *wait*
 	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the
@@ -649,7 +651,7 @@ NAME is master or vice. Nodes may have different values.
 # [shutdown]
 
 *timeout*
-	The time limit of all sequences of one shutdown together. Default: "55m".
+	The time limit of all sequences of one shutdown together. Default: "55m", which ends no stop of a unit.
 
 *emergency*
 	The time limit for the callbacks of *cssc-leave.service* if the operating system shuts down
@@ -697,7 +699,9 @@ Each key keeps one behavior of an earlier release; the default is false. An upgr
 the former defaults of other tables. The cluster agrees on both files, and *cssc config end-compat* removes them; see _upgrade.md_.
 
 *keep_stopped_units*
-	A service that was stopped with systemctl or by a package script stays stopped. Set after 0.1, 0.2, 0.3 and 0.4.
+	If true, a service that a package script has stopped stays stopped too, and a stopped service moves no address. If it is set to
+	false, a service that was stopped with systemctl is started again after 20 s; without the key it stays stopped.
+	Set after 0.1, 0.2, 0.3 and 0.4.
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
@@ -739,7 +743,8 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 	Fence agents keep their own time limits of 3 to 20 s. Set after 0.3.
 
 *delay_moves*
-	The master waits 0.2 s before it hands over for a fault that a standby can have too, such as a lost carrier. Set after 0.3.
+	The master waits 0.2 s before it hands over for a fault that a standby can have too, such as a lost carrier. The default
+	*start_period* is "10s" for every check. Set after 0.3.
 
 *keep_forced_master*
 	After *cssc switchover --force*, the role stays on the new master although clients are not served there. Set after 0.3.

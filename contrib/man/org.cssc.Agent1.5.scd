@@ -628,6 +628,7 @@ task-failed         warning  another task of the agent has failed
 two-masters         warning  within the last hour, both of two nodes were master
 unit-detached       warning  a unit of the master belongs to no level of the node
 unit-masked         warning  a unit is masked
+unit-slow           warning  the node waits for a unit that takes long to start or stop
 unit-stopped        warning  a unit was stopped, but not by the agent
 unit-unstartable    error    systemd cannot start a unit because of its file
 unit-warning        warning  an address, a route or a resource reports a warning, or a job has failed

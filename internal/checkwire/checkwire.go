@@ -42,6 +42,8 @@ type Order struct {
 	Output     string
 	Failure    levels.CheckFailure `json:",omitempty"`
 	SinceStart bool                `json:",omitempty"`
+	IsOccupied bool                `json:",omitempty"`
+	StopTime   time.Duration       `json:",omitempty"`
 }
 
 // Report has the results of all checks that run.
@@ -55,9 +57,11 @@ type Result struct {
 	State levels.CheckState
 	// Failures counts the failed attempts in a row of a check that still passes.
 	Failures int `json:",omitempty"`
-	// Failure and SinceStart are those of levels.CheckView.
+	// Failure, SinceStart, IsOccupied and StopTime are those of levels.CheckView.
 	Failure    levels.CheckFailure `json:",omitempty"`
 	SinceStart bool                `json:",omitempty"`
+	IsOccupied bool                `json:",omitempty"`
+	StopTime   time.Duration       `json:",omitempty"`
 	// Untested and PeerLost are those of levels.CheckView.
 	Untested bool `json:",omitempty"`
 	PeerLost bool `json:",omitempty"`

@@ -111,7 +111,11 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 		return append(list, problem.WithNode(status.Node))
 	}
 	for _, unit := range units {
-		problem := advise(advice.UnitStopped, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
+		text := advice.UnitStopped
+		if status.Role == levels.RoleMaster && status.Vice != "" && !plansStart(status, unit) {
+			text = advice.MasterUnitStopped
+		}
+		problem := advise(text, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
 		list = append(list, problem.WithNode(status.Node).WithUnit(unit))
 	}
 
@@ -120,12 +124,23 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 
 // startAdvice says whether the node plans to start a stopped unit, and introduces the command that starts it.
 func startAdvice(status *levels.Status, unit, pronoun string) string {
-	isStart := func(item levels.RecoveryItem) bool { return item.Action == levels.RecoveryRestart && item.Unit == unit }
-	if slices.ContainsFunc(status.RecoveryPlan, isStart) {
+	isInUpgrade := func(s levels.ServiceView) bool {
+		return s.Unit == unit && strings.HasSuffix(s.Reason, advice.PackageManagerRuns)
+	}
+	switch {
+	case !plansStart(status, unit):
+		return "; start " + pronoun + " again with: "
+	case slices.ContainsFunc(status.Services, isInUpgrade):
+		return ", which starts " + pronoun + " when the package manager has finished; to do that now: "
+	default:
 		return ", which starts " + pronoun + " again shortly; to do that now: "
 	}
+}
 
-	return "; start " + pronoun + " again with: "
+func plansStart(status *levels.Status, unit string) bool {
+	isStart := func(item levels.RecoveryItem) bool { return item.Action == levels.RecoveryRestart && item.Unit == unit }
+
+	return slices.ContainsFunc(status.RecoveryPlan, isStart)
 }
 
 // outageFix returns the command that ends an outage from which no recovery follows, and its description.
@@ -135,6 +150,8 @@ func outageFix(status *levels.Status) (command, step string) {
 		return "", ""
 	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command
+	case status.Vice != "":
+		return command, "to start it: " + command + advice.OrMoveRole
 	default:
 		return command, "to start it: " + command
 	}

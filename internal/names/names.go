@@ -122,3 +122,6 @@ const LostConfigSuffix = ".lost-"
 
 // HooksRunDir has a file for each command of a hook that runs.
 const HooksRunDir = RunDir + "-hooks"
+
+// StopFailed begins the status text of a resource that repeats a failed stop.
+const StopFailed = "stop failed"

@@ -148,7 +148,7 @@ func (m *machine) inject(step history.Step) {
 	case "fail":
 		m.addFault(fault{faultBroken, name}, step)
 		m.injectRunning(history.Step{Kind: "crash", Words: step.Words})
-	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit":
+	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit", "upgrade-unit":
 		m.injectRunning(step)
 	case faultAgentStopped:
 		m.addFault(fault{kind: faultAgentStopped}, step)
@@ -181,7 +181,7 @@ func (m *machine) injectRunning(step history.Step) {
 		m.world.repairLater(step, s.thaw)
 	case step.Kind == "crash" && u != nil:
 		u.crash()
-	case step.Kind == "stop-unit" && u.isActive():
+	case (step.Kind == "stop-unit" || step.Kind == "upgrade-unit") && u.isActive():
 		u.stopByHand(step)
 	case step.Kind == "hang" && u != nil:
 		u.hang()

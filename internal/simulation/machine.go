@@ -98,6 +98,9 @@ type boot struct {
 	// groupSettings has those of each configuration of a named group, by its digest.
 	groupSettings map[string]history.Settings
 
+	// upgrades counts the package managers that run.
+	upgrades int
+
 	isFrozen bool
 	// postponed is the work that became due while the machine was frozen.
 	postponed []func()

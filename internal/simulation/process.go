@@ -42,6 +42,8 @@ type process struct {
 	// peers is nil in a cluster of one.
 	peers    *peers
 	checkers []*checker
+	// taskUnits are the units of the starts and stops in progress.
+	taskUnits map[levels.TaskID][]string
 }
 
 // enter takes the lock for a call of a port. It waits while the process does not run, and fails without the lock after a kill.

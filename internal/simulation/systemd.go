@@ -195,6 +195,8 @@ func (d *systemd) hurry() (hasFound bool) {
 			d.followFaults()
 		case u.state == unitDeactivating && now > u.stoppedAt+busyTime:
 			u.finishStop()
+		case u.state == unitActivating && u.startsSlowly && now > u.startedAt+busyTime:
+			u.finishStart()
 		default:
 			continue
 		}

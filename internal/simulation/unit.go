@@ -82,8 +82,8 @@ type unit struct {
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
 	isHung bool
-	// stopsSlowly reports that a fault has prolonged its last stop.
-	stopsSlowly bool
+	// stopsSlowly reports that a fault has prolonged its last stop, startsSlowly that its last start takes minutes.
+	stopsSlowly, startsSlowly bool
 	// hasOutlastedStop reports that it has not started since a stop that took all its time.
 	hasOutlastedStop bool
 	// hasPassed reports that a check has passed since the start.
@@ -91,8 +91,12 @@ type unit struct {
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
 	isOverdue bool
 	isKilled  bool
-	// isSaving reports that it uses CPU time in its current stop. isStoppedByHand reports that cssc has not asked for that stop.
+	// isSaving reports that it writes its data in its current stop, for which its unit sets no limit.
+	// isStoppedByHand reports that cssc has not asked for that stop.
 	isSaving, isStoppedByHand bool
+	// isKept reports that it is stopped by an operator, or by a package manager that still runs. wasStoppedAtRest reports that the
+	// cluster had no fault then.
+	isKept, wasStoppedAtRest bool
 	// isRestarting reports that a start follows its stop.
 	isRestarting bool
 	// isOfMaster reports that the unit was started as work that only the master may do.
@@ -172,10 +176,11 @@ func (u *unit) start() {
 	u.enter(unitActivating)
 	u.system.guard.noteStart(u)
 	u.system.world.judge.noteStart(u)
-	u.isStoppedByHand = false
+	u.isStoppedByHand, u.isKept = false, false
 	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
 		u.system.faults[fault{faultPlanted, u.short}] = 0
 	}
+	u.startsSlowly = u.delay(faultSlowStart) > stopTimeout
 	u.later(cmp.Or(u.delay(faultSlowStart), jobTime), u.finishStart)
 }
 
@@ -240,15 +245,27 @@ func (u *unit) stop(by stopper) {
 	u.later(takes, u.finishStop)
 }
 
-// stopByHand is what a package's script does: systemctl stop, and perhaps systemctl start when the step ends.
+// stopByHand is systemctl stop, and perhaps systemctl start when the step ends. A package manager runs until then, and does not start a
+// disabled unit.
 func (u *unit) stopByHand(step history.Step) {
-	s := u.system
+	s, isUpgrade := u.system, step.Kind == "upgrade-unit"
+	if isUpgrade {
+		s.upgrades++
+	}
 	u.stop(bySystem)
-	u.isStoppedByHand = true
+	u.isStoppedByHand, u.isKept = true, true
+	u.wasStoppedAtRest = s.world.find(func(m *machine) bool { return len(m.faults) > 0 }) == nil && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
 	s.world.repairLater(step, func() {
+		if isUpgrade {
+			s.upgrades--
+			for _, own := range s.systems {
+				own.systemd.noteChange()
+			}
+			u.isKept = u.isKept && s.world.judge.initial.Has("upgraded")
+		}
 		isUp := s.system == s && s.isRunning() && !s.isStopping
 		isMember := slices.Contains(slices.Concat(slices.Collect(maps.Values(s.systemd.members))...), u.name)
-		if isUp && isMember && u.isStoppedByHand && !u.isRunning() && u.hasFile() && s.systemd.mayStart(u.name) {
+		if isUp && isMember && !step.Has("disabled") && u.isStoppedByHand && !u.isRunning() && u.hasFile() && s.systemd.mayStart(u.name) {
 			u.isRestarting = true // so the judge does not blame cssc for it
 			u.start()
 			u.isRestarting = false

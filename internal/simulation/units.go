@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	texts "github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -44,7 +45,7 @@ type job func() levels.Member
 
 // runJobs waits for a job on each of the named units, or else on each member of the target.
 func (f unitsPort) runJobs(
-	ctx context.Context, target levels.Target, names []string, newJob func(*unit) job, report func(levels.Member),
+	ctx context.Context, id levels.TaskID, target levels.Target, names []string, newJob func(*unit) job, report func(levels.Member),
 ) ([]levels.Member, error) {
 	if err := f.p.enter(); err != nil {
 		return nil, err
@@ -54,6 +55,11 @@ func (f unitsPort) runJobs(
 	if len(names) == 0 {
 		names = d.members[target]
 	}
+	if f.p.taskUnits == nil {
+		f.p.taskUnits = map[levels.TaskID][]string{}
+	}
+	f.p.taskUnits[id] = names
+	defer delete(f.p.taskUnits, id)
 	var jobs []job
 	for _, name := range names {
 		jobs = append(jobs, newJob(d.load(name)))
@@ -103,7 +109,7 @@ func (u *unit) result(outcome levels.Outcome, reason string) levels.Member {
 }
 
 func (f unitsPort) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
-	return f.runJobs(ctx, action.Target, action.Units, func(u *unit) job { return u.startJob(action) }, report)
+	return f.runJobs(ctx, action.Task, action.Target, action.Units, func(u *unit) job { return u.startJob(action) }, report)
 }
 
 func (u *unit) startJob(action levels.StartUnits) job {
@@ -136,12 +142,14 @@ func (u *unit) startJob(action levels.StartUnits) job {
 }
 
 func (f unitsPort) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
-	return f.runJobs(ctx, action.Target, action.Units, func(u *unit) job { return u.stopJob(action) }, func(levels.Member) {})
+	return f.runJobs(ctx, action.Task, action.Target, action.Units, func(u *unit) job { return u.stopJob(action) }, func(levels.Member) {})
 }
 
 func (u *unit) stopJob(action levels.StopUnits) job {
 	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
 	switch {
+	case action.Overdue > 0 && u.survivesKill():
+		return u.survivor
 	case action.Overdue > 0 && u.isRunning():
 		if u.state == unitDeactivating && !strings.HasPrefix(u.name, "cssc-") && u.system.world.now()-u.stoppedAt >= action.Overdue {
 			u.kill(byAgent)
@@ -159,9 +167,7 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 	case u.survivesKill():
 		u.stop(byAgent)
 
-		return func() levels.Member {
-			return levels.Member{Unit: u.name, Outcome: levels.OutcomeFailed, Reason: "it survives SIGKILL", IsStuck: true}
-		}
+		return u.survivor
 	default:
 		wasActive := u.isActive()
 		if u.stop(byAgent); wasActive && u.system.systemd.addresses[u.name] == nil {
@@ -181,7 +187,11 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 	}
 }
 
-// WatchProgress reports each second the units that save their data.
+func (u *unit) survivor() levels.Member {
+	return levels.Member{Unit: u.name, Outcome: levels.OutcomeFailed, Reason: "it survives SIGKILL", IsStuck: true}
+}
+
+// WatchProgress reports each second the units of the task that start or stop.
 func (f unitsPort) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
@@ -189,9 +199,12 @@ func (f unitsPort) WatchProgress(id levels.TaskID, report func(levels.TaskProgre
 			progress := levels.TaskProgressed{Task: id}
 			if f.p.do(func() error {
 				err := f.p.sleep(ctx, time.Second)
-				for _, u := range f.p.systemd.units {
-					if u.isSaving {
-						progress.Busy = append(progress.Busy, levels.BusyUnit{Unit: u.name})
+				for _, name := range f.p.taskUnits[id] {
+					switch u := f.p.systemd.load(name); {
+					case u.survivesKill(), u.state == unitDeactivating && u.isOverdue && name == resourceUnit:
+						progress.Overdue = append(progress.Overdue, name)
+					case u.state == unitActivating, u.state == unitDeactivating:
+						progress.InTime = append(progress.InTime, name)
 					}
 				}
 
@@ -199,7 +212,7 @@ func (f unitsPort) WatchProgress(id levels.TaskID, report func(levels.TaskProgre
 			}) != nil {
 				return
 			}
-			if len(progress.Busy) > 0 {
+			if len(progress.InTime)+len(progress.Overdue) > 0 {
 				report(progress)
 			}
 		}
@@ -295,9 +308,9 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 			case u.survivesKill():
 				ended = append(ended, u.result(levels.OutcomeFailed, "it survives SIGKILL"))
 			case u.state == unitInactive:
-				ended = append(ended, u.result(levels.OutcomeDone, "stopped on request"))
+				ended = append(ended, u.stopped(levels.OutcomeDone, "stopped on request"))
 			default:
-				member := u.result(levels.OutcomeWaiting, "systemd is stopping or starting it")
+				member := u.stopped(levels.OutcomeWaiting, "systemd is stopping or starting it")
 				member.IsRequested = true // nothing here has Restart=
 				ended = append(ended, member)
 			}
@@ -305,6 +318,16 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 
 		return ended
 	})
+}
+
+// stopped is result with what the package manager does.
+func (u *unit) stopped(outcome levels.Outcome, reason string) levels.Member {
+	member := u.result(outcome, reason)
+	if u.system.upgrades > 0 {
+		member.Packages, member.Reason = levels.PackagesChanging, reason+texts.PackageManagerRuns
+	}
+
+	return member
 }
 
 func (f unitsPort) InspectServices(_ context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error) {

@@ -28,6 +28,9 @@ type Attempt struct {
 	HasExited bool
 	// CPUTime is what the unit has used so far, or 0 if that was not read.
 	CPUTime time.Duration
+	// IsOccupied, StartTime and StopTime are those of units.Activity.
+	IsOccupied          bool
+	StartTime, StopTime time.Duration
 }
 
 // Machine judges one order.
@@ -39,16 +42,23 @@ type Machine struct {
 	// isUp means that the check has been passing since the unit started.
 	isUp    bool
 	cpuTime time.Duration
+	// occupiedFor is the number of further attempts for which the unit counts as occupied. One look may meet a short pause in its work.
+	occupiedFor int
 	// attemptedAt and outputAt are the times of the last attempt, and of the one with the output.
 	attemptedAt, outputAt time.Time
 }
 
 // New returns a machine that continues from the state in the order.
 func New(order checkwire.Order) *Machine {
-	return &Machine{
-		order: order, isUp: order.State == levels.CheckPassing || order.State == levels.CheckFailing && !order.SinceStart,
-		result: checkwire.Result{ID: order.ID, State: cmp.Or(order.State, levels.CheckUnknown), Output: order.Output, Failure: order.Failure},
+	m := &Machine{order: order, isUp: order.State == levels.CheckPassing || order.State == levels.CheckFailing && !order.SinceStart}
+	m.result = checkwire.Result{
+		ID: order.ID, State: cmp.Or(order.State, levels.CheckUnknown), Output: order.Output, Failure: order.Failure, StopTime: order.StopTime,
 	}
+	if order.IsOccupied {
+		m.occupiedFor = order.Check.Fall + 1
+	}
+
+	return m
 }
 
 // Step counts an attempt.
@@ -56,11 +66,15 @@ func (m *Machine) Step(a Attempt) {
 	isRestarted := !m.attemptedAt.IsZero() && a.UnitStarted.After(m.attemptedAt)
 	if a.HasExited {
 		a.Kind, m.result.Failure = "", ""
-	} else if a.Kind == "" && m.cpuTime > 0 && a.CPUTime > m.cpuTime { // it may obey SIGTERM, and save its data
+	} else if a.Kind == "" && (a.IsOccupied || m.cpuTime > 0 && a.CPUTime > m.cpuTime) { // it may obey SIGTERM, and save its data
 		a.Kind = levels.CheckBusy
+	}
+	if !a.UnitStarted.IsZero() || a.HasExited {
+		m.result.StopTime = a.StopTime
 	}
 	if m.attemptedAt, m.cpuTime = a.At, a.CPUTime; a.Idle != "" {
 		m.enter(levels.CheckIdle, a.Idle)
+		m.occupiedFor = 0
 
 		return
 	}
@@ -78,16 +92,19 @@ func (m *Machine) Step(a Attempt) {
 // pass counts a passed attempt. Only a failing check must rise, so that a start is not delayed.
 func (m *Machine) pass() {
 	if m.streak++; m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
-		m.isUp, m.order.HasPassed = true, true
+		m.isUp, m.order.HasPassed, m.occupiedFor = true, true, 0
 		m.enter(levels.CheckPassing, "")
 	}
 }
 
 func (m *Machine) fail(a Attempt) {
+	if m.occupiedFor = max(m.occupiedFor-1, 0); a.IsOccupied && !isAnswer(a.Kind) {
+		m.occupiedFor = m.order.Check.Fall + 1
+	}
 	switch {
 	case m.result.State == levels.CheckFailing:
 		m.failAgain(a)
-	case !m.isUp && a.At.Before(a.UnitStarted.Add(m.startPeriod())):
+	case !m.isUp && a.At.Sub(a.UnitStarted) < m.startPeriod(a):
 		if m.result.State != levels.CheckUnknown || m.result.Output == "" || isAnswer(a.Kind) && !isAnswer(m.result.Failure) {
 			m.enter(levels.CheckUnknown, "in its start period: "+a.Failure)
 			m.result.Failure = a.Kind // its first answer says more than the silence before
@@ -118,14 +135,17 @@ func (m *Machine) failAgain(a Attempt) {
 	}
 }
 
-// startPeriod gives a unit the time of its level if a verdict would end its start. A check that has never passed ends nothing, and
-// should tell of a mistake soon.
-func (m *Machine) startPeriod() time.Duration {
-	if m.order.HasPassed {
+// startPeriod gives a unit the time of its level if a verdict would end its start, and its own time to start while it is occupied, as with
+// loading its data. A check that has never passed ends nothing, and should tell of a mistake soon.
+func (m *Machine) startPeriod(a Attempt) time.Duration {
+	switch {
+	case !m.order.HasPassed || m.order.StartTimeout == 0:
+		return m.order.Check.StartPeriod
+	case m.occupiedFor > 0:
+		return max(m.order.Check.StartPeriod, m.order.StartTimeout, a.StartTime)
+	default:
 		return max(m.order.Check.StartPeriod, m.order.StartTimeout)
 	}
-
-	return m.order.Check.StartPeriod
 }
 
 func (m *Machine) enter(state levels.CheckState, output string) {
@@ -140,9 +160,9 @@ func (m *Machine) Result() checkwire.Result {
 		result.Failures = m.streak
 	}
 	if result.State == levels.CheckFailing {
-		result.SinceStart = !m.isUp && m.order.Check.Unit != ""
+		result.SinceStart, result.IsOccupied = !m.isUp && m.order.Check.Unit != "", m.occupiedFor > 0
 	} else {
-		result.Failure = ""
+		result.Failure, result.StopTime = "", 0
 	}
 
 	return result
@@ -155,5 +175,5 @@ func (m *Machine) AwaitsUnit() bool {
 
 // IsSteady reports whether more attempts like the last one would change nothing.
 func (m *Machine) IsSteady() bool {
-	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0
+	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0 && (m.occupiedFor == 0 || m.occupiedFor > m.order.Check.Fall)
 }

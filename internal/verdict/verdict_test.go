@@ -11,8 +11,8 @@ import (
 )
 
 // play steps the machine once a second. "+" passes, "-" gets no answer, "b" a 502, "r" none during a reload, "." finds the unit stopped,
-// "x" finds it crashed, and "S" is a start of the unit before the next attempt. The result has the first letter of each state, "b" for a
-// failed backend, or "c" for a failed command.
+// "x" finds it crashed, "w" gets no answer while it works or waits for a disk, and "S" is a start of the unit before the next attempt.
+// The result has the first letter of each state, "b" for a failed backend or a busy unit, or "c" for a failed command.
 func play(order checkwire.Order, attempts string) (states string, last checkwire.Result) {
 	order.Check = config.HealthCheck{Unit: "a.service", Fall: 3, Rise: 2, StartPeriod: 4 * time.Second}
 	m, next := New(order), Attempt{At: time.Unix(1000, 0)}
@@ -24,9 +24,9 @@ func play(order checkwire.Order, attempts string) (states string, last checkwire
 			continue
 		}
 		next.At, next.Idle, next.IsReloading = next.At.Add(time.Second), map[rune]string{'.': "off"}[step], step == 'r'
-		next.Failure = map[rune]string{'-': "refused", 'r': "timeout", 'b': "502", 'x': "exited"}[step]
+		next.Failure = map[rune]string{'-': "refused", 'r': "timeout", 'b': "502", 'x': "exited", 'w': "timeout"}[step]
 		next.Kind = map[rune]levels.CheckFailure{'b': levels.CheckBackendFailed, 'x': levels.CheckCommandFailed}[step]
-		next.HasExited = step == 'x'
+		next.HasExited, next.IsOccupied, next.StartTime, next.StopTime = step == 'x', step == 'w', 14*time.Second, time.Hour
 		m.Step(next)
 		letters = append(letters, (string(m.Result().Failure) + string(m.Result().State))[0])
 	}
@@ -49,6 +49,8 @@ func TestVerdict(t *testing.T) {
 		{"a stopped unit is idle", "+--..S-+", "pppiiup"},
 		{"a check that has passed gives a start the time of its level", "+S-----------", "puuuuuuuuuuf"},
 		{"the backend of a proxy may be starting too", "+Sbbbbbbbbbbb", "puuuuuuuuuub"},
+		{"a wait for the disk is no silence", "+www", "pppb"},
+		{"a unit that loads its data has its own time to start", "+Swwwwwwwwww-wwwwww", "puuuuuuuuuuuuuuuub"},
 		{"a reload is no failure", "+rrrrrr---", "pppuuuuuuf"},
 		{"one answer among the failures is no silence", "+-b-", "pppb"},
 		{"a proxy that falls silent needs fall failures", "+bbb--b---", "pppbbbbbbf"},
@@ -69,6 +71,15 @@ func TestVerdictKnowsWhetherTheUnitHasWorked(t *testing.T) {
 	resumed := checkwire.Order{State: levels.CheckPassing, HasPassed: true, StartTimeout: time.Minute}
 	if got, last := play(resumed, "S---"); got != "ppf" || last.SinceStart {
 		t.Errorf("after a restart of the agent: %s, %+v", got, last)
+	}
+}
+
+func TestOccupationOutlastsAPauseAndEndsWithTheWork(t *testing.T) {
+	t.Parallel()
+	for attempts, want := range map[string]bool{"+---": false, "+w--": true, "+www---": true, "+www----": false, "+www+": true, "+w+---": false} {
+		if _, last := play(checkwire.Order{}, "S"+attempts); last.IsOccupied != want || last.StopTime != time.Hour {
+			t.Errorf("%s: got %+v, want occupied = %v and the stop time", attempts, last, want)
+		}
 	}
 }
 

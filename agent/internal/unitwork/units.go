@@ -45,6 +45,8 @@ type Units struct {
 	Missing []levels.Member
 	// scripts holds the last run of each unit that counts as a finished script.
 	scripts map[string]levels.Member
+	// waits holds what the tasks have last reported.
+	waits map[levels.TaskID]wait
 	// Begun counts the tasks on units.
 	Begun int
 	// context ends when systemd stops all units itself; then IsLeftToSystemd is true and no unit is touched.
@@ -73,7 +75,10 @@ type delayedStart struct {
 
 // New returns units that the agent manages.
 func New(c *core.Core, units port.Units) *Units {
-	u := &Units{Core: c, Port: units, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
+	u := &Units{
+		Core: c, Port: units, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{},
+		waits: map[levels.TaskID]wait{},
+	}
 	u.Manage()
 
 	return u
@@ -82,7 +87,7 @@ func New(c *core.Core, units port.Units) *Units {
 // Start runs an order as a task. The guards may delay it, or fail it with an error.
 func (u *Units) Start(order levels.StartUnits, guards []func(context.Context) error) {
 	delay, known := u.delayStart(order.Target), u.Members[order.Target]
-	u.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
+	u.runUnitTask(order.Task, false, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		if !delay.waitDelay(ctx) {
 			return nil, context.Cause(ctx)
 		}
@@ -239,7 +244,7 @@ func (u *Units) Stop(order levels.StopUnits) {
 	if u.mayWait(order.Target) {
 		delay = time.After(emptyTargetDelay)
 	}
-	u.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
+	u.runUnitTask(order.Task, true, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		tasks.WaitFor(ctx, delay)
 
 		return u.Port.Stop(ctx, order)
@@ -248,7 +253,9 @@ func (u *Units) Stop(order levels.StopUnits) {
 
 // runUnitTask runs a task on the named units, or on the members of the target. If systemd stops all units itself,
 // the task ends and counts as done.
-func (u *Units) runUnitTask(id levels.TaskID, target levels.Target, named []string, do func(context.Context) ([]levels.Member, error)) {
+func (u *Units) runUnitTask(
+	id levels.TaskID, isStop bool, target levels.Target, named []string, do func(context.Context) ([]levels.Member, error),
+) {
 	if len(named) == 0 {
 		named = u.Members[target]
 	}
@@ -273,7 +280,7 @@ func (u *Units) runUnitTask(id levels.TaskID, target levels.Target, named []stri
 		defer cancel(nil)
 		limit := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
 		defer limit.Stop()
-		defer u.watchProgress(ctx, id, func() { limit.Reset(timeout) })()
+		defer u.watchProgress(ctx, id, isStop, func() { limit.Reset(timeout) })()
 		if after != nil {
 			defer close(after)
 			tasks.WaitFor(ctx, before)
@@ -285,20 +292,14 @@ func (u *Units) runUnitTask(id levels.TaskID, target levels.Target, named []stri
 			members, err = skipped(named), nil
 		}
 
-		return func() { u.Push(levels.TaskFinished{Task: id, Members: members, Err: problems.Text(err)}) }
+		return func() {
+			delete(u.waits, id)
+			u.Push(levels.TaskFinished{Task: id, Members: members, Err: problems.Text(err)})
+		}
 	})
 }
 
-// watchProgress passes the progress of a task to the machine and calls extend for it, until end is called. It runs in the task.
-func (u *Units) watchProgress(ctx context.Context, id levels.TaskID, extend func()) (end func()) {
-	return u.Port.WatchProgress(id, func(progress levels.TaskProgressed) {
-		extend()
-		progress.ShutdownTimeout = u.Config().Shutdown.Timeout
-		u.Tasks.Send(ctx, func() { u.Push(progress) })
-	})
-}
-
-// TaskTimeout is longer than any participant may take without progress. The machine ends hung participants itself.
+// TaskTimeout ends a task about which systemd has said nothing for that long. The machine ends hung participants itself.
 func (u *Units) TaskTimeout() time.Duration {
 	longest := time.Duration(0)
 	c := u.Config()

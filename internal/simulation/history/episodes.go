@@ -32,7 +32,14 @@ func withEpisodes(h History, seed uint64) History {
 		h.Steps = slices.Insert(h.Steps, d.IntN(len(h.Steps)+1), d.step(stop, h.Settings))
 	}
 	if d.chance(6) {
-		h.Steps = slices.Insert(h.Steps, 0, d.step(kind{name: "slow-save", pattern: "master|all SERVICE takes=15s"}, h.Settings))
+		h.Steps = slices.Insert(h.Steps, 0, d.step(kind{name: "slow-save", pattern: "master|all SERVICE takes=15s|takes=200s"}, h.Settings))
+	}
+	if d.chance(6) {
+		upgrade := kind{name: "upgrade-unit", pattern: nodeOrAll + " SERVICE for=3s|for=25s|for=70s -|disabled"}
+		h.Steps = slices.Insert(h.Steps, d.IntN(len(h.Steps)+1), d.step(upgrade, h.Settings))
+	}
+	if d.chance(3) {
+		h.Steps = slices.Insert(h.Steps, 0, d.step(kind{name: "slow-start", pattern: "all SERVICE takes=130s"}, h.Settings))
 	}
 
 	return h

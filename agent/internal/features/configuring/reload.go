@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
@@ -185,10 +184,9 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 	return nil
 }
 
-// reportSlowStop shows a problem from slowStopTime until ctx ends. A resource repeats a stop that fails, so that may take for ever.
+// reportSlowStop shows a problem from unitwork.SlowTime until ctx ends. A resource repeats a stop that fails, so that may take for ever.
 func (f *Feature) reportSlowStop(ctx context.Context, units []string) {
-	const slowStopTime = 10 * time.Second
-	if topic := "stop of " + units[0]; async.Sleep(ctx, slowStopTime) {
+	if topic := "stop of " + units[0]; async.Sleep(ctx, unitwork.SlowTime) {
 		problem := problems.Of(advice.InstallAwaitsStop, strings.Join(units, " "), shell.Quote(units...))
 		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Put(topic, problem) })
 		<-ctx.Done()

@@ -105,6 +105,7 @@ func (p *checkPart) track(c *config.Config) {
 			old := p.observed[i]
 			next.result = checkwire.Result{
 				State: old.State, Output: old.Output, Failure: old.Failure, SinceStart: old.SinceStart, Untested: old.Untested,
+				IsOccupied: old.IsOccupied, StopTime: old.StopTime,
 			}
 			next.order.HasPassed = old.State == levels.CheckFailing && !old.NeverPassed
 			next.hasLoggedFailure = next.result.State == levels.CheckFailing
@@ -125,7 +126,9 @@ func (p *checkPart) updateOrder(check *trackedCheck) {
 	case check.order.ID == 0 || check.order.IsMember != isMember:
 		p.lastID++
 		check.order.ID, check.order.IsMember = p.lastID, isMember
-		if check.order.StartTimeout = 0; !p.source.Levels.Recovery.Checks[check.order.Check.Name].HasStartPeriod {
+		settings := &p.source.Levels
+		check.order.StartTimeout = 0
+		if !settings.Recovery.Checks[check.order.Check.Name].HasStartPeriod && !settings.Compat.Has(levels.CompatDelayMoves) {
 			check.order.StartTimeout = p.Levels.StartTimeout(check.order.Check.Unit)
 		}
 		if check.result.State == levels.CheckIdle || check.result.State == "" {
@@ -139,6 +142,7 @@ func (p *checkPart) request() (request checkwire.Request) {
 		if order := check.order; order.ID != 0 {
 			order.State, order.Output = check.result.State, check.result.Output
 			order.Failure, order.SinceStart = check.result.Failure, check.result.SinceStart
+			order.IsOccupied, order.StopTime = check.result.IsOccupied, check.result.StopTime
 			request.Orders = append(request.Orders, order)
 		}
 	}
@@ -208,6 +212,7 @@ func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
 		case failure != nil:
 			check.result.State, check.result.Output = levels.CheckUnknown, checkwire.Service+" does not answer"
 			check.result.Failures, check.result.Failure, check.result.SinceStart = 0, "", false
+			check.result.IsOccupied, check.result.StopTime = false, 0
 		case i >= 0:
 			check.result = results[i]
 		}
@@ -223,7 +228,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
-			PeerLost: result.PeerLost && result.State == levels.CheckPassing,
+			PeerLost: result.PeerLost && result.State == levels.CheckPassing, IsOccupied: result.IsOccupied, StopTime: result.StopTime,
 		}
 	}
 	views = slices.Concat(views, p.clients.faults(), p.spaceFaults())

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -25,11 +26,13 @@ const (
 	unitMark   = "K"
 )
 
-// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node, and a unit that keeps failing there.
+// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node, a unit that keeps failing there, and one
+// that is slow to start or stop.
 type failures struct {
-	Hooks  string `json:"hooks,omitempty"`
-	Routes string `json:"routes,omitempty"`
-	Unit   string `json:"unit,omitempty"`
+	Hooks  string        `json:"hooks,omitempty"`
+	Routes string        `json:"routes,omitempty"`
+	Unit   string        `json:"unit,omitempty"`
+	Wait   unitwork.Wait `json:"wait,omitzero"`
 }
 
 // marks returns a mark for each text, and a digest by which the other nodes notice a change. Gossip may cut off the end.
@@ -43,11 +46,14 @@ func (f failures) marks() (marks string) {
 	if f.Routes != "" {
 		marks += routesMark
 	}
-	if f.Unit != "" {
+	if f.Unit != "" || f.Wait.Unit != "" {
 		marks += unitMark
 	}
 	digest := fnv.New32a()
 	_, _ = digest.Write([]byte(f.Hooks + "\n" + f.Routes + f.Unit)) // cannot fail
+	if f.Wait.Unit != "" {
+		_, _ = fmt.Fprint(digest, f.Wait)
+	}
 
 	return fmt.Sprintf("%s%08x", marks, digest.Sum32())
 }
@@ -126,6 +132,7 @@ func (p *failurePart) deadline() levels.Instant {
 
 func (p *failurePart) follow(now levels.Instant) {
 	p.own.Unit, p.unitUntil = p.Levels.KeepsFailing(now)
+	p.own.Wait = p.Units.SlowWait()
 	if version := p.Roster.GossipVersion(); version != p.version {
 		p.version = version
 		p.readGossip()
@@ -163,7 +170,10 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 
 				return
 			}
-			other.failures = failures{Hooks: peer.Clean(answer.Hooks), Routes: peer.Clean(answer.Routes), Unit: peer.Clean(answer.Unit)}
+			other.failures = answer
+			for _, text := range []*string{&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit} {
+				*text = peer.Clean(*text)
+			}
 		}
 	})
 }
@@ -185,5 +195,17 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 	if f.Unit != "" {
 		problem := problems.Of(advice.KeepsFailing, node, f.Unit, shell.Quote(f.Unit))
 		found.Put("restarts on "+string(node), problem.WithNode(node).WithUnit(f.Unit))
+	}
+	if unit := f.Wait.Unit; unit != "" {
+		verb, problem := map[bool]string{false: "start", true: "stop"}[f.Wait.IsStop], levels.Problem{}
+		switch {
+		case f.Wait.IsQueued:
+			problem = problems.Of(advice.WaitsForJob, node, unit, verb)
+		case f.Wait.IsStop:
+			problem = problems.Of(advice.WaitsForStop, node, unit, shell.Quote(unit))
+		default:
+			problem = problems.Of(advice.WaitsForStart, node, unit, shell.Quote(unit))
+		}
+		found.Put("wait on "+string(node), problem.WithNode(node).WithUnit(unit))
 	}
 }

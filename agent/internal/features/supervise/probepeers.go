@@ -95,7 +95,7 @@ func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) 
 	g := &startGate{feature: p.feature, target: order.Target, term: p.Role.Decision().Term}
 	for _, r := range p.roleResources() {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
-			g.names, g.units = append(g.names, r.Name), append(g.units, r.Unit())
+			g.names, g.units, g.limit = append(g.names, r.Name), append(g.units, r.Unit()), max(g.limit, p.Levels.StartTimeout(r.Unit()))
 			p.applyProbe(r, p.results[r.Name]) // with the role, it is no longer a stray
 		}
 	}
@@ -115,9 +115,13 @@ type startGate struct {
 	term         levels.Term
 	names, units []string
 	nodes        []levels.NodeID
+	// limit is the time limit of the level. No unit starts meanwhile, so systemd would not end the wait.
+	limit time.Duration
 }
 
 func (g *startGate) wait(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, g.limit+probeCallTimeout)
+	defer cancel()
 	active, _ := g.Units.Port.Active(ctx, g.units) // without an answer, all are asked for
 	request := probeRequest{Key: rand.Text()}
 	for i, unit := range g.units {

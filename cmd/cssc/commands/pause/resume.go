@@ -42,7 +42,7 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 	document := ResumeDocument{Action: "resume"}
 	warningsOf := func(own *cli.App, status *levels.Status) (warnings []string, _ error) {
 		if status.Pause != nil {
-			warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, own, status)), status.Compat)
+			warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, own, status)))
 		}
 
 		return warnings, nil
@@ -71,18 +71,16 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 }
 
 // resumeWarnings lists what is not as it should be, and what follows from that after the pause.
-func resumeWarnings(overview diagnose.Overview, compat levels.Compat) (warnings []string) {
+func resumeWarnings(overview diagnose.Overview) (warnings []string) {
 	const recovers = "%s on %s%s; on_member_failure applies, which may restart it or move the master role"
 	for _, service := range overview.Services {
 		switch {
 		case !service.Wanted || service.Node == "" || service.Optional:
 		case service.State == levels.ServiceFailed:
 			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" has failed", service.Node, cli.Optional(": ", service.Reason)))
-		case service.State == levels.ServiceStopped && !compat.Has(levels.CompatKeepStoppedUnits):
-			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" is stopped", service.Node, ""))
 		case service.State == levels.ServiceStopped:
 			warnings = append(warnings,
-				fmt.Sprintf("%s is stopped on %s and stays stopped; to start it, run there: %s",
+				fmt.Sprintf("%s is stopped on %s; to start it, run there: %s",
 					service.Name, service.Node, serviceunit.StartCommand(service.Unit)))
 		}
 	}

@@ -3,6 +3,7 @@ package checks
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -188,9 +189,7 @@ func memberLimits(c levels.Config, member Member) []Result {
 			"but its %s fails after %v",
 			member.Name, member.Job, startPlace(up, member.Target), start), edit+up.String()+"] timeout"))
 	}
-	isDefault := stop == levels.DefaultConfig(c.Node).Sequences[down].Timeout && c.Components[member.Name].Timeout == 0 &&
-		(down != levels.Demote || !c.Recovery.HasStopTimeout)
-	if member.Stop > stop && !isDefault { // the default spares a stop that is at work
+	if member.Stop > stop {
 		results = append(results, warn(fmt.Sprintf("%s may take %v to stop (TimeoutStopSec=), but %s kills it after %v",
 			member.Name, member.Stop, down, stop), edit+down.String()+"] timeout"))
 	}
@@ -231,6 +230,8 @@ func limitOf(c levels.Config, sequence levels.Sequence, member Member) time.Dura
 		return own
 	case level > 0 && !member.Target.Plain && sequence != levels.Shut && sequence != levels.Demote:
 		return level
+	case slices.Contains(c.Recovery.Untimed, sequence): // the unit has its own time
+		return math.MaxInt64
 	default:
 		return settings.Timeout
 	}

@@ -346,11 +346,12 @@ func faultCases() []faultCase {
 		{"slow member", func(f *Facts) {
 			m := &f.Members.Value[0]
 			m.Start, m.Stop, m.Job = 5*time.Minute, 6*time.Minute, 7*time.Minute
+			f.Config.Value.Levels.Recovery.Untimed = []levels.Sequence{levels.Demote}
 		}, []string{
 			"limits warn db.service may take 5m0s to start (TimeoutStartSec=), but its level 3 of promote fails after 1m30s", "limits warn db.service may wait 7m0s",
 		}},
 		{"slow stop with a set limit", func(f *Facts) {
-			f.Members.Value[0].Stop, f.Config.Value.Levels.Recovery.HasStopTimeout = 6*time.Minute, true
+			f.Members.Value[0].Stop = 6 * time.Minute
 		}, []string{"limits warn db.service may take 6m0s to stop (TimeoutStopSec=), but demote kills it after 1m30s"}},
 		{
 			"the vice would wait", func(f *Facts) {

@@ -1,0 +1,134 @@
+package levels
+
+import (
+	"slices"
+	"time"
+)
+
+// What somebody has stopped stays stopped, because its files may be in the middle of a restore. The recovery starts only what has stopped
+// as a side effect: of a package upgrade, or of the stop of a unit that it requires. systemd does not say who has asked for a stop, so the
+// machine goes by what else happens when it first sees the stop.
+
+const (
+	// stopWindow is how long a unit stays stopped with keep_stopped_units = false.
+	stopWindow = 20 * time.Second
+	// afterCause is the StartAt of a unit whose stop was a side effect of something that has ended.
+	afterCause Instant = 1
+)
+
+// observeStops plans the start of the members that something else has stopped. It returns the members, of which those have failed that
+// the recovery itself has left stopped, or that no start keeps running.
+func (m *Machine) observeStops(members []Member) []Member {
+	recovery := m.state.Recovery
+	if recovery == nil {
+		return members
+	}
+	recovery.Interruption.HasJob, members = false, slices.Clone(members)
+	for i := range members {
+		member := &members[i]
+		m.noteStop(member)
+		restart := m.restartOf(member.Unit)
+		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
+		switch isStopped := member.Outcome == OutcomeDone; {
+		case restart.StopReason != "" && (isStopped || restart.StoppingSince != 0 || restart.IsStuck):
+			member.Outcome, member.Reason = OutcomeFailed, restart.StopReason
+		case member.IsRequested:
+			recovery.Interruption.HasJob = true
+			m.noteInterruption(member.Unit)
+		case !isStopped:
+		case restart.StopsAlong && member.LostNeed != "":
+			member.Outcome, member.Reason = OutcomeFailed, "it needs "+member.LostNeed
+		case m.hasCauseEnded(member) && (!isAgain || restart.IsInUpgrade || restart.Attempts < vainRestarts):
+			m.ensureRestart(member.Unit).StartAt = afterCause
+		case isAgain && (m.hasCauseEnded(member) || m.hasStopWindow() && !restart.IsInUpgrade):
+			member.Outcome, member.Reason = OutcomeFailed, "something keeps stopping it"
+		}
+	}
+
+	return members
+}
+
+// noteStop records the circumstances of a stop that is new.
+func (m *Machine) noteStop(member *Member) {
+	if before := m.restartOf(member.Unit); (member.IsRequested || member.Outcome == OutcomeDone) && !before.IsStopped && before.StopReason == "" {
+		restart := m.ensureRestart(member.Unit)
+		restart.IsStopped, restart.StopsAlong = true, member.IsNeedAway || member.WasStoppedAlong
+		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
+		m.noteInterruption(member.Unit)
+	}
+}
+
+// hasCauseEnded reports whether the package manager has finished, or the unit is back with which the member has stopped. With
+// keep_stopped_units, only a restart by the recovery brings back the units that it has stopped.
+func (m *Machine) hasCauseEnded(member *Member) bool {
+	restart := m.restartOf(member.Unit)
+	startsDependents := !m.state.Config.Compat.Has(CompatKeepStoppedUnits) ||
+		slices.ContainsFunc(m.state.Recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
+
+	return restart.IsInUpgrade && member.Packages == PackagesIdle ||
+		restart.StopsAlong && member.WasStoppedAlong && !member.IsNeedAway && startsDependents
+}
+
+// hasStopWindow reports whether keep_stopped_units is set to false.
+func (m *Machine) hasStopWindow() bool {
+	return !m.state.Config.Recovery.KeepsStops && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
+}
+
+// planStarts opens the window for each member that has been stopped since the last step.
+func (m *Machine) planStarts() {
+	for _, member := range m.state.Ended {
+		restart := m.restartOf(member.Unit)
+		if member.Outcome == OutcomeDone && m.state.Recovery != nil && m.hasStopWindow() && restart.StartAt == 0 && !restart.IsInUpgrade {
+			m.ensureRestart(member.Unit).StartAt = m.now.Add(stopWindow)
+		}
+	}
+}
+
+// staysStopped reports whether the recovery leaves a stopped unit to the operator.
+func (m *Machine) staysStopped(unit string) bool {
+	restart := m.restartOf(unit)
+
+	return restart.StartAt != afterCause && !restart.IsInUpgrade && !m.hasStopWindow()
+}
+
+// isStopIgnored reports whether keep_stopped_units keeps even the address from leaving a stopped unit.
+func (m *Machine) isStopIgnored(unit string) bool {
+	return m.state.Config.Compat.Has(CompatKeepStoppedUnits) && m.staysStopped(unit)
+}
+
+// startTime returns when the recovery starts a stopped unit.
+func (m *Machine) startTime(unit string) Instant {
+	if at := m.restartOf(unit).StartAt; at != 0 && !m.staysStopped(unit) && !m.state.Recovery.Interruption.IsActive {
+		return at
+	}
+
+	return never
+}
+
+// isAwaited reports whether the member is stopped, and the other services wait for it on this node: it will be started again, or no other
+// node runs it.
+func (m *Machine) isAwaited(member MemberView) bool {
+	return member.Outcome == OutcomeDone && !m.isOptional(member.Target, member.Unit) &&
+		(!m.staysStopped(member.Unit) || m.isOfMasterAlone(member.Target, member.Unit))
+}
+
+// keepsStop reports whether somebody is stopping or has stopped a unit that the next master would start.
+func (m *Machine) keepsStop() bool {
+	return slices.ContainsFunc(m.state.Ended, func(member MemberView) bool {
+		isStopped := member.Outcome == OutcomeDone || member.Outcome == OutcomeWaiting && m.state.Recovery.Interruption.HasJob
+
+		return isStopped && m.restartOf(member.Unit).IsStopped && m.isOfMasterAlone(member.Target, member.Unit) &&
+			!m.isOptional(member.Target, member.Unit)
+	})
+}
+
+// sparedUnits returns the stopped units that a restart in place must not start as dependencies of its own.
+func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
+	for _, member := range m.state.Ended {
+		if sync.FailedOnly && member.Outcome == OutcomeDone && m.restartOf(member.Unit).StartAt != afterCause && !m.hasStopWindow() {
+			units = append(units, member.Unit)
+		}
+	}
+
+	return units
+}

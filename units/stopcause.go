@@ -1,0 +1,69 @@
+package units
+
+import (
+	"context"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// systemd does not record why a unit has stopped. The machine infers that from what is collected here.
+
+func isStopped(member *levels.Member) bool {
+	return member.Outcome == levels.OutcomeDone || member.IsRequested
+}
+
+// describeStops adds the states of the units that the stopped ones require. A service that has announced its own stop, and then exits with
+// an error, looks like one that was asked to stop. It has failed if it was seen stopping without a job.
+func (d *Driver) describeStops(ctx context.Context, s *session, states map[string]*state, ended []levels.Member) {
+	for i := range ended {
+		member, st := &ended[i], states[ended[i].Unit]
+		invocation, _ := d.ownStops.Load(member.Unit)
+		switch {
+		case st.activeState == "deactivating" && st.job == 0:
+			d.ownStops.Store(member.Unit, st.invocation)
+		case member.Outcome == levels.OutcomeDone && st.activeState == "failed" && invocation == st.invocation:
+			member.Outcome, member.Reason = levels.OutcomeFailed, strings.TrimPrefix(member.Reason, stoppedOnRequest+": ")
+		case isStopped(member):
+			s.describeNeeds(ctx, member, st)
+		}
+	}
+}
+
+// describeNeeds looks at the units with which a unit stops. systemd passes on a stop, but no start.
+func (s *session) describeNeeds(ctx context.Context, member *levels.Member, stopped *state) {
+	needed, _ := s.readAll(ctx, stopped.needs) // without them, the unit stays stopped
+	for _, unit := range sortedUnits(needed) {
+		switch st := needed[unit]; {
+		case st.active() && st.job == 0:
+			member.WasStoppedAlong = member.WasStoppedAlong || !stopped.active() && stopped.activeExit != 0 && st.activeEnter > stopped.activeExit
+		case st.job == 0 && st.activeExit == 0 && unitType(unit) != "device": // a oneshot service that is never active
+		default:
+			if member.IsNeedAway = true; st.hasEnded() && s.isLost(ctx, unit, st) {
+				member.LostNeed = unit
+			}
+		}
+	}
+}
+
+// isLost reports whether a unit has ended without a request.
+func (s *session) isLost(ctx context.Context, unit string, st *state) bool {
+	outcome, _ := classifyEnd(unit, st, s.endProperties(ctx, unit, st))
+
+	return outcome == levels.OutcomeFailed || unitType(unit) == "device"
+}
+
+// addPackageActivity tells the stopped units what the package manager does. The reason changes with that, so that the caller notices the end.
+func (d *Driver) addPackageActivity(ended []levels.Member) {
+	for i := range ended {
+		if member := &ended[i]; isStopped(member) {
+			if member.Packages = d.packages(); member.Packages != levels.PackagesIdle {
+				member.Reason += advice.PackageManagerRuns
+			}
+			if member.Packages != levels.PackagesIdle || member.IsNeedAway {
+				d.watch.readAgain(d.pollInterval, d.notifyChanged)
+			}
+		}
+	}
+}

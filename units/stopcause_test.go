@@ -1,0 +1,104 @@
+package units
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func TestUnitThatWasStoppedWithAnotherOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		unit   string
+		needed state
+		want   levels.Member
+	}{
+		"which is back":          {"db.service", state{activeState: "active", activeEnter: 20}, levels.Member{WasStoppedAlong: true}},
+		"which is still stopped": {"db.service", state{activeState: "inactive", activeEnter: 2, activeExit: 11}, levels.Member{IsNeedAway: true}},
+		"which has kept running": {"db.service", state{activeState: "active", activeEnter: 2}, levels.Member{}},
+		"which is never active":  {"setup.service", state{activeState: "inactive"}, levels.Member{}},
+		"which has crashed": {
+			"db.service", state{activeState: "failed", activeExit: 9}, levels.Member{IsNeedAway: true, LostNeed: "db.service"},
+		},
+		"which is a lost disk": {"sdb.device", state{activeState: "inactive"}, levels.Member{IsNeedAway: true, LostNeed: "sdb.device"}},
+	} {
+		f := newFake(t)
+		stopped := state{activeState: "inactive", activeEnter: 3, activeExit: 10, needs: []string{c.unit}}
+		f.target("cssc-init-0.target", map[string]*fakeUnit{"app.socket": {state: stopped}, c.unit: {state: c.needed}})
+		members, err := newDriver(t, f).Ended(limited(t), []string{"app.socket"})
+		c.want.Unit, c.want.Outcome, c.want.Reason = "app.socket", levels.OutcomeDone, stoppedOnRequest
+		if err != nil || !slices.Equal(members, []levels.Member{c.want}) {
+			t.Errorf("%s: got %+v, %v; want %+v", name, members, err, c.want)
+		}
+	}
+}
+
+// TestEndOfThePackageManagerIsNoticed changes no unit, so only the driver's own polling can report it.
+func TestEndOfThePackageManagerIsNoticed(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.socket": {state: state{activeState: "inactive", activeExit: 10}}})
+	d, ctx, reasons := newDriver(t, f), limited(t), map[string]bool{}
+	for _, activity := range []levels.PackageActivity{levels.PackagesChanging, levels.PackagesIdle} {
+		d.packages = func() levels.PackageActivity { return activity }
+		members, err := d.Ended(ctx, []string{"a.socket"})
+		if err != nil || len(members) != 1 || members[0].Packages != activity || reasons[members[0].Reason] {
+			t.Fatalf("got %+v, %v; want %q and a new reason", members, err, activity)
+		}
+		reasons[members[0].Reason] = true
+		for i := 0; i < 3 && activity != levels.PackagesIdle; i++ { // one change may be that of the connection
+			select {
+			case <-d.Changed():
+				_, _ = d.Ended(ctx, []string{"a.socket"})
+			case <-ctx.Done():
+				t.Fatal("the driver does not look again")
+			}
+		}
+	}
+}
+
+// TestServiceThatStopsItselfWithAnErrorHasFailed ends two services alike. Only one was seen stopping without a job.
+func TestServiceThatStopsItselfWithAnErrorHasFailed(t *testing.T) {
+	t.Parallel()
+	f, units := newFake(t), []string{"asked.service", "own.service"}
+	exited := func(activeState string) *fakeUnit {
+		return &fakeUnit{
+			state: state{activeState: activeState, inactiveExit: 1, activeExit: 10}, unitResult: "exit-code",
+			typed: map[string]any{"ExecMainExitTimestampMonotonic": uint64(20)},
+		}
+	}
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"asked.service": exited("failed"), "own.service": exited("deactivating")})
+	d := newDriver(t, f)
+	if _, err := d.Ended(limited(t), units); err != nil {
+		t.Fatal(err)
+	}
+	f.change("own.service", "failed")
+	d.watch.forget()
+	members, err := d.Ended(limited(t), units)
+	if err != nil || len(members) != 2 || members[0].Outcome != levels.OutcomeDone || members[1].Outcome != levels.OutcomeFailed {
+		t.Errorf("got %+v, %v; want the first stopped and the second failed", members, err)
+	}
+}
+
+func TestRestartDoesNotStartASparedUnit(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{
+		"app.service": {state: state{wants: []string{"db.service"}}}, "db.service": {}, "web.service": {},
+	})
+	order := levels.StartUnits{Target: level(0), Units: []string{"app.service", "web.service"}, Spared: []string{"db.service"}}
+	members, err := newDriver(t, f).Start(limited(t), order, nil)
+	want := []levels.Member{
+		{Unit: "app.service", Outcome: levels.OutcomeFailed, Reason: "its start would start db.service, which is stopped"},
+		{Unit: "web.service", Outcome: levels.OutcomeDone},
+	}
+	if err != nil || !slices.Equal(members, want) {
+		t.Errorf("got %+v, %v; want %+v", members, err, want)
+	}
+	f.set(func() {
+		if state := f.units["app.service"].state.activeState; state != "inactive" {
+			t.Errorf("app.service is %s", state)
+		}
+	})
+}

@@ -21,10 +21,14 @@ func (j *judge) limit(name string, holds bool) bool {
 
 func (j *judge) excusesOutage(m *machine, service string) bool {
 	isSlow := func(u *unit) bool { return u.takesItsTime() && (u.isOfMaster || u.system.isMasterOr(m)) }
+	isKept := func(u *unit) bool {
+		return u.isKept && !u.isRunning() && (u.system.machine == m || u.isOfMaster && u.system.hasLease())
+	}
 	isClosed := func(one *machine) bool { return one.has(faultPortClosed) && one.isMasterOr(m) }
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
 		j.except("recovery-forbidden", j.isRecoveryForbidden(m)) || j.except("files-differ", j.lacksServiceByHand(service)) ||
+		j.except("stopped-by-hand", j.world.hasUnit(isKept)) ||
 		j.except("closed-ports", j.world.countFaults(faultPortClosed) > 1 && j.world.find(isClosed) != nil)
 }
 
@@ -64,11 +68,12 @@ func (m *machine) isErratic() bool {
 		m.isRunning() && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isRunning() && u.has(faultStuck) })
 }
 
-// takesItsTime reports whether a unit with a fault uses the time that systemd gives it to stop, or to answer for the first time.
+// takesItsTime reports whether a unit with a fault uses the time that systemd gives it to start, to stop, or to answer for the first time.
 func (u *unit) takesItsTime() bool {
 	isSlow := u.stopsSlowly || u.has(faultStuck)
 
-	return u.state == unitDeactivating && isSlow && (u.isRestarting || u.system.world.now() < u.stoppedAt+stopTimeout) ||
+	return u.state == unitDeactivating && isSlow && (u.isRestarting || u.isSaving || u.system.world.now() < u.stoppedAt+stopTimeout) ||
+		u.state == unitActivating && u.startsSlowly ||
 		u.isActive() && u.isHung && u.isChecked() && !u.hasPassed && u.system.uptime() < u.activeAt+stopTimeout
 }
 

@@ -22,6 +22,9 @@ func (j *judge) noteStart(u *unit) {
 	if !u.isStoppedByHand || !u.isRestarting {
 		j.checkPause(u, "starts")
 	}
+	if u.isKept && !u.isRestarting && u.wasStoppedAtRest && j.lastStep <= u.stoppedAt && !j.world.operator.isBusy() && !j.isLastPhase {
+		j.fail(InvariantObeyed, "stopped-unit", m, "starts %s although somebody has stopped it", u.name)
+	}
 	if j.world.operator.nodes[m.index].lock == lockSet && (u.isOfMaster || d.isOf("vice", u.name)) {
 		j.fail(InvariantNothingLost, "lost:lock", m, "starts %s although its lock was acknowledged", u.name)
 	}

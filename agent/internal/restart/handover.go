@@ -2,6 +2,7 @@ package restart
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -16,7 +17,8 @@ import (
 )
 
 // With two_node = "available", a master whose agent is stopped, and not restarted, first switches over. If systemd does not tell which
-// it is, or the switchover is refused or takes too long, the agent ends as for a restart, and the role ends with restart_grace.
+// it is, or the switchover is refused or the successor takes too long, the agent ends as for a restart, and the role ends with
+// restart_grace. It stays for as long as its own services need to stop, because the guard would kill them in the middle of their last save.
 
 const (
 	jobsTimeout = time.Second
@@ -88,6 +90,10 @@ func (r *Restart) Hold() (hold mastership.Hold) {
 func (r *Restart) followHandover(now levels.Instant) {
 	if r.handover.until == 0 {
 		return
+	}
+	if run := r.View.Run; r.handover.hasBegun && run != nil && run.Sequence == levels.Demote && run.Phase != levels.PhaseHeld {
+		r.handover.until, r.endAt = now.Add(handoverTimeout), now.Add(handoverStopTimeout)
+		r.Systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (handoverStopTimeout + jobsTimeout).Microseconds()))
 	}
 	hasEnded := r.handover.hasBegun && !slices.ContainsFunc(r.View.Operations, core.IsRunning)
 	if now >= r.handover.until || hasEnded && (r.Election.HasLease() || r.Election.Machine.View().MayLeave) {

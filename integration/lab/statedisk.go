@@ -70,9 +70,14 @@ type stateDisk struct {
 
 // mountStateDisk mounts the node's state disk on the host.
 func (n *Node) mountStateDisk() error {
-	d := &stateDisk{
+	n.disk = &stateDisk{
 		files: filepath.Join(n.Root(), stateDirectory), mountPoint: filepath.Join(n.folder, "state"), changed: make(chan struct{}),
 	}
+
+	return n.disk.mount()
+}
+
+func (d *stateDisk) mount() error {
 	if err := errors.Join(d.powerOn(), os.Mkdir(d.mountPoint, 0o755)); err != nil {
 		return err
 	}
@@ -83,7 +88,6 @@ func (n *Node) mountStateDisk() error {
 	// With passthrough the kernel would write to the files directly.
 	options := &fs.Options{MountOptions: fuse.MountOptions{DisabledCapabilities: fuse.CAP_PASSTHROUGH}}
 	d.RawFileSystem = fs.NewNodeFS(root, options)
-	n.disk = d
 
 	return serveFUSE(d.mountPoint, d, &options.MountOptions)
 }

@@ -45,17 +45,22 @@ func newBareSite(t *testing.T, services ...string) *site {
 		node.WriteFile(t, "/var/www/html/index.html", node.Name+"\n")
 		node.WriteFile(t, "/etc/unbound/unbound.conf.d/root-auto-trust-anchor-file.conf", "") // the lab has no root servers
 		for _, service := range []string{"nginx", "unbound", "redis-server", "postfix"} {
-			if node != s.witness && slices.Contains(services, service) {
-				continue
-			}
-			if err := os.Remove(filepath.Join(node.Root(), "etc/systemd/system/multi-user.target.wants", service+".service")); err != nil {
-				t.Fatal(err)
+			if node == s.witness || !slices.Contains(services, service) {
+				disable(t, node, service)
 			}
 		}
 	}
 	s.Boot(t)
 
 	return s
+}
+
+// disable keeps a service from starting at the first boot.
+func disable(t *testing.T, node *lab.Node, service string) {
+	t.Helper()
+	if err := os.RemoveAll(filepath.Join(node.Root(), "etc/systemd/system/multi-user.target.wants", service+".service")); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // newSite is newBareSite followed by "cssc init" and "cssc join". n1 is master, and n2 is vice.

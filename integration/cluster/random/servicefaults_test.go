@@ -79,7 +79,7 @@ func (s *serviceTrial) breakWeb() {
 	s.impair(node, func() { _ = os.Remove(filepath.Join(node.Root(), fixture.WebBrokenFile)) })
 }
 
-// stopWebByHand stops the web server. cssc leaves it for longer than a recovery may take, so no node is sure to serve.
+// stopWebByHand stops the web server. cssc leaves it stopped, so no node is sure to serve.
 func (s *serviceTrial) stopWebByHand() {
 	node := s.server()
 	if !slices.Contains(s.running(), node) {

@@ -40,7 +40,7 @@ func TestServiceIsRestartedStoppedAndStarted(t *testing.T) {
 	}
 	harness.Shell(t, first, "systemctl stop web")
 	s.AwaitOutput(second, "cssc status", "cssc service start web")
-	s.AwaitOutput(first, "cssc status", "which starts it again shortly")
+	s.AwaitOutput(first, "cssc status", "start it again with: cssc service start web")
 	s.Require(second, "cssc service start web --reason 'stopped by mistake'", 0)
 	s.AwaitOutput(witness, "cssc log", "start of web.service on "+first.Name+": stopped by mistake")
 	s.RequireRunning(web, first)

@@ -156,13 +156,12 @@ func (m *Machine) checkedTarget(unit string) (target Target, counts bool) {
 	return Target{}, false
 }
 
-// isOptional reports whether the node is fit for service without the member. The policy of a sequence only says whether a run goes on,
-// and a service is never optional. A helper is, if continue is set for it or for its level.
+// isOptional reports whether the node is fit for service without the member, because continue is set for it or for its level. The
+// policy of a sequence only says whether a run goes on. So does that of a resource of all nodes, which only the recovery can restart.
 func (m *Machine) isOptional(target Target, unit string) bool {
-	member := startOf(target, unit)
-	policy, isExplicit := m.configuredPolicy(member)
+	policy, isExplicit := m.configuredPolicy(startOf(target, unit))
 
-	return policy == PolicyContinue && isExplicit && !isGenerated(unit) && !m.isListed(member)
+	return policy == PolicyContinue && isExplicit && (!isGenerated(unit) || !isOfAllRoles(target))
 }
 
 // continuesWithout reports whether the higher levels start although the member does not run.

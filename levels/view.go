@@ -111,6 +111,8 @@ type MemberView struct {
 	Component string `json:"-"`
 	// Optional means that the failure of the member does not make the node unfit for service.
 	Optional bool `json:"-"`
+	// OfMaster means that a target of the master wants the unit, whichever Target has started it.
+	OfMaster bool `json:"-"`
 	// Unstarted means that a run has continued without the unit. With Ended its start has failed, and otherwise it waits for a lower level.
 	Unstarted bool `json:"-"`
 }

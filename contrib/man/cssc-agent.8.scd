@@ -74,7 +74,7 @@ the master, as JSON for clients that accept _application/json_.
 
 */master*
 	Yes: this node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote,
-	all its units run, and none of its checks fails. A unit that is no _[[service]]_ does not count if its _[[component]]_ or its level has
+	all its units run, and none of its checks fails. A unit does not count if its _[[component]]_ or its level has
 	*on_failure = "continue"*.
 
 */vice*

@@ -611,9 +611,9 @@ NAME is master or vice. Nodes may have different values.
 
 *on_member_failure*
 	What the node does when a unit of a level fails or is stopped after its start, its check fails, or a component reports that it is
-	unhealthy. The failure is always reported. A unit that is no _[[service]]_ does not count if its _[[component]]_ or its level has
-	*on_failure = "continue"*. The value of the vice
-	applies to every node but the master. A failing check of the node moves the role with any value.
+	unhealthy. The failure is always reported. A unit does not count if its _[[component]]_ or its level has
+	*on_failure = "continue"*. The value of the vice applies to every node but the master. A failing check of the node
+	moves the role with any value.
 
 	_switchover_
 		The master hands over to a node that serves better. If there is none, it acts as for _restart_. Only for the master,

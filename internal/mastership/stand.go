@@ -37,12 +37,11 @@ func electionHandicap(f *Facts) levels.Handicap {
 	handicap := standing.Handicap
 	for _, member := range f.View.EndedMembers {
 		switch {
-		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed || !member.Ended && member.Optional:
-		case !member.Ended: // it has never started
-			handicap = max(handicap, optionalHandicap)
-		case !member.Optional:
+		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed:
+		case !member.Optional && member.Ended:
 			handicap = max(handicap, standing.Doubted)
-		case f.View.Role != levels.RoleMaster && member.Target.Group != levels.RoleVice.String():
+		case !member.Optional, // it has never started
+			f.View.Role != levels.RoleMaster && (member.OfMaster || member.Target.Group != levels.RoleVice.String()):
 			handicap = max(handicap, optionalHandicap)
 		}
 	}

@@ -119,6 +119,9 @@ func (t *translation) writeComponents(p *primitive, times operations, units ...s
 	limit, policy := max(times.start, times.stop), ""
 	switch {
 	case p.role != roleAll || t.isNeeded(p):
+	case len(p.needs) == 0 && p.kind == kindService:
+		policy = "continue"
+		t.notef(importer.Differs, p.element, "nothing needs the clone %.80s, so cssc only reports its failure; give its unit Restart=", p.id)
 	case len(p.needs) == 0:
 		policy = "continue"
 		t.notef(importer.Differs, p.element, "nothing needs the clone %.80s, but the master avoids a node on which it is down", p.id)

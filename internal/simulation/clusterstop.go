@@ -19,11 +19,20 @@ func (m *machine) shutdown() (operation levels.OperationView, exists bool) {
 	}
 	for _, operation := range slices.Backward(status.Operations) {
 		if operation.Kind == levels.OperationShutdown && operation.Node == m.id() {
-			return operation, true
+			return operation, !keepsReplica(status, &operation)
 		}
 	}
 
 	return operation, false
+}
+
+// keepsReplica reports whether a shutdown has yet to take the role of a standby, with which its database stops.
+func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
+	if run := status.Run; run != nil {
+		return run.Sequence == levels.Shut && (status.Role != levels.RoleOffline || !status.Qualified)
+	}
+
+	return shutdown.Step == "waiting for the services of the master to stop"
 }
 
 // checkRemoval follows the removal of standbys from the in-sync set. A shutdown of all nodes must end the primary before it stops one.

@@ -160,3 +160,32 @@ func TestChecksOutlastARestart(t *testing.T) {
 		})
 	})
 }
+
+// TestStandbyMayAnswerOnACheckedPortAsInVersion03 lets a process outside of all units, such as a maintenance page, answer the check of
+// the master's service on the standbys.
+func TestStandbyMayAnswerOnACheckedPortAsInVersion03(t *testing.T) {
+	for _, compat := range []levels.Compat{nil, {levels.CompatSkipClientProbes}} {
+		runClusterTest(t, func(c *cluster) {
+			c.waitPermits()
+			time.Sleep(time.Minute)
+			isReported := slices.ContainsFunc(c.nodes["n2"].agent.Status().Problems, func(text string) bool {
+				return strings.Contains(text, "outside its unit")
+			})
+			_, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true})
+			if isCurrent := compat == nil; isReported != isCurrent || errors.Is(err, levels.ErrRefused) != isCurrent {
+				t.Errorf("with the keys %v: the process is reported: %t; the switchover: %v", compat, isReported, err)
+			}
+		}, func(c *cluster) {
+			for _, w := range c.nodes {
+				w.config.Levels.Compat = compat
+				w.config.Checks = []config.HealthCheck{{Name: "page", Kind: config.CheckTCP, Target: "127.0.0.1:80", Unit: "lead.service"}}
+				w.dialChecker = func(ctx context.Context) (net.Conn, error) {
+					checker := &fakeChecker{state: levels.CheckPassing}
+					c.t.Cleanup(checker.tasks.Wait)
+
+					return checker.dial(ctx)
+				}
+			}
+		})
+	}
+}

@@ -773,7 +773,7 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 
 *skip_client_probes*
 	This node neither requests nor makes connections to the checked ports on the master's addresses, so a closed port is not reported and
-	moves no role. Set after 0.3.
+	moves no role. Nor does a standby look for a process outside the unit that answers a check, such as a maintenance page. Set after 0.3.
 
 *convert_numbers*
 	A resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488. Set after 0.2.

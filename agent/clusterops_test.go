@@ -126,8 +126,8 @@ func (c *cluster) waitPermits() {
 	time.Sleep(2 * time.Second)
 }
 
-// TestClusterShutdownEndsInOrder checks that the master's services stop first and with a quorum, and that spare, vice and
-// master then leave in this order.
+// TestClusterShutdownEndsInOrder checks that spare, vice and master leave in this order, and that the master keeps its
+// quorum while its services stop.
 func TestClusterShutdownEndsInOrder(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
@@ -142,8 +142,8 @@ func TestClusterShutdownEndsInOrder(t *testing.T) {
 				t.Fatal("the master has lost its majority")
 			}
 			for _, id := range []levels.NodeID{"n2", "n3"} {
-				if state := c.nodes[id].agent.Status().State; state != levels.StateUp && len(m.servingNodes()) > 0 {
-					t.Fatalf("%s is %v while the master's service runs", id, state)
+				if state := c.nodes[id].agent.Status().State; !state.HasLeft() && len(m.servingNodes()) == 0 {
+					t.Fatalf("%s is %v after the end of the master's service", id, state)
 				}
 			}
 
@@ -163,48 +163,6 @@ func TestClusterShutdownEndsInOrder(t *testing.T) {
 			if starts := c.nodes[id].starts["lead.service"]; starts != 0 {
 				t.Errorf("%s was promoted %d times on the way down", id, starts)
 			}
-		}
-	})
-}
-
-// stopServicesOfMaster begins a shutdown of all nodes, and returns while the master waits for a slow spare.
-func (c *cluster) stopServicesOfMaster() *hardware {
-	c.waitPermits()
-	m := c.machines()
-	c.nodes["n3"].register(":1.5", &component{name: "slow", takes: 5 * testLease}, "shut:0")
-	if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
-		c.t.Fatal(err)
-	}
-	m.run("the spare stops", func() bool { return c.nodes["n3"].agent.Status().State == levels.StateShuttingDown })
-	if nodes := m.servingNodes(); len(nodes) > 0 {
-		c.t.Fatalf("the master's unit still runs on %v", nodes)
-	}
-
-	return m
-}
-
-func TestClusterShutdownContinuesAfterARestartOfTheDemotedMaster(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		m := c.stopServicesOfMaster()
-		c.killAgent("n1")
-		c.lives["n1"] = c.nodes["n1"].startAgent()
-		m.run("all are off", func() bool {
-			if nodes := m.servingNodes(); len(nodes) > 0 {
-				t.Fatalf("the master's unit runs again on %v", nodes)
-			}
-
-			return len(m.down) == 3
-		})
-	})
-}
-
-func TestMasterServesAgainAfterAFailedClusterShutdown(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		m := c.stopServicesOfMaster()
-		m.cut("n3")
-		m.run("the master serves again", func() bool { return slices.Equal(m.servingNodes(), []levels.NodeID{"n1"}) })
-		if status := c.nodes["n2"].agent.Status(); status.State != levels.StateUp || status.Role != levels.RoleVice {
-			t.Errorf("n2 is %v and %v, want an untouched vice", status.State, status.Role)
 		}
 	})
 }

@@ -158,6 +158,8 @@ type (
 		// AwaitsStandbys makes a shutdown wait after its demote, before it releases the role. Another request for a shutdown
 		// continues it, and AbortRequested for shut ends it.
 		AwaitsStandbys bool `json:",omitempty"`
+		// AwaitsMaster makes the shutdown of a standby stop only the clients of the master, and then wait in the same way.
+		AwaitsMaster bool `json:",omitempty"`
 		// DryRun only checks the request: Result.Err says why it would be rejected, Result.Plan
 		// what it would do.
 		DryRun bool

@@ -54,6 +54,11 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.setStateAndRole(m.state.State, RoleSpare)
 		m.emit(ReportQualified{Node: m.state.Config.Node, Qualified: true})
 	case Shut:
+		if run.StopsClients {
+			m.noteStoppedClients(op)
+
+			break
+		}
 		m.state.ReachedAny, m.state.Reached = false, 0
 		if op != nil {
 			op.Shut = true

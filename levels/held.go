@@ -104,7 +104,7 @@ func (m *Machine) skip(sequence Sequence) error {
 	return nil
 }
 
-// abort ends a held run as failed, unless the run cannot be undone. It also ends a shutdown that waits for the standbys.
+// abort ends a held run as failed, unless the run cannot be undone. It also ends a shutdown that waits for other nodes.
 func (m *Machine) abort(sequence Sequence) error {
 	if sequence == Shut && m.abortStandbyWait() {
 		return nil

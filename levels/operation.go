@@ -25,10 +25,11 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 		BySystem:          ev.CallbacksOnly || isSystemRequest(ev.By),
 		KeepVoting:        ev.KeepVoting,
 		AwaitsStandbys:    ev.AwaitsStandbys,
+		AwaitsMaster:      ev.AwaitsMaster,
 		HasRole:           roleToRelease.Leads(),
 		RoleToRelease:     roleToRelease,
 		Term:              m.state.Term,
-		HadTakeoverTarget: !ev.AwaitsStandbys && m.hasTakeoverTarget(ev),
+		HadTakeoverTarget: !ev.AwaitsStandbys && !ev.AwaitsMaster && m.hasTakeoverTarget(ev),
 		Shut:              m.state.State == StateLeaving,
 		PreviousState:     m.state.State,
 	}
@@ -119,10 +120,11 @@ func isCanceledShutdown(ev OperationRequested) bool {
 	return isSystemRequest(ev.By) && ev.Kind == OperationShutdown && ev.Mode == ModeNoboot
 }
 
-// takeOverShutdown applies a request that is forced, or ends the wait for the standbys, to the shutdown in progress.
+// takeOverShutdown applies a request that is forced, or ends the wait for other nodes, to the shutdown in progress.
 func (m *Machine) takeOverShutdown(running *OperationState, ev OperationRequested) {
 	m.result.ID = uint64(running.ID)
 	running.AwaitsStandbys = running.AwaitsStandbys && ev.AwaitsStandbys
+	running.AwaitsMaster = running.AwaitsMaster && ev.AwaitsMaster
 	if !ev.isForced() {
 		return
 	}
@@ -226,6 +228,8 @@ func (m *Machine) currentStep(op *OperationState) (text string, isWaiting bool) 
 		return "releasing the role", false
 	case op.AwaitsStandbys:
 		return "waiting for the other nodes to stop", true
+	case op.AwaitsMaster:
+		return "waiting for the services of the master to stop", true
 	case op.Kind == OperationStart && m.state.MasterKnown && m.unregisteredComponent() != "":
 		return "waiting for " + m.unregisteredComponent() + " to register", true
 	case op.Kind == OperationStart:

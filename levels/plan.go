@@ -149,10 +149,12 @@ func (m *Machine) planOperation(op *OperationState) []planStep {
 		})
 		role = to
 	}
-	if op.Kind != OperationQualify && op.Kind != OperationStart && role.Leads() {
+	if m.mustStopClients(op) {
+		run(Shut, role)
+	} else if op.Kind != OperationQualify && op.Kind != OperationStart && role.Leads() && !op.AwaitsMaster {
 		run(Demote, RoleSpare)
 	}
-	if op.AwaitsStandbys {
+	if op.awaitsOthers() {
 		steps = append(steps, planStep{kind: stepAwaitStandbys})
 	}
 	steps = append(steps, m.planHandover(op)...)

@@ -66,7 +66,7 @@ func (m *Machine) conflictingOperation(ev OperationRequested) string {
 	if running == nil || m.changesLockBesideStart(ev) {
 		return ""
 	}
-	if ev.Kind == OperationShutdown && (running.Kind != OperationShutdown || running.AwaitsStandbys || ev.isForced()) {
+	if ev.Kind == OperationShutdown && (running.Kind != OperationShutdown || running.awaitsOthers() || ev.isForced()) {
 		return ""
 	}
 
@@ -100,8 +100,8 @@ func (m *Machine) validateArguments(ev OperationRequested) error {
 		return fmt.Errorf("%w: only a shutdown has a mode", ErrInvalid)
 	case ev.KeepVoting && ev.Kind != OperationShutdown:
 		return fmt.Errorf("%w: only a shutdown can keep voting", ErrInvalid)
-	case ev.AwaitsStandbys && ev.Kind != OperationShutdown:
-		return fmt.Errorf("%w: only a shutdown can wait for the standbys", ErrInvalid)
+	case (ev.AwaitsStandbys || ev.AwaitsMaster) && ev.Kind != OperationShutdown:
+		return fmt.Errorf("%w: only a shutdown can wait for other nodes", ErrInvalid)
 	case ev.CallbacksOnly && ev.Kind != OperationShutdown:
 		return fmt.Errorf("%w: only a shutdown can leave the units to systemd", ErrInvalid)
 	case ev.To != "" && ev.Kind != OperationSwitchover:

@@ -148,7 +148,7 @@ const (
 	OperationShutdown
 	OperationSwitchover
 	OperationStart           // return to the cluster after a shutdown with ModeNoboot
-	OperationClusterShutdown // all nodes; the master stops its services first and leaves last
+	OperationClusterShutdown // all nodes, the master last
 	OperationRollingReboot   // all nodes, one after the other
 )
 

@@ -238,7 +238,7 @@ func (m *Machine) startRun(st planStep) {
 		m.state.PromoteAgain = false
 		m.setStateAndRole(m.state.State, st.to)
 	case Shut:
-		m.state.Ready, m.state.StoppedUnits = false, nil
+		m.state.Ready, m.state.StoppedUnits = m.state.Ready && run.StopsClients, nil
 	case Demote, Disqualify, Qualify, SequenceUnknown, MasterChange, Reconnect, NodeChange:
 	}
 	m.noteRun(run)
@@ -246,7 +246,7 @@ func (m *Machine) startRun(st planStep) {
 	m.state.Run = run
 	m.emit(ReportSequenceStarted{Run: run.Number, Sequence: run.Sequence, Term: m.state.Term, Cause: run.Cause})
 	m.enterLevel(0)
-	if run.Sequence != Demote {
+	if run.Sequence != Demote && !run.StopsClients {
 		m.state.RetainedUnits = nil // the next role wants them, or retainedStopStages stops them
 	}
 }
@@ -275,6 +275,7 @@ func (m *Machine) newRun(st planStep) *RunState {
 	if op := st.op; op != nil {
 		run.OperationID = op.ID
 		run.SkipsRoleTargets = op.Kind == OperationShutdown
+		run.StopsClients = op.AwaitsMaster
 		run.Noboot = op.Kind == OperationShutdown && op.Mode == ModeNoboot
 	}
 	if op := st.op; op != nil && op.Kind == OperationSwitchover && st.sequence == Demote && st.from == RoleMaster {
@@ -283,7 +284,7 @@ func (m *Machine) newRun(st planStep) *RunState {
 	if st.sequence == Demote && m.state.State == StateInitializing {
 		run.SkipsRoleTargets = true // the next init starts the targets of the new role
 	}
-	if st.sequence == Shut {
+	if st.sequence == Shut && !run.StopsClients {
 		run.UnitStops = m.unitStops(run.LevelRange)
 	}
 

@@ -278,8 +278,8 @@ func (s *scenarioRunner) operation(kind string, plain []string, named map[string
 	request := OperationRequested{
 		To: NodeID(named["to"]), By: "uid 0", Reason: named["reason"],
 		Force: slices.Contains(plain, "force"), DryRun: slices.Contains(plain, "dry-run"),
-		AwaitsStandbys: slices.Contains(plain, "awaits-standbys"),
-		CallbacksOnly:  slices.Contains(plain, "callbacks-only"), KeepVoting: slices.Contains(plain, "keep-voting"), ClusterSummary: s.clusterSummary,
+		AwaitsStandbys: slices.Contains(plain, "awaits-standbys"), AwaitsMaster: slices.Contains(plain, "awaits-master"),
+		CallbacksOnly: slices.Contains(plain, "callbacks-only"), KeepVoting: slices.Contains(plain, "keep-voting"), ClusterSummary: s.clusterSummary,
 	}
 	request.Kind, _ = ParseOperationKind(kind)
 	request.Mode, _ = ParseMode(named["mode"])

@@ -8,6 +8,9 @@ import (
 
 // stages returns the stages of one level. Only this file knows which targets belong to which level.
 func (m *Machine) stages(run *RunState, index int) []Stage {
+	if run.StopsClients {
+		return m.clientStages(run, index)
+	}
 	level, last := run.LevelRange.At(index), index == run.LevelRange.Len()-1
 	stages := append(m.preInvokeStages(run, index), Stage{Kind: StageInvoke})
 	switch run.Sequence {
@@ -159,6 +162,25 @@ func (m *Machine) shutStages(run *RunState, index int) []Stage {
 	}
 	if len(units) > 0 {
 		stages = append(stages, Stage{Kind: StageStopUnits, Units: units})
+	}
+
+	return stages
+}
+
+// clientStages stops the clients of the master among the units that a shut level stops.
+func (m *Machine) clientStages(run *RunState, index int) (stages []Stage) {
+	targets := slices.DeleteFunc(m.mirroredTargets(run, index), func(target Target) bool { // the targets of earlier levels are still active
+		at, inside := run.InitLevelRange.Index(target.Level)
+
+		return inside && at >= run.InitLevelRange.Len()-index
+	})
+	if index == 0 {
+		targets = append([]Target{ReadyTarget(), PlainTarget(RoleVice.String())}, targets...)
+	}
+	for _, target := range targets {
+		if units := m.clientsOf(target); len(units) > 0 {
+			stages = append(stages, Stage{Kind: StageStopUnits, Units: units})
+		}
 	}
 
 	return stages

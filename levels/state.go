@@ -157,6 +157,8 @@ type RunState struct {
 	Info             Info    `json:"info"`
 	Cause            string  `json:"cause"`
 	Started          Instant `json:"started"`
+	// StopsClients marks a shut that stops only the clients of the master, and calls nobody.
+	StopsClients bool `json:"stops_clients,omitempty"`
 
 	// The fields from here to Wake belong to the current level.
 	Index             int                `json:"index"`
@@ -292,8 +294,11 @@ type OperationState struct {
 	BySystem bool `json:"by_system,omitempty"`
 	// KeepVoting is passed on to LeaveCluster.
 	KeepVoting bool `json:"linger"`
-	// AwaitsStandbys is that of the request, until another request continues the shutdown.
+	// AwaitsStandbys and AwaitsMaster are those of the request, until another request continues the shutdown.
 	AwaitsStandbys bool `json:"awaits_standbys,omitempty"`
+	AwaitsMaster   bool `json:"awaits_master,omitempty"`
+	// StoppedClients means that the run of AwaitsMaster has completed.
+	StoppedClients bool `json:"stopped_clients,omitempty"`
 	// HasRole means that the operation must release RoleToRelease. Released is set afterwards.
 	HasRole       bool `json:"holds"`
 	RoleToRelease Role `json:"gives"`

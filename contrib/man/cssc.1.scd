@@ -535,8 +535,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	while a process holds an inhibitor, see *systemd-inhibit*(1).
 
 *cssc shutdown* *--all*
-	Shut down all nodes, the master last. The master's services stop before any eligible node, and start again if the operation fails. Without
-	*--force*, it ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_. Stopped nodes keep voting while the master needs them.
+	Shut down all nodes, the master last. The master's services stop after their clients on the other nodes, and before the replicas of an
+	in-sync set, see _operations.md_. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_.
+	Stopped nodes keep voting while the master needs them.
 
 *cssc start*
 	Rejoin the cluster after *cssc shutdown --noboot*, and start the services that it stopped.

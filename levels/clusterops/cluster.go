@@ -68,6 +68,8 @@ type Cluster struct {
 	// HasState reports that the cluster has an agreed state, which then holds the permit. Until all nodes are upgraded, the
 	// master grants it from its memory.
 	HasState bool
+	// HasReplicas reports that there is an in-sync set, or a named group, which may have one.
+	HasReplicas bool
 	// AwaitsStandbys reports that the shutdown of this node has ended its demote and waits for the other nodes.
 	AwaitsStandbys bool
 	// HasLeftovers reports that units of this node's mastership may have survived the demote. StillRunning are those that did not stop.

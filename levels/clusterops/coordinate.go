@@ -252,7 +252,7 @@ func (m *Machine) startItem(item *PlanItem, node Node) {
 	}
 	switch item.Action {
 	case ItemShutdown:
-		r.Force, r.AwaitsStandbys = m.plan.Force, item.DemoteOnly
+		r.Force, r.AwaitsStandbys, r.AwaitsMaster = m.plan.Force, item.DemoteOnly, item.ClientsOnly
 	case ItemReboot:
 		r.Mode = cmp.Or(r.Mode, levels.ModeReboot)
 	case ItemSwitchover:

@@ -21,7 +21,8 @@
 // A cluster-wide operation is a [Plan]. Its items form groups, which run one after the other. The
 // items of one group run in parallel. The plan holds the permit from its start to its end.
 //
-//	cluster shutdown   members │ demote of the master │ spares │ vice │ master
+//	cluster shutdown   members and spares │ vice │ master
+//	  with replicas    clients on the standbys │ members │ demote of the master │ spares │ vice │ master
 //	rolling reboot     member │ … │ spare │ … │ vice │ switchover │ old master
 //
 // An item waits for its preconditions. Then the coordinator sends a [StartItem] to its node. The item
@@ -32,7 +33,7 @@
 //   - A master grants one permit at a time, and none while another node shows an operation.
 //   - A rolling reboot restarts one node at a time, the master last. It restarts no node whose loss
 //     would cost the majority.
-//   - A cluster shutdown stops no eligible node before the master's services have stopped. The master
+//   - A cluster shutdown stops the master's clients before its services, and replicas after them. The master
 //     keeps its term until the others have stopped, and enough voters keep voting for its majority.
 //   - Every operation ends. A failed one lists the nodes that are done, in progress and not begun.
 //   - A rejection names the operation in progress, its node, who requested it, its age and its step.

@@ -31,8 +31,8 @@ func (m *Machine) resume() {
 		item.Since = m.now
 		switch {
 		case item.isFinal():
-		case item == last && m.plan.demotion().Ordered && !m.cluster.node(item.Node).State.HasLeft():
-			item.State = StateWaiting // its shutdown began with the demote, and may have missed the request to continue
+		case m.plan.demotion().DemoteOnly && !item.DemoteOnly && !m.cluster.node(item.Node).State.HasLeft():
+			item.State = StateWaiting // a shutdown in two parts looks the same in both, so the node may have missed the request
 		case item.Ordered && stopping(m.cluster.node(item.Node)):
 			item.State = StateAccepted
 		default:
@@ -142,6 +142,8 @@ func (m *Machine) itemText(item *PlanItem) string {
 		return "stopping the services of the master"
 	case !node.Alive:
 		return "away"
+	case item.ClientsOnly:
+		return "stopping the clients of the master"
 	case node.State == levels.StateUp:
 		return "asked to stop"
 	default:

@@ -40,8 +40,10 @@ type PlanItem struct {
 	// KeepVoting keeps the stopped node a voter until the master has stopped.
 	KeepVoting bool `json:"linger"`
 	// DemoteOnly ends the item of the master when its services have stopped. The last item continues that shutdown.
-	DemoteOnly bool      `json:"demote_only,omitempty"`
-	State      ItemState `json:"state"`
+	DemoteOnly bool `json:"demote_only,omitempty"`
+	// ClientsOnly ends the item of a standby when its clients of the master have stopped. Its next item continues that shutdown.
+	ClientsOnly bool      `json:"clients_only,omitempty"`
+	State       ItemState `json:"state"`
 	// Incarnation is the node's boot at the start of the item. OperationBefore is the boot that
 	// gossip showed then, which may be the previous one.
 	Incarnation     string `json:"incarnation"`
@@ -100,7 +102,9 @@ func (p *Plan) clone() *Plan {
 func (p *PlanItem) isFinal() bool { return p.State >= StateDone }
 
 // endsNode reports whether the node goes down in this item. Each node has one such item.
-func (p *PlanItem) endsNode() bool { return p.Action != ItemSwitchover && !p.DemoteOnly }
+func (p *PlanItem) endsNode() bool {
+	return p.Action != ItemSwitchover && !p.DemoteOnly && !p.ClientsOnly
+}
 
 // demotion returns the item that stops the master's services, or a zero one.
 func (p *Plan) demotion() PlanItem {
@@ -198,10 +202,10 @@ func (m *Machine) others(plan *Plan) (others []Node, vice *Node) {
 	return others, vice
 }
 
-// draftShutdown stops the master's services before any eligible node, whose copy of the data would
-// otherwise miss the last writes. The other members go first, because they may need those services
-// to stop. The master needs a majority until it has left, so enough voters keep voting. If the nodes
-// reboot, all wait for the master, so that none returns early and gets a role.
+// draftShutdown stops the master last, because the services of the other nodes may need it to stop. Replicas would then miss its last
+// writes, so with them the standbys first stop only its clients, and the rest after its services.
+// The master needs a majority until it has left, so enough voters keep voting. If the nodes reboot, all wait for the master, so that
+// none returns early and gets a role.
 func (m *Machine) draftShutdown(plan *Plan) {
 	others, vice := m.others(plan)
 	returns := plan.Mode.Returns()
@@ -216,22 +220,27 @@ func (m *Machine) draftShutdown(plan *Plan) {
 		}
 		plan.Items = append(plan.Items, PlanItem{Node: node.Node, Group: group, Role: node.Role, KeepVoting: keepVoting})
 	}
+	own := m.cluster.node(m.config.Self).Role
 	for _, node := range others {
-		if !node.Eligible {
+		if !node.Eligible || !m.cluster.HasReplicas {
 			add(node, 1)
 		}
 	}
-	own := m.cluster.node(m.config.Self).Role
-	plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 2, Role: own, DemoteOnly: true})
+	if m.cluster.HasReplicas {
+		plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 2, Role: own, DemoteOnly: true})
+	}
 	for _, node := range others {
-		if node.Eligible {
+		if node.Eligible && m.cluster.HasReplicas {
 			add(node, 3)
 		}
 	}
 	if vice != nil {
 		add(*vice, 4)
 	}
-	plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 5, Role: own})
+	clients := lists.FilterMap(plan.Items, func(i PlanItem) (PlanItem, bool) {
+		return PlanItem{Node: i.Node, Role: i.Role, KeepVoting: i.KeepVoting, ClientsOnly: true}, i.Group > 2 && m.cluster.HasReplicas
+	})
+	plan.Items = append(append(clients, plan.Items...), PlanItem{Node: m.config.Self, Group: 5, Role: own})
 }
 
 // draftRolling plans members and spares one by one, then the vice, then the master after a
@@ -313,6 +322,9 @@ func (m *Machine) outlineGroup(plan *Plan, items []PlanItem) string {
 	case ItemShutdown:
 		if items[0].DemoteOnly {
 			return line + ": stop the services of the master, and keep the role"
+		}
+		if items[0].ClientsOnly {
+			return line + ": stop the clients of the master, and keep the replicas"
 		}
 		line += ": shutdown (" + plan.Mode.String() + ")"
 		if len(items) > 1 {

@@ -49,6 +49,8 @@ func runCase(t *testing.T, d *datadriven.TestData) string {
 			s.config.Self = levels.NodeID(value)
 		case "master":
 			master = levels.NodeID(value)
+		case "replicas":
+			s.cluster.HasReplicas = true
 		case "hold":
 			s.config.Hold = true
 		default:

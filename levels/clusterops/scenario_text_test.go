@@ -44,6 +44,9 @@ func actionText(action Action) string {
 		if a.Request.AwaitsStandbys {
 			text += ", wait after the demote"
 		}
+		if a.Request.AwaitsMaster {
+			text += ", wait after the clients"
+		}
 		if a.Request.Force {
 			text += ", force"
 		}

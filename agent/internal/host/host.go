@@ -5,6 +5,7 @@ package host
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -101,3 +102,13 @@ type Operations interface {
 
 // Add adds the hooks of a feature or of one of its parts.
 func (h *Host) Add(hooks Hooks) { h.Hooks = append(h.Hooks, hooks) }
+
+// AbandonDelay outlasts the time that gossip needs to show that a shutdown of all nodes has begun.
+const AbandonDelay = 10 * time.Second
+
+// MasterStopsAll reports whether gossip shows that the master coordinates a shutdown of all nodes.
+func (h *Host) MasterStopsAll() bool {
+	master := h.GossipState(h.Election.Master())
+
+	return master.Alive && master.Operation == levels.OperationClusterShutdown
+}

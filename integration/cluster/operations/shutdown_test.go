@@ -20,7 +20,7 @@ import (
 
 // TestEveryNodeInOrder requests a rolling reboot on the spare. It reboots the spare, the vice, and the master
 // after a switchover, each after the one before is up; the old master reports the end. Then a shutdown of all
-// nodes switches them off in order, after a service of the master that takes three leases to stop has ended by
+// nodes switches them off in order, and a service of the master that takes three leases to stop ends by
 // itself. The times of the reboots come from the journals, whose clock all nodes share; the units record their own stops.
 func TestEveryNodeInOrder(t *testing.T) {
 	t.Parallel()
@@ -59,7 +59,7 @@ func TestEveryNodeInOrder(t *testing.T) {
 		}
 	}
 	t.Logf("all off after %v", time.Since(begin))
-	want := fmt.Sprintf("%[1]s slow,%[2]s top,%[2]s base,%[3]s standby,%[3]s top,%[3]s base,%[1]s top,%[1]s base,",
+	want := fmt.Sprintf("%[2]s top,%[2]s base,%[3]s standby,%[3]s top,%[3]s base,%[1]s slow,%[1]s top,%[1]s base,",
 		after.Master.Name, first.Name, after.Vice.Name)
 	stops, err := os.ReadFile(filepath.Join(f.Shared(), "stops"))
 	if got := strings.ReplaceAll(string(stops), " success\n", ","); err != nil || !strings.HasSuffix(got, want) {

@@ -34,6 +34,7 @@ func (m *memberSyncPart) follow(now levels.Instant) {
 	if len(m.Queue) > 0 {
 		return
 	}
+	m.isCaughtUp = m.isCaughtUp && !m.Levels.AwaitsMaster() // that shutdown may fail, and its stopped units are then new
 	if !m.Startup.MustResume() && !m.isCaughtUp && m.View.Run == nil && !m.View.Syncing {
 		m.isCaughtUp, m.isWanted = true, m.isWanted || m.Levels.HasNewMembers()
 	}

@@ -24,8 +24,6 @@ const (
 	// refusalDelay follows a request that was refused, failureDelay an operation that has failed and may have restarted services.
 	refusalDelay = 250 * time.Millisecond
 	failureDelay = 30 * time.Second
-	// startDelay outlasts the time that gossip needs to show a shutdown of all nodes, in which a group may stop before its machine.
-	startDelay = 10 * time.Second
 	// gossipDelay is the wait for that news if only the reason of a shutdown has it, which anyone can write.
 	gossipDelay = 2 * time.Second
 )
@@ -115,7 +113,7 @@ func (p *follower) follow(now levels.Instant) {
 	p.stall.Observe(now, p.View.Run)
 	isDown := p.View.State == levels.StateDown
 	if isDown && !p.wasDown && p.Startup.AcceptsRequests && !p.stopsAlone {
-		p.retryAt = now.Add(startDelay)
+		p.retryAt = now.Add(host.AbandonDelay) // in a shutdown of all nodes, a group may stop before its machine
 	}
 	p.wasDown = isDown
 	p.followAll(now)

@@ -87,10 +87,8 @@ func (p *machinePart) publish() {
 		next.IsOutcast, next.IsReplaced = p.Facts.IsRejected, next.IsReplaced || isRemoved || vote.ReplacedBy != "" || vote.OutdatedBy != ""
 	}
 	next.IsOutcast = next.IsOutcast || next.IsReplaced
-	if master := p.GossipState(p.Election.Master()); master.Alive {
-		next.AllStop = master.Operation == levels.OperationClusterShutdown
-	}
-	if operation.Kind == levels.OperationShutdown {
+	next.AllStop = p.MasterStopsAll()
+	if operation.Kind == levels.OperationShutdown && !p.Levels.AwaitsMaster() { // the clients may need the masters of the groups too
 		next.Shutdown = operation
 		next.IsOfAll = !p.View.State.HasLeft() && (operation.KeepVoting || next.AllStop && namesAll(operation))
 	}

@@ -3,8 +3,8 @@ package lifecycle
 import (
 	"cmp"
 	"fmt"
-	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/mastership"
@@ -27,9 +27,6 @@ type leavePart struct {
 
 // leaveLeases bounds, in leases, how long a leaving node waits until the master can do without its vote.
 const leaveLeases = 4
-
-// abandonDelay outlasts the time that gossip needs to show that a shutdown of all nodes has begun.
-const abandonDelay = 10 * time.Second
 
 // endShutdown ends a shutdown, at once or when the vote is no longer needed.
 func (f *Feature) endShutdown(action levels.LeaveCluster) {
@@ -93,10 +90,10 @@ func (p *leavePart) deadline() levels.Instant {
 // node would wait for it until shutdown.timeout.
 func (p *leavePart) followMaster() {
 	now, master := p.Clock(), p.GossipState(p.Election.Master())
-	isServing := master.Alive && master.State == levels.StateUp && master.Operation != levels.OperationClusterShutdown
+	isServing := master.Alive && master.State == levels.StateUp && !p.MasterStopsAll()
 	if !p.pending.KeepVoting || !isServing {
 		p.abandonAt = 0
-	} else if p.abandonAt = cmp.Or(p.abandonAt, now.Add(abandonDelay)); now >= p.abandonAt {
+	} else if p.abandonAt = cmp.Or(p.abandonAt, now.Add(host.AbandonDelay)); now >= p.abandonAt {
 		p.pending.KeepVoting, p.abandonAt = false, 0
 		p.leaveAt = now.Add(leaveLeases * p.Config().Mastership.Lease)
 		p.Role.SendReadiness()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -64,12 +65,14 @@ func (f *Feature) followClusterOps(now levels.Instant) {
 	f.clusterOps.abortOrphanedShutdown(now)
 }
 
-// abortOrphanedShutdown lets the master serve again if the shutdown of all nodes has failed after its demote.
+// abortOrphanedShutdown lets a node serve again if the shutdown of all nodes has failed while the node waits for the others.
 func (c *clusterOpsPart) abortOrphanedShutdown(now levels.Instant) {
 	_, isWaiting := c.Levels.StandbyWait()
 	switch {
-	case !isWaiting || c.machine != nil && c.machine.HasPlan():
+	case !isWaiting, c.machine != nil && c.machine.HasPlan(), c.Levels.AwaitsMaster() && c.MasterStopsAll():
 		c.abortAt = 0
+	case c.abortAt == 0 && c.Levels.AwaitsMaster():
+		c.abortAt = now.Add(host.AbandonDelay)
 	case now >= c.abortAt:
 		c.abortAt = now.Add(clusterOpsInterval) // the request is refused while the boot log cannot be written
 		c.Push(levels.AbortRequested{Sequence: levels.Shut})
@@ -233,11 +236,19 @@ func (f *Feature) startItem(item clusterops.StartItem) {
 		answer, err := f.requestRemote(ctx, item.Node, item.Request, true)
 
 		return func() {
-			if r := item.Request; err == nil {
-				view := levels.OperationView{Kind: r.Kind, Node: item.Node, Mode: r.Mode, By: r.By, Reason: r.Reason}
-				f.remotes.follow(view, answer, func(ended levels.OperationView) {
-					step(clusterops.ItemEnded{ID: item.ID, Result: ended.Result, Error: ended.Error})
-				})
+			r := item.Request
+			view := levels.OperationView{Kind: r.Kind, Node: item.Node, Mode: r.Mode, By: r.By, Reason: r.Reason}
+			end := func(result levels.OperationResult, reason string) {
+				step(clusterops.ItemEnded{ID: item.ID, Result: result, Error: reason})
+			}
+			switch {
+			case r.AwaitsMaster && peer.IsUnknownRequest(err): // the node stops its clients with the rest
+				end(levels.ResultDone, "")
+			case err != nil:
+			case r.AwaitsMaster:
+				f.remotes.followUntilWaiting(view, answer, end)
+			default:
+				f.remotes.follow(view, answer, func(ended levels.OperationView) { end(ended.Result, ended.Error) })
 			}
 			step(itemReply(item.ID, answer, err))
 		}

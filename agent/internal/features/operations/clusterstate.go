@@ -56,6 +56,7 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 		Master: master, Term: levels.Term(seen.Term), IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
 		HasState: f.Register.Exists(), Unserved: f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
 		HasLeftovers: f.Role.HasLeftovers(), StillRunning: f.Role.StillRunning(),
+		HasReplicas: len(f.Register.Stored().InSync) > 0 || f.Group == "" && len(f.Family.Members()) > 0,
 	}
 	_, cluster.AwaitsStandbys = f.Levels.StandbyWait()
 	for i := range records.Nodes {

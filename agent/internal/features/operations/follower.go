@@ -73,6 +73,19 @@ func (r *remotePart) follow(view levels.OperationView, there operationResponse, 
 	return view.ID
 }
 
+// followUntilWaiting follows the first part of a shutdown. The status shows that operation only with its second part.
+func (r *remotePart) followUntilWaiting(view levels.OperationView, there operationResponse, onEnd func(levels.OperationResult, string)) {
+	follower := &remoteFollower{feature: r.Feature, shown: view, there: there, endsAtWait: true}
+	r.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
+		result, reason := follower.follow(ctx, func(levels.OperationView) {})
+		if result == levels.ResultRunning {
+			return nil
+		}
+
+		return func() { onEnd(result, reason) }
+	})
+}
+
 // update updates an operation that is followed, and drops the oldest finished one if there are too many.
 func (r *remotePart) update(view levels.OperationView) {
 	at := slices.IndexFunc(r.list, func(o levels.OperationView) bool { return o.ID == view.ID })
@@ -109,6 +122,8 @@ type remoteFollower struct {
 	shown   levels.OperationView
 	// there is the response of the node that has accepted the operation.
 	there operationResponse
+	// endsAtWait counts the operation as done once it waits for another node.
+	endsAtWait bool
 	// silentSince is the time since which the node does not respond, or zero.
 	silentSince time.Time
 }
@@ -138,6 +153,8 @@ func (r *remoteFollower) follow(ctx context.Context, report func(levels.Operatio
 			r.shown.To = levels.NodeID(peer.Clean(string(answer.Operation.To)))
 
 			return answer.Operation.Result, peer.Clean(answer.Operation.Error)
+		case r.endsAtWait && answer.Operation.IsWaiting():
+			return levels.ResultDone, ""
 		default:
 			r.silentSince = time.Time{}
 			step, to := peer.Clean(answer.Operation.Step), levels.NodeID(peer.Clean(string(answer.Operation.To)))

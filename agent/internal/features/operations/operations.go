@@ -32,11 +32,12 @@ type Feature struct {
 	presence   presencePart
 	old        oldPermits
 
-	operation  peer.Method[operationRequest, operationResponse]
-	state      peer.Method[stateRequest, stateResponse]
-	takeover   peer.Method[takeoverRequest, takeoverResponse]
-	inhibitors peer.Method[struct{}, inhibitorsResponse]
-	busy       peer.Method[struct{}, busyResponse]
+	operation   peer.Method[operationRequest, operationResponse]
+	stopClients peer.Method[operationRequest, operationResponse]
+	state       peer.Method[stateRequest, stateResponse]
+	takeover    peer.Method[takeoverRequest, takeoverResponse]
+	inhibitors  peer.Method[struct{}, inhibitorsResponse]
+	busy        peer.Method[struct{}, busyResponse]
 }
 
 // New adds the feature.
@@ -52,6 +53,7 @@ func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 	}
 	access := peer.NeedsFor(func(request operationRequest, _ string) []string { return []string{request.Kind.String()} })
 	f.operation = peer.Register(h.Peers, peer.Spec{Name: "operation", Access: access, Timeout: peer.RequestTimeout}, f.handleOperation)
+	f.stopClients = peer.Register(h.Peers, peer.Spec{Name: "stop-clients", Access: access, Timeout: peer.RequestTimeout}, f.handleOperation)
 	f.state = peer.Register(h.Peers, read("operation-state", pollLimit), f.handleState)
 	f.takeover = peer.Register(h.Peers, read("takeover", takeoverTimeout), f.handleTakeover)
 	f.inhibitors = peer.Register(h.Peers, read("inhibitors", core.QueryTimeout), f.handleInhibitors)

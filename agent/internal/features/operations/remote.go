@@ -71,13 +71,18 @@ func (f *Feature) requestRemote(
 	request := operationRequest{
 		Kind: operation.Kind, Mode: operation.Mode, To: operation.To, Force: operation.Force, Reason: operation.Reason,
 		By: operation.By, KeepVoting: operation.KeepVoting, DryRun: operation.DryRun, Part: part, Key: rand.Text(),
+		AwaitsMaster: operation.AwaitsMaster,
+	}
+	method := f.operation
+	if operation.AwaitsMaster { // so that a node of version 0.5 or earlier says that it does not know the request
+		method = f.stopClients
 	}
 	before := f.GossipState(node)
 	unsure := false
 	var answer operationResponse
 	var err error
 	for range requestTries {
-		answer, err = f.operation.Call(ctx, node, request)
+		answer, err = method.Call(ctx, node, request)
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			break
 		}
@@ -109,6 +114,8 @@ type operationRequest struct {
 	By         string `json:"by"`
 	KeepVoting bool   `json:"linger,omitempty"`
 	DryRun     bool   `json:"dry_run,omitempty"`
+	// AwaitsMaster is sent only in the request stop-clients.
+	AwaitsMaster bool `json:"awaits_master,omitempty"`
 	// Part means that it belongs to a cluster-wide operation that the sender coordinates.
 	Part bool `json:"part,omitempty"`
 	// Key identifies the request. A repetition with the same key starts no second operation.
@@ -155,6 +162,7 @@ func (f *Feature) handleOperation(ctx context.Context, from levels.NodeID, recei
 	id, plan, err := f.operate(ctx, levels.OperationRequested{
 		Kind: received.Kind, Mode: received.Mode, To: received.To, Force: received.Force, Reason: received.Reason,
 		By: fmt.Sprintf("%s on %s", received.By, from), KeepVoting: received.KeepVoting, DryRun: received.DryRun,
+		AwaitsMaster: received.AwaitsMaster && received.Part,
 	}, r)
 
 	return operationResponse{ID: id, Incarnation: f.Incarnation, Plan: plan}, err

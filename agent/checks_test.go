@@ -189,3 +189,19 @@ func TestStandbyMayAnswerOnACheckedPortAsInVersion03(t *testing.T) {
 		})
 	}
 }
+
+// TestStartPeriodIsShortAsInVersion03 reads the time that the checker is told to give a unit after its start.
+func TestStartPeriodIsShortAsInVersion03(t *testing.T) {
+	for want, compat := range map[time.Duration]levels.Compat{90 * time.Second: nil, 0: {levels.CompatDelayMoves}} {
+		runTest(t, func(w *testEnv) {
+			w.config.Levels.Compat = compat
+			checker, process := startWithChecks(w)
+			defer process.end()
+			checker.set(func() {
+				if got := checker.orders[1]; got.Check.Unit != "lead.service" || got.StartTimeout != want {
+					t.Errorf("with the keys %v: got %v for %q, want %v", compat, got.StartTimeout, got.Check.Unit, want)
+				}
+			})
+		})
+	}
+}

@@ -159,9 +159,13 @@ func (m *Machine) checkedTarget(unit string) (target Target, counts bool) {
 // isOptional reports whether the node is fit for service without the member, because continue is set for it or for its level. The
 // policy of a sequence only says whether a run goes on. So does that of a resource of all nodes, which only the recovery can restart.
 func (m *Machine) isOptional(target Target, unit string) bool {
-	policy, isExplicit := m.configuredPolicy(startOf(target, unit))
+	return m.isMadeOptional(startOf(target, unit)) && (!isGenerated(unit) || !isOfAllRoles(target))
+}
 
-	return policy == PolicyContinue && isExplicit && (!isGenerated(unit) || !isOfAllRoles(target))
+func (m *Machine) isMadeOptional(p *ParticipantState) bool {
+	policy, isExplicit := m.configuredPolicy(p)
+
+	return policy == PolicyContinue && (isExplicit || m.state.Config.Recovery.KeepsPolicies)
 }
 
 // continuesWithout reports whether the higher levels start although the member does not run.

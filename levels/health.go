@@ -93,12 +93,12 @@ func (m *Machine) unwellMembers() []MemberView {
 		if registration.servesRole() && m.state.Role.Leads() {
 			target.Group = m.state.Role.String()
 		}
-		policy, isExplicit := m.configuredPolicy(&ParticipantState{
+		isOptional := m.isMadeOptional(&ParticipantState{
 			Participant: Participant{Name: registration.Component, Position: startPosition(target)}, Registration: registration,
 		})
 		members = append(members, MemberView{
 			Component: registration.Component, Unit: registration.Unit, Target: target,
-			Outcome: OutcomeFailed, Reason: unwell.Reason, Ended: true, Optional: policy == PolicyContinue && isExplicit,
+			Outcome: OutcomeFailed, Reason: unwell.Reason, Ended: true, Optional: isOptional,
 		})
 	}
 

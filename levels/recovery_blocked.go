@@ -63,7 +63,8 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 		}
 	}
 	fault := m.heldFault()
-	isIgnored := fault.Kind == "" || fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+	isIgnored := fault.Kind == "" || fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly) ||
+		m.state.Run.isPromoteToMaster() && m.state.Config.Recovery.KeepsPolicies
 	if isIgnored || slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
 		return faults
 	}

@@ -42,6 +42,9 @@ type RecoveryConfig struct {
 	HasShutdownTimeout bool `json:",omitempty"`
 	// HasStopTimeout means that the Timeout of demote is not the default. Only version 0.5 decides by it.
 	HasStopTimeout bool `json:",omitempty"`
+	// KeepsPolicies gives on_failure its meaning of version 0.4: continue makes the units of a whole sequence optional too, and a promote
+	// that is held or retried keeps the role.
+	KeepsPolicies bool `json:",omitempty"`
 	// KeepsStops means that keep_stopped_units is not set to false.
 	KeepsStops bool `json:",omitempty"`
 	// Listed are the units of the [[service]] entries.

@@ -55,6 +55,8 @@ func TestUpgradeKeepsHashAndDefaults(t *testing.T) {
 	for _, release := range []string{"0.1", "0.2", "0.3", "0.4"} {
 		if c := loadUpgraded(t, release, main); c.Hash != fresh.Hash || c.Main != main {
 			t.Errorf("after %s, hash and text are %s and %q, want %s and %q", release, c.Hash, c.Main, fresh.Hash, main)
+		} else if !c.Levels.Recovery.KeepsPolicies || fresh.Levels.Recovery.KeepsPolicies {
+			t.Errorf("on_failure must have its old meaning after %s, and only after an upgrade", release)
 		}
 	}
 	c := loadUpgraded(t, "0.2", main)

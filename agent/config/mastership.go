@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -123,7 +124,7 @@ func (r *reader) checkMastership() {
 func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
 	recovery.HasStopTimeout, recovery.HasShutdownTimeout = r.isSet("sequence.demote.timeout"), r.isSet("shutdown.timeout")
-	recovery.Listed, recovery.Stopped = nil, nil
+	recovery.KeepsPolicies, recovery.Listed, recovery.Stopped = c.CompatFiles[names.Compat04Name] != "", nil, nil
 	recovery.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".timeout")
 	})

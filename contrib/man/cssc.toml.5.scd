@@ -698,6 +698,9 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in compat-0.4.toml and compat.toml, with
 the former defaults of other tables. The cluster agrees on both files, and *cssc config end-compat* removes them; see _upgrade.md_.
 
+While compat-0.4.toml exists, an explicit *on_failure* also has its meaning of 0.4: _continue_ for a whole sequence makes its units optional,
+and a master whose promote is held or retried keeps the role.
+
 *keep_stopped_units*
 	If true, a service that a package script has stopped stays stopped too, and a stopped service moves no address. If it is set to
 	false, a service that was stopped with systemctl is started again after 20 s; without the key it stays stopped.

@@ -7,13 +7,15 @@ import (
 
 // TestStoppedAgentWaitsForTheLastSave hands over with a service that needs longer to stop than the agent's own unit allows.
 func TestStoppedAgentWaitsForTheLastSave(t *testing.T) {
-	const text = "settings address=yes available=yes nodes=n1,n2\n+5s slow-save n1 unit=web takes=60s\n+1s stop-agent n1 for=70s\n+75s settle"
-	var trace strings.Builder
-	result := simulate(t, parse(t, text), &trace, plantNone)
-	journal, _, _ := strings.Cut(trace.String(), "STEP settle")
-	hasSaved := strings.Contains(journal, "sequence=demote term=1 outcome=completed duration=1m0")
-	if len(result.Violations) > 0 || !hasSaved || strings.Contains(trace.String(), "both nodes were master") {
-		t.Errorf("violations: %v\n%s", result.Violations, journal)
+	const settings = "settings address=yes available=yes nodes=n1,n2\n+5s slow-save n1 unit=web takes=60s\n"
+	for _, before := range []string{"", "+1s switchover n1\n"} {
+		var trace strings.Builder
+		result := simulate(t, parse(t, settings+before+"+1s stop-agent n1 for=70s\n+75s settle"), &trace, plantNone)
+		journal, _, _ := strings.Cut(trace.String(), "STEP settle")
+		hasSaved := strings.Contains(journal, "sequence=demote term=1 outcome=completed duration=1m0")
+		if len(result.Violations) > 0 || !hasSaved || strings.Contains(trace.String(), "both nodes were master") {
+			t.Errorf("after %q: violations: %v\n%s", before, result.Violations, journal)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package restart
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -37,7 +38,7 @@ type Ports struct {
 type handover struct {
 	// until is 0 unless the agent's stop waits for a handover.
 	until levels.Instant
-	// hasBegun reports that the switchover was accepted.
+	// hasBegun reports that the switchover was accepted, or that another operation was in progress.
 	hasBegun bool
 }
 
@@ -60,6 +61,9 @@ func (r *Restart) beginHandover() {
 		}
 
 		return func() {
+			if errors.Is(err, levels.ErrOperationInProgress) { // it may be stopping the services already
+				err = nil
+			}
 			if err != nil {
 				r.Journal.Log(journal.Election, "topic", "restart", "text", "the agent ends without a handover: "+err.Error())
 			}

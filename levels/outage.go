@@ -3,6 +3,9 @@ package levels
 import (
 	"cmp"
 	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // OutageKind says why services cannot be used. Later versions may add kinds.
@@ -52,7 +55,11 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 		case member.Outcome == OutcomeWaiting:
 			return outage(OutageFailure, member.Unit+" is not active: "+member.Reason)
 		default:
-			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"))
+			text := member.Unit + " was stopped, but not by the agent"
+			if strings.HasSuffix(member.Reason, advice.PackageManagerRuns) {
+				text += advice.PackageManagerRuns
+			}
+			stopped = cmp.Or(stopped, outage(OutageStopped, text))
 		}
 	}
 	if stopped.Kind != "" {

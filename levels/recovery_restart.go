@@ -125,7 +125,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 	var limits []time.Duration
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
-		if m.now >= restart.At.Add(repairedTime) {
+		if m.now >= restart.At.Add(repairedTime) || fault.Kind == FaultStopped { // a stop is no failure
 			restart.Attempts = 0
 		}
 		if !fault.check.SinceStart {

@@ -38,9 +38,9 @@ func (m *Machine) observeStops(members []Member) []Member {
 		case !isStopped:
 		case restart.StopsAlong && member.LostNeed != "":
 			member.Outcome, member.Reason = OutcomeFailed, "it needs "+member.LostNeed
-		case m.hasCauseEnded(member) && (!isAgain || restart.IsInUpgrade || restart.Attempts < vainRestarts):
+		case m.hasCauseEnded(member):
 			m.ensureRestart(member.Unit).StartAt = afterCause
-		case isAgain && (m.hasCauseEnded(member) || m.hasStopWindow() && !restart.IsInUpgrade):
+		case isAgain && m.hasStopWindow() && !restart.IsInUpgrade:
 			member.Outcome, member.Reason = OutcomeFailed, "something keeps stopping it"
 		}
 	}
@@ -48,12 +48,12 @@ func (m *Machine) observeStops(members []Member) []Member {
 	return members
 }
 
-// noteStop records the circumstances of a stop that is new.
+// noteStop records the circumstances of a stop that is new. In a pause it is the operator's, whatever the package manager does.
 func (m *Machine) noteStop(member *Member) {
 	if before := m.restartOf(member.Unit); (member.IsRequested || member.Outcome == OutcomeDone) && !before.IsStopped && before.StopReason == "" {
 		restart := m.ensureRestart(member.Unit)
 		restart.IsStopped, restart.StopsAlong = true, member.IsNeedAway || member.WasStoppedAlong
-		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
+		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.IsPaused && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
 		m.noteInterruption(member.Unit)
 	}
 }

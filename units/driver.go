@@ -45,6 +45,8 @@ type Driver struct {
 	subunitFiles sync.Map
 	// ownStops maps a unit to the last invocation that was seen stopping without a job.
 	ownStops sync.Map
+	// cancellations maps a watched unit to the monotonic time at which its last job was canceled.
+	cancellations sync.Map
 	// packages reads what the package manager does.
 	packages func() levels.PackageActivity
 	// progress maps a levels.TaskID to its *progressWatch.
@@ -136,6 +138,9 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		result, ended := argument[string](signal, 3)
 		if !known || !placed || !named || !ended {
 			return
+		}
+		if result == "canceled" && d.watch.contains(dbus.ObjectPath(busPath(unit))) {
+			d.cancellations.Store(unit, monotonicNow())
 		}
 		target, _ := parseTarget(unit)
 		isTarget := isTargetOf(d.link.options.Group, unit)

@@ -227,7 +227,7 @@ func (f *fake) properties(path dbus.ObjectPath) []any {
 			Path dbus.ObjectPath
 		}{job, "/"},
 		"ConditionResult": s.conditionMet, "AssertResult": s.assertMet, "Wants": append([]string{}, s.wants...),
-		"After": append([]string{}, s.after...), "PartOf": append([]string{}, s.needs...),
+		"After": append([]string{}, s.after...), "PartOf": append([]string{}, s.needs...), "BindsTo": append([]string{}, s.bindsTo...),
 		"ConsistsOf": append([]string{}, s.consistsOf...), "Triggers": append([]string{}, s.triggers...),
 		"ConditionTimestampMonotonic":    uint64(s.conditionAt),
 		"AssertTimestampMonotonic":       uint64(s.assertAt),

@@ -50,6 +50,7 @@ type state struct {
 	consistsOf               []string // units with PartOf= this one, which stop with it
 	requiredBy               []string // units with Requires= or BindsTo= this one, which also stop with it
 	needs                    []string // Requires, BindsTo and PartOf together: it stops with each of them
+	bindsTo                  []string
 	unitFileState            string
 }
 
@@ -282,6 +283,7 @@ func parseState(properties map[string]dbus.Variant) *state {
 		consistsOf:    value[[]string](properties, "ConsistsOf"),
 		requiredBy:    related(properties, "RequiredBy", "BoundBy"),
 		needs:         related(properties, "Requires", "BindsTo", "PartOf"),
+		bindsTo:       related(properties, "BindsTo"),
 		wants:         sortedSet(related(properties, wantKinds()...)),
 		unitFileState: value[string](properties, "UnitFileState"),
 	}

@@ -2,7 +2,9 @@ package units
 
 import (
 	"context"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
@@ -15,12 +17,17 @@ func isStopped(member *levels.Member) bool {
 }
 
 // describeStops adds the states of the units that the stopped ones require. A service that has announced its own stop, and then exits with
-// an error, looks like one that was asked to stop. It has failed if it was seen stopping without a job.
+// an error, looks like one that was asked to stop. It has failed if it was seen stopping without a job. One that is stopped while it
+// starts looks like one whose start has failed, but its start job was canceled.
 func (d *Driver) describeStops(ctx context.Context, s *session, states map[string]*state, ended []levels.Member) {
 	for i := range ended {
 		member, st := &ended[i], states[ended[i].Unit]
 		invocation, _ := d.ownStops.Load(member.Unit)
-		switch {
+		canceled, _ := d.cancellations.Load(member.Unit)
+		switch canceledAt, _ := canceled.(monotonic); {
+		case member.Outcome == levels.OutcomeFailed && st.hasEnded() && canceledAt > st.inactiveExit && st.inactiveExit > st.activeEnter:
+			member.Outcome, member.Reason, member.ScriptTime = levels.OutcomeDone, stoppedOnRequest, 0
+			s.describeNeeds(ctx, member, st)
 		case st.activeState == "deactivating" && st.job == 0:
 			d.ownStops.Store(member.Unit, st.invocation)
 		case member.Outcome == levels.OutcomeDone && st.activeState == "failed" && invocation == st.invocation:
@@ -38,11 +45,12 @@ func (s *session) describeNeeds(ctx context.Context, member *levels.Member, stop
 		switch st := needed[unit]; {
 		case st.active() && st.job == 0:
 			member.WasStoppedAlong = member.WasStoppedAlong || !stopped.active() && stopped.activeExit != 0 && st.activeEnter > stopped.activeExit
-		case st.job == 0 && st.activeExit == 0 && unitType(unit) != "device": // a oneshot service that is never active
-		default:
+		case unitType(unit) == "device" || slices.Contains(stopped.bindsTo, unit): // it stops with that one, however that has ended
 			if member.IsNeedAway = true; st.hasEnded() && s.isLost(ctx, unit, st) {
 				member.LostNeed = unit
 			}
+		case st.job != 0 || st.activeExit != 0 && (st.activeExit > stopped.activeExit || stopped.activeExit.since(st.activeExit) < time.Second):
+			member.IsNeedAway = true // one that has crashed earlier has not caused this stop
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/godbus/dbus/v5"
+
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -14,17 +16,19 @@ func TestUnitThatWasStoppedWithAnotherOne(t *testing.T) {
 		needed state
 		want   levels.Member
 	}{
-		"which is back":          {"db.service", state{activeState: "active", activeEnter: 20}, levels.Member{WasStoppedAlong: true}},
-		"which is still stopped": {"db.service", state{activeState: "inactive", activeEnter: 2, activeExit: 11}, levels.Member{IsNeedAway: true}},
+		"which is back":          {"db.service", state{activeState: "active", activeEnter: 20e6}, levels.Member{WasStoppedAlong: true}},
+		"which is still stopped": {"db.service", state{activeState: "inactive", activeEnter: 2, activeExit: 11e6}, levels.Member{IsNeedAway: true}},
 		"which has kept running": {"db.service", state{activeState: "active", activeEnter: 2}, levels.Member{}},
 		"which is never active":  {"setup.service", state{activeState: "inactive"}, levels.Member{}},
 		"which has crashed": {
-			"db.service", state{activeState: "failed", activeExit: 9}, levels.Member{IsNeedAway: true, LostNeed: "db.service"},
+			"bound.service", state{activeState: "failed", activeExit: 9}, levels.Member{IsNeedAway: true, LostNeed: "bound.service"},
 		},
-		"which is a lost disk": {"sdb.device", state{activeState: "inactive"}, levels.Member{IsNeedAway: true, LostNeed: "sdb.device"}},
+		"which has crashed long before": {"db.service", state{activeState: "failed", activeExit: 9}, levels.Member{}},
+		"which is a lost disk":          {"sdb.device", state{activeState: "inactive"}, levels.Member{IsNeedAway: true, LostNeed: "sdb.device"}},
 	} {
 		f := newFake(t)
-		stopped := state{activeState: "inactive", activeEnter: 3, activeExit: 10, needs: []string{c.unit}}
+		stopped := state{activeState: "inactive", activeEnter: 3, activeExit: 10e6, needs: []string{c.unit}, bindsTo: []string{"bound.service"}}
+		stopped.bindsTo = slices.DeleteFunc(stopped.bindsTo, func(unit string) bool { return unit != c.unit })
 		f.target("cssc-init-0.target", map[string]*fakeUnit{"app.socket": {state: stopped}, c.unit: {state: c.needed}})
 		members, err := newDriver(t, f).Ended(limited(t), []string{"app.socket"})
 		c.want.Unit, c.want.Outcome, c.want.Reason = "app.socket", levels.OutcomeDone, stoppedOnRequest
@@ -78,6 +82,28 @@ func TestServiceThatStopsItselfWithAnErrorHasFailed(t *testing.T) {
 	members, err := d.Ended(limited(t), units)
 	if err != nil || len(members) != 2 || members[0].Outcome != levels.OutcomeDone || members[1].Outcome != levels.OutcomeFailed {
 		t.Errorf("got %+v, %v; want the first stopped and the second failed", members, err)
+	}
+}
+
+// TestStopOfAStartIsNoFailure lets two starts end with the same signal. A stop has canceled the job of one.
+func TestStopOfAStartIsNoFailure(t *testing.T) {
+	t.Parallel()
+	f, units := newFake(t), []string{"killed.service", "stopped.service"}
+	ended := func() *fakeUnit {
+		return &fakeUnit{state: state{activeState: "failed", activeEnter: 1, activeExit: 2, inactiveExit: 3}, unitResult: "signal"}
+	}
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"killed.service": ended(), "stopped.service": ended()})
+	d := newDriver(t, f)
+	if _, err := d.Ended(limited(t), units); err != nil {
+		t.Fatal(err)
+	}
+	for unit, result := range map[string]string{"killed.service": "failed", "stopped.service": "canceled"} {
+		d.handleSignal(&dbus.Signal{Name: systemdManager + ".JobRemoved", Body: []any{uint32(1), dbus.ObjectPath("/job"), unit, result}})
+	}
+	d.watch.forget()
+	members, err := d.Ended(limited(t), units)
+	if err != nil || len(members) != 2 || members[0].Outcome != levels.OutcomeFailed || members[1].Outcome != levels.OutcomeDone {
+		t.Errorf("got %+v, %v; want the first failed and the second stopped", members, err)
 	}
 }
 

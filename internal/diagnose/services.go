@@ -148,6 +148,8 @@ func outageFix(status *levels.Status) (command, step string) {
 	switch command = serviceunit.StartCommand(status.OutageCause.Name); {
 	case status.OutageCause.Kind != levels.OutageStopped || status.OutageCause.Node != status.Master:
 		return "", ""
+	case strings.HasSuffix(status.Outage, advice.PackageManagerRuns):
+		return command, "if it is still stopped when that has finished, run on " + string(status.Master) + ": " + command
 	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command
 	case status.Vice != "":

@@ -201,6 +201,8 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 		switch {
 		case f.Wait.IsQueued:
 			problem = problems.Of(advice.WaitsForJob, node, unit, verb)
+		case strings.HasPrefix(unit, names.ResourcePrefix): // a kill would end its stop command, and leave it running
+			problem = problems.Of(advice.WaitsForResource, node, unit, verb, shell.Quote(unit))
 		case f.Wait.IsStop:
 			problem = problems.Of(advice.WaitsForStop, node, unit, shell.Quote(unit))
 		default:

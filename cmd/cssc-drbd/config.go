@@ -143,6 +143,7 @@ Conflicts=umount.target
 What=%s
 Where=%s
 Options=%s
+TimeoutSec=infinity
 
 [Install]
 WantedBy=%[4]s

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/daemon"
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/async"
@@ -23,8 +22,6 @@ const (
 	// busyLimit is how long a release may take without a write-back. It lets the users of files end, and then those of namespaces.
 	busyLimit    = 4 * endTime
 	releasePause = 250 * time.Millisecond
-	// moreStopTime keeps systemd from killing this program during a write-back.
-	moreStopTime = "EXTEND_TIMEOUT_USEC=30000000"
 )
 
 // releasing is one attempt to make the device secondary. Every end of a primary goes through it.
@@ -141,14 +138,4 @@ func busyError(minor int, users []int, cause error) error {
 
 	return fmt.Errorf("%s is busy, but no process holds it; look for a loop device, an overlay, a swap file or an NFS export: %w",
 		devicePath(minor), cause)
-}
-
-// extendStop asks systemd for more time whenever the device has made progress, until ctx ends.
-func extendStop(ctx context.Context, minor int) {
-	for last := ""; ctx.Err() == nil; <-time.After(idleInterval) {
-		if kernel, err := readState(minor); err == nil && kernel.progress() != last {
-			last = kernel.progress()
-			_, _ = daemon.SdNotify(false, moreStopTime)
-		}
-	}
 }

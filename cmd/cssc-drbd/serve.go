@@ -288,9 +288,6 @@ func (s *supervisor) quit(ctx context.Context) error {
 	if s.resource == nil {
 		return nil
 	}
-	ctx, cancel := context.WithCancel(ctx) // systemd limits the time
-	defer cancel()
-	go extendStop(ctx, s.resource.minor)
 	if s.release != nil {
 		<-s.release //nolint:errcheck // it was canceled
 	}

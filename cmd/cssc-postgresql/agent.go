@@ -55,6 +55,7 @@ func viewOf(status *levels.Status) replica.View {
 	}
 	if i := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }); i >= 0 {
 		view.Successor = string(cmp.Or(status.Operations[i].To, status.Vice))
+		view.IsShutdown = status.Operations[i].Kind == levels.OperationShutdown || status.Operations[i].Kind.OfCluster()
 	}
 
 	return view

@@ -35,7 +35,8 @@ const (
     (wait_event_type in ('Lock', 'BufferPin') or
      wait_event in ('BufferCleanup', 'RecoveryConflictSnapshot', 'RecoveryConflictTablespace'))),
   exists (select from pg_stat_activity where wait_event = 'ArchiveCommand'),
-  exists (select from pg_stat_activity where backend_type = 'startup' and wait_event = 'RecoveryWalStream')`
+  exists (select from pg_stat_activity where backend_type = 'startup' and wait_event = 'RecoveryWalStream'),
+  exists (select from pg_stat_activity where wait_event_type in ('IO', 'LWLock'))`
 	endReadersStatement = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`
 	// A standby on an abandoned timeline reports positions that it did not get from this primary, hence the limit.
@@ -135,7 +136,7 @@ func (s *server) connect(ctx context.Context) error {
 		s.connection = connection
 	case err == nil:
 		closeConnection(connection)
-	case isBusy(err) || isLoginRefused(err): // clients may have other rules
+	case isBusy(err) || isLoginRefused(err): // clients may have other rules, or their sessions
 		err = nil
 	}
 	if err == nil {
@@ -145,12 +146,12 @@ func (s *server) connect(ctx context.Context) error {
 	return err
 }
 
-// isBusy reports whether the server has answered that it is starting, stopping or full.
+// isBusy reports whether the server has answered that it is starting or stopping.
 func isBusy(err error) bool {
-	const cannotConnectNow, tooManyConnections = "57P03", "53300"
+	const cannotConnectNow = "57P03"
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 
-	return ok && (refusal.Code == cannotConnectNow || refusal.Code == tooManyConnections)
+	return ok && refusal.Code == cannotConnectNow
 }
 
 // isRefused reports whether the server has answered with any other error.
@@ -161,10 +162,10 @@ func isRefused(err error) bool {
 }
 
 func isLoginRefused(err error) bool {
-	const invalidAuthorization = "28"
+	const invalidAuthorization, tooManyConnections = "28", "53300"
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 
-	return ok && strings.HasPrefix(refusal.Code, invalidAuthorization)
+	return ok && (strings.HasPrefix(refusal.Code, invalidAuthorization) || refusal.Code == tooManyConnections)
 }
 
 func (s *server) execute(ctx context.Context, statements string) ([][]string, error) {
@@ -173,6 +174,12 @@ func (s *server) execute(ctx context.Context, statements string) ([][]string, er
 	}
 
 	return query(ctx, s.connection, statements)
+}
+
+func (s *server) endReaders(ctx context.Context) error {
+	_, err := s.execute(ctx, endReadersStatement)
+
+	return err
 }
 
 // observe checks the files last: a standby may be removed only if the primary's data still existed after it had gone.
@@ -207,7 +214,7 @@ func (s *server) checkStorage(isPrimary bool) (fault string, err error) {
 }
 
 func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error) {
-	const columns, pageSize = 8, 8192
+	const columns, pageSize = 9, 8192
 	var sample replica.Sample
 	if s.readFileTimes() != s.fileTimes { // the login may depend on it
 		s.auditor.repeat()
@@ -238,7 +245,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	}
 	sample.Note = joinNotes(s.primaryLosses(), sample.Note)
 	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
-	sample.Archive.IsBusy = row[6] == "t"
+	sample.Archive.IsBusy, sample.IsWaiting = row[6] == "t", row[8] == "t"
 	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {
 		return sample, err
 	}

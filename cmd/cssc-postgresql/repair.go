@@ -23,12 +23,12 @@ import (
 
 const tablespacesQuery = `select pg_tablespace_location(oid) from pg_tablespace where starts_with(pg_tablespace_location(oid), '/')`
 
-// progress is the percentage of a running rewind or copy, as a text. Safe for concurrent use.
-type progress struct{ percent atomic.Pointer[string] }
+// progress says how far a rewind, a copy or a shutdown has come. Safe for concurrent use.
+type progress struct{ text atomic.Pointer[string] }
 
 func (p *progress) suffix() string {
-	if percent := p.percent.Load(); percent != nil {
-		return ", " + *percent + " %"
+	if text := p.text.Load(); text != nil {
+		return ", " + *text
 	}
 
 	return ""
@@ -39,7 +39,7 @@ var errUnchanged = errors.New("nothing was copied")
 
 // runWithProgress runs pg_rewind or pg_basebackup, and logs their other messages.
 func (s *server) runWithProgress(command *exec.Cmd) error {
-	defer s.progress.percent.Store(nil)
+	defer s.progress.text.Store(nil)
 	pipe, err := command.StderrPipe()
 	if err == nil {
 		err = command.Start()
@@ -52,7 +52,7 @@ func (s *server) runWithProgress(command *exec.Cmd) error {
 		hasBegun = hasBegun || strings.Contains(lines.Text(), "need to copy")
 		if match := pattern.FindStringSubmatch(lines.Text()); match != nil {
 			hasBegun = true
-			s.progress.percent.Store(&match[1])
+			s.progress.text.Store(new(match[1] + " %"))
 
 			continue
 		}

@@ -62,7 +62,7 @@ func serve(ctx context.Context, isSpare bool) error {
 		return err
 	}
 	s := &supervisor{
-		isSpare: isSpare, log: replicated.NewLogger(), environment: takeEnvironment(),
+		isSpare: isSpare, cgroup: cgroup, log: replicated.NewLogger(), environment: takeEnvironment(),
 		events: make(chan replica.Event), changed: make(chan struct{}, 1), start: time.Now(),
 	}
 	defer func() { _ = s.lock.Close() }()
@@ -88,9 +88,9 @@ func serve(ctx context.Context, isSpare bool) error {
 		installed = s.awaitRepair(ctx, failure)
 	}
 	if installed != nil {
-		s.supervise(ctx, installed, cgroup)
+		s.supervise(ctx, installed)
 	}
-	s.workers.Wait()
+	s.awaitWorkers()
 	s.agent.WithdrawReport(ctx, quitTimeout)
 
 	return nil
@@ -144,16 +144,36 @@ func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installati
 }
 
 // supervise runs the server until the end of ctx, and stops it.
-func (s *supervisor) supervise(ctx context.Context, installed *installation, cgroup string) {
+func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	s.machine, s.spooler = replica.New(installed.machineConfig()), &spooler{installation: installed}
-	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed), cgroup: cgroup}
+	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed), cgroup: s.cgroup}
 	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	s.workers.Go(func() { s.spooler.run(ctx) })
 	s.workers.Go(func() { s.server.auditor.run(ctx) })
 	s.loop(ctx)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
-	s.workers.Wait()
-	s.server.stop(installed.HangTimeout)
+	if s.awaitWorkers() {
+		s.server.stop()
+	}
+}
+
+// awaitWorkers gives up if killed processes wait for their disk, because a worker may wait for one of them. No server runs then.
+func (s *supervisor) awaitWorkers() (haveEnded bool) {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		s.workers.Wait()
+	}()
+	for {
+		select {
+		case <-ended:
+			return true
+		case <-time.After(quitTimeout):
+			if len(processesIn(killedGroup)) > 0 && len(processesIn(s.cgroup)) == 0 {
+				return false
+			}
+		}
+	}
 }
 
 // lockNode waits until the unit of this node's former role has stopped its server, or a command has changed the data.
@@ -191,6 +211,7 @@ type supervisor struct {
 	spooler *spooler
 	log     *slog.Logger
 	isSpare bool
+	cgroup  string
 	start   time.Time
 	// environment is the result of takeEnvironment, and lock that of lockNode.
 	environment []string
@@ -303,34 +324,38 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 	}
 }
 
+// perform gives a time limit only to the tasks that can be repeated without a loss.
 func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
-	bounded, cancel := context.WithTimeout(ctx, s.HangTimeout)
-	defer cancel()
+	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
 	switch task.Kind {
 	case replica.Inspect:
-		result.Data, err = s.inspect(bounded)
+		result.Data, err = s.inspect(ctx)
 	case replica.StartPrimary, replica.StartStandby:
-		err = s.start(bounded, task)
+		err = s.start(ctx, task)
 	case replica.Stop:
-		s.stop(s.HangTimeout)
+		s.stop()
 	case replica.Kill:
-		s.stop(0)
+		s.kill()
 	case replica.Observe, replica.Heartbeat:
-		result.Sample, err = s.observe(bounded, task.Kind == replica.Heartbeat)
+		watch(func(ctx context.Context) (err error) {
+			result.Sample, err = s.observe(ctx, task.Kind == replica.Heartbeat)
+
+			return err
+		})
 	case replica.Configure:
-		err = s.configure(bounded, task.Settings)
+		watch(func(ctx context.Context) error { return s.configure(ctx, task.Settings) })
 	case replica.Promote:
-		err = s.promote(bounded, task.Nodes)
+		watch(func(ctx context.Context) error { return s.promote(ctx, task.Nodes) })
 	case replica.EndReaders:
-		_, err = s.execute(bounded, endReadersStatement)
+		watch(s.endReaders)
 	case replica.FreeLog:
-		err = s.freeLog(bounded)
+		watch(s.freeLog)
 	case replica.Add:
 		err = s.agent.AddInSync(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
 	case replica.Remove:
 		err = s.agent.RemoveInSync(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
 	case replica.Maintain:
-		err = s.maintain(bounded, task.Nodes)
+		watch(func(ctx context.Context) error { return s.maintain(ctx, task.Nodes) })
 	case replica.Probe:
 		result.Source, err = s.probe(ctx, task.Node)
 	case replica.Peek:

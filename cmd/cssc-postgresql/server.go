@@ -23,7 +23,7 @@ import (
 const (
 	// consumerTimeout is how long a shutdown waits for the receivers of the log that cannot take over.
 	consumerTimeout = time.Second
-	// quitTimeout is how long an immediate shutdown may take before the processes are killed.
+	// quitTimeout is how long an immediate shutdown may take before the processes are killed, and how long those may take to end.
 	quitTimeout = 500 * time.Millisecond
 	// sweepInterval separates the attempts to empty the control group.
 	sweepInterval = 10 * time.Millisecond
@@ -43,6 +43,8 @@ type server struct {
 	process *os.Process
 	// exited is closed after onExit.
 	exited chan struct{}
+	// abandon has room for one signal that the postmaster is to be killed, and may not end.
+	abandon chan struct{}
 
 	// configuredValues are the settings of the user's files that this program needs, as of the last start.
 	configuredValues map[string]string
@@ -138,24 +140,33 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 		return err
 	}
 	exited := make(chan struct{})
-	s.process, s.exited = command.Process, exited
-	go func() {
+	s.process, s.exited, s.abandon = command.Process, exited, make(chan struct{}, 1)
+	go func(abandon <-chan struct{}) {
 		defer close(exited)
-		s.onExit(s.wait(context.WithoutCancel(ctx), command))
-	}()
+		s.onExit(s.wait(context.WithoutCancel(ctx), command, abandon))
+	}(s.abandon)
 
 	return nil
 }
 
-// wait returns when all processes of the server have ended.
-func (s *server) wait(ctx context.Context, command *exec.Cmd) replica.Exited {
-	ended := make(chan struct{})
+// wait returns when no process of the server is left in the unit. A signal on abandon ends the wait for the postmaster.
+func (s *server) wait(ctx context.Context, command *exec.Cmd, abandon <-chan struct{}) replica.Exited {
+	ended, hasBegun := make(chan struct{}), make(chan bool, 1)
 	go func() {
 		defer close(ended)
 		_ = command.Wait() // ProcessState has the result
 	}()
-	exit := replica.Exited{Reason: "the server has ended", IsBeforeRecovery: !s.awaitEnd(command.Process.Pid, ended)}
-	s.sweep()
+	go func() { hasBegun <- s.awaitEnd(command.Process.Pid, ended) }()
+	exit := replica.Exited{Reason: "the server has ended"}
+	select {
+	case <-abandon:
+		s.sweep(ctx)
+
+		return exit
+	case isInRecovery := <-hasBegun:
+		exit.IsBeforeRecovery = !isInRecovery
+	}
+	s.sweep(ctx)
 	s.auditor.repeat()
 	if exit.IsBeforeRecovery && command.ProcessState.ExitCode() > 0 {
 		if err := s.rehearse(ctx, s.Port); errors.Is(err, errNoStart) {
@@ -267,64 +278,6 @@ func (s *server) configure(ctx context.Context, settings replica.Settings) error
 	}
 
 	return s.process.Signal(syscall.SIGHUP)
-}
-
-// stop tries a fast shutdown for the given time, then an immediate one, and then kills the server. It returns when all
-// processes have ended.
-func (s *server) stop(timeout time.Duration) {
-	if s.process == nil {
-		return
-	}
-	if timeout > 0 {
-		senders := s.optionalSenders()
-		defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
-	}
-	s.disconnect()
-	for _, step := range []struct {
-		signal  syscall.Signal
-		timeout time.Duration
-	}{{syscall.SIGINT, timeout}, {syscall.SIGQUIT, quitTimeout}} {
-		if step.timeout == 0 {
-			continue
-		}
-		_ = s.process.Signal(step.signal) // it may have ended
-		select {
-		case <-s.exited:
-			return
-		case <-time.After(step.timeout):
-			s.log.Warn("the server does not stop", "signal", step.signal, "waited", step.timeout)
-		}
-	}
-	_ = s.process.Kill()
-	<-s.exited
-}
-
-// terminate ends the processes in the first column of the rows.
-func (s *server) terminate(rows [][]string) {
-	for _, row := range rows {
-		if pid, _ := strconv.Atoi(row[0]); pid > 0 {
-			_ = s.owner.do(func() error { return syscall.Kill(pid, syscall.SIGTERM) }) // it may have ended
-		}
-	}
-}
-
-// sweep kills all other processes of the unit and waits for their end. Backends outlive a killed postmaster, and each has
-// its own process group.
-func (s *server) sweep() {
-	for {
-		text, err := os.ReadFile(s.cgroup + "/cgroup.procs")
-		isEmpty := err == nil
-		for field := range strings.FieldsSeq(string(text)) {
-			if pid, _ := strconv.Atoi(field); pid > 0 && pid != os.Getpid() {
-				isEmpty = false
-				_ = syscall.Kill(pid, syscall.SIGKILL)
-			}
-		}
-		if isEmpty {
-			return
-		}
-		<-time.After(sweepInterval)
-	}
 }
 
 // ownCgroup returns the control group of this process, which must be that of one of the package's units: only then does the

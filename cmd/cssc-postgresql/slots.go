@@ -87,7 +87,7 @@ func (s *server) optionalSenders() [][]string {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), quitTimeout)
 	defer cancel()
-	// A server that does not answer is killed anyway.
+	// Without an answer, wal_sender_timeout ends the wait.
 	rows, _ := query(ctx, s.connection, fmt.Sprintf(optionalSendersQuery, excludedName, s.Mode != replica.Asynchronous))
 
 	return rows

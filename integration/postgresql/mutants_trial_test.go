@@ -34,7 +34,7 @@ func TestTrialReplicaSimulatorFindsPlantedBugs(t *testing.T) {
 		{"asynchronous-data-are-rewound", "follower.go", "case m.data.Origin.IsAsynchronous:", "case false:"},
 		{"diverged-standby-follows", "follower.go", "case isAncestor && at.LSN > end:", "case false:"},
 		{"gap-is-ignored", "follower.go", "case hasGap && ", "case hasGap && false && "},
-		{"hang-is-ignored", "machine.go", "case m.now-s.answeredAt >= m.config.HangTimeout:", "case false:"},
+		{"hang-is-ignored", "machine.go", "case m.now-max(since, s.workedAt) >= limit:", "case false:"},
 		{"promotion-needs-a-session", "leader.go", "s.sample == nil && !isMute ||", "s.sample == nil || isMute && false ||"},
 		{"readers-hold-up-the-promotion", "leader.go", "s.sample.IsBlocked && m.leader.isPromoting:", "false:"},
 		{"demote-keeps-the-primary", "machine.go", "m.resigned = m.permit", "m.resigned = 0"},

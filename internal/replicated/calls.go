@@ -13,9 +13,8 @@ import (
 const (
 	// promoteLevel lies after an address of level 1, which thus moves while the service is promoted.
 	promoteLevel levels.Level = 2
-	// promoteTimeout does not limit a recovery, because another node would need as long. The adapter must notice a hang.
-	promoteTimeout = 24 * time.Hour
-	demoteTimeout  = time.Hour
+	// callbackTimeout limits neither a recovery nor a shutdown. The adapter must notice a hang.
+	callbackTimeout = 24 * time.Hour
 	// publishDelay separates the reads of a status that does not yet show the run of an invocation.
 	publishDelay = 2 * time.Millisecond
 )
@@ -51,10 +50,10 @@ func (a *Agent) Register(ctx context.Context, isSpare bool) error {
 	}
 
 	return a.register(ctx, []callback{
-		{CallDemote, levels.Demote, stopLevel, demoteTimeout},
-		{CallPrepare, levels.Demote, 0, demoteTimeout},
-		{CallPromote, levels.Promote, min(promoteLevel, tops[levels.Promote]), promoteTimeout},
-		{CallPromote, levels.Init, min(promoteLevel, tops[levels.Init]), promoteTimeout},
+		{CallDemote, levels.Demote, stopLevel},
+		{CallPrepare, levels.Demote, 0},
+		{CallPromote, levels.Promote, min(promoteLevel, tops[levels.Promote])},
+		{CallPromote, levels.Init, min(promoteLevel, tops[levels.Init])},
 	})
 }
 
@@ -62,7 +61,7 @@ func (a *Agent) Register(ctx context.Context, isSpare bool) error {
 // stop.
 func (a *Agent) RegisterStorage(ctx context.Context) error {
 	// The first registration waits for the agent.
-	if err := a.register(ctx, []callback{{CallPromote, levels.Promote, 0, promoteTimeout}}); err != nil {
+	if err := a.register(ctx, []callback{{CallPromote, levels.Promote, 0}}); err != nil {
 		return err
 	}
 	tops, err := a.topLevels(ctx)
@@ -74,7 +73,7 @@ func (a *Agent) RegisterStorage(ctx context.Context) error {
 		stopLevel = top + 1
 	}
 
-	return a.register(ctx, []callback{{CallDemote, levels.Demote, stopLevel, promoteTimeout}, {CallPromote, levels.Init, 0, promoteTimeout}})
+	return a.register(ctx, []callback{{CallDemote, levels.Demote, stopLevel}, {CallPromote, levels.Init, 0}})
 }
 
 func (a *Agent) topLevels(ctx context.Context) (map[levels.Sequence]levels.Level, error) {
@@ -95,12 +94,11 @@ type callback struct {
 	call     Call
 	sequence levels.Sequence
 	level    levels.Level
-	timeout  time.Duration
 }
 
 func (a *Agent) register(ctx context.Context, callbacks []callback) error {
 	for _, r := range callbacks {
-		registration := dbusapi.Registration{Component: a.service.Component, Sequence: r.sequence, Level: r.level, Timeout: r.timeout}
+		registration := dbusapi.Registration{Component: a.service.Component, Sequence: r.sequence, Level: r.level, Timeout: callbackTimeout}
 		err := a.client.Register(ctx, registration, func(_ context.Context, invocation dbusapi.Invocation) { a.handle(ctx, r.call, invocation) })
 		if err != nil {
 			return fmt.Errorf("register for %v level %v: %w", r.sequence, r.level, err)

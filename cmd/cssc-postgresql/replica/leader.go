@@ -32,6 +32,8 @@ type leader struct {
 	// position is that of the last sample, or 0.
 	position                        LSN
 	heartbeatAt, maintainAt, freeAt time.Duration
+	// committedAt is when the primary was last known to confirm commits, or when it was asked to begin.
+	committedAt time.Duration
 	// hasBarrier is set while a barrier runs, which may be one of an earlier term.
 	hasBarrier bool
 }
@@ -128,7 +130,7 @@ func (l *leader) written(task Action, hasFailed bool, now time.Duration) {
 
 func (m *Machine) lead() {
 	if m.leader.term != m.view.Term {
-		m.leader = leader{term: m.view.Term, since: m.now, hasBarrier: m.leader.hasBarrier}
+		m.leader = leader{term: m.view.Term, since: m.now, committedAt: m.now, hasBarrier: m.leader.hasBarrier}
 		m.leader.formerMembers = slices.DeleteFunc(slices.Clone(m.view.Members), func(name string) bool { return name == m.view.Self })
 		m.follower, m.handover.holdUntil = follower{}, 0
 	}
@@ -253,11 +255,13 @@ func (m *Machine) replicate() {
 	}
 }
 
-// needsHeartbeat spares a primary whose archive is timed the heartbeats that no removal needs. Each would cost a file when it is idle.
+// needsHeartbeat spares a primary whose archive is timed the heartbeats that neither a removal nor a doubt about its disk needs.
+// Each would cost a file when it is idle.
 func (m *Machine) needsHeartbeat() bool {
 	isDue := m.now >= m.leader.heartbeatAt
+	isWanted := !m.server.sample.Archive.IsTimed || m.now >= m.leader.committedAt+heartbeatInterval
 
-	return isDue && !m.server.sample.Archive.IsTimed || slices.ContainsFunc(m.leader.peers, func(p *peer) bool {
+	return isDue && isWanted || slices.ContainsFunc(m.leader.peers, func(p *peer) bool {
 		return (p.mayBeMember || p.isJoining) && (p.doubtedAt != 0 || isDue && (p.isLost || m.hasFallenBehind(p)))
 	})
 }
@@ -326,6 +330,9 @@ func (m *Machine) sampledPrimary(hasWritten bool) {
 	l, sample := &m.leader, m.server.sample
 	if hasWritten {
 		l.heartbeatAt = m.now + heartbeatInterval
+	}
+	if hasWritten || sample.Position != l.position || sample.Archive.IsTimed && !sample.IsWaiting {
+		l.committedAt = m.now
 	}
 	for _, p := range l.peers {
 		standby, isConnected := sample.Standbys[p.name]

@@ -74,10 +74,10 @@ type server struct {
 	settings *Settings
 	// sample is nil if the last attempt has failed.
 	sample *Sample
-	// fault is that of the last answer.
-	fault string
-	// busySince is the start or the promotion, answeredAt the last sign of life.
-	busySince, answeredAt, sampledAt time.Duration
+	// fault is that of the last answer. delay says what a server that is at work has failed to do for too long.
+	fault, delay string
+	// busySince is the start or the promotion, workedAt the end of the last task that has found it at work.
+	busySince, answeredAt, workedAt, sampledAt time.Duration
 	// upSince is the time of the first sample, failingSince that of the first failed change in a row, and refusedSince that of the
 	// first refusal in a row. All may be Never.
 	upSince, failingSince, refusedSince time.Duration
@@ -115,6 +115,7 @@ func (m *Machine) Step(now time.Duration, event Event) []Action {
 		m.isCanceled = true
 		m.out = append(m.out, Action{Kind: Cancel})
 	}
+	m.isDue(m.outageAt()) // the task may wait for the same disk
 
 	return m.out
 }
@@ -125,6 +126,7 @@ func (m *Machine) called(event Called) {
 	case CallPromote:
 		m.permit, m.resigned, m.handover = event.Term, 0, handover{}
 		m.fault = "" // only a new failure fails the promote
+		m.leader.committedAt = m.now
 		if m.server == nil {
 			m.data = nil
 		}
@@ -134,6 +136,11 @@ func (m *Machine) called(event Called) {
 	case CallPrepare:
 		m.handover = handover{}
 	case CallDemote:
+		// The standby has all that was confirmed, and a shutdown would wait for the same disk as the commits.
+		if m.outage() != "" && m.server != nil && m.isMember(m.view.Successor) && !m.view.IsShutdown {
+			m.server.killReason = "it confirms no commits, and " + m.view.Successor + " takes over"
+			m.server.isStopping, m.handover.successor = true, ""
+		}
 		m.permit = max(m.permit, m.view.Term)
 		m.resigned = m.permit
 	}
@@ -151,7 +158,7 @@ func (m *Machine) isObsolete() bool {
 	case Probe, Peek, Vouch, Copy:
 		return m.view.Master != "" && m.view.Master != m.task.Node
 	case Observe, Heartbeat, Add, Remove, Maintain, FreeLog:
-		return m.server != nil && m.server.mayBePrimary && !m.leads()
+		return m.server != nil && m.server.mayBePrimary && (!m.leads() || m.call == CallPrepare && m.outage() != "")
 	default:
 		return false
 	}
@@ -174,7 +181,7 @@ func (m *Machine) decide() {
 }
 
 func (m *Machine) serve() {
-	if problem := m.Problem(); m.call == CallPromote && problem != "" && m.server == nil {
+	if problem := m.defect(); m.call == CallPromote && problem != "" && m.server == nil {
 		m.answer(problem)
 	}
 	switch {
@@ -276,7 +283,9 @@ func (m *Machine) finished(result Finished) {
 		return
 	}
 	task := m.task
-	m.task = Action{}
+	if m.task = (Action{}); result.IsAtWork && m.server != nil {
+		m.server.workedAt = m.now
+	}
 	if task.Kind == Observe || task.Kind == Heartbeat {
 		m.sampled(task.Kind, result)
 
@@ -308,6 +317,7 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		m.changedServer(task, result.Failure)
 	case Add, Remove:
 		m.leader.written(task, hasFailed, m.now)
+		m.leader.committedAt = m.now // nobody has asked the server meanwhile
 	case Probe, Peek:
 		if task.Kind == Probe {
 			m.probed(task, result)
@@ -324,16 +334,29 @@ func (m *Machine) applyResult(task Action, result Finished) {
 	}
 }
 
-// changedServer kills a server whose settings cannot be changed, like one that gives no answer.
+// neglect handles a server that has failed at something since a time. It is killed only if it has done no work either. A primary
+// with another member gets twice the time, so that the role moves before a restart could begin a long recovery.
+func (m *Machine) neglect(since time.Duration, failure string) {
+	s, limit := m.server, m.config.HangTimeout
+	if m.leads() && len(m.view.Members) > 1 {
+		limit *= 2
+	}
+	switch {
+	case m.now-max(since, s.workedAt) >= limit:
+		s.killReason = failure
+	case m.now-since >= limit:
+		s.delay = failure
+	}
+}
+
+// changedServer treats a server whose settings cannot be changed like one that gives no answer.
 func (m *Machine) changedServer(task Action, failure string) {
 	s := m.server
 	switch {
 	case s == nil:
 	case failure != "":
 		s.failingSince = min(s.failingSince, m.now)
-		if m.now-s.failingSince >= m.config.HangTimeout {
-			s.killReason = failure
-		}
+		m.neglect(s.failingSince, failure)
 	case task.Kind == Promote:
 		s.failingSince, m.leader.isPromoting = Never, true
 	default:
@@ -348,7 +371,10 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 	}
 	s.sampledAt, s.sample, s.admitsNoSession = m.now, nil, result.IsBusy || result.IsRefused
 	if result.Failure == "" || s.admitsNoSession {
-		s.answeredAt = m.now
+		s.answeredAt, s.delay = m.now, ""
+	}
+	if result.IsRefused && m.outage() == "" { // clients may have other rules
+		m.leader.committedAt = m.now
 	}
 	if s.refusedSince = min(s.refusedSince, m.now); !result.IsRefused {
 		s.refusedSince = Never
@@ -358,9 +384,8 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 	switch {
 	case result.IsBroken:
 		s.killReason = result.Failure
-	case m.now-s.answeredAt >= m.config.HangTimeout:
-		s.killReason = "the server has not answered for " + m.config.HangTimeout.String() + ": " + result.Failure
 	case result.Failure != "":
+		m.neglect(s.answeredAt, "the server has not answered for "+m.config.HangTimeout.String()+": "+result.Failure)
 		m.leader.forgetDoubts()
 	case result.Sample.IsPrimary && !s.mayBePrimary:
 		s.killReason = "the server was promoted by another program"

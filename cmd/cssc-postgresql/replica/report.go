@@ -3,6 +3,7 @@ package replica
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
 )
@@ -18,7 +19,36 @@ type Row struct {
 }
 
 // Problem says why this node cannot do its work, or is empty. A master with a problem hands over to a member.
-func (m *Machine) Problem() string {
+func (m *Machine) Problem() string { return cmp.Or(m.defect(), m.outage()) }
+
+// outageAt returns when the next heartbeat is overdue by HangTimeout. A change of the set keeps the machine from asking for it.
+func (m *Machine) outageAt() time.Duration {
+	if !m.leads() || m.leader.term != m.view.Term || m.task.Kind == Add || m.task.Kind == Remove {
+		return Never
+	}
+
+	return m.leader.committedAt + heartbeatInterval + m.config.HangTimeout
+}
+
+// outage describes a primary that confirms no commits, or is empty. It outlasts restarts of the server.
+func (m *Machine) outage() string {
+	if m.now < m.outageAt() {
+		return ""
+	}
+	cause := "hangs or waits for its disk"
+	switch s := m.server; {
+	case s != nil && s.failingSince != Never:
+		cause = "cannot be configured: " + m.lastFailure
+	case s == nil || s.isStopping || m.leader.position == 0:
+		cause = "restarts or recovers"
+	}
+
+	return "the primary has confirmed no commit for " + m.config.HangTimeout.String() + ": it " + cause +
+		"; see: journalctl -u cssc-postgresql"
+}
+
+// defect is a Problem for which a promote need not wait.
+func (m *Machine) defect() string {
 	isStopped := m.server == nil && m.data != nil
 	switch {
 	case isStopped && m.data.State == DataForeign:
@@ -29,6 +59,8 @@ func (m *Machine) Problem() string {
 		return m.fault
 	case m.server != nil && m.server.fault != "":
 		return m.server.fault
+	case m.server != nil && m.server.delay != "" && !m.leads():
+		return m.server.delay
 	case m.leads() && m.leader.term == m.view.Term && !m.isMember(m.view.Self) && m.now >= m.leader.since+viewDelay:
 		return advice.PrimaryOutOfSync
 	default:
@@ -39,7 +71,7 @@ func (m *Machine) Problem() string {
 // Rows describes this node, and on the primary also the standbys.
 func (m *Machine) Rows() []Row {
 	s := m.server
-	if s == nil || s.sample == nil {
+	if s == nil || s.sample == nil || s.isStopping || m.outage() != "" {
 		return []Row{{Node: m.view.Self, State: m.state(), Lag: -1}}
 	}
 	if !s.sample.IsPrimary {
@@ -85,6 +117,8 @@ func (m *Machine) waitingCommits() string {
 
 func (m *Machine) state() string {
 	switch s := m.server; {
+	case m.task.Kind == Stop:
+		return "shutting down"
 	case m.task.Kind == Copy:
 		return "copying"
 	case m.task.Kind == Rewind:

@@ -25,7 +25,7 @@ type Config struct {
 	MaxLag LSN
 	// StandbyTimeout is how long a standby may lag without any progress before it leaves the set.
 	StandbyTimeout time.Duration
-	// HangTimeout is how long the server may give no answer before it is killed.
+	// HangTimeout is how long a primary may confirm no commit, and how long a server may neither answer nor work.
 	HangTimeout time.Duration
 	// MaxReadLag is the age beyond which the data of a standby are too old for readers.
 	MaxReadLag time.Duration
@@ -45,6 +45,8 @@ type View struct {
 	Overrides uint64
 	// Successor is the node to which a running operation hands over, if any.
 	Successor string
+	// IsShutdown means that this operation shuts the node down.
+	IsShutdown bool
 }
 
 // DataState says what the data directory holds.
@@ -115,7 +117,9 @@ type Sample struct {
 	WaitsForReplay bool
 	// IsShortOfSpace means that a slot keeps log files on a disk that is almost full.
 	IsShortOfSpace bool
-	Archive        Archive
+	// IsWaiting means that a process of a primary waits for the disk, or for an internal lock.
+	IsWaiting bool
+	Archive   Archive
 }
 
 // Archive is the state of a primary's archiver. IsTimed means that any record causes a new file after some time.
@@ -168,7 +172,7 @@ const (
 	StartPrimary
 	// StartStandby makes the data those of a standby and starts the server, with Settings.
 	StartStandby
-	// Stop shuts the server down, and kills it if that takes too long. Exited precedes its end.
+	// Stop shuts the server down, and kills it only if it hangs. Exited precedes its end.
 	Stop
 	// Kill ends all processes of the server. Exited precedes its end.
 	Kill
@@ -249,7 +253,7 @@ type Called struct {
 	Term uint64
 }
 
-// Exited reports that all processes of the server have ended.
+// Exited reports that all processes of the server have ended, or were killed and only wait for their disk.
 type Exited struct {
 	Reason string
 	// IsBeforeRecovery means that the server had not begun to use its data, so they are not the cause.
@@ -264,8 +268,10 @@ type Finished struct {
 	Kind Kind
 	// Failure is empty after a success.
 	Failure string
-	// IsBusy means that the server has refused a sample because it is starting or full, and IsRefused for another reason.
+	// IsBusy means that the server has refused a sample because it is starting or stopping, and IsRefused for another reason.
 	IsBusy, IsRefused bool
+	// IsAtWork means that it has computed or waited for its disk during a task that has failed.
+	IsAtWork bool
 	// IsBroken means that its data are gone.
 	IsBroken bool
 	Data     Data

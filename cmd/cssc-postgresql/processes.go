@@ -1,0 +1,167 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/lists"
+)
+
+const (
+	// killedScope takes the killed processes that cannot end. They never run again, but in the unit they would keep the role here.
+	killedScope = "cssc-postgresql-killed.scope"
+	killedGroup = "/sys/fs/cgroup/system.slice/" + killedScope
+
+	// looksPerTimeout is how often within HangTimeout the processes of a silent server are looked at.
+	looksPerTimeout = 50
+)
+
+// processesIn returns the processes of a control group, other than this one.
+func processesIn(cgroup string) []int {
+	text, _ := os.ReadFile(cgroup + "/cgroup.procs") // an empty scope has no group
+
+	return lists.FilterMap(strings.Fields(string(text)), func(field string) (int, bool) {
+		pid, _ := strconv.Atoi(field)
+
+		return pid, pid > 0 && pid != os.Getpid()
+	})
+}
+
+// isAtWork reports whether the postmaster or one of its children computes or waits for a disk. The latter uses no CPU time.
+func (s *server) isAtWork(postmaster int) bool {
+	return slices.ContainsFunc(processesIn(s.cgroup), func(pid int) bool {
+		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended
+		state, parent := "", 0
+		_, _ = fmt.Sscan(string(text[strings.LastIndexByte(string(text), ')')+1:]), &state, &parent)
+
+		return (pid == postmaster || parent == postmaster) && (state == "R" || state == "D")
+	})
+}
+
+// watch runs a task that needs the server. If that fails, it reports whether the server was at work meanwhile.
+func (s *server) watch(ctx context.Context, task func(context.Context) error) (isAtWork bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.HangTimeout)
+	defer cancel()
+	if s.process == nil {
+		return false, task(ctx)
+	}
+	seen := make(chan bool, 1)
+	go func(postmaster int) {
+		for async.Sleep(ctx, s.HangTimeout/looksPerTimeout) {
+			if s.isAtWork(postmaster) {
+				seen <- true
+
+				return
+			}
+		}
+	}(s.process.Pid)
+	err = task(ctx)
+
+	return err != nil && (len(seen) > 0 || ctx.Err() == nil && s.isAtWork(s.process.Pid)), err
+}
+
+// stop makes a fast shutdown, however long that takes. It kills a server that has done no work for HangTimeout.
+func (s *server) stop() {
+	if s.process == nil {
+		return
+	}
+	senders := s.optionalSenders()
+	defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
+	defer s.progress.text.Store(nil)
+	s.disconnect()
+	_ = s.process.Signal(syscall.SIGINT) // it may have ended
+	begin := time.Now()
+	for workedAt := begin; time.Since(workedAt) < s.HangTimeout; {
+		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
+			return
+		}
+		if !s.isAtWork(s.process.Pid) {
+			continue
+		}
+		if workedAt = time.Now(); workedAt.Sub(begin) >= s.HangTimeout && s.progress.text.Load() == nil {
+			text := fmt.Sprintf("the server still computes or waits for its disk; to end it like a crash, run: kill -KILL %d", s.process.Pid)
+			s.progress.text.Store(&text)
+			s.log.Warn("the shutdown is slow", "state", text)
+			_, _ = daemon.SdNotify(false, "STATUS="+text)
+			defer func() { _, _ = daemon.SdNotify(false, "STATUS=") }()
+		}
+	}
+	s.log.Warn("the server does not stop, and does no work", "waited", s.HangTimeout)
+	s.kill()
+}
+
+// kill tries an immediate shutdown, and then kills the server. It returns when no process is left that could run again.
+func (s *server) kill() {
+	if s.process == nil {
+		return
+	}
+	s.disconnect()
+	_ = s.process.Signal(syscall.SIGQUIT) // it may have ended
+	if !s.endsWithin(quitTimeout) {
+		async.Wake(s.abandon)
+		<-s.exited
+	}
+}
+
+func (s *server) endsWithin(limit time.Duration) bool {
+	select {
+	case <-s.exited:
+		return true
+	case <-time.After(limit):
+		return false
+	}
+}
+
+// terminate ends the processes in the first column of the rows.
+func (s *server) terminate(rows [][]string) {
+	for _, row := range rows {
+		if pid, _ := strconv.Atoi(row[0]); pid > 0 {
+			_ = s.owner.do(func() error { return syscall.Kill(pid, syscall.SIGTERM) }) // it may have ended
+		}
+	}
+}
+
+// sweep kills all other processes of the unit, and returns when they have ended or left it. Backends outlive a killed postmaster, and
+// each has its own process group.
+func (s *server) sweep(ctx context.Context) {
+	for since, logged := time.Now(), ""; ; <-time.After(sweepInterval) {
+		left := processesIn(s.cgroup)
+		if len(left) == 0 {
+			return
+		}
+		for _, pid := range left {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
+		if time.Since(since) < quitTimeout {
+			continue
+		}
+		err := moveToKilledScope(ctx, left)
+		if text := fmt.Sprint(left, err); text != logged {
+			s.log.WarnContext(ctx, "killed processes wait for their disk; move them to "+killedScope, "processes", left, "error", err)
+			logged = text
+		}
+		since = time.Now()
+	}
+}
+
+func moveToKilledScope(ctx context.Context, pids []int) error {
+	if len(processesIn(killedGroup)) > 0 {
+		return os.WriteFile(killedGroup+"/cgroup.procs", []byte(strconv.Itoa(pids[0])), 0) // the next call moves the next one
+	}
+	args := strings.Fields("call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager StartTransientUnit " +
+		"ssa(sv)a(sa(sv)) " + killedScope + " fail 3 DefaultDependencies b false CollectMode s inactive-or-failed PIDs au")
+	args = slices.Concat(args, []string{strconv.Itoa(len(pids))}, lists.Map(pids, strconv.Itoa), []string{"0"})
+	_, err := output(exec.CommandContext(ctx, "busctl", args...))
+
+	return err
+}

@@ -63,6 +63,8 @@ type Config struct {
 	// UsesPackages installs the Debian packages instead of the files: those of Release, or else lab.NewerVersion.
 	UsesPackages bool
 	Release      string
+	// HasVolumes puts the data on disks that can be slow or stall.
+	HasVolumes bool
 	// Extra replaces lab.WithPostgreSQL, and Version the major version of the suite.
 	Extra   lab.Extra
 	Version string
@@ -132,6 +134,9 @@ func NewFenced(t lab.TB) *Database {
 func (d *Database) boot(config Config) {
 	d.t.Helper()
 	server := lab.NodeConfig{Suite: config.Suite, Extra: cmp.Or(config.Extra, lab.WithPostgreSQL)}
+	if config.HasVolumes {
+		server.Volume = "/var/lib/postgresql"
+	}
 	nodes := []lab.NodeConfig{server, server, server}
 	if config.HasWitness || config.UsesScript {
 		nodes[2].Name = "w"

@@ -296,6 +296,7 @@ func (n *Node) kill() {
 	n.closeBus()
 	n.busMutex.Unlock()
 	n.disk.powerOff()
+	n.HealVolume()
 	run := n.current()
 	if run.pid != 0 && !run.ended() {
 		_ = syscall.Kill(run.pid, syscall.SIGKILL)

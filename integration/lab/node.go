@@ -30,6 +30,8 @@ type NodeConfig struct {
 	DBusDaemon bool
 	// StateDisk puts /var/lib/cssc on a file system that can be slow, full or frozen.
 	StateDisk bool
+	// Volume is a folder that is on a block device of its own, which can be slow or stall.
+	Volume string
 	// ClientNetwork connects the node to a second network, by [ClientInterface].
 	ClientNetwork bool
 	// SecondNetwork connects the node to a second network between the nodes, [Second].
@@ -53,6 +55,7 @@ type Node struct {
 	folder  string
 	group   string
 	disk    *stateDisk // or nil
+	volume  *stateDisk // with the file behind the block device, or nil
 	vm      *VM        // or nil
 
 	mutex        sync.Mutex
@@ -94,6 +97,11 @@ func (l *Lab) MakeNode(ctx context.Context, config NodeConfig) (*Node, error) {
 	if config.StateDisk {
 		if err := node.mountStateDisk(); err != nil {
 			return nil, fmt.Errorf("state disk: %w", err)
+		}
+	}
+	if config.Volume != "" {
+		if err := node.mountVolume(ctx, config.Volume); err != nil {
+			return nil, fmt.Errorf("volume: %w", err)
 		}
 	}
 	if config.ClientNetwork {

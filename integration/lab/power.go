@@ -79,6 +79,7 @@ func (n *Node) killFrozen() error {
 		_ = syscall.Kill(process, syscall.SIGKILL) // most have already ended
 	}
 	n.disk.powerOff()
+	n.HealVolume()
 
 	return errors.Join(err, setFreezer(n.group, "0"))
 }

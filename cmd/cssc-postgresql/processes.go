@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -37,14 +38,26 @@ func processesIn(cgroup string) []int {
 	})
 }
 
-// isAtWork reports whether the postmaster or one of its children computes or waits for a disk. The latter uses no CPU time.
+// inspectProcess returns zeros for a process that has ended. isAtWork means that it computes or waits for a disk, which uses no CPU time.
+func inspectProcess(pid int) (parent int, isAtWork, isKilled bool) {
+	const stateField, parentField, signalsField = 0, 1, 28 // after the name
+	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	if len(fields) <= signalsField {
+		return 0, false, false
+	}
+	parent, _ = strconv.Atoi(fields[parentField])
+	pending, _ := strconv.Atoi(fields[signalsField])
+
+	return parent, fields[stateField] == "R" || fields[stateField] == "D", pending&(1<<(syscall.SIGKILL-1)) != 0
+}
+
+// isAtWork reports whether the postmaster or one of its children is at work.
 func (s *server) isAtWork(postmaster int) bool {
 	return slices.ContainsFunc(processesIn(s.cgroup), func(pid int) bool {
-		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended
-		state, parent := "", 0
-		_, _ = fmt.Sscan(string(text[strings.LastIndexByte(string(text), ')')+1:]), &state, &parent)
+		parent, isAtWork, _ := inspectProcess(pid)
 
-		return (pid == postmaster || parent == postmaster) && (state == "R" || state == "D")
+		return isAtWork && (pid == postmaster || parent == postmaster)
 	})
 }
 
@@ -85,6 +98,9 @@ func (s *server) stop() {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
 			return
 		}
+		if _, _, isKilled := inspectProcess(s.process.Pid); isKilled {
+			break
+		}
 		if !s.isAtWork(s.process.Pid) {
 			continue
 		}
@@ -96,7 +112,7 @@ func (s *server) stop() {
 			defer func() { _, _ = daemon.SdNotify(false, "STATUS=") }()
 		}
 	}
-	s.log.Warn("the server does not stop, and does no work", "waited", s.HangTimeout)
+	s.log.Warn("the server does not stop; it does no work, or was killed", "waited", time.Since(begin).Round(time.Second))
 	s.kill()
 }
 

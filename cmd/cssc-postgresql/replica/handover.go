@@ -74,9 +74,10 @@ func (m *Machine) finishHandover() {
 		m.answer("")
 	case m.data != nil && !m.data.IsClean || m.isDue(h.stoppedAt+handoverTimeout):
 		m.answer("the standby on " + h.successor + " may lack the last transactions, so the primary starts again")
+	case !m.isDue(m.retryAt):
 	case m.data == nil:
 		m.run(Action{Kind: Inspect})
-	case m.isDue(m.retryAt):
+	default:
 		m.retryAt = m.now + urgentInterval
 		m.run(Action{Kind: Confirm, Node: h.successor})
 	}

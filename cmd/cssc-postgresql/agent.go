@@ -43,7 +43,7 @@ func connectAgent(ctx context.Context, log *slog.Logger, send func(replica.Event
 func viewOf(status *levels.Status) replica.View {
 	view := replica.View{
 		Self: string(status.Node), Master: string(status.Master), Term: uint64(status.Term),
-		IsMaster: status.Role == levels.RoleMaster, IsReady: status.MasterReady && status.Master == status.Node,
+		IsMaster: status.Role == levels.RoleMaster, IsReady: status.MasterReady && status.Master == status.Node, IsPaused: status.Pause != nil,
 	}
 	for _, node := range status.Nodes {
 		if node.Eligible && !node.Self {

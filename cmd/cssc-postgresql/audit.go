@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -21,6 +23,8 @@ const (
 	// auditDelay follows a start or a change, which may be the first of several.
 	auditDelay        = 2 * time.Second
 	databasesPerAudit = 10
+
+	outdatedText = "an upgrade has replaced the program of the server; run on its node: systemctl try-restart " + mainUnit + " " + spareUnit
 
 	// A session in a template would make CREATE DATABASE wait.
 	databasesQuery = `select datname from pg_database where datallowconn and not datistemplate order by 1`
@@ -47,6 +51,8 @@ type audit struct {
 	obstacle string
 	// unlogged is a database with unlogged tables.
 	unlogged string
+	// outdated is the process of a server whose program was replaced, if the new one would start.
+	outdated int
 }
 
 func newAuditor(i *installation) *auditor {
@@ -86,8 +92,13 @@ func (a *auditor) run(ctx context.Context) {
 
 // audit finds nothing without a server, whose start then reports for itself.
 func (a *auditor) audit(ctx context.Context) audit {
-	if a.runningServer() == 0 {
+	pid := a.runningServer()
+	if pid == 0 {
 		return audit{}
+	}
+	var found audit
+	if program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe"); strings.HasSuffix(program, " (deleted)") {
+		found.obstacle = outdatedText
 	}
 	switch err := a.rehearse(ctx, anyPort); {
 	case err == nil:
@@ -96,12 +107,17 @@ func (a *auditor) audit(ctx context.Context) audit {
 		a.noStart = err.Error()
 	case ctx.Err() == nil && a.runningServer() != 0:
 		a.log.WarnContext(ctx, "cannot tell whether the server would start again", "error", err)
+		found.obstacle, found.unlogged = cmp.Or(a.noStart, found.obstacle, a.result.Load().obstacle), a.result.Load().unlogged
 
-		return audit{obstacle: cmp.Or(a.noStart, a.result.Load().obstacle), unlogged: a.result.Load().unlogged}
+		return found
 	}
-	found := audit{obstacle: a.noStart}
+	if a.noStart != "" {
+		found.obstacle = a.noStart
+	} else if found.obstacle != "" {
+		found.outdated = pid
+	}
 	for _, name := range a.visitDatabases(ctx) {
-		found = audit{cmp.Or(found.obstacle, a.databases[name].obstacle), cmp.Or(found.unlogged, a.databases[name].unlogged)}
+		found.obstacle, found.unlogged = cmp.Or(found.obstacle, a.databases[name].obstacle), cmp.Or(found.unlogged, a.databases[name].unlogged)
 	}
 
 	return found

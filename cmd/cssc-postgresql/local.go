@@ -231,6 +231,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 		return sample, err
 	}
 	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t", Note: s.risks.note}
+	sample.IsOutdated = s.auditor.result.Load().outdated == s.process.Pid
 	if !sample.IsPrimary {
 		sample.NeedsRestart, sample.IsBlocked = row[4] == "paused" && s.needsHigherLimits(ctx), row[5] == "t"
 		sample.Received = parseLSN(row[2])

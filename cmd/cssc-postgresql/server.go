@@ -56,7 +56,7 @@ type server struct {
 	upstream replicated.Host
 	files    userFiles
 	// fileTimes is the result of readFileTimes at the last edit of those files.
-	fileTimes [3]int64
+	fileTimes [4]int64
 	// isRecovering is set for a run that begins with the recovery of a backup.
 	isRecovering bool
 	risks        risks

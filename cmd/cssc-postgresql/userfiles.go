@@ -72,9 +72,9 @@ func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error)
 	return hasChanged, err
 }
 
-// readFileTimes returns when the files that editUserFiles edits were last changed or replaced, and when a reload was ordered.
-func (s *server) readFileTimes() (times [3]int64) {
-	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"], reloadedPath} {
+// readFileTimes returns when the files that editUserFiles edits and the server's program were last changed, and when a reload was ordered.
+func (s *server) readFileTimes() (times [4]int64) {
+	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"], reloadedPath, filepath.Join(s.BinDirectory, "postgres")} {
 		var info unix.Stat_t
 		if unix.Stat(path, &info) == nil {
 			times[index] = info.Ctim.Nano()

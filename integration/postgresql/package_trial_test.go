@@ -5,13 +5,15 @@ package postgresql_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/integration/database"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialPostgreSQLFromPackages sets the database up with the Debian packages, and while clients write, installs them again, upgrades
-// PostgreSQL, and removes a package.
+// TestTrialPostgreSQLFromPackages sets the database up with the Debian packages, and while clients write, installs them again, and
+// removes a package.
 func TestTrialPostgreSQLFromPackages(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{UsesPackages: true},
@@ -24,19 +26,6 @@ func TestTrialPostgreSQLFromPackages(t *testing.T) {
 				t.Errorf("the primary has restarted at %s", now)
 			}
 			requireOutdated(t, d, master)
-		}},
-		databaseCase{"minor upgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
-			started := d.Query(master, startTime)
-			for _, node := range d.Servers { // the lab has no other version, so this does what dpkg would
-				node.Run(t, "sh", "-ec", `export DPKG_MAINTSCRIPT_PACKAGE=postgresql-$0 DPKG_MAINTSCRIPT_NAME=postinst
-					scripts=/var/lib/dpkg/info/postgresql-$0 program=/usr/lib/postgresql/$0/bin/postgres
-					$scripts.prerm upgrade 99; cp $program $program.new; echo >>$program.new; mv $program.new $program
-					$scripts.postinst configure 1; systemctl daemon-reload`, d.Version)
-			}
-			if d.Settle("after the upgrade"); d.Query(master, startTime) != started {
-				t.Errorf("the primary has restarted")
-			}
-			followAdvice(t, d, master, vice)
 		}},
 		databaseCase{"purge", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			copies := d.Copies(vice)
@@ -58,6 +47,65 @@ func TestTrialPostgreSQLFromPackages(t *testing.T) {
 			if got := d.Copies(vice) - copies; got != 0 {
 				t.Errorf("%d copies, want the data to stay in use", got)
 			}
+		}},
+	)
+}
+
+// TestTrialPostgreSQLMinorUpgrade
+//
+// Goal: no server runs on with a replaced program under a green status. It restarts as under its package, unless the cluster is paused
+// or the new program would not start.
+// Method: the lab has no other version, so the test does what dpkg would.
+func TestTrialPostgreSQLMinorUpgrade(t *testing.T) {
+	t.Parallel()
+	const noOldProgram = `! ls -l /proc/[0-9]*/exe 2>/dev/null | grep 'postgres (deleted)'`
+	upgrade := func(t *testing.T, d *database.Database, node *lab.Node) {
+		t.Helper()
+		node.Run(t, "sh", "-ec", `export DPKG_MAINTSCRIPT_PACKAGE=postgresql-$0 DPKG_MAINTSCRIPT_NAME=postinst
+			scripts=/var/lib/dpkg/info/postgresql-$0 program=/usr/lib/postgresql/$0/bin/postgres
+			$scripts.prerm upgrade 99; cp $program $program.new; echo >>$program.new; mv $program.new $program
+			$scripts.postinst configure 1; systemctl daemon-reload`, d.Version)
+	}
+	playDatabaseCases(t, database.Config{},
+		databaseCase{"unattended", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
+			defer d.Writers.StartAsynchronous()()
+			since := time.Now()
+			for _, node := range []*lab.Node{vice, master} {
+				upgrade(t, d, node)
+				harness.AwaitSuccess(t, node, noOldProgram)
+				if now, _ := d.Settle("after the upgrade of " + node.Name); now != master {
+					t.Errorf("the role has moved to %s", now.Name)
+				}
+			}
+			t.Logf("no writes for %v", d.Writers.LongestPause(since))
+		}},
+		databaseCase{"paused", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
+			started := d.Query(master, startTime)
+			master.Run(t, "cssc", "pause")
+			for _, node := range []*lab.Node{vice, master} {
+				upgrade(t, d, node)
+			}
+			awaitReport(t, d, master, vice, "systemctl try-restart")
+			awaitReport(t, d, master, master, "systemctl try-restart")
+			awaitBadStatus(t, master, "systemctl try-restart")
+			if d.Query(master, startTime) != started {
+				t.Error("the primary has restarted in a pause")
+			}
+			master.Run(t, "cssc", "resume", "--yes")
+			for _, node := range d.Servers {
+				harness.AwaitSuccess(t, node, noOldProgram)
+			}
+		}},
+		databaseCase{"would-not-start", func(t *testing.T, d *database.Database, master, _ *lab.Node) {
+			started := d.Query(master, startTime)
+			master.Run(t, "pg_conftool", d.Version, "main", "set", "shared_preload_libraries", "missing")
+			upgrade(t, d, master)
+			awaitBadStatus(t, master, "would not start")
+			if d.AwaitWrites("after the upgrade"); d.Query(master, startTime) != started {
+				t.Error("the primary has restarted")
+			}
+			master.Run(t, "pg_conftool", d.Version, "main", "remove", "shared_preload_libraries")
+			harness.AwaitSuccess(t, master, noOldProgram)
 		}},
 	)
 }

@@ -188,11 +188,17 @@ func (m *Machine) serve() {
 	case !m.isDue(m.retryAt):
 	case m.server == nil && m.data == nil:
 		m.run(Action{Kind: Inspect})
+	case m.isOutdated() && !m.view.IsPaused && m.view.Successor == "" && m.call == 0:
+		m.stop("an upgrade has replaced its program, and the new libraries may not fit the old one")
 	case m.leads():
 		m.lead()
 	default:
 		m.follow()
 	}
+}
+
+func (m *Machine) isOutdated() bool {
+	return m.server != nil && m.server.sample != nil && m.server.sample.IsOutdated
 }
 
 // isDue reports whether a time has come, and otherwise asks for a Tick at that time.

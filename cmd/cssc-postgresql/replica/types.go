@@ -47,6 +47,7 @@ type View struct {
 	Successor string
 	// IsShutdown means that this operation shuts the node down.
 	IsShutdown bool
+	IsPaused   bool
 }
 
 // DataState says what the data directory holds.
@@ -105,6 +106,8 @@ type Sample struct {
 	IsStreaming bool
 	// NeedsRestart means that a standby has paused, because one of its settings is lower than the primary's.
 	NeedsRestart bool
+	// IsOutdated means that an upgrade has replaced the server's program, and that the new one would start.
+	IsOutdated bool
 	// Fault says why clients fail although the server answers.
 	Fault string
 	// Obstacle says what a promotion of a standby would lose, other than transactions, or what puts the data of a primary at risk.

@@ -38,31 +38,42 @@ func processesIn(cgroup string) []int {
 	})
 }
 
-// inspectProcess returns zeros for a process that has ended. isAtWork means that it computes or waits for a disk, which uses no CPU time.
-func inspectProcess(pid int) (parent int, isAtWork, isKilled bool) {
+// process is what the kernel shows of one. All is zero if it has ended.
+type process struct {
+	parent int
+	// A process that waits for a disk uses no CPU time.
+	computes, waitsForDisk, isKilled bool
+}
+
+func inspectProcess(pid int) process {
 	const stateField, parentField, signalsField = 0, 1, 28 // after the name
 	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 	if len(fields) <= signalsField {
-		return 0, false, false
+		return process{}
 	}
-	parent, _ = strconv.Atoi(fields[parentField])
+	parent, _ := strconv.Atoi(fields[parentField])
 	pending, _ := strconv.Atoi(fields[signalsField])
 
-	return parent, fields[stateField] == "R" || fields[stateField] == "D", pending&(1<<(syscall.SIGKILL-1)) != 0
+	return process{parent, fields[stateField] == "R", fields[stateField] == "D", pending&(1<<(syscall.SIGKILL-1)) != 0}
 }
 
-// isAtWork reports whether the postmaster or one of its children is at work.
-func (s *server) isAtWork(postmaster int) bool {
-	return slices.ContainsFunc(processesIn(s.cgroup), func(pid int) bool {
-		parent, isAtWork, _ := inspectProcess(pid)
+func isAtWork(pid int) bool {
+	p := inspectProcess(pid)
 
-		return isAtWork && (pid == postmaster || parent == postmaster)
-	})
+	return p.computes || p.waitsForDisk
+}
+
+func (s *server) childrenOf(postmaster int) []int {
+	return lists.Filter(processesIn(s.cgroup), func(pid int) bool { return inspectProcess(pid).parent == postmaster })
+}
+
+func (s *server) isAtWork(postmaster int) bool {
+	return isAtWork(postmaster) || slices.ContainsFunc(s.childrenOf(postmaster), isAtWork)
 }
 
 // watch runs a task that needs the server. If that fails, it reports whether the server was at work meanwhile.
-func (s *server) watch(ctx context.Context, task func(context.Context) error) (isAtWork bool, err error) {
+func (s *server) watch(ctx context.Context, task func(context.Context) error) (hasWorked bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.HangTimeout)
 	defer cancel()
 	if s.process == nil {
@@ -92,16 +103,16 @@ func (s *server) stop() {
 	defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
 	defer s.progress.text.Store(nil)
 	s.disconnect()
+	children := s.childrenOf(s.process.Pid) // to turn new clients away is no work
 	_ = s.process.Signal(syscall.SIGINT) // it may have ended
 	begin := time.Now()
 	for workedAt := begin; time.Since(workedAt) < s.HangTimeout; {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
 			return
 		}
-		if _, _, isKilled := inspectProcess(s.process.Pid); isKilled {
+		if postmaster := inspectProcess(s.process.Pid); postmaster.isKilled {
 			break
-		}
-		if !s.isAtWork(s.process.Pid) {
+		} else if !postmaster.waitsForDisk && !slices.ContainsFunc(children, isAtWork) {
 			continue
 		}
 		if workedAt = time.Now(); workedAt.Sub(begin) >= s.HangTimeout && s.progress.text.Load() == nil {

@@ -35,6 +35,7 @@ func TestTrialPostgreSQLOnBadDisks(t *testing.T) {
 		databaseCase{"hang", hangBesideStandby},
 		databaseCase{"slow-switchover", switchOverSlowly},
 		databaseCase{"ended-shutdown", endShutdown},
+		databaseCase{"hung-shutdown", restartHung},
 		databaseCase{"slow-restart", restartSlowly},
 	)
 }
@@ -151,6 +152,15 @@ func switchOverSlowly(t *testing.T, d *database.Database, master, _ *lab.Node) {
 	if d.Settle("after the switchover"); strings.Count(master.Journal(t, "-u", database.Unit), "rewind to") != rewinds {
 		t.Error("the shutdown was not clean")
 	}
+}
+
+// restartHung has clients that keep trying to connect, which must not pass for work.
+func restartHung(t *testing.T, d *database.Database, master, _ *lab.Node) {
+	since := time.Now()
+	signalServer(t, master, "checkpointer", syscall.SIGSTOP)
+	master.Run(t, "timeout", "60", "systemctl", "restart", database.Unit)
+	d.AwaitWrites("after the restart")
+	t.Logf("no writes for %v", d.Writers.LongestPause(since))
 }
 
 // restartSlowly lets the stop of the unit take longer than systemd's default limit.

@@ -114,7 +114,9 @@ A change takes effect when the unit restarts. Version 0.3 does not start with *m
 	How long a standby may lag without any progress before it leaves the set. Default: "2s".
 
 *hang_timeout*
-	How long the server may give no answer, or take to shut down, before it is killed. Default: "15s".
+	How long the primary may confirm no commit before its node is unhealthy, so that a standby in sync takes over. A server that for
+	this time neither answers nor computes nor waits for a disk is killed, also in its shutdown; a primary with a standby in sync
+	gets twice as long to answer. Default: "15s".
 
 *max_read_lag*
 	The age beyond which the data of this standby are too old for readers, at least "2s". It serves them again at half the age. Default: "5s".
@@ -172,7 +174,7 @@ It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ fro
 postgres on the local socket. For a host name, these lines and the replication use its last known address.
 The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
 cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres;
-with archive_timeout, only while a standby is in doubt.
+with archive_timeout, only while a standby or the disk is in doubt.
 
 # EXIT STATUS
 
@@ -224,6 +226,10 @@ _DIRECTORY_.archive
 # DIAGNOSTICS
 
 *journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program with its reason.
+
+The units set no time limit for a stop. To set one, give both a drop-in with *TimeoutStopSec=*.
+
+cssc-postgresql-killed.scope exists while killed processes of the server wait for their disk. No server starts on the node meanwhile.
 
 The trial start runs a second server, on a free port and without data. It omits TLS if
 ssl_passphrase_command is set.

@@ -46,8 +46,23 @@ type Writers struct {
 // StartWriters starts the clients of the database shop. They try the hosts in turn, and end with the test.
 func StartWriters(t lab.TB, l *lab.Lab, port int, hosts ...string) *Writers {
 	t.Helper()
-	w := &Writers{lab: l, hosts: hosts, port: port}
 	l.HostAddress(t)
+
+	return (&Writers{lab: l, hosts: hosts, port: port}).start(t)
+}
+
+// StartOn starts further clients on another port. Their numbers are far from those of w.
+func (w *Writers) StartOn(t lab.TB, port int) *Writers {
+	t.Helper()
+	const distance = 1 << 32
+	other := &Writers{lab: w.lab, hosts: w.hosts, port: port}
+	other.next.Store(w.next.Load() + distance)
+
+	return other.start(t)
+}
+
+func (w *Writers) start(t lab.TB) *Writers {
+	t.Helper()
 	lab.Eventually(t, limit, "the table of the writers", func() error {
 		_, err := w.Query("create table if not exists numbers (number bigint primary key)")
 

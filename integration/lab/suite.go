@@ -74,6 +74,8 @@ const (
 	WithBackups        Extra = "with-postgresql-pgbackrest" // PostgreSQL and pgBackRest
 	WithTwoPostgreSQLs Extra = "with-postgresql-15-17"      // only on Trixie: the same, and PostgreSQL 15 of Bookworm
 
+	WithPgBouncer Extra = "with-postgresql-pgbouncer" // PostgreSQL and a pool of connections
+
 	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
 
 	WithDRBD          Extra = "with-drbd"           // its tools; the driver needs a [VM]
@@ -98,6 +100,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return []string{"postgresql"}
 	case WithBackups:
 		return []string{"postgresql", "pgbackrest"}
+	case WithPgBouncer:
+		return []string{"postgresql", "pgbouncer"}
 	case WithTwoPostgreSQLs:
 		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
 	case WithPostgreSQLPacemaker:

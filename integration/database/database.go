@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -239,6 +240,10 @@ func (d *Database) printJournals() {
 	for _, node := range d.Servers {
 		if d.t.Failed() {
 			d.t.Logf("PostgreSQL on %s:\n%s", node.Name, node.Journal(d.t, "-u", "cssc-postgresql*", "-o", "short-precise", "-n", "150"))
+		}
+		if folder := os.Getenv("CSSC_KEEP"); folder != "" && d.t.Failed() {
+			path, text := filepath.Join(folder, "postgresql-"+node.Name+".journal"), node.Journal(d.t, "-o", "short-precise")
+			d.t.Logf("all of it is in %s (error: %v)", path, errors.Join(os.MkdirAll(folder, 0o755), os.WriteFile(path, []byte(text), 0o644)))
 		}
 	}
 }

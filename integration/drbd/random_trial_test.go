@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -24,10 +25,14 @@ import (
 // Method: half of the sequences are a switchover, an upgrade, a rolling reboot or a shutdown of all nodes, with a dirty cache and mounts
 // that are busy, bound or foreign. Any other has three steps, which come at once, seconds apart, or after the cluster has reacted.
 // Most faults last until its end. One in five begins with an operator's work on a disk, and one in five with a resync. Each sequence has a
-// seed of its own: CSSC_SEED is the first, and CSSC_TRIALS their number.
+// seed of its own: CSSC_SEED is the first, and CSSC_TRIALS their number. In either kind, the service may start or stop slowly.
 func TestTrialDRBDRandomFaults(t *testing.T) {
 	first := harness.Seed(t)
-	c := drbd.New(t, drbd.Config{})
+	c := drbd.New(t, drbd.Config{Prepare: func(node *lab.Node) {
+		node.WriteScript(t, "/usr/bin/slowly", slowScript)
+		node.WriteFile(t, "/etc/systemd/system/"+drbd.WriterUnit+".d/slow.conf",
+			"[Service]\nExecStartPre=/usr/bin/slowly start\nExecStop=/usr/bin/slowly stop\nTimeoutSec=infinity\n")
+	}})
 	used := func() time.Duration { return c.Servers[0].Processor(t) + c.Servers[1].Processor(t) }
 	for seed := first; seed < first+uint64(harness.Trials()); seed++ {
 		begin, before := time.Now(), used()
@@ -55,11 +60,45 @@ type sequence struct {
 	operations sync.WaitGroup
 }
 
+const (
+	slowLog = drbd.Mount + "/slow.log"
+	// slowScript lets the next start or stop of the service take the seconds in a file. It needs the disk until its end.
+	slowScript = `#!/bin/sh -e
+test -s /var/tmp/slow-$1 || exit 0
+read -r seconds </var/tmp/slow-$1; : >/var/tmp/slow-$1
+exec >>` + slowLog + `
+echo begin; sleep "$seconds"; echo end
+`
+)
+
 func (s *sequence) play() {
-	if s.random.IntN(2) == 0 {
-		s.playPlanned()
-	} else {
+	isPlanned := s.random.IntN(2) == 0
+	s.drawDelays()
+	if !isPlanned {
 		s.playFaults()
+
+		return
+	}
+	s.playPlanned()
+	log := s.AwaitWrites("after the planned work", nil).Run(s.t, "cat "+slowLog)
+	if s.Logf("%d slow starts and stops", strings.Count(log, "begin")); strings.Count(log, "begin") != strings.Count(log, "end") {
+		s.t.Fatalf("planned work has cut a start or a stop short:\n%s", log)
+	}
+}
+
+// drawDelays may let the next start and the next stop on each server take up to two leases.
+func (s *sequence) drawDelays() {
+	s.master.Run(s.t, ": >"+slowLog)
+	for _, server := range s.Servers {
+		script := ""
+		for _, phase := range []string{"start", "stop"} {
+			script += ": >/var/tmp/slow-" + phase + "; "
+			if seconds := 1 + s.random.IntN(int(2*s.Lease.Seconds())); s.random.IntN(2) == 0 {
+				s.Logf("%s: the next %s takes %d s", server.Name, phase, seconds)
+				script += fmt.Sprintf("echo %d >/var/tmp/slow-%s; ", seconds, phase)
+			}
+		}
+		server.Run(s.t, script+"sync /var/tmp/slow-*")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/database"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/internal/async"
 )
 
 // databaseSequence is one random sequence of faults and operations.
@@ -38,12 +40,13 @@ type databaseSequence struct {
 // quorum run, and all servers get in sync when all faults have ended. No reader gets old data, and a restore from a slow archive has
 // every row. Planned work also keeps the rows of a client that commits asynchronously.
 // Method: a third of the sequences are planned work. The others have four steps, up to 3 s apart, and most faults last until the end.
+// In either kind, the disk may stall while a server stops or starts.
 // CSSC_TRIALS is the number of sequences, at least five. CSSC_SEED fixes the choices,
 // among them PostgreSQL 15 or 17, and a witness or a third server.
 func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	t.Parallel()
 	seed, count := harness.Seed(t), max(5, harness.Trials())
-	d := database.New(t, database.Config{Suite: lab.Suites()[seed%2], HasThreeServers: seed/2%2 == 1, Extra: lab.WithBackups})
+	d := database.New(t, database.Config{Suite: lab.Suites()[seed%2], HasThreeServers: seed/2%2 == 1, HasVolumes: true, Extra: lab.WithBackups})
 	// The default would keep the role on a broken master after three handovers in ten minutes.
 	for _, node := range d.Nodes() {
 		node.WriteFile(t, "/etc/cssc/conf.d/trial.toml", "[mastership]\nflap_limit = 0\n")
@@ -56,12 +59,16 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	d.Writers.StartPreparing(t)
 	for number := range count {
 		s := &databaseSequence{t: t, d: d, random: rand.New(rand.NewPCG(seed, uint64(number)))}
+		begin, endDelays := time.Now(), s.drawDelays(master)
 		if s.random.IntN(3) == 0 {
 			s.playPlanned(master)
 		} else {
 			s.play(master)
 		}
+		d.Settle("after the last step") // servers may still start
+		endDelays()
 		master, _ = d.Settle(fmt.Sprintf("after sequence %d", number+1))
+		t.Logf("sequence %d took %v", number+1, time.Since(begin).Round(time.Second))
 		if s.hasLostLog {
 			master.Run(t, "su", "-", "postgres", "-c", backupCommand)
 		}
@@ -100,10 +107,39 @@ func restoreAll(t *testing.T, d *database.Database, master *lab.Node) {
 	last := d.Query(master, "select pg_create_restore_point('end'); select pg_walfile_name(pg_switch_wal())")
 	d.AwaitQuery(master, "select last_archived_wal >= '"+last[len(last)-24:]+"' from pg_stat_archiver", "t")
 	harness.AwaitSuccess(t, master, "cssc insync list >/run/list && ! grep archive /run/list")
+	t.Log("the archive has", strings.Fields(master.Run(t, "sh", "-c", "find /lab/backup/archive -name '0*' -type f -printf '%f\\n' | cut -d- -f1 | sort")))
 	master.Run(t, "sh", "-ec", "cssc pause; systemctl stop cssc-postgresql; rm -r "+d.Data+"/*; "+
 		"su - postgres -c 'pgbackrest --stanza=main --type=name --target=end restore'; cssc-postgresql adopt; cssc resume --yes")
 	d.Query(master, "alter role shop login")
 	d.Settle("after the restore")
+}
+
+// drawDelays may let the disk stall for up to twice hang_timeout in the next stop of one server, and in the next start of one.
+func (s *databaseSequence) drawDelays(master *lab.Node) (end func()) {
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var delays sync.WaitGroup
+	for _, phase := range []string{"stopping", "starting"} {
+		node := []*lab.Node{master, s.d.Servers[s.random.IntN(len(s.d.Servers))]}[s.random.IntN(2)]
+		length := time.Duration(s.random.Int64N(int64(2 * hangTimeout))).Round(time.Second)
+		if s.random.IntN(3) == 0 {
+			continue
+		}
+		delays.Go(func() {
+			for async.Sleep(ctx, 5*time.Millisecond) {
+				if text, _ := os.ReadFile(node.Root() + s.d.Data + "/postmaster.pid"); strings.Contains(string(text), phase) {
+					s.t.Logf("%s %s: the server is %s, and its disk stalls for %v", time.Now().Format("15:04:05.000"), node.Name, phase, length)
+					node.StallVolume()
+					async.Sleep(s.t.Context(), length)
+					node.HealVolume()
+
+					return
+				}
+			}
+		})
+	}
+	s.t.Cleanup(delays.Wait)
+
+	return func() { cancel(); delays.Wait() }
 }
 
 func (s *databaseSequence) play(master *lab.Node) {
@@ -230,6 +266,8 @@ func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 			{"switchover", func() { s.operate(node, "cssc switchover --yes") }},
 			{"replication cut", func() { s.repairs = append(s.repairs, d.CutReplication(node)) }},
 			{"disk fails writes", func() { s.repairs = append(s.repairs, database.FailWrites(node)) }},
+			{"disk is slow", func() { node.SlowVolume(200 * time.Millisecond); s.repairs = append(s.repairs, node.HealVolume) }},
+			{"disk stalls", func() { node.StallVolume(); s.repairs = append(s.repairs, node.HealVolume) }},
 			{"postmaster killed", kill(database.Postmaster)},
 			{"checkpointer killed", kill("checkpointer")},
 			{"cssc-postgresql killed", kill(database.Supervisor)},

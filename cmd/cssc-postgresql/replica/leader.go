@@ -331,7 +331,8 @@ func (m *Machine) sampledPrimary(hasWritten bool) {
 	if hasWritten {
 		l.heartbeatAt = m.now + heartbeatInterval
 	}
-	if hasWritten || sample.Position != l.position || sample.Archive.IsTimed && !sample.IsWaiting {
+	// A server that has just become primary has written a checkpoint or a new timeline. A higher position may be older than a stall.
+	if hasWritten || l.position == 0 || sample.Archive.IsTimed && !sample.IsWaiting {
 		l.committedAt = m.now
 	}
 	for _, p := range l.peers {

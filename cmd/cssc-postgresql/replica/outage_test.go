@@ -233,3 +233,12 @@ func TestRefusalNeitherBeginsNorEndsAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestFlushBeforeAStallDoesNotDelayTheOutage(t *testing.T) {
+	t.Parallel()
+	s := newSite("n1", "n1", "n2")
+	s.pass(2*time.Second, condition{writesHang: true})
+	s.sample.Position++ // only the sample after the heartbeat's timeout shows it
+	s.pass(hangTimeout+time.Second, condition{writesHang: true})
+	s.requireProblem(t, "no commit")
+}

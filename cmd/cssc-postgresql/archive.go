@@ -50,7 +50,7 @@ func (i *installation) archiveCommand(ctx context.Context) (string, error) {
 	return i.configured(ctx, "archive_command")
 }
 
-// spoolUnarchived does nothing on a standby. fork is where the present history leaves that of the data, or zero if it has all of it.
+// spoolUnarchived does nothing on a standby. fork is where the present history leaves that of the data, or their end.
 func (i *installation) spoolUnarchived(ctx context.Context, fork replica.Position) error {
 	if isStandby, err := exists(i.path("standby.signal")); isStandby || err != nil {
 		return err

@@ -224,7 +224,7 @@ func (s *server) prepareStandby(ctx context.Context) ([]string, error) {
 			args = append(args, "-c", name+"="+c[field])
 		}
 	}
-	if err = s.spoolUnarchived(ctx, replica.Position{}); err != nil {
+	if err = s.spoolUnarchived(ctx, c.position()); err != nil {
 		return nil, err
 	}
 

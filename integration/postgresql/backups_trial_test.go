@@ -62,6 +62,7 @@ func switchOverWithSlowArchive(t *testing.T, d *database.Database, master, vice 
 	configure(t, d, "archive_mode", "on", vice, master)
 	master, vice = d.Settle("with the archive")
 	names := switchSegments(d, master)
+	master.Run(t, "rm", d.Data+"/pg_wal/archive_status/"+names[len(names)-1]+".ready") // as by an earlier crash
 	master.Run(t, "cssc", "switchover", "--yes")
 	awaitReport(t, d, vice, master, "log files to archive")
 	awaitArchived(t, d, names)

@@ -148,7 +148,8 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 		return data, err
 	}
 	if killed := processesIn(killedGroup); len(killed) > 0 { // they may still complete a write
-		return data, fmt.Errorf("%d killed processes of the server still wait for the disk of %s; repair it, or reboot", len(killed), i.DataDirectory)
+		return data, fmt.Errorf("%d killed processes of the server still wait for the disk of %s; repair it, or reboot",
+			len(killed), i.DataDirectory)
 	}
 	if pid := i.runningServer(); pid != 0 {
 		return data, fmt.Errorf("another server (PID %d) uses %s; stop it and disable its unit", pid, i.DataDirectory)

@@ -104,7 +104,7 @@ func (s *server) stop() {
 	defer s.progress.text.Store(nil)
 	s.disconnect()
 	children := s.childrenOf(s.process.Pid) // to turn new clients away is no work
-	_ = s.process.Signal(syscall.SIGINT) // it may have ended
+	_ = s.process.Signal(syscall.SIGINT)    // it may have ended
 	begin := time.Now()
 	for workedAt := begin; time.Since(workedAt) < s.HangTimeout; {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {

@@ -433,7 +433,9 @@ func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 	}
 }
 
-// isOwnFault omits a stop, which is that of the set-up itself: the status may still show it after the next start.
+// isOwnFault omits a stop, which is that of the set-up itself: the status may still show it after the next start. It also omits a
+// long recovery, as from a backup.
 func isOwnFault(f levels.Fault) bool {
-	return f.Kind != levels.FaultStopped && (f.Name == component || f.Name == mainUnit || f.Name == spareUnit)
+	return f.Kind != levels.FaultStopped && !strings.Contains(f.Text, replica.Recovering) &&
+		(f.Name == component || f.Name == mainUnit || f.Name == spareUnit)
 }

@@ -74,7 +74,8 @@ func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error)
 
 // readFileTimes returns when the files that editUserFiles edits and the server's program were last changed, and when a reload was ordered.
 func (s *server) readFileTimes() (times [4]int64) {
-	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"], reloadedPath, filepath.Join(s.BinDirectory, "postgres")} {
+	program := filepath.Join(s.BinDirectory, "postgres")
+	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"], reloadedPath, program} {
 		var info unix.Stat_t
 		if unix.Stat(path, &info) == nil {
 			times[index] = info.Ctim.Nano()

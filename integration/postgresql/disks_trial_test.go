@@ -37,6 +37,7 @@ func TestTrialPostgreSQLOnBadDisks(t *testing.T) {
 		databaseCase{"ended-shutdown", endShutdown},
 		databaseCase{"hung-shutdown", restartHung},
 		databaseCase{"slow-restart", restartSlowly},
+		databaseCase{"slow-restore", restoreSlowly},
 	)
 }
 
@@ -84,7 +85,7 @@ func recoverSlowly(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	serveSteadily(d)
 	master.SlowVolume(100 * time.Millisecond)
 	since := time.Now()
-	signalServer(t, master, "shop shop", syscall.SIGKILL)
+	signalServer(t, master, "shop 192.0.2.", syscall.SIGKILL)
 	requireTakeover(t, d, vice, since)
 }
 
@@ -174,4 +175,14 @@ func restartSlowly(t *testing.T, d *database.Database, master, _ *lab.Node) {
 	master.HealVolume()
 	harness.Shell(t, master, fmt.Sprintf("systemctl stop %[1]s; /usr/lib/postgresql/%s/bin/pg_controldata %s | grep 'state: *shut down$'; "+
 		"systemctl start %[1]s; cssc resume --yes", database.Unit, d.Version, d.Data))
+}
+
+// restoreSlowly requires that adopt waits for a recovery which the status reports as an outage.
+func restoreSlowly(t *testing.T, d *database.Database, master, _ *lab.Node) {
+	output := master.Run(t, "sh", "-ec", `cssc pause; systemctl stop cssc-postgresql; install -o postgres /dev/null $1/recovery.signal
+		pg_conftool $0 main set restore_command 'sleep 6; false'; cssc-postgresql adopt
+		pg_conftool $0 main remove restore_command; cssc resume --yes`, d.Version, d.Data)
+	if !strings.Contains(output, noCommits) {
+		t.Errorf("want %q among the states:\n%s", noCommits, output)
+	}
 }

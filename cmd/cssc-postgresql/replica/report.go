@@ -8,6 +8,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/advice"
 )
 
+// Recovering is part of a Problem that may end by itself, however long it has lasted.
+const Recovering = "restarts or recovers"
+
 // Row describes the data of one node for operators.
 type Row struct {
 	Node  string
@@ -40,7 +43,7 @@ func (m *Machine) outage() string {
 	case s != nil && s.failingSince != Never:
 		cause = "cannot be configured: " + m.lastFailure
 	case s == nil || s.isStopping || m.leader.position == 0:
-		cause = "restarts or recovers"
+		cause = Recovering
 	}
 
 	return "the primary has confirmed no commit for " + m.config.HangTimeout.String() + ": it " + cause +

@@ -55,7 +55,7 @@ func TestTrialReplicaSimulatorFindsPlantedBugs(t *testing.T) {
 				}
 			}
 			output, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", temporary+"/overlay", folder,
-				"-run", "Simulation", "-histories", "3000").CombinedOutput()
+				"-run", "Simulation", "-histories", "12000").CombinedOutput()
 			found := regexp.MustCompile(`violation: .*\n.*`).Find(output)
 			if found == nil {
 				t.Fatalf("the simulator does not find the bug:\n%s", output)

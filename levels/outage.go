@@ -3,9 +3,6 @@ package levels
 import (
 	"cmp"
 	"slices"
-	"strings"
-
-	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // OutageKind says why services cannot be used. Later versions may add kinds.
@@ -15,6 +12,7 @@ type OutageKind string
 const (
 	OutageFailure OutageKind = "failure" // a unit or a component has failed or has not started, or there is no other kind for the cause
 	OutageStopped OutageKind = "stopped" // another program has stopped a unit
+	OutageUpgrade OutageKind = "upgrade" // a package manager has stopped a unit, which starts when that has finished
 	OutageCheck   OutageKind = "check"   // a check fails
 	OutagePing    OutageKind = "ping"    // a ping or port check of the node fails, perhaps only because its target is silent
 	OutageDoubt   OutageKind = "doubt"   // a check has no verdict
@@ -54,12 +52,10 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			return outage(OutageFailure, member.FailureText())
 		case member.Outcome == OutcomeWaiting:
 			return outage(OutageFailure, member.Unit+" is not active: "+member.Reason)
+		case member.IsInUpgrade:
+			stopped = cmp.Or(stopped, outage(OutageUpgrade, member.Unit+" is stopped until the package manager has finished"))
 		default:
-			text := member.Unit + " was stopped, but not by the agent"
-			if strings.HasSuffix(member.Reason, advice.PackageManagerRuns) {
-				text += advice.PackageManagerRuns
-			}
-			stopped = cmp.Or(stopped, outage(OutageStopped, text))
+			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"))
 		}
 	}
 	if stopped.Kind != "" {

@@ -6,8 +6,8 @@ import (
 )
 
 // A unit can extend a time limit that the configuration sets. systemd does not publish EXTEND_TIMEOUT_USEC=, it only moves the unit's own
-// timer. So the machine leaves the time limit to systemd if that timer is as strict as the level's. A unit with a longer timer must show its
-// progress by STATUS=.
+// timer. So the machine leaves the time limit to systemd if that timer is as strict as the level's. A unit with a longer timer must show
+// its progress by STATUS=.
 
 // progressGrace is how long a TaskProgressed remains valid. The next one follows within a second.
 const progressGrace = 5 * time.Second

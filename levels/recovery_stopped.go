@@ -50,7 +50,8 @@ func (m *Machine) observeStops(members []Member) []Member {
 
 // noteStop records the circumstances of a stop that is new. In a pause it is the operator's, whatever the package manager does.
 func (m *Machine) noteStop(member *Member) {
-	if before := m.restartOf(member.Unit); (member.IsRequested || member.Outcome == OutcomeDone) && !before.IsStopped && before.StopReason == "" {
+	before := m.restartOf(member.Unit)
+	if (member.IsRequested || member.Outcome == OutcomeDone) && !before.IsStopped && before.StopReason == "" {
 		restart := m.ensureRestart(member.Unit)
 		restart.IsStopped, restart.StopsAlong = true, member.IsNeedAway || member.WasStoppedAlong
 		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.IsPaused && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)

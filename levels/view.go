@@ -115,6 +115,8 @@ type MemberView struct {
 	OfMaster bool `json:"-"`
 	// Unstarted means that a run has continued without the unit. With Ended its start has failed, and otherwise it waits for a lower level.
 	Unstarted bool `json:"-"`
+	// IsInUpgrade means that it has stopped for a package manager, and is started when that has finished.
+	IsInUpgrade bool `json:"-"`
 }
 
 // InvocationView describes an open invocation, with the data that the client received.

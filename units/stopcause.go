@@ -62,7 +62,8 @@ func (s *session) isLost(ctx context.Context, unit string, st *state) bool {
 	return outcome == levels.OutcomeFailed || unitType(unit) == "device"
 }
 
-// addPackageActivity tells the stopped units what the package manager does. The reason changes with that, so that the caller notices the end.
+// addPackageActivity tells the stopped units what the package manager does. The reason changes with that, so that the caller notices
+// the end.
 func (d *Driver) addPackageActivity(ended []levels.Member) {
 	for i := range ended {
 		if member := &ended[i]; isStopped(member) {

@@ -177,7 +177,6 @@ const (
 	NodeUnfit           = "[node-unfit] %s is unfit: %s; details: {cssc explain %[1]s}"
 	UnitsStopped        = "[unit-stopped] %s and %d more were stopped, but not by the agent%s{cssc sync}"
 	UnitStopped         = "[unit-stopped] %s was stopped, but not by the agent%s{%[3]s}"
-	MasterUnitStopped   = UnitStopped + "; or move the role, so that the next master serves: {cssc switchover}"
 	OrMoveRole          = "; or to move the role: cssc switchover"
 	PackageManagerRuns  = "; a package manager is running"
 	WitnessUnreached    = "[no-witness] %s does not reach the witness %s; to see why, run there: cssc status"

@@ -111,11 +111,10 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 		return append(list, problem.WithNode(status.Node))
 	}
 	for _, unit := range units {
-		text := advice.UnitStopped
+		problem := advise(advice.UnitStopped, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
 		if status.Role == levels.RoleMaster && status.Vice != "" && !plansStart(status, unit) {
-			text = advice.MasterUnitStopped
+			problem.Text += advice.OrMoveRole
 		}
-		problem := advise(text, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
 		list = append(list, problem.WithNode(status.Node).WithUnit(unit))
 	}
 
@@ -124,13 +123,11 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 
 // startAdvice says whether the node plans to start a stopped unit, and introduces the command that starts it.
 func startAdvice(status *levels.Status, unit, pronoun string) string {
-	isInUpgrade := func(s levels.ServiceView) bool {
-		return s.Unit == unit && strings.HasSuffix(s.Reason, advice.PackageManagerRuns)
-	}
+	isInUpgrade := func(member levels.MemberView) bool { return member.Unit == unit && member.IsInUpgrade }
 	switch {
 	case !plansStart(status, unit):
 		return "; start " + pronoun + " again with: "
-	case slices.ContainsFunc(status.Services, isInUpgrade):
+	case slices.ContainsFunc(status.EndedMembers, isInUpgrade):
 		return ", which starts " + pronoun + " when the package manager has finished; to do that now: "
 	default:
 		return ", which starts " + pronoun + " again shortly; to do that now: "
@@ -148,8 +145,6 @@ func outageFix(status *levels.Status) (command, step string) {
 	switch command = serviceunit.StartCommand(status.OutageCause.Name); {
 	case status.OutageCause.Kind != levels.OutageStopped || status.OutageCause.Node != status.Master:
 		return "", ""
-	case strings.HasSuffix(status.Outage, advice.PackageManagerRuns):
-		return command, "if it is still stopped when that has finished, run on " + string(status.Master) + ": " + command
 	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command
 	case status.Vice != "":

@@ -254,7 +254,8 @@ func (u *unit) stopByHand(step history.Step) {
 	}
 	u.stop(bySystem)
 	u.isStoppedByHand, u.isKept = true, true
-	u.wasStoppedAtRest = s.world.find(func(m *machine) bool { return len(m.faults) > 0 }) == nil && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
+	hasFault := s.world.find(func(m *machine) bool { return len(m.faults) > 0 }) != nil
+	u.wasStoppedAtRest = !hasFault && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
 	s.world.repairLater(step, func() {
 		if isUpgrade {
 			s.upgrades--

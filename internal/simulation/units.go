@@ -45,21 +45,21 @@ type job func() levels.Member
 
 // runJobs waits for a job on each of the named units, or else on each member of the target.
 func (f unitsPort) runJobs(
-	ctx context.Context, id levels.TaskID, target levels.Target, names []string, newJob func(*unit) job, report func(levels.Member),
+	ctx context.Context, task levels.Task, newJob func(*unit) job, report func(levels.Member),
 ) ([]levels.Member, error) {
 	if err := f.p.enter(); err != nil {
 		return nil, err
 	}
 	defer f.p.leave()
-	d := &f.p.systemd
+	d, names := &f.p.systemd, task.Units
 	if len(names) == 0 {
-		names = d.members[target]
+		names = d.members[task.Target]
 	}
 	if f.p.taskUnits == nil {
 		f.p.taskUnits = map[levels.TaskID][]string{}
 	}
-	f.p.taskUnits[id] = names
-	defer delete(f.p.taskUnits, id)
+	f.p.taskUnits[task.ID] = names
+	defer delete(f.p.taskUnits, task.ID)
 	var jobs []job
 	for _, name := range names {
 		jobs = append(jobs, newJob(d.load(name)))
@@ -109,7 +109,9 @@ func (u *unit) result(outcome levels.Outcome, reason string) levels.Member {
 }
 
 func (f unitsPort) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
-	return f.runJobs(ctx, action.Task, action.Target, action.Units, func(u *unit) job { return u.startJob(action) }, report)
+	task := levels.Task{ID: action.Task, Target: action.Target, Units: action.Units}
+
+	return f.runJobs(ctx, task, func(u *unit) job { return u.startJob(action) }, report)
 }
 
 func (u *unit) startJob(action levels.StartUnits) job {
@@ -142,7 +144,9 @@ func (u *unit) startJob(action levels.StartUnits) job {
 }
 
 func (f unitsPort) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
-	return f.runJobs(ctx, action.Task, action.Target, action.Units, func(u *unit) job { return u.stopJob(action) }, func(levels.Member) {})
+	task := levels.Task{ID: action.Task, Target: action.Target, Units: action.Units}
+
+	return f.runJobs(ctx, task, func(u *unit) job { return u.stopJob(action) }, func(levels.Member) {})
 }
 
 func (u *unit) stopJob(action levels.StopUnits) job {

@@ -175,5 +175,7 @@ func (m *Machine) AwaitsUnit() bool {
 
 // IsSteady reports whether more attempts like the last one would change nothing.
 func (m *Machine) IsSteady() bool {
-	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0 && (m.occupiedFor == 0 || m.occupiedFor > m.order.Check.Fall)
+	isFading := m.occupiedFor > 0 && m.occupiedFor <= m.order.Check.Fall
+
+	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0 && !isFading
 }

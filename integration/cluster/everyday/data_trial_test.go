@@ -80,13 +80,13 @@ func (s *dataSite) restore() {
 func (s *dataSite) upgrade() {
 	master, invoke := s.master(), "#!/bin/sh -e\ndeb-systemd-invoke %s "+s.db.unit+".service\n"
 	s.Fault("a package upgrade that takes %v", shortJob)
-	master.WriteFile(s.T, "/root/package/DEBIAN/control", "Package: server\nVersion: 2\nArchitecture: all\nMaintainer: root\nDescription: test\n")
-	master.WriteScript(s.T, "/root/package/DEBIAN/preinst", fmt.Sprintf(invoke+"sleep %v\n", "stop", shortJob.Seconds()))
-	master.WriteScript(s.T, "/root/package/DEBIAN/postinst", "#!/bin/sh -e\nif systemctl is-active "+s.db.unit+"; then exit 1; fi\n"+
+	master.WriteFile(s.T, "/srv/package/DEBIAN/control", "Package: server\nVersion: 2\nArchitecture: all\nMaintainer: root\nDescription: test\n")
+	master.WriteScript(s.T, "/srv/package/DEBIAN/preinst", fmt.Sprintf(invoke+"sleep %v\n", "stop", shortJob.Seconds()))
+	master.WriteScript(s.T, "/srv/package/DEBIAN/postinst", "#!/bin/sh -e\nif systemctl is-active "+s.db.unit+"; then exit 1; fi\n"+
 		fmt.Sprintf(invoke+invoke, "stop", "start"))
 	s.write(master)
-	s.run(master, "rm -f /usr/sbin/policy-rc.d; dpkg-deb --build /root/package /root/server.deb")
-	command := master.Background(s.T, "dpkg", "-i", "/root/server.deb")
+	s.run(master, "rm -f /usr/sbin/policy-rc.d; dpkg-deb --build /srv/package /srv/server.deb")
+	command := master.Background(s.T, "dpkg", "-i", "/srv/server.deb")
 	harness.AwaitSuccess(s.T, master, "cssc status | grep 'when the package manager has finished'")
 	if output, code := command.Wait(s.T); code != 0 {
 		s.T.Fatalf("dpkg has ended with status %d: %s", code, output)

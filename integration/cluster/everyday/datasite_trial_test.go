@@ -82,8 +82,8 @@ func newDataSite(t *testing.T, db database) *dataSite {
 	}
 	s.Boot(t)
 	s.WaitStable()
-	s.n1.WriteFile(t, "/root/entries.toml", entries)
-	s.run(s.n1, db.prepare, "cssc config show | cat - /root/entries.toml | cssc apply --yes -")
+	s.n1.WriteFile(t, "/srv/entries.toml", entries)
+	s.run(s.n1, db.prepare, "cssc config show | cat - /srv/entries.toml | cssc apply --yes -")
 	s.WaitCheck(0, "")
 	s.run(s.master(), db.create)
 

@@ -197,7 +197,8 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 		found.Put("restarts on "+string(node), problem.WithNode(node).WithUnit(f.Unit))
 	}
 	if unit := f.Wait.Unit; unit != "" {
-		verb, problem := map[bool]string{false: "start", true: "stop"}[f.Wait.IsStop], levels.Problem{}
+		var problem levels.Problem
+		verb := map[bool]string{false: "start", true: "stop"}[f.Wait.IsStop]
 		switch {
 		case f.Wait.IsQueued:
 			problem = problems.Of(advice.WaitsForJob, node, unit, verb)

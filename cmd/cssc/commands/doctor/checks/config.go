@@ -3,7 +3,6 @@ package checks
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -231,7 +230,7 @@ func limitOf(c levels.Config, sequence levels.Sequence, member Member) time.Dura
 	case level > 0 && !member.Target.Plain && sequence != levels.Shut && sequence != levels.Demote:
 		return level
 	case slices.Contains(c.Recovery.Untimed, sequence): // the unit has its own time
-		return math.MaxInt64
+		return 1<<63 - 1
 	default:
 		return settings.Timeout
 	}

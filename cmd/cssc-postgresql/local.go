@@ -36,7 +36,8 @@ const (
      wait_event in ('BufferCleanup', 'RecoveryConflictSnapshot', 'RecoveryConflictTablespace'))),
   exists (select from pg_stat_activity where wait_event = 'ArchiveCommand'),
   exists (select from pg_stat_activity where backend_type = 'startup' and wait_event = 'RecoveryWalStream'),
-  exists (select from pg_stat_activity where wait_event_type in ('IO', 'LWLock'))`
+  exists (select from pg_stat_activity where wait_event_type in ('IO', 'LWLock')),
+  current_setting('synchronous_standby_names') = '' and exists (select from pg_stat_activity where wait_event = 'SyncRep')`
 	endReadersStatement = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`
 	// A standby on an abandoned timeline reports positions that it did not get from this primary, hence the limit.
@@ -214,7 +215,7 @@ func (s *server) checkStorage(isPrimary bool) (fault string, err error) {
 }
 
 func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error) {
-	const columns, pageSize = 9, 8192
+	const columns, pageSize = 10, 8192
 	var sample replica.Sample
 	if s.readFileTimes() != s.fileTimes { // the login may depend on it
 		s.auditor.repeat()
@@ -246,7 +247,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	}
 	sample.Note = joinNotes(s.primaryLosses(), sample.Note)
 	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
-	sample.Archive.IsBusy, sample.IsWaiting = row[6] == "t", row[8] == "t"
+	sample.Archive.IsBusy, sample.IsWaiting, sample.AwaitsNobody = row[6] == "t", row[8] == "t", row[9] == "t"
 	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {
 		return sample, err
 	}

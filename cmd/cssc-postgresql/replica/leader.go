@@ -332,7 +332,7 @@ func (m *Machine) sampledPrimary(hasWritten bool) {
 		l.heartbeatAt = m.now + heartbeatInterval
 	}
 	// A server that has just become primary has written a checkpoint or a new timeline. A higher position may be older than a stall.
-	if hasWritten || l.position == 0 || sample.Archive.IsTimed && !sample.IsWaiting {
+	if l.position == 0 || !sample.AwaitsNobody && (hasWritten || sample.Archive.IsTimed && !sample.IsWaiting) {
 		l.committedAt = m.now
 	}
 	for _, p := range l.peers {

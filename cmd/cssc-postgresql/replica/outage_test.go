@@ -218,6 +218,18 @@ func TestTimedArchiveGetsHeartbeatsOnlyInDoubt(t *testing.T) {
 	s.requireProblem(t, "no commit")
 }
 
+func TestCommitsThatWaitForARemovedStandbyAreAnOutage(t *testing.T) {
+	t.Parallel()
+	s := newSite("n1", "n1")
+	s.pass(time.Second, sound())
+	s.sample.AwaitsNobody = true
+	s.pass(hangTimeout+2*time.Second, sound())
+	s.requireProblem(t, "no commit")
+	s.sample.AwaitsNobody = false
+	s.pass(2*time.Second, sound())
+	s.requireProblem(t, "")
+}
+
 func TestRefusalNeitherBeginsNorEndsAnOutage(t *testing.T) {
 	t.Parallel()
 	full := condition{result: replica.Finished{Failure: "too many clients", IsRefused: true}}

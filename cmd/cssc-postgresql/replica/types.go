@@ -122,7 +122,10 @@ type Sample struct {
 	IsShortOfSpace bool
 	// IsWaiting means that a process of a primary waits for the disk, or for an internal lock.
 	IsWaiting bool
-	Archive   Archive
+	// AwaitsNobody means that commits still wait for a standby, although none is required. Only the checkpointer releases them, and not
+	// while it waits for the disk. A heartbeat waits for no standby, so it does not show that.
+	AwaitsNobody bool
+	Archive      Archive
 }
 
 // Archive is the state of a primary's archiver. IsTimed means that any record causes a new file after some time.

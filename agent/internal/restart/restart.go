@@ -33,6 +33,8 @@ type Restart struct {
 	requested, granted bool
 	// isDelayed reports that the request to the voters waits for systemd to stop the units of the mastership.
 	isDelayed bool
+	// workUntil is set while one of those units is stopping, and a moment longer, in which the node releases its term.
+	workUntil levels.Instant
 	// isExtending reports that the next grant answers ExtendLease.
 	isExtending bool
 	// endAt is the time at which the agent ends without that promise.
@@ -67,12 +69,12 @@ func (r *Restart) IsForReload() bool { return r.at != 0 }
 
 // Deadline is the time of the next Follow.
 func (r *Restart) Deadline() levels.Instant {
-	return min(r.endDeadline(), r.plannedDeadline(), r.handover.deadline())
+	return min(r.endDeadline(), r.plannedDeadline(), r.handover.deadline(), timers.If(r.workUntil != 0, r.workUntil))
 }
 
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
-	r.followStopRequest()
+	r.followStopRequest(now)
 	r.followHandover(now)
 	if r.beginPlanned(now); now >= r.endDeadline() {
 		r.Grant()
@@ -116,11 +118,19 @@ func (r *Restart) askVoters() {
 
 // followStopRequest continues a delayed stop of the agent when the node has left, or when waiting no longer helps. The long
 // promise then covers the rest of the shutdown, in which systemd kills all processes and unmounts the file systems.
-func (r *Restart) followStopRequest() {
+// It waits beyond shutdown.emergency for a unit that is stopping, because the guard would kill that at the end of the promise.
+func (r *Restart) followStopRequest(now levels.Instant) {
+	if r.isDelayed && r.role.IsStopAtWork() {
+		r.workUntil = now.Add(restartGrantTimeout)
+		r.endAt = max(r.endAt, r.workUntil.Add(restartGrantTimeout))
+		r.Systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (r.endAt.Sub(now) + restartGrantTimeout).Microseconds()))
+	} else if now >= r.workUntil {
+		r.workUntil = 0
+	}
 	if !r.isDelayed {
 		return
 	}
-	if r.hasLeft() || !r.Tasks.IsRunning(callStopDelay) || r.role.HasMounts() && !r.role.HasLeftovers() {
+	if r.hasLeft() || !r.Tasks.IsRunning(callStopDelay) && r.workUntil == 0 || r.role.HasMounts() && !r.role.HasLeftovers() {
 		r.isDelayed = false
 		_ = r.Election.Step(election.RestartRequested{})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
@@ -18,6 +19,12 @@ import (
 
 // leftoverAlarmDelay is how long units may take to stop after the end of a lost lease before all nodes report them.
 const leftoverAlarmDelay = 2 * time.Second
+
+// leftoverTask identifies a gentle stop of the leftovers. The levels count their tasks from 1.
+const leftoverTask = levels.TaskID(math.MaxInt32)
+
+// IsStopAtWork reports whether a unit of the mastership is stopping within its own time, which may be its last save.
+func (r *Role) IsStopAtWork() bool { return r.isStopAtWork }
 
 // Observe passes an action of the levels on.
 func (r *Role) Observe(action levels.Action) {
@@ -63,6 +70,11 @@ func (r *Role) StopLeftovers() {
 		if len(order.Units) == 0 {
 			return func() { r.endStop(nil, nil) }
 		}
+		if stop.Manner == mastership.Gently {
+			defer r.units.Port.WatchProgress(order.Task, func(progress levels.TaskProgressed) {
+				r.Tasks.Send(attempt, func() { r.isStopAtWork = len(progress.InTime) > 0 })
+			})()
+		}
 		members, err := r.units.Port.Stop(attempt, order)
 		if stop.IsSearch {
 			r.logFoundRunning(members, order.Kill)
@@ -84,7 +96,7 @@ func (r *Role) stopOrder(stop mastership.Stop) (order levels.StopUnits, limit ti
 	case mastership.Kill:
 		order.Kill, limit = true, resync.Timeout
 	case mastership.Gently:
-		limit = r.units.TaskTimeout()
+		order.Task, limit = leftoverTask, r.units.TaskTimeout()
 	case mastership.Watch:
 		order.Keep, limit = nil, leftoverAlarmDelay
 	}
@@ -94,6 +106,7 @@ func (r *Role) stopOrder(stop mastership.Stop) (order levels.StopUnits, limit ti
 
 // endStop applies the result of an attempt, and answers a release that waits for it.
 func (r *Role) endStop(retry, running []string) {
+	r.isStopAtWork = false
 	to, isAwaited := r.EndStop(r.Clock(), retry, running)
 	if r.cancelOutdatedStop(); !isAwaited {
 		return

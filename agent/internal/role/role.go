@@ -37,6 +37,7 @@ type Role struct {
 	featureHolds func(mastership.Holds) mastership.Holds
 	files        roleFiles
 	exit         exit
+	isStopAtWork bool
 	// cancelStop ends the attempt to stop the leftovers. It is nil if there is none.
 	cancelStop context.CancelFunc
 	// alarmed are the nodes whose leftovers the journal has reported.

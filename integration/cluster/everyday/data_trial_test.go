@@ -28,11 +28,16 @@ func TestTrialRedisKeepsItsData(t *testing.T) {
 	s.startSlowly()
 }
 
+// TestTrialRedisOutlastsAShutdownWithoutLogind takes the path of Ctrl-Alt-Del, on which systemd stops the agent beside the services.
+func TestTrialRedisOutlastsAShutdownWithoutLogind(t *testing.T) {
+	newDataSite(t, redis()).reboot("start --no-block reboot.target")
+}
+
 // TestTrialMariaDBKeepsItsData is the same for MariaDB.
 func TestTrialMariaDBKeepsItsData(t *testing.T) { newDataSite(t, mariaDB()).playAll() }
 
 func (s *dataSite) playAll() {
-	for _, play := range []func(){s.switchOver, s.restore, s.upgrade, s.failOver, s.reboot} {
+	for _, play := range []func(){s.switchOver, s.restore, s.upgrade, s.failOver, func() { s.reboot("reboot") }} {
 		play()
 		s.WaitCheck(0, "")
 	}
@@ -104,12 +109,12 @@ func (s *dataSite) failOver() {
 	s.requireNumber(s.other(master), s.number)
 }
 
-func (s *dataSite) reboot() {
+func (s *dataSite) reboot(command string) {
 	master := s.master()
-	s.Fault("a reboot while the disk stalls for %v", longJob)
+	s.Fault("%s while the disk stalls for %v", command, longJob)
 	s.write(master)
 	wait := s.stall(longJob)
-	s.run(master, "systemctl reboot")
+	s.run(master, "systemctl "+command)
 	wait()
 	s.requireNumber(s.other(master), s.number)
 	master.WaitExit(s.T)

@@ -194,7 +194,8 @@ func (m *Machine) endedMembers() []MemberView {
 	ended := slices.Clone(m.state.Ended)
 	for i := range ended {
 		ended[i].Optional, ended[i].Unstarted = m.isOptional(ended[i].Target, ended[i].Unit), m.isUnstarted(ended[i].Unit)
-		ended[i].IsInUpgrade = m.restartOf(ended[i].Unit).IsInUpgrade
+		restart := m.restartOf(ended[i].Unit)
+		ended[i].IsInUpgrade, ended[i].IsStuck = restart.IsInUpgrade, restart.IsStuck
 		ended[i].OfMaster = m.wantedBy(RoleMaster, ended[i].Unit)
 	}
 

@@ -115,6 +115,8 @@ type MemberView struct {
 	OfMaster bool `json:"-"`
 	// Unstarted means that a run has continued without the unit. With Ended its start has failed, and otherwise it waits for a lower level.
 	Unstarted bool `json:"-"`
+	// IsStuck means that it has survived SIGKILL.
+	IsStuck bool `json:"-"`
 	// IsInUpgrade means that it has stopped for a package manager, and is started when that has finished.
 	IsInUpgrade bool `json:"-"`
 }

@@ -62,6 +62,8 @@ func (m *Machine) Restore(f *Facts, found Traces) {
 	left, wasMaster := &m.leftovers, f.IsRestored && f.View.Role == levels.RoleMaster
 	left.isUnknown = !wasMaster && !f.IsAlone && (found.HadLease || !f.IsRestored && (!found.HasVote || found.MayHaveLed))
 	left.isInterrupted = wasMaster && !f.View.MasterReady
+	// A promote has left such a unit out, because the demote before it has failed to stop it.
+	left.hasFailed = wasMaster && slices.ContainsFunc(f.View.EndedMembers, func(v levels.MemberView) bool { return v.IsStuck && v.Unstarted })
 	left.isFirstStart = left.isUnknown && !found.HasVote && !found.HadLease
 }
 

@@ -143,7 +143,6 @@ Conflicts=umount.target
 What=%s
 Where=%s
 Options=%s
-TimeoutSec=infinity
 
 [Install]
 WantedBy=%[4]s

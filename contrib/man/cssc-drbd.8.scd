@@ -175,8 +175,8 @@ kernel.panic or use a watchdog, so that the node reboots.
 
 /etc/systemd/system/_DIRECTORY_.mount
 	The mount, such as srv-data.mount, which cssc-master-0.target or its instance for the group wants.
-	The second node also adds it as a service of the cluster. It has _TimeoutSec=infinity_, because a mount may replay a long journal;
-	add that line to a file of version 0.5 or earlier.
+	The second node also adds it as a service of the cluster. Keep its _TimeoutSec=_ finite: the unmount of a frozen disk needs the
+	adapter, and systemd restarts a killed adapter only when that job has ended.
 
 /var/lib/cssc-drbd/_NAME_.failed
 	The mark of a disk that has failed.

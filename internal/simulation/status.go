@@ -117,6 +117,7 @@ func (m *machine) runsServices() bool {
 }
 
 func (m *machine) isFlawless() bool {
-	return len(m.faults) == 0 && !m.world.judge.ever["wrong_check"] && m.runsServices() &&
-		!slices.ContainsFunc(m.system.systemd.units, (*unit).isOutOfOrder)
+	isAway := func(u *unit) bool { return u.isOutOfOrder() || u.isRunning() && !u.isActive() }
+
+	return len(m.faults) == 0 && !m.world.judge.ever["wrong_check"] && m.runsServices() && !slices.ContainsFunc(m.system.systemd.units, isAway)
 }

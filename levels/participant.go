@@ -90,8 +90,8 @@ type PackageActivity string
 // The activities.
 const (
 	PackagesIdle     PackageActivity = ""
-	PackagesLocked   PackageActivity = "locked"   // it downloads, asks a question, or is between two steps
-	PackagesChanging PackageActivity = "changing" // it unpacks or configures packages, and runs their scripts
+	PackagesLocked   PackageActivity = "locked"   // it downloads, asks a question, or changes packages that do not concern the unit
+	PackagesChanging PackageActivity = "changing" // it changes a package whose scripts may stop the unit
 )
 
 // Kind is the kind of a participant.

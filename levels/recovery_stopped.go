@@ -48,13 +48,13 @@ func (m *Machine) observeStops(members []Member) []Member {
 	return members
 }
 
-// noteStop records the circumstances of a stop that is new. In a pause it is the operator's, whatever the package manager does.
+// noteStop records the circumstances of a stop that is new.
 func (m *Machine) noteStop(member *Member) {
 	before := m.restartOf(member.Unit)
 	if (member.IsRequested || member.Outcome == OutcomeDone) && !before.IsStopped && before.StopReason == "" {
 		restart := m.ensureRestart(member.Unit)
 		restart.IsStopped, restart.StopsAlong = true, member.IsNeedAway || member.WasStoppedAlong
-		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.IsPaused && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
+		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
 		m.noteInterruption(member.Unit)
 	}
 }

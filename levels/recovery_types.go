@@ -188,7 +188,7 @@ type UnitRestart struct {
 	// Lasted is how long the unit had worked before that attempt, if it keeps failing.
 	Lasted time.Duration `json:"lasted,omitempty"`
 	// IsStopped means that something else has stopped the unit, or is doing so. IsInUpgrade means that a package manager was changing
-	// packages then, and StopsAlong that a unit which it requires was stopping too.
+	// its package then, and StopsAlong that a unit which it requires was stopping too.
 	IsStopped   bool `json:"stopped,omitempty"`
 	IsInUpgrade bool `json:"in_upgrade,omitempty"`
 	StopsAlong  bool `json:"stops_along,omitempty"`

@@ -47,8 +47,8 @@ type Driver struct {
 	ownStops sync.Map
 	// cancellations maps a watched unit to the monotonic time at which its last job was canceled.
 	cancellations sync.Map
-	// packages reads what the package manager does.
-	packages func() levels.PackageActivity
+	// packages reads what the package manager does to the units.
+	packages func(units []string) levels.PackageActivity
 	// progress maps a levels.TaskID to its *progressWatch.
 	progress sync.Map
 	// pollInterval is the interval at which a task reads the units' states, in case a signal was lost.
@@ -71,7 +71,7 @@ func NewDriver(options Options) *Driver {
 		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
 		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
 		restarts: restartWatch{histories: map[string]*restartHistory{}},
-		packages: func() levels.PackageActivity { return packagelock.Activity("/") },
+		packages: func(units []string) levels.PackageActivity { return packagelock.Activity("/", units...) },
 	}
 	d.link.onSignal = d.handleSignal
 	d.link.ready = d.subscribe

@@ -22,6 +22,7 @@ func level(n levels.Level) levels.Target {
 func newDriver(t *testing.T, f *fake) *Driver {
 	t.Helper()
 	d := NewDriver(Options{Address: f.bus.Address()})
+	d.packages = func([]string) levels.PackageActivity { return levels.PackagesIdle } // whatever this machine installs
 	running(t, d.Run)
 
 	return d

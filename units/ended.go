@@ -200,8 +200,6 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 
 			return nil, fmt.Errorf("read members: %w", err)
 		}
-		d.describeStops(ctx, s, states, ended)
-		d.watch.store(states, ended)
 		for unit, st := range states {
 			if st.waitsForRestart() {
 				d.restarts.add(unit)
@@ -209,8 +207,9 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 				d.watch.readAgain(killTime/2, d.notifyChanged)
 			}
 		}
+		d.describeStops(ctx, s, states, ended)
+		d.watch.store(states, ended)
 	}
-	d.addPackageActivity(ended)
 	restarting, err := d.restartingMembers(ctx, s, units)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)

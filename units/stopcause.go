@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -16,7 +17,7 @@ func isStopped(member *levels.Member) bool {
 	return member.Outcome == levels.OutcomeDone || member.IsRequested
 }
 
-// describeStops adds the states of the units that the stopped ones require. A service that has announced its own stop, and then exits with
+// describeStops tells stops from failures, and describes the stops. A service that has announced its own stop, and then exits with
 // an error, looks like one that was asked to stop. It has failed if it was seen stopping without a job. One that is stopped while it
 // starts looks like one whose start has failed, but its start job was canceled.
 func (d *Driver) describeStops(ctx context.Context, s *session, states map[string]*state, ended []levels.Member) {
@@ -27,14 +28,26 @@ func (d *Driver) describeStops(ctx context.Context, s *session, states map[strin
 		switch canceledAt, _ := canceled.(monotonic); {
 		case member.Outcome == levels.OutcomeFailed && st.hasEnded() && canceledAt > st.inactiveExit && st.inactiveExit > st.activeEnter:
 			member.Outcome, member.Reason, member.ScriptTime = levels.OutcomeDone, stoppedOnRequest, 0
-			s.describeNeeds(ctx, member, st)
+			d.describeStop(ctx, s, member, st)
 		case st.activeState == "deactivating" && st.job == 0:
 			d.ownStops.Store(member.Unit, st.invocation)
 		case member.Outcome == levels.OutcomeDone && st.activeState == "failed" && invocation == st.invocation:
 			member.Outcome, member.Reason = levels.OutcomeFailed, strings.TrimPrefix(member.Reason, stoppedOnRequest+": ")
 		case isStopped(member):
-			s.describeNeeds(ctx, member, st)
+			d.describeStop(ctx, s, member, st)
 		}
+	}
+}
+
+// describeStop adds what may have caused a stop. The reason changes with the package manager, so that the caller notices its end.
+func (d *Driver) describeStop(ctx context.Context, s *session, member *levels.Member, stopped *state) {
+	s.describeNeeds(ctx, member, stopped)
+	services := lists.Filter(stopped.needs, func(unit string) bool { return member.IsNeedAway && unitType(unit) == "service" })
+	if member.Packages = d.packages(append(services, member.Unit)); member.Packages != levels.PackagesIdle {
+		member.Reason += advice.PackageManagerRuns
+	}
+	if member.Packages != levels.PackagesIdle || member.IsNeedAway {
+		d.watch.readAgain(d.pollInterval, d.notifyChanged)
 	}
 }
 
@@ -60,19 +73,4 @@ func (s *session) isLost(ctx context.Context, unit string, st *state) bool {
 	outcome, _ := classifyEnd(unit, st, s.endProperties(ctx, unit, st))
 
 	return outcome == levels.OutcomeFailed || unitType(unit) == "device"
-}
-
-// addPackageActivity tells the stopped units what the package manager does. The reason changes with that, so that the caller notices
-// the end.
-func (d *Driver) addPackageActivity(ended []levels.Member) {
-	for i := range ended {
-		if member := &ended[i]; isStopped(member) {
-			if member.Packages = d.packages(); member.Packages != levels.PackagesIdle {
-				member.Reason += advice.PackageManagerRuns
-			}
-			if member.Packages != levels.PackagesIdle || member.IsNeedAway {
-				d.watch.readAgain(d.pollInterval, d.notifyChanged)
-			}
-		}
-	}
 }

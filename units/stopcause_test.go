@@ -45,16 +45,17 @@ func TestEndOfThePackageManagerIsNoticed(t *testing.T) {
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.socket": {state: state{activeState: "inactive", activeExit: 10}}})
 	d, ctx, reasons := newDriver(t, f), limited(t), map[string]bool{}
 	for _, activity := range []levels.PackageActivity{levels.PackagesChanging, levels.PackagesIdle} {
-		d.packages = func() levels.PackageActivity { return activity }
+		d.packages = func([]string) levels.PackageActivity { return activity }
+		d.watch.forget()
 		members, err := d.Ended(ctx, []string{"a.socket"})
 		if err != nil || len(members) != 1 || members[0].Packages != activity || reasons[members[0].Reason] {
 			t.Fatalf("got %+v, %v; want %q and a new reason", members, err, activity)
 		}
 		reasons[members[0].Reason] = true
 		for i := 0; i < 3 && activity != levels.PackagesIdle; i++ { // one change may be that of the connection
+			_, _ = d.Ended(ctx, []string{"a.socket"})
 			select {
 			case <-d.Changed():
-				_, _ = d.Ended(ctx, []string{"a.socket"})
 			case <-ctx.Done():
 				t.Fatal("the driver does not look again")
 			}

@@ -10,11 +10,11 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Activity returns what the package manager does on the system with this root directory.
+// Activity returns what the package manager does to these units, on the system with this root directory.
 //
-// apt holds the locks of dpkg while it downloads or asks a question, and one of them between the runs of dpkg. Only dpkg itself keeps
-// a journal in "updates", so a stop beside a mere download is not taken for the work of a package.
-func Activity(root string) levels.PackageActivity {
+// apt holds the locks of dpkg while it downloads or asks a question, and one of them between the runs of dpkg. rpm does not show which
+// packages it is changing, so its work counts for every unit.
+func Activity(root string, units ...string) levels.PackageActivity {
 	isHeld := func(path string) bool {
 		file, err := os.Open(filepath.Join(root, path))
 		if err != nil {
@@ -25,9 +25,9 @@ func Activity(root string) levels.PackageActivity {
 		return IsLocked(file)
 	}
 	hasDatabase := isHeld("var/lib/dpkg/lock")
-	journal, _ := os.ReadDir(filepath.Join(root, "var/lib/dpkg/updates")) // a system with rpm has none
 	switch {
-	case hasDatabase && len(journal) > 0, isHeld("var/lib/rpm/.rpm.lock"), isHeld("usr/lib/sysimage/rpm/.rpm.lock"):
+	case hasDatabase && concerns(os.DirFS(filepath.Join(root, "var/lib/dpkg")), units),
+		isHeld("var/lib/rpm/.rpm.lock"), isHeld("usr/lib/sysimage/rpm/.rpm.lock"):
 		return levels.PackagesChanging
 	case hasDatabase, isHeld("var/lib/dpkg/lock-frontend"):
 		return levels.PackagesLocked

@@ -12,7 +12,7 @@ import (
 
 func TestActivity(t *testing.T) {
 	t.Parallel()
-	const database, frontend, journal = "var/lib/dpkg/lock", "var/lib/dpkg/lock-frontend", "var/lib/dpkg/updates/tmp.i"
+	const database, frontend, journal = "var/lib/dpkg/lock", "var/lib/dpkg/lock-frontend", "var/lib/dpkg/tmp.ci/preinst"
 	for name, c := range map[string]struct {
 		files map[string]bool // whether each is locked
 		want  levels.PackageActivity
@@ -28,7 +28,7 @@ func TestActivity(t *testing.T) {
 		for path, isLocked := range c.files {
 			create(t, filepath.Join(root, path), isLocked)
 		}
-		if got := Activity(root); got != c.want {
+		if got := Activity(root, "db.service"); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -40,6 +40,9 @@ func create(t *testing.T, path string, isLocked bool) {
 		t.Fatal(err)
 	}
 	file, err := os.Create(path)
+	if err == nil {
+		_, err = file.WriteString("systemctl stop db\n")
+	}
 	if err == nil && isLocked {
 		err = unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 	}

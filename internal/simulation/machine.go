@@ -98,8 +98,8 @@ type boot struct {
 	// groupSettings has those of each configuration of a named group, by its digest.
 	groupSettings map[string]history.Settings
 
-	// upgrades counts the package managers that run.
-	upgrades int
+	// upgrades has a unit for each package manager that runs.
+	upgrades []string
 
 	isFrozen bool
 	// postponed is the work that became due while the machine was frozen.

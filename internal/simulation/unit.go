@@ -250,7 +250,7 @@ func (u *unit) stop(by stopper) {
 func (u *unit) stopByHand(step history.Step) {
 	s, isUpgrade := u.system, step.Kind == "upgrade-unit"
 	if isUpgrade {
-		s.upgrades++
+		s.upgrades = append(s.upgrades, u.name)
 	}
 	u.stop(bySystem)
 	u.isStoppedByHand, u.isKept = true, true
@@ -258,7 +258,8 @@ func (u *unit) stopByHand(step history.Step) {
 	u.wasStoppedAtRest = !hasFault && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
 	s.world.repairLater(step, func() {
 		if isUpgrade {
-			s.upgrades--
+			i := slices.Index(s.upgrades, u.name)
+			s.upgrades = slices.Delete(s.upgrades, i, i+1)
 			for _, own := range s.systems {
 				own.systemd.noteChange()
 			}

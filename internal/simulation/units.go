@@ -327,8 +327,11 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 // stopped is result with what the package manager does.
 func (u *unit) stopped(outcome levels.Outcome, reason string) levels.Member {
 	member := u.result(outcome, reason)
-	if u.system.upgrades > 0 {
-		member.Packages, member.Reason = levels.PackagesChanging, reason+texts.PackageManagerRuns
+	if len(u.system.upgrades) > 0 {
+		member.Packages, member.Reason = levels.PackagesLocked, reason+texts.PackageManagerRuns
+	}
+	if slices.Contains(u.system.upgrades, u.name) {
+		member.Packages = levels.PackagesChanging
 	}
 
 	return member

@@ -51,7 +51,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 	ev.Members = m.observeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
-			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) || m.isUnstarted(member.Unit) {
+			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) || m.awaitsStart(member.Unit) {
 				continue
 			}
 			now := MemberView{Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason, Ended: true}
@@ -79,13 +79,18 @@ func (m *Machine) withoutSynced(members []Member, isUnread func(unit string) boo
 	})
 }
 
+// awaitsStart reports whether the unit is unstarted, and no operator has taken it over by a stop.
+func (m *Machine) awaitsStart(unit string) bool {
+	return m.isUnstarted(unit) && !m.restartOf(unit).IsInterrupted
+}
+
 // keptEnded returns the unread and the unstarted members. Only a start tells whether the latter work, but in a pause none follows. So one
 // that seems to run then is no longer a fault, which would move the role at the end of the pause.
 func (m *Machine) keptEnded(inactive []Member, isUnread func(unit string) bool) (kept []MemberView) {
 	for _, old := range m.state.Ended {
 		if isUnread(old.Unit) {
 			kept = append(kept, old)
-		} else if m.isUnstarted(old.Unit) {
+		} else if m.awaitsStart(old.Unit) {
 			old.Ended = old.Ended && (!m.state.IsPaused || slices.ContainsFunc(inactive, func(now Member) bool { return now.Unit == old.Unit }))
 			kept = append(kept, old)
 		}

@@ -72,6 +72,7 @@ type Member struct {
 	// Machine.IsFinishedScript. It is 0 for any other unit.
 	ScriptTime time.Duration `json:"script_time,omitempty"`
 	// IsRequested means that systemd is stopping or starting an ended unit on request, and not because of Restart=.
+	// In the result of a start, it means that such a request has canceled the job.
 	IsRequested bool `json:"requested,omitempty"`
 	// IsStuck means that a stop has failed because the unit has survived systemd's SIGKILL.
 	IsStuck bool `json:"stuck,omitempty"`

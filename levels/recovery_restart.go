@@ -196,6 +196,7 @@ func (m *Machine) noteStart(member Member) {
 		return
 	}
 	restart := m.ensureRestart(member.Unit)
+	restart.IsInterrupted = false
 	if restart.At, restart.HasFailed = m.now, !succeeded(member.Outcome); !restart.HasFailed {
 		restart.StopReason, restart.IsUnstarted = "", false
 		m.forgetEnded(func(ended MemberView) bool { return ended.Unit == member.Unit })
@@ -207,7 +208,7 @@ func (m *Machine) followRestarts() {
 	for i, r := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
 		if !m.hasEnded(r.Unit) {
 			r.StartAt, r.StoppingSince, r.StopReason, r.HasFailed, r.IsUnstarted = 0, 0, "", false, false
-			r.IsStopped, r.IsInUpgrade, r.StopsAlong = false, false, false
+			r.IsStopped, r.IsInUpgrade, r.StopsAlong, r.IsInterrupted = false, false, false, false
 			r.IsStuck = r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
 			m.state.Recovery.Restarts[i] = r
 		}

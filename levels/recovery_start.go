@@ -50,7 +50,7 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 		*m.ensureRestart(p.Name) = UnitRestart{Unit: p.Name, At: m.now, IsUnstarted: true, HasFailed: true}
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
-	isWorthKeeping := m.servesClients() || m.isListed(p) && isService(p.Name)
+	isWorthKeeping := m.servesClients() || m.keepsStop() || m.isListed(p) && isService(p.Name)
 	if m.state.Run.isPromoteToMaster() && !isWorthKeeping {
 		m.noteGivingUp()
 

@@ -26,6 +26,9 @@ func (m *Machine) observeStops(members []Member) []Member {
 	recovery.Interruption.HasJob, members = false, slices.Clone(members)
 	for i := range members {
 		member := &members[i]
+		if m.restartOf(member.Unit).IsInterrupted && member.Outcome == OutcomeFailed && !member.IsStuck {
+			member.Outcome = OutcomeDone // systemd shows the interrupted start like a failed one
+		}
 		m.noteStop(member)
 		restart := m.restartOf(member.Unit)
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
@@ -57,6 +60,21 @@ func (m *Machine) noteStop(member *Member) {
 		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
 		m.noteInterruption(member.Unit)
 	}
+}
+
+// keepInterrupted lists a member as stopped if a stop has canceled its start, and reports whether it did. The later levels wait for it as
+// for any unit that has not started. An address has no data to protect, so its start has simply failed.
+func (m *Machine) keepInterrupted(target Target, member Member) bool {
+	isOfRecovery := m.state.Recovery != nil && m.mayRestartUnits() && m.activeTargets[target] && m.wants(target, member.Unit)
+	if !member.IsRequested || !isOfRecovery || m.hasStopWindow() || isAddress(member.Unit) {
+		return false
+	}
+	*m.ensureRestart(member.Unit) = UnitRestart{Unit: member.Unit, IsUnstarted: true, IsInterrupted: true}
+	m.setMemberOutcome(target, member)
+	m.listEnded(MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeDone, Reason: member.Reason, Ended: true})
+	m.noteStop(&member)
+
+	return true
 }
 
 // hasCauseEnded reports whether the package manager has finished, or the unit is back with which the member has stopped. With

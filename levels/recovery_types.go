@@ -200,8 +200,9 @@ type UnitRestart struct {
 	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
 	StoppingSince Instant `json:"stopping_since,omitempty"`
 	HasFailed     bool    `json:"has_failed,omitempty"`
-	// IsUnstarted means that a run has continued without the unit.
-	IsUnstarted bool `json:"unstarted,omitempty"`
+	// IsUnstarted means that a run has continued without the unit, and IsInterrupted that the cause was a stop during its start.
+	IsUnstarted   bool `json:"unstarted,omitempty"`
+	IsInterrupted bool `json:"interrupted,omitempty"`
 	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
 	IsStuck bool `json:"stuck,omitempty"`
 

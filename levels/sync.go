@@ -207,6 +207,9 @@ func (m *Machine) settleRestart(member Member) {
 
 // finishSync records the result of one member. One that did not start is listed with those that have ended.
 func (m *Machine) finishSync(target Target, member Member) {
+	if m.keepInterrupted(target, member) {
+		return
+	}
 	isRestart := slices.Contains(m.state.Sync.Units, member.Unit) && !m.isUnstarted(member.Unit)
 	if i := m.endedIndex(target, member.Unit); isRestart && i >= 0 && m.state.Ended[i].Ended && member.Outcome == OutcomeSkipped {
 		member.Outcome = OutcomeFailed // it has run here, so its clients miss it

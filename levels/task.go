@@ -130,6 +130,10 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 		m.finishParticipant(i, member.Outcome, member.Reason)
 	case m.state.Run.Phase == PhaseCancelling:
 		m.finishParticipant(i, OutcomePassed, reasonOf(member))
+	case m.keepInterrupted(participant.Target, member):
+		m.finishParticipant(i, OutcomePassed, reasonOf(member))
+
+		return i, false
 	default:
 		m.setBusy(i, false)
 		m.reportFailure(i, reasonOf(member))

@@ -45,7 +45,7 @@ type Driver struct {
 	subunitFiles sync.Map
 	// ownStops maps a unit to the last invocation that was seen stopping without a job.
 	ownStops sync.Map
-	// cancellations maps a watched unit to the monotonic time at which its last job was canceled.
+	// cancellations maps a unit to the monotonic time at which something else has last canceled its job.
 	cancellations sync.Map
 	// packages reads what the package manager does to the units.
 	packages func(units []string) levels.PackageActivity
@@ -139,7 +139,7 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		if !known || !placed || !named || !ended {
 			return
 		}
-		if result == "canceled" && d.watch.contains(dbus.ObjectPath(busPath(unit))) {
+		if result == "canceled" && (d.jobs.hasTasks() || d.watch.contains(dbus.ObjectPath(busPath(unit)))) {
 			d.cancellations.Store(unit, monotonicNow())
 		}
 		target, _ := parseTarget(unit)

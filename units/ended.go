@@ -254,7 +254,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		st := whole[unit]
 		if !st.hasEnded() {
 			if s.survivesKill(ctx, st) {
-				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})
+				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives, IsStuck: true})
 			} else if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
 					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it",

@@ -349,6 +349,10 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 		e.refused = value[string](s.typeProperties(ctx, p.unit), "Result") == "exec-condition"
 	}
 	outcome, reason := classifyStart(e)
+	if result == "canceled" && outcome == levels.OutcomeFailed {
+		p.member = levels.Member{Unit: p.unit, IsRequested: true}
+		w.driver.describeStop(ctx, s, &p.member, st)
+	}
 	if (outcome == levels.OutcomeDone || outcome == levels.OutcomeAlready) && len(w.subunits[p.unit]) > 0 {
 		if ofSubunits, why := w.startSubunits(ctx, s, p.unit); ofSubunits != levels.OutcomeDone {
 			outcome, reason = ofSubunits, why

@@ -49,6 +49,7 @@ func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Me
 	for _, p := range w.parts {
 		if p.member.Outcome != levels.OutcomeSkipped {
 			d.restarts.forget(p.unit)
+			d.cancellations.Delete(p.unit)
 		}
 	}
 	if err == nil && len(w.only) == 0 && stop.isTargetUp {

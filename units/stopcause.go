@@ -24,9 +24,8 @@ func (d *Driver) describeStops(ctx context.Context, s *session, states map[strin
 	for i := range ended {
 		member, st := &ended[i], states[ended[i].Unit]
 		invocation, _ := d.ownStops.Load(member.Unit)
-		canceled, _ := d.cancellations.Load(member.Unit)
-		switch canceledAt, _ := canceled.(monotonic); {
-		case member.Outcome == levels.OutcomeFailed && st.hasEnded() && canceledAt > st.inactiveExit && st.inactiveExit > st.activeEnter:
+		switch {
+		case member.Outcome == levels.OutcomeFailed && st.hasEnded() && d.interruptedAt(member.Unit, st) != 0:
 			member.Outcome, member.Reason, member.ScriptTime = levels.OutcomeDone, stoppedOnRequest, 0
 			d.describeStop(ctx, s, member, st)
 		case st.activeState == "deactivating" && st.job == 0:
@@ -39,9 +38,19 @@ func (d *Driver) describeStops(ctx context.Context, s *session, states map[strin
 	}
 }
 
+// interruptedAt returns when a stop has canceled the last start of the unit, which had begun or was still queued, or 0.
+func (d *Driver) interruptedAt(unit string, st *state) monotonic {
+	canceled, _ := d.cancellations.Load(unit)
+	if at, _ := canceled.(monotonic); at > st.inactiveExit && (st.inactiveExit > st.activeEnter || st.inactive() && at > st.activeExit) {
+		return at
+	}
+
+	return 0
+}
+
 // describeStop adds what may have caused a stop. The reason changes with the package manager, so that the caller notices its end.
 func (d *Driver) describeStop(ctx context.Context, s *session, member *levels.Member, stopped *state) {
-	s.describeNeeds(ctx, member, stopped)
+	d.describeNeeds(ctx, s, member, stopped)
 	services := lists.Filter(stopped.needs, func(unit string) bool { return member.IsNeedAway && unitType(unit) == "service" })
 	if member.Packages = d.packages(append(services, member.Unit)); member.Packages != levels.PackagesIdle {
 		member.Reason += advice.PackageManagerRuns
@@ -52,17 +61,19 @@ func (d *Driver) describeStop(ctx context.Context, s *session, member *levels.Me
 }
 
 // describeNeeds looks at the units with which a unit stops. systemd passes on a stop, but no start.
-func (s *session) describeNeeds(ctx context.Context, member *levels.Member, stopped *state) {
+func (d *Driver) describeNeeds(ctx context.Context, s *session, member *levels.Member, stopped *state) {
 	needed, _ := s.readAll(ctx, stopped.needs) // without them, the unit stays stopped
+	stoppedAt := max(stopped.activeExit, d.interruptedAt(member.Unit, stopped))
 	for _, unit := range sortedUnits(needed) {
-		switch st := needed[unit]; {
+		st := needed[unit]
+		switch leftAt := max(st.activeExit, d.interruptedAt(unit, st)); {
 		case st.active() && st.job == 0:
-			member.WasStoppedAlong = member.WasStoppedAlong || !stopped.active() && stopped.activeExit != 0 && st.activeEnter > stopped.activeExit
+			member.WasStoppedAlong = member.WasStoppedAlong || !stopped.active() && stoppedAt != 0 && st.activeEnter > stoppedAt
 		case unitType(unit) == "device" || slices.Contains(stopped.bindsTo, unit): // it stops with that one, however that has ended
 			if member.IsNeedAway = true; st.hasEnded() && s.isLost(ctx, unit, st) {
 				member.LostNeed = unit
 			}
-		case st.job != 0 || st.activeExit != 0 && (st.activeExit > stopped.activeExit || stopped.activeExit.since(st.activeExit) < time.Second):
+		case st.job != 0 && st.activeState != "activating", leftAt != 0 && (leftAt > stoppedAt || stoppedAt.since(leftAt) < time.Second):
 			member.IsNeedAway = true // one that has crashed earlier has not caused this stop
 		}
 	}

@@ -129,3 +129,21 @@ func TestRestartDoesNotStartASparedUnit(t *testing.T) {
 		}
 	})
 }
+
+// TestCanceledStartNamesItsCause cancels the start of a database, and with it that of an application which has never run.
+func TestCanceledStartNamesItsCause(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{
+		"app.service": {result: "canceled", after: "inactive", state: state{needs: []string{"db.service"}}},
+		"db.service":  {result: "canceled", after: "inactive"},
+	})
+	d := newDriver(t, f)
+	for _, want := range []levels.Member{{Unit: "db.service"}, {Unit: "app.service", IsNeedAway: true}} {
+		want.Outcome, want.Reason, want.IsRequested = levels.OutcomeFailed, "its start job was canceled", true
+		members, err := d.Start(limited(t), levels.StartUnits{Target: level(0), Units: []string{want.Unit}}, nil)
+		if err != nil || !slices.Equal(members, []levels.Member{want}) {
+			t.Errorf("got %+v, %v; want %+v", members, err, want)
+		}
+	}
+}

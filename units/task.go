@@ -140,7 +140,7 @@ func (t *task) openUnits() []string {
 // finishPart sets the outcome of a part and reports it.
 func (t *task) finishPart(p *part, outcome levels.Outcome, reason string) {
 	p.finished = true
-	p.member = levels.Member{Unit: p.unit, Outcome: outcome, Reason: reason}
+	p.member.Unit, p.member.Outcome, p.member.Reason = p.unit, outcome, reason
 	if !p.isTarget {
 		t.report(p.member)
 	}

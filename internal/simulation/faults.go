@@ -181,7 +181,7 @@ func (m *machine) injectRunning(step history.Step) {
 		m.world.repairLater(step, s.thaw)
 	case step.Kind == "crash" && u != nil:
 		u.crash()
-	case (step.Kind == "stop-unit" || step.Kind == "upgrade-unit") && u.isActive():
+	case (step.Kind == "stop-unit" || step.Kind == "upgrade-unit") && u.isRunning() && u.state != unitDeactivating:
 		u.stopByHand(step)
 	case step.Kind == "hang" && u != nil:
 		u.hang()

@@ -127,6 +127,11 @@ func (u *unit) startJob(action levels.StartUnits) job {
 			return u.result(levels.OutcomeAlready, "")
 		case hasBegun && u.state == unitFailed:
 			return u.result(levels.OutcomeFailed, "exit status 1")
+		case u.stops != stops && u.isStoppedByHand:
+			member := u.stopped(levels.OutcomeFailed, "its start job was canceled")
+			member.IsRequested = true
+
+			return member
 		case hasBegun, u.stops != stops, u.system.isStopping:
 			return u.result(levels.OutcomeFailed, "its start job was canceled")
 		case u.state == unitDeactivating:
@@ -310,7 +315,7 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 			case u.state == unitFailed:
 				ended = append(ended, u.result(levels.OutcomeFailed, "exit status 1"))
 			case u.survivesKill():
-				ended = append(ended, u.result(levels.OutcomeFailed, "it survives SIGKILL"))
+				ended = append(ended, u.survivor())
 			case u.state == unitInactive:
 				ended = append(ended, u.stopped(levels.OutcomeDone, "stopped on request"))
 			default:

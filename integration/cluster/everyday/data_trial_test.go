@@ -69,29 +69,20 @@ func (s *dataSite) restore() {
 	s.run(master, "systemctl stop "+s.db.unit)
 	harness.AwaitSuccess(s.T, master, "cssc status | grep 'was stopped.*cssc service start.*cssc switchover'")
 	s.WaitCheck(notServing, "cssc service start")
-	s.run(master, "systemctl kill --signal=KILL app", fmt.Sprint("sleep ", shortJob.Seconds(), "; ", s.db.restore))
-	for _, node := range []*lab.Node{master, s.other(master)} {
-		if process := s.mainProcess(node); process != "" {
-			s.T.Fatalf("%s runs on %s during the restore, as process %s", s.db.unit, node.Name, process)
-		}
-	}
-	s.run(master, "systemctl start "+s.db.unit)
-	s.requireNumber(master, saved)
+	s.run(master, "systemctl kill --signal=KILL app")
+	s.restoreStopped(master, saved)
 	s.WaitCheck(0, "")
 	s.requireNumber(master, saved)
 }
 
 // upgrade installs a package whose scripts stop the server twice, as those of MariaDB do, and do not start a disabled unit.
 func (s *dataSite) upgrade() {
-	master, invoke := s.master(), "#!/bin/sh -e\ndeb-systemd-invoke %s "+s.db.unit+".service\n"
+	master, invoke := s.master(), "deb-systemd-invoke %s "+s.db.unit+".service\n"
 	s.Fault("a package upgrade that takes %v", shortJob)
-	master.WriteFile(s.T, "/srv/package/DEBIAN/control", "Package: server\nVersion: 2\nArchitecture: all\nMaintainer: root\nDescription: test\n")
-	master.WriteScript(s.T, "/srv/package/DEBIAN/preinst", fmt.Sprintf(invoke+"sleep %v\n", "stop", shortJob.Seconds()))
-	master.WriteScript(s.T, "/srv/package/DEBIAN/postinst", "#!/bin/sh -e\nif systemctl is-active "+s.db.unit+"; then exit 1; fi\n"+
-		fmt.Sprintf(invoke+invoke, "stop", "start"))
+	file := s.buildPackage(master, "server", fmt.Sprintf(invoke+"sleep %v", "stop", shortJob.Seconds()),
+		"if systemctl is-active "+s.db.unit+"; then exit 1; fi\n"+fmt.Sprintf(invoke+invoke, "stop", "start"))
 	s.write(master)
-	s.run(master, "rm -f /usr/sbin/policy-rc.d; dpkg-deb --build /srv/package /srv/server.deb")
-	command := master.Background(s.T, "dpkg", "-i", "/srv/server.deb")
+	command := master.Background(s.T, "dpkg", "-i", file)
 	harness.AwaitSuccess(s.T, master, "cssc status | grep 'when the package manager has finished'")
 	if output, code := command.Wait(s.T); code != 0 {
 		s.T.Fatalf("dpkg has ended with status %d: %s", code, output)

@@ -51,10 +51,10 @@ func (m *Machine) observeStops(members []Member) []Member {
 	return members
 }
 
-// noteStop records the circumstances of a stop that is new.
+// noteStop records the circumstances of a stop that is new. Nobody has stopped a unit that still waits for its first start.
 func (m *Machine) noteStop(member *Member) {
-	before := m.restartOf(member.Unit)
-	if (member.IsRequested || member.Outcome == OutcomeDone) && !before.IsStopped && before.StopReason == "" {
+	before, isStop := m.restartOf(member.Unit), member.IsRequested || member.Outcome == OutcomeDone && !m.awaitsStart(member.Unit)
+	if isStop && !before.IsStopped && before.StopReason == "" {
 		restart := m.ensureRestart(member.Unit)
 		restart.IsStopped, restart.StopsAlong = true, member.IsNeedAway || member.WasStoppedAlong
 		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)

@@ -32,7 +32,6 @@ type situation struct {
 func situations() []situation {
 	return []situation{
 		{"report only", (*Machine).isReportOnly, notAtAll, notAtAll},
-		{"stopped", (*Machine).isStoppedHereAlone, notAtAll, (*Machine).restartTime},
 		{"shared", (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
 		{"interrupted", (*Machine).mayFollowFromStop, notAtAll, (*Machine).restartTime},
 		{"restart only", (*Machine).isRestartOnly, notAtAll, (*Machine).restartTime},
@@ -57,10 +56,6 @@ func atOnce(*Machine, *localFault) Instant   { return 0 }
 func (m *Machine) isReportOnly(fault *localFault) bool {
 	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.isStopIgnored(fault.unit) ||
 		fault.check.isWeak() && m.runsHereAlone(fault)
-}
-
-func (m *Machine) isStoppedHereAlone(fault *localFault) bool {
-	return fault.Kind == FaultStopped && m.runsHereAlone(fault)
 }
 
 func (m *Machine) isRestartOnly(fault *localFault) bool { return m.settingFor(fault) == FailureRestart }

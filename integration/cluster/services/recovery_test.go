@@ -40,7 +40,8 @@ func newWebCluster(t *testing.T, target, mastership string) *webCluster {
 	}
 	for _, node := range []*lab.Node{w.n1, w.n2} {
 		n := harness.NodeOf(t, node)
-		n.InstallUnit(webUnit, "[Service]\nType=notify\nExecStart=/usr/bin/probe web :8080 /run/none\nTimeoutStopSec=10min\n"+
+		node.WriteFile(t, "/etc/systemd/system.conf.d/stop.conf", "[Manager]\nDefaultTimeoutStopSec=10min\n") // only the agent ends a hang
+		n.InstallUnit(webUnit, "[Service]\nType=notify\nExecStart=/usr/bin/probe web :8080 /run/none\n"+
 			"ExecStop=/bin/sh -c 'while grep -qs stopped /proc/$MAINPID/status; do sleep 1; done'\n[Install]\nWantedBy="+target+"\n")
 		n.InstallUnit("mail.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/test ! -e "+mailFailure+"\n[Install]\nWantedBy=cssc-master.target\n")
 	}

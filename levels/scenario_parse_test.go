@@ -341,7 +341,7 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	has := func(word string) bool { return slices.Contains(strings.Split(reason, ","), word) }
 	member := Member{
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
-		IsStuck: has("stuck"),
+		IsStuck: has("stuck"), IsStopping: has("stopping"),
 	}
 	if has("lost-device") {
 		member.IsNeedAway, member.LostNeed = true, "dev-sdb.device"

@@ -191,6 +191,10 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(PauseObserved{IsPaused: len(plain) == 0})
 	case "refused":
 		s.step(SwitchoverRefused{})
+	case "services":
+		for _, service := range s.machine.Services() {
+			s.print("  %s is %s", service.Name, service.State)
+		}
 	case "faults":
 		view := s.machine.View()
 		s.print("  faults: %s; %+v", cmp.Or(DescribeFaults(view.Faults), "none"), view.Recovery.Standing)

@@ -93,12 +93,7 @@ func (m *Machine) service(target Target, unit string, ended []MemberView) Servic
 	case phase != "":
 		service.State = phase
 	case end >= 0:
-		service.Reason, service.Optional = ended[end].Reason, ended[end].Optional
-		if outcome := ended[end].Outcome; outcome == OutcomeFailed {
-			service.State = ServiceFailed
-		} else if outcome == OutcomeWaiting { // systemd restarts it
-			service.State = ServiceStarting
-		}
+		service.State, service.Reason, service.Optional = ended[end].serviceState(), ended[end].Reason, ended[end].Optional
 	case last.Outcome == OutcomeFailed, last.Outcome == OutcomePassed:
 		service.State, service.Reason, service.Optional = ServiceFailed, last.Reason, last.Outcome == OutcomePassed
 	case !service.Wanted:
@@ -115,6 +110,20 @@ func (m *Machine) service(target Target, unit string, ended []MemberView) Servic
 	}
 
 	return service
+}
+
+// serviceState returns the state of an ended member.
+func (v *MemberView) serviceState() ServiceState {
+	switch {
+	case v.Outcome == OutcomeFailed:
+		return ServiceFailed
+	case v.IsStopping:
+		return ServiceStopping
+	case v.Outcome == OutcomeWaiting: // systemd restarts it
+		return ServiceStarting
+	default:
+		return ServiceStopped
+	}
 }
 
 // taskState returns starting or stopping while the current level works on the member, and otherwise "".

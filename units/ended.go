@@ -257,7 +257,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives, IsStuck: true})
 			} else if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
-					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it",
+					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it", IsStopping: st.activeState == "deactivating",
 					IsRequested: st.job != 0 && !st.waitsForRestart(), // a unit that has crashed goes down without a job
 				})
 			}

@@ -163,7 +163,7 @@ func TestOnlyAJobMakesAStopRequested(t *testing.T) {
 	f.called(t, "EnqueueUnitJob stopped.service stop", 1)
 	f.change("stopped.service", "deactivating")
 	members, err := d.Ended(limited(t), []string{"crashed.service", "stopped.service"})
-	if err != nil || len(members) != 2 || members[0].IsRequested || !members[1].IsRequested {
+	if err != nil || len(members) != 2 || members[0].IsRequested || !members[1].IsRequested || !members[1].IsStopping {
 		t.Errorf("got %+v, %v", members, err)
 	}
 	f.change("stopped.service", "inactive")

@@ -82,9 +82,9 @@ func ServiceVerdict(status *levels.Status, counts func(subject string) bool) (ve
 
 func unitVerdict(node levels.NodeID, service levels.ServiceView) Verdict {
 	switch state := service.State; {
-	case state == levels.ServiceStarting && service.Reason == "", state == levels.ServiceStopping:
+	case (state == levels.ServiceStarting || state == levels.ServiceStopping) && service.Reason == "":
 		return Verdict{Pending: fmt.Sprintf("%s on %s", service.Name, node)}
-	case state == levels.ServiceStarting, state == levels.ServiceFailed, state == levels.ServiceStopped:
+	case state == levels.ServiceStarting, state == levels.ServiceStopping, state == levels.ServiceFailed, state == levels.ServiceStopped:
 		return Verdict{
 			Failure: fmt.Sprintf("%s does not run on %s: %s", service.Name, node, cmp.Or(service.Reason, string(state))),
 			Hints:   journalHints(node, service.Unit),

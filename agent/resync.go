@@ -180,5 +180,9 @@ func sameEnded(ended []levels.Member, shown []levels.MemberView, ignored []strin
 		}
 	}
 
-	return len(known) == len(ended) && !slices.ContainsFunc(ended, func(member levels.Member) bool { return !slices.Contains(known, member) })
+	return len(known) == len(ended) && !slices.ContainsFunc(ended, func(member levels.Member) bool {
+		member.StartedAt = 0
+
+		return !slices.Contains(known, member)
+	})
 }

@@ -39,13 +39,13 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string { return v.outageOf
 func (v *View) OwnOutage() Outage { return v.outageOf(func(Target) bool { return true }) }
 
 func (v *View) outageOf(counts func(Target) bool) Outage {
-	var stopped Outage
+	var stopped, deferred Outage
 	for _, member := range slices.Concat(v.MissingMembers, v.EndedMembers) {
 		outage := func(kind OutageKind, text string) Outage { return Outage{kind, v.Node, member.Name(), text} }
 		switch {
 		case member.Optional || !counts(member.Target):
 		case member.Unstarted && !member.Ended: // the cause says more
-			stopped = cmp.Or(stopped, outage(OutageFailure, member.FailureText()))
+			deferred = cmp.Or(deferred, outage(OutageFailure, member.FailureText()))
 		case !member.Ended:
 			return outage(OutageFailure, member.Unit+" did not start")
 		case member.Outcome == OutcomeFailed:
@@ -58,7 +58,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"))
 		}
 	}
-	if stopped.Kind != "" {
+	if stopped = cmp.Or(stopped, deferred); stopped.Kind != "" {
 		return stopped
 	}
 	var unanswered, doubt Outage

@@ -74,6 +74,8 @@ type Member struct {
 	// IsRequested means that systemd is stopping or starting an ended unit on request, and not because of Restart=.
 	// In the result of a start, it means that such a request has canceled the job.
 	IsRequested bool `json:"requested,omitempty"`
+	// StartedAt is set for an ended unit whose last start has not succeeded.
+	StartedAt Instant `json:"started_at,omitempty"`
 	// IsStopping means that an ended unit is still on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
 	// IsStuck means that a stop has failed because the unit has survived systemd's SIGKILL.

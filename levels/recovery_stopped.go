@@ -26,7 +26,7 @@ func (m *Machine) observeStops(members []Member) []Member {
 	recovery.Interruption.HasJob, members = false, slices.Clone(members)
 	for i := range members {
 		member := &members[i]
-		if m.restartOf(member.Unit).IsInterrupted && member.Outcome == OutcomeFailed && !member.IsStuck {
+		if r := m.restartOf(member.Unit); r.IsInterrupted && member.StartedAt != 0 && member.StartedAt <= r.At {
 			member.Outcome = OutcomeDone // systemd shows the interrupted start like a failed one
 		}
 		m.noteStop(member)
@@ -69,7 +69,7 @@ func (m *Machine) keepInterrupted(target Target, member Member) bool {
 	if !member.IsRequested || !isOfRecovery || m.hasStopWindow() || isAddress(member.Unit) {
 		return false
 	}
-	*m.ensureRestart(member.Unit) = UnitRestart{Unit: member.Unit, IsUnstarted: true, IsInterrupted: true}
+	*m.ensureRestart(member.Unit) = UnitRestart{Unit: member.Unit, At: m.now, IsUnstarted: true, IsInterrupted: true}
 	m.setMemberOutcome(target, member)
 	m.listEnded(MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeDone, Reason: member.Reason, Ended: true})
 	m.noteStop(&member)

@@ -343,6 +343,11 @@ func (s *scenarioRunner) member(unit, text string) Member {
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
 		IsStuck: has("stuck"), IsStopping: has("stopping"),
 	}
+	if has("old-start") {
+		member.StartedAt = 1
+	} else if has("new-start") {
+		member.StartedAt = s.now
+	}
 	if has("lost-device") {
 		member.IsNeedAway, member.LostNeed = true, "dev-sdb.device"
 	}

@@ -21,3 +21,14 @@ func TestCheckInDoubtImpairsTheNode(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageNamesTheStoppedUnitForWhichOthersWait(t *testing.T) {
+	t.Parallel()
+	view := levels.View{EndedMembers: []levels.MemberView{
+		{Unit: "app.service", Outcome: levels.OutcomeFailed, Unstarted: true},
+		{Unit: "db.service", Outcome: levels.OutcomeDone, Unstarted: true, Ended: true},
+	}}
+	if got := view.OwnOutage(); got.Kind != levels.OutageStopped || got.Name != "db.service" {
+		t.Errorf("got %+v, want the stop of db.service", got)
+	}
+}

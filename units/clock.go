@@ -42,6 +42,11 @@ func monotonicOf(instant levels.Instant) monotonic {
 	return shift(instant, boot-mono)
 }
 
+// instant is the inverse of monotonicOf.
+func (m monotonic) instant() levels.Instant {
+	return levels.Instant(readClock(unix.CLOCK_BOOTTIME)).Add(-monotonicNow().since(m))
+}
+
 func shift(instant levels.Instant, offset int64) monotonic {
 	return monotonic(max(int64(instant)-offset, 0) / nanosPerMicro)
 }

@@ -254,7 +254,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		st := whole[unit]
 		if !st.hasEnded() {
 			if s.survivesKill(ctx, st) {
-				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives, IsStuck: true})
+				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})
 			} else if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
 					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it", IsStopping: st.activeState == "deactivating",
@@ -269,6 +269,9 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason}
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
+			}
+			if outcome == levels.OutcomeFailed && st.inactiveExit > st.activeEnter && reason != conditionUnmet {
+				member.StartedAt = st.inactiveExit.instant()
 			}
 			ended = append(ended, member)
 		}

@@ -3,6 +3,7 @@ package units
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 
@@ -91,7 +92,7 @@ func TestStopOfAStartIsNoFailure(t *testing.T) {
 	t.Parallel()
 	f, units := newFake(t), []string{"killed.service", "stopped.service"}
 	ended := func() *fakeUnit {
-		return &fakeUnit{state: state{activeState: "failed", activeEnter: 1, activeExit: 2, inactiveExit: 3}, unitResult: "signal"}
+		return &fakeUnit{state: state{activeState: "failed", activeEnter: 1, activeExit: 2, inactiveExit: 3e6}, unitResult: "signal"}
 	}
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"killed.service": ended(), "stopped.service": ended()})
 	d := newDriver(t, f)
@@ -105,6 +106,8 @@ func TestStopOfAStartIsNoFailure(t *testing.T) {
 	members, err := d.Ended(limited(t), units)
 	if err != nil || len(members) != 2 || members[0].Outcome != levels.OutcomeFailed || members[1].Outcome != levels.OutcomeDone {
 		t.Errorf("got %+v, %v; want the first failed and the second stopped", members, err)
+	} else if at := monotonicOf(members[0].StartedAt); at.since(3e6) > time.Second || at < 2e6 {
+		t.Errorf("the failed start began at %v µs, want 3 s", at)
 	}
 }
 

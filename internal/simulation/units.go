@@ -315,7 +315,7 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 			case u.state == unitFailed:
 				ended = append(ended, u.result(levels.OutcomeFailed, "exit status 1"))
 			case u.survivesKill():
-				ended = append(ended, u.survivor())
+				ended = append(ended, u.result(levels.OutcomeFailed, "it survives SIGKILL"))
 			case u.state == unitInactive:
 				ended = append(ended, u.stopped(levels.OutcomeDone, "stopped on request"))
 			default:

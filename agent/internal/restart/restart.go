@@ -3,14 +3,11 @@
 package restart
 
 import (
-	"context"
-	"fmt"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/role"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/levels"
@@ -29,26 +26,25 @@ type Restart struct {
 
 	// at is the time at which the agent restarts itself to load its configuration; 0 = not planned.
 	at levels.Instant
-	// requested reports that the voters were asked for a long promise, granted that the agent may end.
+	// requested reports that the stop has begun, granted that the agent may end.
 	requested, granted bool
-	// isDelayed reports that the request to the voters waits for systemd to stop the units of the mastership.
-	isDelayed bool
-	// workUntil is set while one of those units is stopping, and a moment longer, in which the node releases its term.
-	workUntil levels.Instant
+	// awaits is what the agent waits for before it asks the voters.
+	awaits awaited
 	// isExtending reports that the next grant answers ExtendLease.
 	isExtending bool
-	// endAt is the time at which the agent ends without that promise.
-	endAt    levels.Instant
-	handover handover
+	// endAt is the time at which the agent gives up that wait, or ends without the promise.
+	endAt levels.Instant
+	// wasAtWork reports that services were stopping at the last Follow.
+	wasAtWork bool
+	// isHandingOver reports that a switchover was accepted, or that another operation was in progress.
+	isHandingOver bool
 }
 
 const (
 	// restartDelay delays a restart of the agent, so that the response to the request is sent first.
 	restartDelay = 200 * time.Millisecond
-	// restartGrantTimeout bounds the wait for the voters, well below TimeoutStopSec= of the unit.
-	restartGrantTimeout = 5 * time.Second
-	// callStopDelay runs for as long as the agent may delay its stop.
-	callStopDelay = "stop delay"
+	// stepTimeout bounds each wait of a stopping agent for systemd or other nodes. It does not run while the master's services stop.
+	stepTimeout = 5 * time.Second
 )
 
 // New returns a restart that is not planned.
@@ -61,21 +57,18 @@ func (r *Restart) IsRequested() bool { return r.requested }
 
 // IsGranted reports whether the agent must end now.
 func (r *Restart) IsGranted() bool {
-	return r.requested && r.granted && r.handover.until == 0 && !r.role.IsExitPending()
+	return r.requested && r.granted && r.awaits == awaitsNothing && !r.role.IsExitPending()
 }
 
 // IsForReload reports whether the agent restarts to load its configuration.
 func (r *Restart) IsForReload() bool { return r.at != 0 }
 
 // Deadline is the time of the next Follow.
-func (r *Restart) Deadline() levels.Instant {
-	return min(r.endDeadline(), r.plannedDeadline(), r.handover.deadline(), timers.If(r.workUntil != 0, r.workUntil))
-}
+func (r *Restart) Deadline() levels.Instant { return min(r.endDeadline(), r.plannedDeadline()) }
 
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
-	r.followStopRequest(now)
-	r.followHandover(now)
+	r.followWait(now)
 	if r.beginPlanned(now); now >= r.endDeadline() {
 		r.Grant()
 	}
@@ -87,22 +80,13 @@ func (r *Restart) RequestGrant() bool {
 	if r.Election.Machine == nil || r.requested {
 		return false
 	}
-	r.requested, r.isExtending, r.endAt = true, false, r.Clock().Add(restartGrantTimeout)
-	if r.role.WaitsForSystemd() {
-		limit := r.Config().Shutdown.Emergency
-		r.isDelayed, r.endAt = true, r.endAt.Add(limit)
-		r.Systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + 2*restartGrantTimeout).Microseconds()))
-		r.Tasks.Call(tasks.Call{Name: callStopDelay, Timeout: limit}, func(ctx context.Context) error {
-			<-ctx.Done()
-
-			return nil
-		})
-
-		return true
-	}
-	if !r.IsForReload() && r.mayHandOver() {
+	r.requested, r.isExtending = true, false
+	switch {
+	case r.role.WaitsForSystemd():
+		r.await(awaitsShutdown, r.Config().Shutdown.Emergency)
+	case !r.IsForReload() && (r.mayHandOver() || r.isDemoting()):
 		r.beginHandover()
-	} else {
+	default:
 		r.askVoters()
 	}
 
@@ -110,30 +94,14 @@ func (r *Restart) RequestGrant() bool {
 }
 
 func (r *Restart) askVoters() {
+	if r.awaits != awaitsNothing {
+		r.granted = false // an earlier grant has answered ExtendLease
+	}
+	r.await(awaitsNothing, stepTimeout)
 	if !r.IsForReload() {
 		r.role.PrepareExit()
 	}
 	_ = r.Election.Step(election.RestartRequested{})
-}
-
-// followStopRequest continues a delayed stop of the agent when the node has left, or when waiting no longer helps. The long
-// promise then covers the rest of the shutdown, in which systemd kills all processes and unmounts the file systems.
-// It waits beyond shutdown.emergency for a unit that is stopping, because the guard would kill that at the end of the promise.
-func (r *Restart) followStopRequest(now levels.Instant) {
-	if r.isDelayed && r.role.IsStopAtWork() {
-		r.workUntil = now.Add(restartGrantTimeout)
-		r.endAt = max(r.endAt, r.workUntil.Add(restartGrantTimeout))
-		r.Systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (r.endAt.Sub(now) + restartGrantTimeout).Microseconds()))
-	} else if now >= r.workUntil {
-		r.workUntil = 0
-	}
-	if !r.isDelayed {
-		return
-	}
-	if r.hasLeft() || !r.Tasks.IsRunning(callStopDelay) && r.workUntil == 0 || r.role.HasMounts() && !r.role.HasLeftovers() {
-		r.isDelayed = false
-		_ = r.Election.Step(election.RestartRequested{})
-	}
 }
 
 func (r *Restart) endDeadline() levels.Instant { return timers.If(r.requested, r.endAt) }

@@ -1,0 +1,49 @@
+package restart
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// A stopped agent stays and renews its lease while the master's services stop, because the guard would kill them in their last save.
+
+// awaited is what a stopping agent waits for before it asks the voters.
+type awaited uint8
+
+const (
+	awaitsNothing awaited = iota
+	// awaitsJob: systemd has yet to tell a stop from a restart.
+	awaitsJob
+	// awaitsHandover: the agent stops the services, and another node takes the role.
+	awaitsHandover
+	// awaitsShutdown: systemd stops them. The long promise covers the rest, in which it kills all processes and unmounts the file systems.
+	awaitsShutdown
+)
+
+// await sets the time limit of the next step, and keeps systemd's own limit for the stop beyond it.
+func (r *Restart) await(what awaited, limit time.Duration) {
+	r.awaits, r.endAt = what, r.Clock().Add(limit)
+	r.Systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + stepTimeout).Microseconds()))
+}
+
+// followWait prolongs the wait while services stop, and ends it when it no longer helps.
+func (r *Restart) followWait(now levels.Instant) {
+	var isAtWork, isOver bool
+	switch r.awaits {
+	case awaitsNothing:
+		return
+	case awaitsJob:
+	case awaitsHandover:
+		isAtWork, isOver = r.isDemoting(), r.hasHandoverEnded()
+	case awaitsShutdown:
+		isAtWork, isOver = r.role.IsStopAtWork(), r.hasLeft() || r.role.HasMounts() && !r.role.HasLeftovers()
+	}
+	if isAtWork || r.wasAtWork {
+		r.await(r.awaits, max(r.endAt.Sub(now), stepTimeout))
+	}
+	if r.wasAtWork = isAtWork; isOver || now >= r.endAt {
+		r.askVoters()
+	}
+}

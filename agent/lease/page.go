@@ -58,14 +58,14 @@ func (p *page) unmap() error {
 	return unix.Munmap(memory)
 }
 
-// slot returns the slot for a sequence number.
+// slot returns the slot for a sequence number, with its trailer.
 func (p *page) slot(seq uint64) []atomic.Uint64 {
 	begin := firstSlot
 	if seq%2 == 0 {
 		begin = secondSlot
 	}
 
-	return p.words[begin : begin+slotWords]
+	return p.words[begin : begin+slotWords+trailerWords]
 }
 
 // format makes the page empty.
@@ -79,12 +79,15 @@ func (p *page) format() {
 // writeRecord writes a record into its slot.
 func (p *page) writeRecord(r Record) {
 	words, slot := r.words(), p.slot(r.Seq)
+	for i, word := range r.trailer(words[wordSum]) {
+		slot[slotWords+i].Store(word)
+	}
 	for step := range putSteps {
 		p.putStep(&words, slot, step)
 	}
 }
 
-// putSteps is the number of stores in writeRecord. If the process dies before any of them, the slot
+// putSteps is the number of stores to a slot. If the process dies before any of them, the slot
 // is either complete or has no stamp.
 const putSteps = slotWords + 2
 
@@ -111,6 +114,10 @@ func (p *page) readSlot(parity uint64) (Record, error) {
 	for i := range words {
 		words[i] = slot[i].Load()
 	}
+	var trailer [trailerWords]uint64
+	for i := range trailer {
+		trailer[i] = slot[slotWords+i].Load()
+	}
 	switch {
 	case slot[wordStamp].Load() != words[wordStamp]:
 		return Record{}, errConcurrentWrite
@@ -119,8 +126,12 @@ func (p *page) readSlot(parity uint64) (Record, error) {
 	case words[wordStamp]%2 != parity:
 		return Record{}, fmt.Errorf("%w: record %d is in the wrong place", ErrDamaged, words[wordStamp])
 	}
+	record, err := parseRecord(&words)
+	if err != nil {
+		return Record{}, err
+	}
 
-	return parseRecord(&words)
+	return record.withTrailer(trailer, words[wordSum]), nil
 }
 
 // newest returns the current record.

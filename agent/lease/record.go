@@ -51,6 +51,10 @@ type Record struct {
 	// Until, so that the agent can do it first. A value of 0 or Forever means never. With an Until of Forever, it is how
 	// long the members may run without an agent.
 	KillAt int64
+	// StopAt is when the guard asks systemd to stop the members, or 0. Only an agent that exits sets it. With MayOutlast, the kill waits
+	// for that stop, and only the addresses end at KillAt.
+	StopAt     int64
+	MayOutlast bool
 
 	// Seq numbers the records of one file, and PID is the process that wrote this one. Write sets
 	// both.
@@ -137,4 +141,31 @@ func checksum(w *[slotWords]uint64) uint64 {
 	}
 
 	return sum
+}
+
+// The trailer follows a slot. Releases up to 0.5 neither read nor write it, so it counts only if its seal matches the slot.
+const (
+	wordStopAt = iota
+	wordMayOutlast
+	wordSeal
+	trailerWords
+)
+
+// trailer returns the trailer for the slot with the given checksum.
+func (r Record) trailer(sum uint64) (w [trailerWords]uint64) {
+	if w[wordStopAt] = uint64(r.StopAt); r.MayOutlast {
+		w[wordMayOutlast] = 1
+	}
+	w[wordSeal] = sum ^ w[wordStopAt] ^ w[wordMayOutlast]
+
+	return w
+}
+
+// withTrailer is the inverse of trailer.
+func (r Record) withTrailer(w [trailerWords]uint64, sum uint64) Record {
+	if w[wordSeal] == sum^w[wordStopAt]^w[wordMayOutlast] {
+		r.StopAt, r.MayOutlast = int64(w[wordStopAt]), w[wordMayOutlast] != 0
+	}
+
+	return r
 }

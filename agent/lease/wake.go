@@ -11,7 +11,7 @@ import (
 
 // isRenewalOf reports whether r keeps or extends what last has granted, so that readers need no notification.
 func (r Record) isRenewalOf(last Record) bool {
-	return r.Held == last.Held && r.Until >= last.Until && r.KillAt >= last.KillAt
+	return r.Held == last.Held && r.Until >= last.Until && r.KillAt >= last.KillAt && r.StopAt == 0
 }
 
 // announce wakes the watchers. A store to shared memory causes no inotify event, but setting the file's mode does.

@@ -6,8 +6,8 @@
 //
 //	cssc-guard [--record FILE] [--groups DIRECTORY]   run until SIGTERM
 //
-// guard.go watches the lease on one goroutine that never waits for another program. termination.go
-// is the forced termination, and survivors.go decides whether it has failed.
+// guard.go watches the lease on one goroutine that never waits for another program. orderly.go stops the members
+// of an agent that has exited, termination.go is the forced termination, and survivors.go decides whether it has failed.
 // systemdclient.go talks to PID 1 on separate goroutines, because PID 1
 // may be slow. host.go implements the interface host, the access to kernel and journal.
 //

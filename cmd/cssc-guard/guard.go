@@ -99,6 +99,8 @@ type guard struct {
 	lastRecord lease.Record
 	// termination is the forced termination in progress, or nil.
 	termination *termination
+	// stoppedAt is when the orderly stop was requested, or 0. savingAt is when a member was last known to be stopping.
+	stoppedAt, savingAt int64
 	// refreshAt is the time of the next listing of the members.
 	refreshAt int64
 	// readError is the last reported error of the record. nextErrorLog is when it may be reported again.
@@ -153,7 +155,13 @@ func (g *guard) check() int64 {
 	g.readLease()
 	g.serveWatchdog(now)
 	nextPing := g.pingedAt + int64(g.pingInterval)
+	g.stopInOrder(now)
 	switch {
+	case g.lastRecord.Due(now) && g.awaitsStop(now):
+		g.host.removeAddresses(unitNames(g.host.members().members))
+		g.host.requestList()
+
+		return min(nextPing, now+int64(g.tick))
 	case g.lastRecord.Due(now):
 		next := g.terminate(now)
 		end := g.host.now()
@@ -182,6 +190,9 @@ func (g *guard) check() int64 {
 // another begins after the last reading, so its time to act comes later.
 func (g *guard) nextReading(now int64) int64 {
 	r, next := g.lastRecord, now+int64(g.pingInterval)
+	if now < r.StopAt {
+		next = min(next, r.StopAt)
+	}
 	length := r.Until - r.From
 	switch {
 	case r.Until == lease.Forever, length <= 0: // the next lease may have any length

@@ -23,6 +23,7 @@ const (
 	msgWatchdogDisarmed
 	msgWatchdogStarves
 	msgWatchdogFailed
+	msgStopping
 	messageCount
 )
 
@@ -61,6 +62,7 @@ func (k messageKind) describe() messageText {
 		msgWatchdogDisarmed: {"ab1d865c46d047ca8625d80c7e3743b2", priorityInfo, "hardware watchdog disarmed"},
 		msgWatchdogStarves:  {"9614623630b748a2a2a7603a951b0e44", priorityAlert, "the hardware watchdog is about to reset the node"},
 		msgWatchdogFailed:   {"f02abd9dc68a4d2f96632ebd92f04437", priorityError, "the hardware watchdog cannot be operated"},
+		msgStopping:         {"7d3b6e1fa49c4c0b8e52d90f61a7c3e4", priorityWarning, "the agent is not back, stopping the members of the master"},
 	}
 
 	return table[min(k, messageCount-1)]

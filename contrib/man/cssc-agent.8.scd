@@ -34,13 +34,17 @@ at its start, and at *cssc apply* and *cssc reload*. An edit and *systemctl daem
 ## Stopping the agent does not leave the cluster
 
 Restarting or upgrading the agent stops no service and changes no role. But a master whose agent stays down loses its lease: after
-_restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then kills the services of the role, without a
+_restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then ends the services of the role, without a
 _demote_ for callbacks, and the vice takes over. With one or two voters the lease does not end, but with _two_node = "fence"_ the vice
 *powers the master off* after the same time, and with _"available"_ the guard acts at most one lease after _restart_grace_.
 Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
 
-With _two_node = "available"_, *systemctl stop* on the master first switches over, and waits up to 7 s for that. A restart does not, nor a stop
-in a pause. If the switchover is refused or takes longer, the lease ends after _restart_grace_.
+After a stop, the guard first asks systemd to stop the services. They have 0.3 leases until it kills them, or the time until the power-off.
+On the last node of an _"available"_ pair they have their own stop time.
+
+With _two_node = "available"_, *systemctl stop* on the master first switches over. A restart does not, nor a stop in a pause. If the
+switchover is refused, the lease ends after _restart_grace_. In any cluster, *systemctl stop* waits for a _demote_ of the master that is in
+progress, and then up to 5 s for the successor.
 
 ## Shutdown of the node
 

@@ -25,6 +25,9 @@ kill margin before the end of the lease, it
 That includes units that another role also wants, and every unit that has belonged to those targets since this node became master, unless it
 has moved to _init_. Units that start again without a lease are killed again.
 
+If the agent was stopped and is not back within _restart_grace_, the guard first asks systemd to stop those of the units that have a process,
+all at once, so that they can save their data. That delays the kill only on the last node of an _"available"_ pair, see *cssc-agent*(8).
+
 The guard requests a real-time priority and locked memory, and continues without them; *systemctl status* shows the result.
 
 systemd restarts a guard that is stopped or hangs; WatchdogSec= and TimeoutAbortSec= follow the lease, and WatchdogSignal= is ignored.

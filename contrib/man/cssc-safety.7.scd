@@ -216,7 +216,8 @@ _two-nodes.md_ has the cases. The limits:
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them gives up.
 - A master without a running agent cannot give up. Its addresses end after _restart_grace_, one lease later if the agent has crashed or
-  hangs, or with a pause. The vice waits as long only if it has heard of a stop.
+  hangs, or with a pause. The vice waits as long only if it has heard of a stop. If the other node was silent at that stop, the services
+  may still be stopping when it takes over.
 - The node that is listed second gives up for any machine that begins to answer while the first is silent, even for a wrongly
   configured third one.
 - At most three addresses are probed, beginning with the first of each network.

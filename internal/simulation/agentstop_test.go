@@ -40,3 +40,49 @@ func TestAvailableMasterHandsOverOnlyAtAStop(t *testing.T) {
 		}
 	}
 }
+
+// TestStoppedAgentLetsServicesSave reads from the trace how the service of the first master ends.
+func TestStoppedAgentLetsServicesSave(t *testing.T) {
+	const (
+		three, pair      = "nodes=n1,n2,n3", "nodes=n1,n2 two_node="
+		available, fence = pair + "available", pair + "fence fence=yes"
+		quick, slow      = "\n+9s slow-save n1 unit=web takes=300ms", "\n+9s slow-save n1 unit=web takes=30s"
+		stop, stopVice   = "\n+0s stop-agent n1 for=70s", "\n+0s stop-agent n2 for=80s"
+		later            = "\n+5s stop-agent n1 for=70s"
+	)
+	for text, want := range map[string]string{
+		available + slow + stopVice + later:                                       "saves",
+		available + slow + stopVice + stop:                                        "saves",
+		available + slow + stop + stopVice:                                        "saves",
+		available + slow + "\n+0s lock n2 on=n2" + later:                          "saves",
+		available + slow + stopVice + "\n+5s stop-agent n1 for=9500ms":            "runs",
+		three + quick + stop:                                                      "saves",
+		three + " group=web" + quick + stop:                                       "saves",
+		three + slow + "\n+0s switchover n1" + later:                              "saves",
+		three + slow + stop:                                                       "is killed",
+		pair + "hold" + slow + "\n+0s switchover n1" + later:                      "saves",
+		fence + slow + "\n+0s switchover n1" + later:                              "saves",
+		three + quick + "\n+0s stop-agent n1 for=9s":                              "runs",
+		three + quick + "\n+0s pause n1 for=5m" + later:                           "runs",
+		pair + "hold" + quick + stop:                                              "runs",
+		fence + quick + stop:                                                      "saves",
+		fence + quick + "\n+0s board-fails n1 for=20s\n+0s stop-agent n1 for=15s": "saves",
+		fence + quick + "\n+0s stop-agent n1 for=9900ms":                          "runs",
+		fence + quick + stopVice + later:                                          "runs",
+		fence + quick + "\n+0s pause n1 for=5m" + later:                           "runs",
+	} {
+		var trace strings.Builder
+		result := simulate(t, parse(t, "settings address=yes "+text+"\n+60s settle"), &trace, plantNone)
+		journal, _, _ := strings.Cut(trace.String(), "STEP settle")
+		_, journal, _ = strings.Cut(journal, "STEP slow-save")
+		got := "runs"
+		if strings.Contains(journal, "n1: the guard kills web") {
+			got = "is killed"
+		} else if strings.Contains(journal, "n1: web.service is inactive") {
+			got = "saves"
+		}
+		if got != want || len(result.Violations) > 0 {
+			t.Errorf("%q: the service %s, want that it %s; violations: %v\n%s", text, got, want, result.Violations, journal)
+		}
+	}
+}

@@ -22,19 +22,24 @@ type guard struct {
 	wakeAt int64
 	// endedTerm is the last term whose lease the guard has enforced.
 	endedTerm uint64
-	watchdog  watchdog.State
+	// stopAt is the last StopAt for which an inspection is planned, and stoppedAt the last that was obeyed.
+	stopAt, stoppedAt int64
+	watchdog          watchdog.State
 }
 
 // inspect acts on the lease record.
 func (g *guard) inspect() {
 	s := g.system
 	record, now := s.run.lease, s.leaseNow()
+	g.stopInOrder(record, now)
 	switch {
 	case !record.Held:
 		g.members = nil
 		if g.watchdog.Term != 0 {
 			g.watchdog.Term, s.state.armedIn = 0, ""
 		}
+	case record.Due(now) && record.MayOutlast && g.endedTerm != record.Term && slices.ContainsFunc(s.systemd.units, g.isStopping):
+		s.after(time.Second/4, g.inspect)
 	case record.Due(now):
 		g.enforce(record)
 	case record.KillAt != lease.Forever && (g.wakeAt <= now || record.KillAt < g.wakeAt):
@@ -42,6 +47,26 @@ func (g *guard) inspect() {
 		s.after(time.Duration(record.KillAt-now), g.inspect)
 	}
 }
+
+// stopInOrder stops the services of an agent that has exited.
+func (g *guard) stopInOrder(record lease.Record, now int64) {
+	switch s := g.system; {
+	case record.StopAt == 0 || s.world.plant == plantIdleGuard:
+	case now < record.StopAt && g.stopAt != record.StopAt:
+		g.stopAt = record.StopAt
+		s.after(time.Duration(record.StopAt-now), g.inspect)
+	case now >= record.StopAt && g.stoppedAt != record.StopAt:
+		g.stoppedAt = record.StopAt
+		delete(s.run.roles, levels.RoleMaster)
+		for _, u := range s.systemd.units {
+			if g.isMember(u) && u.isService() {
+				u.stop(byGuard)
+			}
+		}
+	}
+}
+
+func (g *guard) isStopping(u *unit) bool { return g.isMember(u) && u.state == unitDeactivating }
 
 // noteStart records a unit of the master, which stays the guard's business if a reload drops it.
 func (g *guard) noteStart(u *unit) {
@@ -59,6 +84,9 @@ func (g *guard) enforce(record lease.Record) {
 	delete(s.run.roles, levels.RoleMaster)
 	for _, u := range s.systemd.units {
 		if g.isMember(u) {
+			if u.isService() && u.isRunning() && !u.isKilled {
+				s.world.log("%s: the guard kills %s", s.name, u.name)
+			}
 			u.kill(byGuard)
 		}
 	}

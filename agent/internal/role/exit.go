@@ -76,10 +76,12 @@ func (r *Role) stopForExit(term election.Term) {
 }
 
 // Exit releases a term whose units have stopped with the agent. It follows the last batch, so the levels start nothing for another role;
-// the next agent demotes as after a lost lease.
+// the next agent demotes as after a lost lease. Any other term is left to the guard.
 func (r *Role) Exit() {
 	term := r.exit.stoppedTerm
 	if term == 0 || term != r.election.Machine.Lease().Term || r.exit.begun != r.units.Begun || !r.isIdleMaster() {
+		r.election.RecordExit()
+
 		return
 	}
 	r.election.SendServing(false)

@@ -33,6 +33,7 @@ func (r *Role) StartElection(vote *election.State) (hasLeft bool) {
 		options.AttendedUntil = r.election.PreviousAttendance()
 		run := r.Levels.Save().Run
 		options.DemoteStarted = own && run != nil && run.LostLease // a planned demote needs renewals until its end
+		options.DemoteStarted = options.DemoteStarted || r.election.IsLate()
 	}
 	r.election.Start(options)
 	r.AwaitMaster(r.Clock().Add(c.Mastership.Lease * 3 / 2))

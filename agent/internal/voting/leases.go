@@ -100,6 +100,29 @@ func (e *Election) recordOtherLease(to Record, held election.Lease, killAt elect
 	writeIfNew(to, next)
 }
 
+// RecordExit tells the guard when to stop the services if no agent returns. No step may follow. As with the kill, the guard acts half a
+// kill margin later than an agent, so that one which is just in time can take the order back.
+func (e *Election) RecordExit() {
+	if e.Machine == nil || e.records.Master == nil {
+		return
+	}
+	record, err := e.records.Master.Last()
+	if exit := e.Machine.Exit(record.SelfFence || e.Config().Mastership.Watchdog != ""); err == nil && exit.StopAt != 0 {
+		record.StopAt, record.MayOutlast = int64(exit.StopAt.Add(e.Machine.KillMargin()/2)), exit.MayOutlast
+		e.records.Master.Write(record)
+	}
+}
+
+// IsLate reports whether the guard may have begun the stop that an earlier process has ordered with RecordExit.
+func (e *Election) IsLate() bool {
+	if e.savedLease(e.records.Master).Term == 0 {
+		return false
+	}
+	record, _ := e.records.Master.Last() // savedLease has just read it
+
+	return record.StopAt != 0 && int64(e.ReadClock().Add(e.Config().Mastership.KillMargin/2)) >= record.StopAt
+}
+
 func writeIfNew(record Record, next lease.Record) {
 	last, err := record.Last()
 	last.Seq, last.PID = 0, 0

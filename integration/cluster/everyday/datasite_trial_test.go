@@ -70,6 +70,20 @@ func newDataSite(t *testing.T, db database) *dataSite {
 	})
 	s := &dataSite{site: &site{n1: cluster.Member(t, "n1"), n2: cluster.Member(t, "n2")}, db: db, disk: cluster.NewStallingDisk(t, "disk")}
 	s.ServiceCluster = fixture.ServiceCluster{Cluster: harness.WithRecorders(t, cluster, 10*time.Second)}
+	s.install()
+	s.Boot(t)
+	s.WaitStable()
+	s.n1.WriteFile(t, "/srv/entries.toml", entries)
+	s.run(s.n1, db.prepare, "cssc config show | cat - /srv/entries.toml | cssc apply --yes -")
+	s.WaitCheck(0, "")
+	s.run(s.master(), db.create)
+
+	return s
+}
+
+// install prepares the nodes for their first boot.
+func (s *dataSite) install() {
+	t, db := s.T, s.db
 	for _, node := range s.Members() {
 		for _, unit := range []string{"nginx", "haproxy", "redis-server", "mariadb", "keepalived", "corosync", "pacemaker"} {
 			disable(t, node, unit)
@@ -80,14 +94,6 @@ func newDataSite(t *testing.T, db database) *dataSite {
 		node.WriteScript(t, "/etc/mysql/debian-start", "#!/bin/sh\n") // Debian's checks all tables after each start
 		node.WriteFile(t, "/etc/systemd/system/app.service", "[Unit]\nWants="+db.unit+".service\n[Service]\nType=exec\nExecStart=sleep infinity\n")
 	}
-	s.Boot(t)
-	s.WaitStable()
-	s.n1.WriteFile(t, "/srv/entries.toml", entries)
-	s.run(s.n1, db.prepare, "cssc config show | cat - /srv/entries.toml | cssc apply --yes -")
-	s.WaitCheck(0, "")
-	s.run(s.master(), db.create)
-
-	return s
 }
 
 func (s *dataSite) master() *lab.Node { return s.WaitRoles().Master }

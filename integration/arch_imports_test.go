@@ -72,7 +72,7 @@ func rules() map[string]rule {
 
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
-		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/busconn", "internal/migration", "internal/packagelock", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/busconn", "internal/migration", "internal/packagelock", "internal/process", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/ifaddr", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/busconn", "internal/port/busport", "godbus"}},
 
@@ -122,6 +122,7 @@ func rules() map[string]rule {
 		"internal/eventlog":    {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels", "internal/diagnose"}},
 		"internal/reach":       {std: pure, imports: []string{"levels"}},
 		"internal/takeover":    {std: pure, imports: []string{"levels", "serfcmm/election", "internal/mastership"}},
+		"internal/process":     {imports: []string{}},
 		"internal/ifaddr":      {imports: []string{}},
 		"internal/freespace":   {imports: []string{"x/sys"}},
 		"internal/packagelock": {imports: []string{"levels", "x/sys"}},

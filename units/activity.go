@@ -1,17 +1,16 @@
 package units
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/process"
 )
 
 // Activity is the state of a unit in systemd's words.
@@ -66,21 +65,8 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 		return cmp.Or(limitOf(value[uint64](properties, "Timeout"+verb+"USec")), math.MaxInt64)
 	}
 	processes, _ := session.listProcesses(ctx, unit) // an unloaded unit has none
-	found.StartTime, found.StopTime, found.IsOccupied = limit("Start"), limit("Stop"), slices.ContainsFunc(processes, isOccupied)
+	found.StartTime, found.StopTime = limit("Start"), limit("Stop")
+	found.IsOccupied = slices.ContainsFunc(processes, func(p unitProcess) bool { return process.IsAtWork(int(p.PID)) })
 
 	return found, st.consistsOf, nil
-}
-
-// isOccupied reports whether a thread of the process has the state R or D; see proc_pid_stat(5). A thread that waits for a
-// FUSE file system, such as GlusterFS, has the state S, and only the name of its wait tells it from an idle one.
-func isOccupied(process unitProcess) bool {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", process.PID))
-
-	return slices.ContainsFunc(threads, func(thread string) bool {
-		text, _ := os.ReadFile(thread + "/stat") // the thread may have ended
-		state := text[bytes.LastIndexByte(text, ')')+1:]
-		wait, _ := os.ReadFile(thread + "/wchan")
-
-		return bytes.HasPrefix(state, []byte(" R ")) || bytes.HasPrefix(state, []byte(" D ")) || string(wait) == "request_wait_answer"
-	})
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/process"
 )
 
 const (
@@ -38,38 +38,12 @@ func processesIn(cgroup string) []int {
 	})
 }
 
-// process is what the kernel shows of one. All is zero if it has ended.
-type process struct {
-	parent int
-	// A process that waits for a disk uses no CPU time.
-	computes, waitsForDisk, isKilled bool
-}
-
-func inspectProcess(pid int) process {
-	const stateField, parentField, signalsField = 0, 1, 28 // after the name
-	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	if len(fields) <= signalsField {
-		return process{}
-	}
-	parent, _ := strconv.Atoi(fields[parentField])
-	pending, _ := strconv.Atoi(fields[signalsField])
-
-	return process{parent, fields[stateField] == "R", fields[stateField] == "D", pending&(1<<(syscall.SIGKILL-1)) != 0}
-}
-
-func isAtWork(pid int) bool {
-	p := inspectProcess(pid)
-
-	return p.computes || p.waitsForDisk
-}
-
 func (s *server) childrenOf(postmaster int) []int {
-	return lists.Filter(processesIn(s.cgroup), func(pid int) bool { return inspectProcess(pid).parent == postmaster })
+	return lists.Filter(processesIn(s.cgroup), func(pid int) bool { return process.Inspect(pid).Parent == postmaster })
 }
 
 func (s *server) isAtWork(postmaster int) bool {
-	return isAtWork(postmaster) || slices.ContainsFunc(s.childrenOf(postmaster), isAtWork)
+	return process.IsAtWork(postmaster) || slices.ContainsFunc(s.childrenOf(postmaster), process.IsAtWork)
 }
 
 // watch runs a task that needs the server. If that fails, it reports whether the server was at work meanwhile.
@@ -110,9 +84,9 @@ func (s *server) stop() {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
 			return
 		}
-		if postmaster := inspectProcess(s.process.Pid); postmaster.isKilled {
+		if postmaster := process.Inspect(s.process.Pid); postmaster.IsKilled {
 			break
-		} else if !postmaster.waitsForDisk && !slices.ContainsFunc(children, isAtWork) {
+		} else if !postmaster.WaitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) {
 			continue
 		}
 		if workedAt = time.Now(); workedAt.Sub(begin) >= s.HangTimeout && s.progress.text.Load() == nil {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -26,6 +27,10 @@ type installation struct {
 	log      *slog.Logger
 	// environment is what the unit sets for the server.
 	environment []string
+	// cgroup is the directory of the unit's control group.
+	cgroup string
+	// lockedLogins has the last process that logIn has left waiting, for each kind of session. It is nil outside the unit.
+	lockedLogins *sync.Map
 }
 
 func (i *installation) path(names ...string) string {

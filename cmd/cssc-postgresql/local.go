@@ -27,23 +27,24 @@ const (
 	pingInterval  = 2 * time.Second
 	adminDatabase = "postgres"
 
+	// A sample calls the functions behind the views, which would lock pg_authid and pg_database. So it runs from the caches of its session.
 	stateQuery = `select pg_is_in_recovery(),
   case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end, pg_last_wal_receive_lsn(),
   exists (select from pg_stat_wal_receiver where status = 'streaming'),
   case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end,
-  exists (select from pg_stat_activity where backend_type = 'startup' and
+  exists (select from pg_stat_get_activity(null) where backend_type = 'startup' and
     (wait_event_type in ('Lock', 'BufferPin') or
      wait_event in ('BufferCleanup', 'RecoveryConflictSnapshot', 'RecoveryConflictTablespace'))),
-  exists (select from pg_stat_activity where wait_event = 'ArchiveCommand'),
-  exists (select from pg_stat_activity where backend_type = 'startup' and wait_event = 'RecoveryWalStream'),
-  exists (select from pg_stat_activity where wait_event_type in ('IO', 'LWLock')),
-  current_setting('synchronous_standby_names') = '' and exists (select from pg_stat_activity where wait_event = 'SyncRep')`
+  exists (select from pg_stat_get_activity(null) where wait_event = 'ArchiveCommand'),
+  exists (select from pg_stat_get_activity(null) where backend_type = 'startup' and wait_event = 'RecoveryWalStream'),
+  exists (select from pg_stat_get_activity(null) where wait_event_type in ('IO', 'LWLock')),
+  current_setting('synchronous_standby_names') = '' and exists (select from pg_stat_get_activity(null) where wait_event = 'SyncRep')`
 	endReadersStatement = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`
 	// A standby on an abandoned timeline reports positions that it did not get from this primary, hence the limit.
 	standbysQuery = `select slot_name, application_name, least(flush_lsn, sent_lsn), least(coalesce(replay_lsn, '0/0'), sent_lsn)
-  from pg_stat_replication join pg_replication_slots on active_pid = pid
-  where state in ('catchup', 'streaming') and flush_lsn is not null and sent_lsn is not null`
+  from pg_stat_get_wal_senders() w join pg_stat_get_activity(null) a using (pid) join pg_get_replication_slots() on active_pid = pid
+  where w.state in ('catchup', 'streaming') and flush_lsn is not null and sent_lsn is not null`
 	heartbeatStatement = `select pg_logical_emit_message(true, 'cssc', '')`
 
 	//nolint:dupword // SQL
@@ -107,13 +108,17 @@ func (i *installation) connectLocal(ctx context.Context, name string, isReplicat
 	settings.RuntimeParams = map[string]string{
 		"application_name": "cssc-postgresql", "replication": strconv.FormatBool(isReplication), "search_path": "pg_catalog",
 		"synchronous_commit": "local", "statement_timeout": "0", "idle_session_timeout": "0", "default_transaction_read_only": "off",
-		"default_transaction_isolation": "read committed", "log_statement": "none",
+		"default_transaction_isolation": "read committed", "log_statement": "none", "log_min_error_statement": "fatal",
+		"lock_timeout": strconv.FormatInt((i.HangTimeout / looksPerTimeout).Milliseconds(), 10),
 	}
 	settings.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) { // as the owner, for peer authentication
 		return asOwner(&i.owner, func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, network, address) })
 	}
+	if isReplication {
+		return i.logIn(ctx, settings, "walsender "+ownerName)
+	}
 
-	return pgconn.ConnectConfig(ctx, settings)
+	return i.logIn(ctx, settings, ownerName+" "+name)
 }
 
 func (s *server) disconnect() {
@@ -137,7 +142,7 @@ func (s *server) connect(ctx context.Context) error {
 		s.connection = connection
 	case err == nil:
 		closeConnection(connection)
-	case isBusy(err) || isLoginRefused(err): // clients may have other rules, or their sessions
+	case isBusy(err) || isLoginRefused(err) || isLocked(err): // clients may have other rules, or their sessions
 		err = nil
 	}
 	if err == nil {
@@ -159,7 +164,7 @@ func isBusy(err error) bool {
 func isRefused(err error) bool {
 	_, isAnswer := errors.AsType[*pgconn.PgError](err)
 
-	return isAnswer && !isBusy(err)
+	return isAnswer && !isBusy(err) && !isLocked(err)
 }
 
 func isLoginRefused(err error) bool {
@@ -198,6 +203,15 @@ func (s *server) observe(ctx context.Context, writes bool) (replica.Sample, erro
 	return sample, err
 }
 
+// explain adds to the result of a sample what can be seen of the server without a session.
+func (s *server) explain(err error, result *replica.Finished) {
+	if result.IsLocked = isLocked(err); result.IsLocked {
+		result.LongestWait = s.longestWait()
+	} else {
+		s.waits = nil
+	}
+}
+
 // checkStorage describes a fault that the server itself tolerates. A primary keeps running with it, because it may be the only member.
 func (s *server) checkStorage(isPrimary bool) (fault string, err error) {
 	before := s.lostAtLastSample
@@ -224,7 +238,8 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	if err := s.connect(ctx); err != nil {
 		return sample, err
 	}
-	if err := errors.Join(s.checkUserFiles(ctx), s.checkRisks(ctx)); err != nil && ctx.Err() == nil { // no fault of the server
+	err := errors.Join(s.checkUserFiles(ctx), s.checkRisks(ctx))
+	if err != nil && ctx.Err() == nil && !isLocked(err) { // no fault of the server
 		s.log.WarnContext(ctx, "cannot check the configuration files", "error", err)
 	}
 	row, err := queryRow(ctx, s.connection, stateQuery, columns)

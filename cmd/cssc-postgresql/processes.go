@@ -38,6 +38,17 @@ func processesIn(cgroup string) []int {
 	})
 }
 
+// commandLine returns the arguments of a process, or the title by which PostgreSQL has replaced them. It is empty for one that
+// waits for a disk, because the read needs a lock on its memory, and might wait too.
+func commandLine(pid int) string {
+	if process.Inspect(pid).WaitsForDisk {
+		return ""
+	}
+	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline") // it may have ended
+
+	return strings.TrimSpace(strings.ReplaceAll(string(text), "\x00", " "))
+}
+
 func (s *server) childrenOf(postmaster int) []int {
 	return lists.Filter(processesIn(s.cgroup), func(pid int) bool { return process.Inspect(pid).Parent == postmaster })
 }

@@ -95,49 +95,49 @@ func (i *installation) confirm(ctx context.Context, host replicated.Host) (repli
 }
 
 func (s *server) probe(ctx context.Context, node string) (replica.Source, error) {
-	var source replica.Source
-	source.Local, source.Received = s.localPosition(ctx)
+	local, received, isStreaming := s.localPosition(ctx)
+	source := replica.Source{Local: local, Received: received}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if err := s.readSource(ctx, node, &source); err != nil {
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
-	if source.Local.Timeline == 0 {
+	switch {
+	case isStreaming || s.waits != nil && s.runningServer() != 0: // under a lock, each further question would keep one of max_wal_senders
+	case source.Local.Timeline == 0:
 		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.rewindObstacle(ctx))
-
-		return source, nil
-	}
-	s.differences = s.compareSettings(ctx, node)
-	if rows, err := s.askRemote(ctx, node, oldestQuery); err == nil && len(rows) == 1 {
-		source.Oldest = segmentStart(rows[0][0], rows[0][1])
+	default:
+		if rows, err := s.askRemote(ctx, node, oldestQuery); err == nil && len(rows) == 1 {
+			source.Oldest = segmentStart(rows[0][0], rows[0][1])
+		}
 	}
 
 	return source, nil
 }
 
 // localPosition reads the timeline last. A later one can only hide a divergence until the next probe, and never invent one.
-func (s *server) localPosition(ctx context.Context) (replayed replica.Position, received replica.LSN) {
-	const columns = 3
+func (s *server) localPosition(ctx context.Context) (replayed replica.Position, received replica.LSN, isStreaming bool) {
+	const columns = 4
 	if s.connection == nil {
-		return replayed, 0
+		return replayed, 0, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	row, err := queryRow(ctx, s.connection, stateQuery, columns)
 	if err != nil {
-		return replayed, 0
+		return replayed, 0, false
 	}
 	connection, err := s.connectLocal(ctx, adminDatabase, true)
 	if err != nil {
-		return replayed, 0
+		return replayed, 0, false
 	}
 	defer closeConnection(connection)
 	at, err := s.identify(ctx, connection)
 	if err != nil {
-		return replayed, 0
+		return replayed, 0, false
 	}
 
-	return replica.Position{Timeline: at.Timeline, LSN: parseLSN(row[1])}, parseLSN(row[2])
+	return replica.Position{Timeline: at.Timeline, LSN: parseLSN(row[1])}, parseLSN(row[2]), row[3] == "t"
 }
 
 func (s *server) peek(ctx context.Context, node string) (source replica.Source, err error) {
@@ -196,6 +196,9 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 	defer closeConnection(connection)
 	if err = s.readIdentity(ctx, connection, source); err != nil {
 		return err
+	}
+	if source.Local.Timeline != 0 {
+		s.differences = s.compareSettings(ctx, connection)
 	}
 	var row []string
 	if source.Position.Timeline > 1 {

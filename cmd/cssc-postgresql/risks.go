@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -29,10 +31,6 @@ const (
     not exists (select from pg_replication_slots where active_pid = pid and not temporary))`
 	// protectedLevels are the values of synchronous_commit with which a commit waits until the standbys have flushed it.
 	protectedLevels = "on,true,yes,1,remote_apply"
-
-	// comparedQuery has the settings whose difference shows only after a failover.
-	comparedQuery = `select name, current_setting(name, true)
-  from unnest('{cssc.mode,shared_preload_libraries,wal_level,archive_mode,archive_command}'::text[]) name`
 )
 
 // risks is what the settings of a running server mean for its data.
@@ -56,6 +54,7 @@ func (s *server) checkRisks(ctx context.Context) error {
 	if time.Since(s.risks.checkedAt) < fileCheckInterval {
 		return nil
 	}
+	s.risks.checkedAt = time.Now()
 	row, err := queryRow(ctx, s.connection, fmt.Sprintf(risksQuery, protectedLevels), columns)
 	if err != nil {
 		return err
@@ -109,15 +108,14 @@ func (s *server) primaryLosses() string {
 	return joinNotes(notes...)
 }
 
-// compareSettings names the settings in which this standby differs from its primary. It omits what either does not tell.
-func (s *server) compareSettings(ctx context.Context, node string) string {
-	own, _ := query(ctx, s.connection, comparedQuery)
-	others, _ := s.askRemote(ctx, node, comparedQuery)
+// compareSettings names the settings in which this standby differs from its primary, which would show only after a failover. It omits
+// what either does not tell.
+func (s *server) compareSettings(ctx context.Context, primary *pgconn.PgConn) string {
 	var names []string
-	for index := range min(len(own), len(others)) {
-		name, value := own[index][0], others[index][1]
-		isUnknown := value == "" && (name == "cssc.mode" || name == "archive_command") // version 0.3, or the hold of a handover
-		if own[index][1] != value && !isUnknown {
+	for _, name := range []string{"cssc.mode", "shared_preload_libraries", "wal_level", "archive_mode", "archive_command"} {
+		own, ownErr := queryRow(ctx, s.connection, "SHOW "+name, 1)
+		other, err := queryRow(ctx, primary, "SHOW "+name, 1)
+		if ownErr == nil && err == nil && own[0] != other[0] && (other[0] != "" || name != "archive_command") { // a handover holds the archive
 			names = append(names, strings.TrimPrefix(name, "cssc."))
 		}
 	}

@@ -110,7 +110,7 @@ func (s *supervisor) prepare(ctx context.Context) (installed *installation, err 
 		return nil, fmt.Errorf("%s names the group %s, but the unit runs in the group %s; undo that change, and see GROUPS in cssc-postgresql(8)",
 			configPath, installed.Group, unitGroup())
 	}
-	installed.environment = s.environment
+	installed.environment, installed.cgroup, installed.lockedLogins = s.environment, s.cgroup, new(sync.Map)
 
 	return installed, installed.writePassfile()
 }
@@ -146,7 +146,7 @@ func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installati
 // supervise runs the server until the end of ctx, and stops it.
 func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	s.machine, s.spooler = replica.New(installed.machineConfig()), &spooler{installation: installed}
-	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed), cgroup: s.cgroup}
+	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed)}
 	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	s.workers.Go(func() { s.spooler.run(ctx) })
 	s.workers.Go(func() { s.server.auditor.run(ctx) })
@@ -342,6 +342,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 
 			return err
 		})
+		s.explain(err, result)
 	case replica.Configure:
 		watch(func(ctx context.Context) error { return s.configure(ctx, task.Settings) })
 	case replica.Promote:

@@ -35,8 +35,6 @@ type server struct {
 
 	agent   *replicated.Agent
 	auditor *auditor
-	// cgroup is the directory of the unit's control group.
-	cgroup string
 	// onExit is called when all processes of a run have ended.
 	onExit func(replica.Exited)
 
@@ -68,6 +66,8 @@ type server struct {
 	connection *pgconn.PgConn
 	pingedAt   time.Time
 	hasRole    bool
+	// waits has the beginning of each wait that longestWait has found. It is nil unless a lock has prevented the last sample.
+	waits map[string]time.Time
 	// lostAtLastSample is the result of lostTablespace.
 	lostAtLastSample string
 	progress         progress
@@ -118,7 +118,7 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 	if err != nil {
 		return err
 	}
-	s.risks, s.differences = risks{}, ""
+	s.risks, s.differences, s.waits = risks{}, "", nil
 	if err = s.writeSettings(task.Settings); err == nil {
 		_, err = s.editUserFiles(ctx)
 	}

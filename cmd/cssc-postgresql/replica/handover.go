@@ -50,6 +50,9 @@ func (m *Machine) prepareHandover() {
 		m.answer("")
 	case !p.mayBeMember || p.isLost:
 		refuse(" does not receive the log")
+	case m.server.isLocked: // only the demote can tell whether the successor has everything
+		h.successor = name
+		m.answer("")
 	case h.required == 0:
 		h.holdUntil = m.now + holdTimeout
 	case isArchiving && !m.isDue(h.requiredAt+handoverTimeout):

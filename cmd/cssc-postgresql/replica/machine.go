@@ -66,8 +66,8 @@ type server struct {
 	mayBePrimary bool
 	wasStandby   bool
 	isStopping   bool
-	// admitsNoSession is set if it has refused the last sample.
-	admitsNoSession bool
+	// admitsNoSession is set if it has refused the last sample, and isLocked if a lock was the reason.
+	admitsNoSession, isLocked bool
 	// killReason is set if the server must be killed.
 	killReason string
 	// settings is nil after a failed change.
@@ -378,6 +378,10 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 	s.sampledAt, s.sample, s.admitsNoSession = m.now, nil, result.IsBusy || result.IsRefused
 	if result.Failure == "" || s.admitsNoSession {
 		s.answeredAt, s.delay = m.now, ""
+	}
+	if s.isLocked = result.IsLocked; s.isLocked { // clients need not meet the lock, so only their own waits count
+		s.admitsNoSession, s.delay = true, ""
+		s.answeredAt, m.leader.committedAt = max(s.answeredAt, m.now-result.LongestWait), max(m.leader.committedAt, m.now-result.LongestWait)
 	}
 	if result.IsRefused && m.outage() == "" { // clients may have other rules
 		m.leader.committedAt = m.now

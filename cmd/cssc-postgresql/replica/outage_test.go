@@ -254,3 +254,36 @@ func TestFlushBeforeAStallDoesNotDelayTheOutage(t *testing.T) {
 	s.pass(hangTimeout+time.Second, condition{writesHang: true})
 	s.requireProblem(t, "no commit")
 }
+
+func locked(longestWait time.Duration) condition {
+	return condition{result: replica.Finished{Failure: "lock", IsLocked: true, LongestWait: longestWait}}
+}
+
+func TestLockedCatalogIsAnOutageOnlyIfCommitsWait(t *testing.T) {
+	t.Parallel()
+	primary := newSite("n1", "n1", "n2")
+	for _, s := range []*site{primary, newSite("n2", "n1", "n2")} {
+		if stops, kills := s.pass(time.Hour, locked(time.Second)); stops+kills != 0 {
+			t.Errorf("%d stops and %d kills, want none", stops, kills)
+		}
+		s.requireProblem(t, "")
+	}
+	primary.pass(hangTimeout+time.Second, locked(time.Minute))
+	primary.requireProblem(t, "no commit")
+}
+
+func TestLockedCatalogDelaysNoChangeOfMaster(t *testing.T) {
+	t.Parallel()
+	primary, standby := newSite("n1", "n1", "n2"), newSite("n2", "n1", "n2")
+	primary.pass(time.Second, locked(0))
+	primary.view.Successor = "n2"
+	if stops, kills := primary.demote(t); stops != 1 || kills != 0 {
+		t.Errorf("%d stops and %d kills, want a stop", stops, kills)
+	}
+	standby.pass(time.Second, locked(0))
+	standby.view.Master, standby.view.IsMaster, standby.view.Term = "n1", true, 3
+	standby.step(standby.view)
+	if standby.pass(time.Second, locked(0)); standby.count(replica.Promote) != 1 {
+		t.Error("the standby was not promoted")
+	}
+}

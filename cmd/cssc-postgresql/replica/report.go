@@ -42,6 +42,8 @@ func (m *Machine) outage() string {
 	switch s := m.server; {
 	case s != nil && s.failingSince != Never:
 		cause = "cannot be configured: " + m.lastFailure
+	case s != nil && s.isLocked:
+		cause = "waits for its disk, or for a standby that cannot be removed during a lock on a system catalog"
 	case s == nil || s.isStopping || m.leader.position == 0:
 		cause = Recovering
 	}
@@ -132,6 +134,8 @@ func (m *Machine) state() string {
 		return m.follower.repairFailure
 	case m.Problem() != "":
 		return m.Problem()
+	case s != nil && s.isLocked:
+		return "running; a lock on a system catalog hides the details"
 	case s != nil && s.sample == nil:
 		return "starting"
 	case s != nil && s.mayBePrimary:

@@ -276,6 +276,10 @@ type Finished struct {
 	Failure string
 	// IsBusy means that the server has refused a sample because it is starting or stopping, and IsRefused for another reason.
 	IsBusy, IsRefused bool
+	// IsLocked means that a lock on a system catalog has prevented a sample. LongestWait is then for how long a process of the server
+	// has been waiting for the disk or for a standby.
+	IsLocked    bool
+	LongestWait time.Duration
 	// IsAtWork means that it has computed or waited for its disk during a task that has failed.
 	IsAtWork bool
 	// IsBroken means that its data are gone.

@@ -142,7 +142,9 @@ func (s *server) connect(ctx context.Context) error {
 		s.connection = connection
 	case err == nil:
 		closeConnection(connection)
-	case isBusy(err) || isLoginRefused(err) || isLocked(err): // clients may have other rules, or their sessions
+	case isBusy(err): // a smart shutdown waits for all sessions
+		s.disconnect()
+	case isLoginRefused(err) || isLocked(err): // clients may have other rules, or their sessions
 		err = nil
 	}
 	if err == nil {
@@ -205,6 +207,8 @@ func (s *server) observe(ctx context.Context, writes bool) (replica.Sample, erro
 
 // explain adds to the result of a sample what can be seen of the server without a session.
 func (s *server) explain(err error, result *replica.Finished) {
+	result.IsStopRequested = isBusy(err) && s.lockFileLine(statusLine) == "stopping" && len(restarters()) == 0 &&
+		s.runningServer() == s.process.Pid
 	if result.IsLocked = isLocked(err); result.IsLocked {
 		result.LongestWait = s.longestWait()
 	} else {

@@ -334,6 +334,8 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		err = s.start(ctx, task)
 	case replica.Stop:
 		s.stop()
+	case replica.StopUnit:
+		err = s.stopUnit(ctx)
 	case replica.Kill:
 		s.kill()
 	case replica.Observe, replica.Heartbeat:

@@ -166,6 +166,13 @@ func (s *server) wait(ctx context.Context, command *exec.Cmd, abandon <-chan str
 	case isInRecovery := <-hasBegun:
 		exit.IsBeforeRecovery = !isInRecovery
 	}
+	if command.ProcessState.Success() { // only after a signal that asks for a shutdown
+		exit.Request = replica.RequestStop
+		if commands := restarters(); len(commands) > 0 {
+			exit.Request = replica.RequestRestart
+			s.awaitRestart(ctx, commands, abandon)
+		}
+	}
 	s.sweep(ctx)
 	s.auditor.repeat()
 	if exit.IsBeforeRecovery && command.ProcessState.ExitCode() > 0 {

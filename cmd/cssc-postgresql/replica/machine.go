@@ -55,6 +55,8 @@ type Machine struct {
 	// failures counts the recent exits and hangs of the server, and fault describes the last one until it has recovered.
 	failures int
 	fault    string
+	// staysStopped is set once somebody else has told the server to stop.
+	staysStopped bool
 
 	leader   leader
 	follower follower
@@ -186,6 +188,8 @@ func (m *Machine) serve() {
 	}
 	switch {
 	case !m.isDue(m.retryAt):
+	case m.staysStopped:
+		m.run(Action{Kind: StopUnit})
 	case m.server == nil && m.data == nil:
 		m.run(Action{Kind: Inspect})
 	case m.isOutdated() && !m.view.IsPaused && m.view.Successor == "" && m.call == 0:
@@ -265,8 +269,12 @@ func (m *Machine) exited(event Exited) {
 	if m.server == nil {
 		return
 	}
-	if !m.server.isStopping {
+	switch {
+	case m.server.isStopping:
+	case m.server.killReason != "" || event.Request == 0:
 		m.fail(cmp.Or(m.server.killReason, event.Reason))
+	case event.Request == RequestStop:
+		m.staysStopped = true
 	}
 	if event.IsBeforeRecovery {
 		m.follower.failedStarts = 0
@@ -392,6 +400,8 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 		s.fault = "the server refuses this program: " + result.Failure
 	}
 	switch {
+	case result.IsStopRequested:
+		m.staysStopped, s.isStopping = true, true
 	case result.IsBroken:
 		s.killReason = result.Failure
 	case result.Failure != "":

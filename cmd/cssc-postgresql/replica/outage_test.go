@@ -98,7 +98,7 @@ func (s *site) pass(length time.Duration, c condition) (stops, kills int) {
 			result := s.result
 			s.now, result.Kind, s.task = s.doneAt, s.task, 0
 			if result.Kind == replica.Stop || result.Kind == replica.Kill {
-				s.step(replica.Exited{})
+				s.step(replica.Exited{Request: replica.RequestStop})
 			}
 			s.step(result)
 		case s.Wake() <= end:
@@ -285,5 +285,30 @@ func TestLockedCatalogDelaysNoChangeOfMaster(t *testing.T) {
 	standby.step(standby.view)
 	if standby.pass(time.Second, locked(0)); standby.count(replica.Promote) != 1 {
 		t.Error("the standby was not promoted")
+	}
+}
+
+func TestOnlyAStopByOthersLasts(t *testing.T) {
+	t.Parallel()
+	stopping := condition{result: replica.Finished{Failure: "stopping", IsBusy: true, IsStopRequested: true}}
+	for name, c := range map[string]struct {
+		play  func(*site)
+		lasts bool
+	}{
+		"stop":      {func(s *site) { s.step(replica.Exited{Request: replica.RequestStop}) }, true},
+		"slow stop": {func(s *site) { s.pass(time.Second, stopping); s.step(replica.Exited{}) }, true},
+		"restart":   {func(s *site) { s.step(replica.Exited{Request: replica.RequestRestart}) }, false},
+		"crash":     {func(s *site) { s.step(replica.Exited{}) }, false},
+		"own kill":  {func(s *site) { s.pass(hangTimeout+time.Second, hung()) }, false},
+	} {
+		for _, s := range []*site{newSite("n1", "n1"), newSite("n2", "n2")} {
+			s.begun = nil
+			c.play(s)
+			s.pass(time.Second, sound())
+			starts, stops := s.count(replica.StartPrimary)+s.count(replica.StartStandby), s.count(replica.StopUnit)
+			if (starts == 0) != c.lasts || (stops > 0) != c.lasts {
+				t.Errorf("%s with the master %s: %d starts, and %d stops of the unit", name, s.view.Master, starts, stops)
+			}
+		}
 	}
 }

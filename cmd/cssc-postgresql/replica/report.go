@@ -122,7 +122,7 @@ func (m *Machine) waitingCommits() string {
 
 func (m *Machine) state() string {
 	switch s := m.server; {
-	case m.task.Kind == Stop:
+	case m.task.Kind == Stop || m.task.Kind == StopUnit:
 		return "shutting down"
 	case m.task.Kind == Copy:
 		return "copying"
@@ -159,6 +159,8 @@ func (a *Action) Describe() string {
 		return "start the standby"
 	case Stop:
 		return "stop the server: " + a.Reason
+	case StopUnit:
+		return "stop this unit: somebody has shut the server down"
 	case Kill:
 		return "kill the server: " + a.Reason
 	case Configure:

@@ -182,6 +182,8 @@ const (
 	Stop
 	// Kill ends all processes of the server. Exited precedes its end.
 	Kill
+	// StopUnit asks systemd to stop this program, and with it the server. It ends only if that fails.
+	StopUnit
 	// Observe takes a Sample.
 	Observe
 	// Heartbeat flushes a log record on the primary, and then takes a Sample.
@@ -264,7 +266,20 @@ type Exited struct {
 	Reason string
 	// IsBeforeRecovery means that the server had not begun to use its data, so they are not the cause.
 	IsBeforeRecovery bool
+	// Request is 0 if the server has crashed.
+	Request Request
 }
+
+// Request is why a server has shut down. The server does not tell who has asked.
+type Request uint8
+
+// The requests.
+const (
+	// RequestStop is any signal for a shutdown, also that of Stop or Kill.
+	RequestStop Request = iota + 1
+	// RequestRestart is that of pg_ctl restart.
+	RequestRestart
+)
 
 // Tick reports that the time of Wake has come.
 type Tick struct{}
@@ -280,6 +295,8 @@ type Finished struct {
 	// has been waiting for the disk or for a standby.
 	IsLocked    bool
 	LongestWait time.Duration
+	// IsStopRequested means that it has refused a sample because it follows a RequestStop.
+	IsStopRequested bool
 	// IsAtWork means that it has computed or waited for its disk during a task that has failed.
 	IsAtWork bool
 	// IsBroken means that its data are gone.

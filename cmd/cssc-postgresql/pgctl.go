@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/lists"
+)
+
+// restarters returns the processes that run pg_ctl restart. The server gets the same signal from them as from pg_ctl stop.
+func restarters() []int {
+	entries, _ := os.ReadDir("/proc")
+
+	return lists.FilterMap(entries, func(entry os.DirEntry) (int, bool) {
+		pid, _ := strconv.Atoi(entry.Name())
+
+		return pid, isPgCtl(pid) && slices.Contains(strings.Fields(commandLine(pid)), "restart")
+	})
+}
+
+func isPgCtl(pid int) bool {
+	program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe")
+
+	return filepath.Base(program) == "pg_ctl"
+}
+
+// awaitRestart lets pg_ctl start its server, and then shuts that down, because it is no child of this program. Meanwhile the server
+// belongs to the unit, so that it ends with the lease.
+func (s *server) awaitRestart(ctx context.Context, commands []int, abandon <-chan struct{}) {
+	for moved := 0; ; {
+		isStarting, pid := slices.ContainsFunc(commands, isPgCtl), s.runningServer()
+		switch {
+		case pid == 0 && !isStarting:
+			return
+		case pid != 0 && pid != moved:
+			moved = pid
+			err := os.WriteFile(s.cgroup+"/cgroup.procs", []byte(strconv.Itoa(pid)), 0)
+			s.log.InfoContext(ctx, "pg_ctl has started a server; restart it in this unit", "process", pid, "error", err)
+		case !isStarting:
+			_ = s.owner.do(func() error { return syscall.Kill(pid, syscall.SIGINT) }) // it may have ended
+		}
+		select {
+		case <-abandon:
+			return
+		case <-time.After(sweepInterval):
+		}
+	}
+}
+
+// stopUnit returns when systemd has told this program to end. From then on, the agent's rules for a stopped unit apply.
+func (s *server) stopUnit(ctx context.Context) error {
+	err := systemctl(ctx, "stop", "--no-block", filepath.Base(s.cgroup))
+	if err == nil {
+		<-ctx.Done()
+	}
+
+	return err
+}

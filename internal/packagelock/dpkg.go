@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// concerns reports whether a package that the running dpkg has touched contains one of the units, or names it in a script. The scripts
+// concerns reports whether a package that the running dpkg has not finished contains one of the units, or names it in a script. The scripts
 // count because a unit may be in another package than its program, as that of nginx is.
 func concerns(dpkg fs.FS, units []string) bool {
 	if len(units) == 0 {
 		return false
 	}
-	scripts, contents := touchedPackages(dpkg)
+	scripts, contents := openPackages(dpkg)
 
 	return slices.ContainsFunc(units, func(unit string) bool {
 		name, _, isInstance := strings.Cut(strings.TrimSuffix(unit, path.Ext(unit)), "@")
@@ -27,17 +27,21 @@ func concerns(dpkg fs.FS, units []string) bool {
 	})
 }
 
-// touchedPackages returns their scripts and their lists of files. dpkg notes a package in "updates" before it runs any of its scripts.
+// openPackages returns their scripts and their lists of files. dpkg notes a package in "updates" before it runs any of its scripts.
 // It empties that journal now and then, but the scripts of the package that it is unpacking are also in "tmp.ci".
-func touchedPackages(dpkg fs.FS) (scripts, contents []byte) {
+func openPackages(dpkg fs.FS) (scripts, contents []byte) {
 	prefixes := map[string]bool{"tmp.ci/": true}
 	journal, _ := fs.Glob(dpkg, "updates/[0-9]*") // the pattern is valid
 	for _, name := range journal {
 		entry, _ := fs.ReadFile(dpkg, name) // dpkg may have removed it
 		prefix := "info/" + field(entry, "Package")
-		prefixes[prefix+"."], prefixes[prefix+":"+field(entry, "Architecture")+"."] = true, true
+		isOpen := slices.Contains([]string{"half-installed", "unpacked", "half-configured"}, field(entry, "Status"))
+		prefixes[prefix+"."], prefixes[prefix+":"+field(entry, "Architecture")+"."] = isOpen, isOpen
 	}
-	for prefix := range prefixes {
+	for prefix, isOpen := range prefixes {
+		if !isOpen {
+			continue
+		}
 		for _, name := range []string{"preinst", "prerm", "postinst", "postrm"} {
 			script, _ := fs.ReadFile(dpkg, prefix+name) // each is optional
 			scripts = append(append(scripts, script...), '\n')
@@ -49,9 +53,13 @@ func touchedPackages(dpkg fs.FS) (scripts, contents []byte) {
 	return scripts, contents
 }
 
+// field returns the last word of a field.
 func field(entry []byte, name string) string {
-	_, rest, _ := strings.Cut("\n"+string(entry), "\n"+name+": ")
-	value, _, _ := strings.Cut(rest, "\n")
+	for line := range strings.Lines(string(entry)) {
+		if words := strings.Fields(line); strings.HasPrefix(line, name+":") {
+			return words[len(words)-1]
+		}
+	}
 
-	return value
+	return ""
 }

@@ -10,7 +10,9 @@ func TestUnitsThatDpkgConcerns(t *testing.T) {
 	dpkg := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"updates/0000":            "Package: nginx\nStatus: install ok half-configured\nArchitecture: amd64\n",
-		"updates/0001":            "Package: vendor\nArchitecture: amd64\nDescription: replaces redis-server\n",
+		"updates/0001":            "Package: vendor\nStatus: install ok unpacked\nArchitecture: amd64\nDescription: replaces redis-server\n",
+		"updates/0002":            "Package: redis-server\nStatus: install ok half-configured\n",
+		"updates/0003":            "Package: redis-server\nStatus: install ok installed\n",
 		"info/nginx.prerm":        "# unlike haproxy\ninvoke-rc.d nginx stop\n",
 		"info/vendor:amd64.list":  "/lib/systemd/system/shop@.service\n/etc/vendor/haproxy.conf\n",
 		"info/redis-server.prerm": "deb-systemd-invoke stop 'redis-server.service'\n",

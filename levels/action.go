@@ -63,7 +63,7 @@ type (
 		Units  []string
 		Since  Instant
 		Resume bool
-		// Spared must stay stopped. One of Units that would start one of them fails instead.
+		// Those of Spared that somebody has stopped must stay so. A unit that would start one of them fails instead.
 		Spared []string
 	}
 	// StopUnits stops the members of Target, waits until they are inactive, and then stops the

@@ -85,6 +85,8 @@ type Member struct {
 	// IsNeedAway means that such a unit is stopping or has stopped. LostNeed names one that has failed, or a device that is gone.
 	IsNeedAway bool   `json:"need_away,omitempty"`
 	LostNeed   string `json:"lost_need,omitempty"`
+	// StoppedNeed is the one of StartUnits.Spared for which a start has failed. IsNeedAway and Packages then describe that unit.
+	StoppedNeed string `json:"stopped_need,omitempty"`
 	// Packages is set for a unit that is stopped or stopping.
 	Packages PackageActivity `json:"packages,omitempty"`
 }

@@ -102,6 +102,7 @@ func (m *Machine) expireRecovery() {
 	}
 	m.forget(func(f failure) bool { return f.Until != 0 && m.now >= f.Until && !f.IsBarring })
 	m.followRestarts()
+	m.dropCarriedStops()
 	m.planStarts()
 	m.followInterruption()
 }
@@ -170,6 +171,7 @@ func (m *Machine) noteGivingUp() {
 
 // noteRun begins or ends a mastership. A promote that has failed has called noteGivingUp already.
 func (m *Machine) noteRun(run *RunState) {
+	m.carryStops(run)
 	switch recovery := m.state.Recovery; {
 	case recovery == nil:
 	case run.To == RoleMaster:

@@ -131,6 +131,9 @@ func (m *Machine) deferBlocked(target Target, units []string) []string {
 
 			return true
 		}
+		if m.resumeStop(target, unit) {
+			return true
+		}
 		blocker := m.blocker(target, unit)
 		if i := m.endedIndex(target, unit); blocker != "" && (i < 0 || m.state.Ended[i].Outcome != OutcomeFailed) {
 			*m.ensureRestart(unit) = UnitRestart{Unit: unit, IsUnstarted: true}

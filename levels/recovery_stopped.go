@@ -26,9 +26,7 @@ func (m *Machine) observeStops(members []Member) []Member {
 	recovery.Interruption.HasJob, members = false, slices.Clone(members)
 	for i := range members {
 		member := &members[i]
-		if r := m.restartOf(member.Unit); r.IsInterrupted && member.StartedAt != 0 && member.StartedAt <= r.At {
-			member.Outcome = OutcomeDone // systemd shows the interrupted start like a failed one
-		}
+		m.recallInterrupted(member)
 		m.noteStop(member)
 		restart := m.restartOf(member.Unit)
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
@@ -60,21 +58,6 @@ func (m *Machine) noteStop(member *Member) {
 		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
 		m.noteInterruption(member.Unit)
 	}
-}
-
-// keepInterrupted lists a member as stopped if a stop has canceled its start, and reports whether it did. The later levels wait for it as
-// for any unit that has not started. An address has no data to protect, so its start has simply failed.
-func (m *Machine) keepInterrupted(target Target, member Member) bool {
-	isOfRecovery := m.state.Recovery != nil && m.mayRestartUnits() && m.activeTargets[target] && m.wants(target, member.Unit)
-	if !member.IsRequested || !isOfRecovery || m.hasStopWindow() || isAddress(member.Unit) {
-		return false
-	}
-	*m.ensureRestart(member.Unit) = UnitRestart{Unit: member.Unit, At: m.now, IsUnstarted: true, IsInterrupted: true}
-	m.setMemberOutcome(target, member)
-	m.listEnded(MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeDone, Reason: member.Reason, Ended: true})
-	m.noteStop(&member)
-
-	return true
 }
 
 // hasCauseEnded reports whether the package manager has finished, or the unit is back with which the member has stopped. With
@@ -139,15 +122,4 @@ func (m *Machine) keepsStop() bool {
 		return isStopped && m.restartOf(member.Unit).IsStopped && m.isOfMasterAlone(member.Target, member.Unit) &&
 			!m.isOptional(member.Target, member.Unit)
 	})
-}
-
-// sparedUnits returns the stopped units that a restart in place must not start as dependencies of its own.
-func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
-	for _, member := range m.state.Ended {
-		if sync.FailedOnly && member.Outcome == OutcomeDone && m.restartOf(member.Unit).StartAt != afterCause && !m.hasStopWindow() {
-			units = append(units, member.Unit)
-		}
-	}
-
-	return units
 }

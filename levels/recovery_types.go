@@ -113,6 +113,8 @@ type RecoveryState struct {
 	Yielded      bool          `json:"yielded,omitempty"`
 	Restarts     []UnitRestart `json:"restarts,omitempty"`
 	Interruption Interruption  `json:"interruption,omitzero"`
+	// CarriedStops are the units that somebody had stopped when the node lost or changed its role.
+	CarriedStops []string `json:"carried_stops,omitempty"`
 
 	// Deprecated: only version 0.4 uses it.
 	FaultSince map[string]Instant `json:"fault_since,omitempty"`
@@ -139,6 +141,7 @@ type RecoveryState struct {
 func (r *RecoveryState) clone() *RecoveryState {
 	if r = clone(r); r != nil {
 		r.Peers, r.Restarts, r.Interruption.Units = slices.Clone(r.Peers), slices.Clone(r.Restarts), slices.Clone(r.Interruption.Units)
+		r.CarriedStops = slices.Clone(r.CarriedStops)
 	}
 
 	return r
@@ -200,7 +203,7 @@ type UnitRestart struct {
 	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
 	StoppingSince Instant `json:"stopping_since,omitempty"`
 	HasFailed     bool    `json:"has_failed,omitempty"`
-	// IsUnstarted means that a run has continued without the unit, and IsInterrupted that the cause was a stop during its start.
+	// IsUnstarted means that a run has continued without the unit, and IsInterrupted that a stop has ended or prevented its start.
 	IsUnstarted   bool `json:"unstarted,omitempty"`
 	IsInterrupted bool `json:"interrupted,omitempty"`
 	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.

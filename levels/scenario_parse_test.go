@@ -343,6 +343,9 @@ func (s *scenarioRunner) member(unit, text string) Member {
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
 		IsStuck: has("stuck"), IsStopping: has("stopping"),
 	}
+	if has("wants-db") {
+		member.StoppedNeed = "db.service"
+	}
 	if has("old-start") {
 		member.StartedAt = 1
 	} else if has("new-start") {

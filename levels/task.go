@@ -15,7 +15,7 @@ func (m *Machine) startMembers(target Target, units, named []string) {
 	id := m.openTask(Task{Target: target, Units: named, Since: m.now})
 	m.markActive(target)
 	m.assignUnits(units, id, target, false)
-	m.emit(StartUnits{Task: id, Target: target, Units: named, Since: m.now})
+	m.emit(StartUnits{Task: id, Target: target, Units: named, Since: m.now, Spared: m.sparedBelow(target)})
 }
 
 // markActive records that a target counts as active, even if it is empty.

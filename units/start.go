@@ -39,13 +39,18 @@ type starting struct {
 	// resume is set as soon as an earlier attempt may have requested a job.
 	resume  bool
 	lasting bool
+	// stopped are those of the spared units that somebody has stopped.
 	spared  []string
+	stopped []levels.Member
 	// requestedSubunits have got a job of their own.
 	requestedSubunits []string
 	retriedSockets    []string
 }
 
 func (w *starting) attempt(ctx context.Context, s *session) error {
+	if err := w.readSpared(ctx, s); err != nil {
+		return err
+	}
 	requested, err := w.requestKnown(ctx, s)
 	if err == nil && !requested {
 		err = w.requestRead(ctx, s)
@@ -69,7 +74,7 @@ func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool
 	target, _ := parseTarget(w.target)
 	all, stored := w.driver.memberCache.lookup()
 	version := w.driver.memberCache.begin(s)
-	if w.resume || len(w.only) > 0 || all == nil || version.changes != stored.changes || version.conn != stored.conn {
+	if w.resume || len(w.only)+len(w.stopped) > 0 || all == nil || version.changes != stored.changes || version.conn != stored.conn {
 		return false, nil
 	}
 	w.resume = true // the next attempt must not repeat a request
@@ -126,23 +131,6 @@ func (w *starting) requestRead(ctx context.Context, s *session) error {
 	w.resume = true // the next attempt must not repeat a request
 
 	return w.request(ctx, s, w.wanted())
-}
-
-// refuseForSpared fails the named units whose start would start a spared one.
-func (w *starting) refuseForSpared(ctx context.Context, s *session) error {
-	if len(w.spared) == 0 {
-		return nil
-	}
-	states, err := s.readAll(ctx, w.only)
-	for _, p := range w.parts {
-		if st := states[p.unit]; st != nil && !p.finished && st.down() {
-			if spared, isWanted := lists.Find(st.wants, func(unit string) bool { return slices.Contains(w.spared, unit) }); isWanted {
-				w.finishPart(p, levels.OutcomeFailed, "its start would start "+spared+", which is stopped")
-			}
-		}
-	}
-
-	return err
 }
 
 // readTarget reads the target. Only a resumed task needs its time stamps.

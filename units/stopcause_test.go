@@ -111,16 +111,17 @@ func TestStopOfAStartIsNoFailure(t *testing.T) {
 	}
 }
 
-func TestRestartDoesNotStartASparedUnit(t *testing.T) {
+func TestStartSparesAStoppedUnit(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	f.target("cssc-init-0.target", map[string]*fakeUnit{
-		"app.service": {state: state{wants: []string{"db.service"}}}, "db.service": {}, "web.service": {},
+		"app.service": {state: state{wants: []string{"db.service"}}}, "web.service": {state: state{wants: []string{"up.service"}}},
 	})
-	order := levels.StartUnits{Target: level(0), Units: []string{"app.service", "web.service"}, Spared: []string{"db.service"}}
+	f.target("cssc-init-1.target", map[string]*fakeUnit{"db.service": {}, "up.service": {state: state{activeState: "active"}}})
+	order := levels.StartUnits{Target: level(0), Spared: []string{"db.service", "up.service"}}
 	members, err := newDriver(t, f).Start(limited(t), order, nil)
 	want := []levels.Member{
-		{Unit: "app.service", Outcome: levels.OutcomeFailed, Reason: "its start would start db.service, which is stopped"},
+		{Unit: "app.service", Outcome: levels.OutcomeFailed, Reason: "its start would start db.service, which is stopped", StoppedNeed: "db.service"},
 		{Unit: "web.service", Outcome: levels.OutcomeDone},
 	}
 	if err != nil || !slices.Equal(members, want) {

@@ -216,6 +216,7 @@ func startPrimaryByHand(t *testing.T, d *database.Database, master, vice *lab.No
 	control("stop")
 	master.Run(t, "cssc", "resume", "--yes")
 	d.AwaitQuery(vice, "select pg_is_in_recovery()", "f")
+	harness.AwaitSuccess(t, master, "systemctl start "+database.Unit+" && systemctl is-active "+database.Unit)
 	d.Settle("after the handover")
 	master.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
 }

@@ -44,6 +44,7 @@ func TestTrialPostgreSQLStoppedByHand(t *testing.T) {
 			since := time.Now()
 			controlServer(t, d, master, "stop")
 			requireTakeover(t, d, vice, since)
+			startAfterStop(t, d, master)
 		}},
 	)
 }

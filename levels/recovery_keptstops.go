@@ -1,0 +1,134 @@
+package levels
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/names"
+)
+
+// The machine's own starts must not undo a stop: not the one that the stop has interrupted, not that of a unit which wants the stopped one,
+// and not that for the node's next role.
+
+// keepInterrupted lists a unit as stopped if the result of a start shows its stop. It reports whether that is the member itself.
+func (m *Machine) keepInterrupted(target Target, member Member) bool {
+	if need := member.StoppedNeed; need != "" && !m.hasEnded(need) {
+		below, _ := m.checkedTarget(need)
+		m.listStopped(below, Member{Unit: need, Packages: member.Packages, IsNeedAway: member.IsNeedAway})
+	}
+
+	return member.IsRequested && m.listStopped(target, member)
+}
+
+// listStopped lets the later levels wait for a stopped unit, as for any that has not started. It reports whether it did. An address has no
+// data to protect.
+func (m *Machine) listStopped(target Target, member Member) bool {
+	if !m.obeysStops() || !m.activeTargets[target] || !m.wants(target, member.Unit) || isAddress(member.Unit) {
+		return false
+	}
+	member.Outcome, member.IsRequested = OutcomeFailed, true
+	*m.ensureRestart(member.Unit) = UnitRestart{Unit: member.Unit, At: m.now, IsUnstarted: true, IsInterrupted: true}
+	m.setMemberOutcome(target, member)
+	m.listEnded(MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeDone, Reason: member.Reason, Ended: true})
+	m.noteStop(&member)
+
+	return true
+}
+
+func (m *Machine) obeysStops() bool {
+	return m.state.Recovery != nil && m.state.Config.Recovery.KeepsStops && m.mayRestartUnits()
+}
+
+// recallInterrupted remembers which start a stop has ended. systemd shows it like a failed one, and the next agent has not seen the stop.
+func (m *Machine) recallInterrupted(member *Member) {
+	switch restart := m.restartOf(member.Unit); {
+	case member.StartedAt == 0:
+	case restart.IsInterrupted && member.StartedAt <= restart.At:
+		member.Outcome = OutcomeDone
+	case member.Outcome == OutcomeDone:
+		entry := m.ensureRestart(member.Unit)
+		entry.IsInterrupted, entry.At = true, m.now
+	}
+}
+
+// sparedUnits returns the stopped units that a restart in place must not start as dependencies of its own.
+func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
+	for _, member := range m.state.Ended {
+		if sync.FailedOnly && member.Outcome == OutcomeDone && m.restartOf(member.Unit).StartAt != afterCause && !m.hasStopWindow() {
+			units = append(units, member.Unit)
+		}
+	}
+
+	return units
+}
+
+// sparedBelow returns the services that the lower levels of the master have started. No unit is observed during a run, so somebody may
+// have stopped one of them.
+func (m *Machine) sparedBelow(target Target) (units []string) {
+	if !m.obeysStops() || !slices.ContainsFunc(m.members[target], isService) {
+		return nil
+	}
+	for key, last := range m.outcomes {
+		isBelow := m.activeTargets[key.target] && key.target.Group == target.Group && height(key.target) < height(target)
+		if isBelow && succeededToStart(last.Outcome) && m.isOfMasterAlone(key.target, key.unit) && !m.isOptional(key.target, key.unit) {
+			units = append(units, key.unit)
+		}
+	}
+	slices.Sort(units)
+
+	return units
+}
+
+// serverOf is the same for the units that run one server in different roles.
+func serverOf(unit string) string {
+	if unit == names.PostgreSQLSpareUnit {
+		return names.PostgreSQLUnit
+	}
+
+	return unit
+}
+
+// carryStops remembers what is stopped when a run begins, because the run ends the observation of the old role's units. An operator who
+// moves the role, or locks the node, wants them started.
+func (m *Machine) carryStops(run *RunState) {
+	if !m.obeysStops() {
+		return
+	}
+	recovery := m.state.Recovery
+	if op := m.operationOf(run); op != nil && !isRecoveryRequest(op.By) {
+		recovery.CarriedStops = nil
+
+		return
+	}
+	for _, member := range m.state.Ended {
+		restart := m.restartOf(member.Unit)
+		isByHand := member.Outcome == OutcomeDone && restart.IsStopped && !restart.IsInUpgrade && !restart.StopsAlong
+		if isByHand && !isOfAllRoles(member.Target) && !m.isStopIgnored(member.Unit) {
+			recovery.CarriedStops = append(recovery.CarriedStops, serverOf(member.Unit))
+		}
+	}
+	recovery.CarriedStops = slices.Compact(slices.Sorted(slices.Values(recovery.CarriedStops)))
+}
+
+// resumeStop lists a unit as stopped instead of starting it, if its stop was carried into this run. It reports whether it did.
+func (m *Machine) resumeStop(target Target, unit string) bool {
+	if m.isAtRest() || !slices.Contains(m.state.Recovery.CarriedStops, serverOf(unit)) {
+		return false
+	}
+	m.markActive(target)
+
+	return m.listStopped(target, Member{Unit: unit})
+}
+
+// dropCarriedStops forgets a stop when its unit is observed again, or when other nodes have the roles that run it. This node could then
+// neither show the stop, nor start the unit to end it.
+func (m *Machine) dropCarriedStops() {
+	recovery := m.state.Recovery
+	if recovery == nil || len(recovery.CarriedStops) == 0 || !m.isAtRest() {
+		return
+	}
+	hasOtherMaster := m.state.MasterKnown && m.state.Master != "" && m.state.Master != m.state.Config.Node
+	recovery.CarriedStops = slices.Concat(slices.DeleteFunc(recovery.CarriedStops, func(server string) bool {
+		return m.hasMember(func(target Target, unit string) bool { return m.activeTargets[target] && serverOf(unit) == server }) ||
+			hasOtherMaster && (m.hasOtherVice() || !m.wantedBy(RoleVice, server))
+	}))
+}

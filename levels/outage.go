@@ -48,6 +48,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			deferred = cmp.Or(deferred, outage(OutageFailure, member.FailureText()))
 		case !member.Ended:
 			return outage(OutageFailure, member.Unit+" did not start")
+		case member.Outcome == OutcomeFailed && member.Unstarted && stopped.Kind != "": // it waits for that unit now
 		case member.Outcome == OutcomeFailed:
 			return outage(OutageFailure, member.FailureText())
 		case member.Outcome == OutcomeWaiting:

@@ -27,6 +27,7 @@ func TestOutageNamesTheStoppedUnitForWhichOthersWait(t *testing.T) {
 	view := levels.View{EndedMembers: []levels.MemberView{
 		{Unit: "app.service", Outcome: levels.OutcomeFailed, Unstarted: true},
 		{Unit: "db.service", Outcome: levels.OutcomeDone, Unstarted: true, Ended: true},
+		{Unit: "web.service", Outcome: levels.OutcomeFailed, Unstarted: true, Ended: true},
 	}}
 	if got := view.OwnOutage(); got.Kind != levels.OutageStopped || got.Name != "db.service" {
 		t.Errorf("got %+v, want the stop of db.service", got)

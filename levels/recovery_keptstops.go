@@ -61,21 +61,21 @@ func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
 	return units
 }
 
-// sparedBelow returns the services that the lower levels of the master have started. No unit is observed during a run, so somebody may
+// sparedBelow returns the services of the lower levels, and those of all nodes. No unit is observed during a run, so somebody may
 // have stopped one of them.
 func (m *Machine) sparedBelow(target Target) (units []string) {
 	if !m.obeysStops() || !slices.ContainsFunc(m.members[target], isService) {
 		return nil
 	}
 	for key, last := range m.outcomes {
-		isBelow := m.activeTargets[key.target] && key.target.Group == target.Group && height(key.target) < height(target)
-		if isBelow && succeededToStart(last.Outcome) && m.isOfMasterAlone(key.target, key.unit) && !m.isOptional(key.target, key.unit) {
+		isBelow := key.target.Group == target.Group && height(key.target) < height(target) || isOfAllRoles(key.target) && !isOfAllRoles(target)
+		hasRun := m.activeTargets[key.target] && (succeededToStart(last.Outcome) || m.restartOf(key.unit).IsStopped)
+		if isBelow && hasRun && (!isOfAllRoles(key.target) || m.isListed(startOf(key.target, key.unit))) {
 			units = append(units, key.unit)
 		}
 	}
-	slices.Sort(units)
 
-	return units
+	return slices.Compact(slices.Sorted(slices.Values(units)))
 }
 
 // serverOf is the same for the units that run one server in different roles.

@@ -339,12 +339,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.Kill:
 		s.kill()
 	case replica.Observe, replica.Heartbeat:
-		watch(func(ctx context.Context) (err error) {
-			result.Sample, err = s.observe(ctx, task.Kind == replica.Heartbeat)
-
-			return err
-		})
-		s.explain(err, result)
+		err = s.takeSample(ctx, task.Kind == replica.Heartbeat, result)
 	case replica.Configure:
 		watch(func(ctx context.Context) error { return s.configure(ctx, task.Settings) })
 	case replica.Promote:
@@ -353,10 +348,8 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		watch(s.endReaders)
 	case replica.FreeLog:
 		watch(s.freeLog)
-	case replica.Add:
-		err = s.agent.AddInSync(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
-	case replica.Remove:
-		err = s.agent.RemoveInSync(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
+	case replica.Add, replica.Remove:
+		err = s.changeInSync(ctx, task)
 	case replica.Maintain:
 		watch(func(ctx context.Context) error { return s.maintain(ctx, task.Nodes) })
 	case replica.Probe:
@@ -378,4 +371,24 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	}
 
 	return err
+}
+
+func (s *server) takeSample(ctx context.Context, isHeartbeat bool, result *replica.Finished) (err error) {
+	result.IsAtWork, err = s.watch(ctx, func(ctx context.Context) (err error) {
+		result.Sample, err = s.observe(ctx, isHeartbeat)
+
+		return err
+	})
+	s.explain(err, result)
+
+	return err
+}
+
+func (s *server) changeInSync(ctx context.Context, task *replica.Action) error {
+	change := s.agent.AddInSync
+	if task.Kind == replica.Remove {
+		change = s.agent.RemoveInSync
+	}
+
+	return change(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
 }

@@ -75,7 +75,7 @@ func lockOut(t *testing.T, d *database.Database, node *lab.Node) (release func()
 	release = holdLock(t, d, node, lockClass)
 	for _, server := range d.Servers {
 		signalServer(t, server, "startup waiting", 0)
-		signalServer(t, server, "postgres postgres [local] idle", syscall.SIGTERM)
+		signalServer(t, server, "postgres postgres [local] idle", syscall.SIGTERM) //nolint:dupword // the user and the database
 	}
 	harness.AwaitSuccess(t, node, "cssc insync list | grep '"+node.Name+".*"+lockedState+"'")
 

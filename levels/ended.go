@@ -55,7 +55,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 				continue
 			}
 			now := MemberView{Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason, Ended: true}
-			now.IsStopping = member.IsStopping && member.IsRequested
+			now.IsStopping = member.IsStopping
 			before := m.endedIndex(target, member.Unit)
 			if before >= 0 && !m.state.Ended[before].Ended {
 				now = m.state.Ended[before] // it has never started

@@ -107,7 +107,7 @@ type MemberView struct {
 	// Ended means that the unit has ended after its start and that systemd does not start it again.
 	// The outcome is failed, or done if it was stopped on request.
 	Ended bool `json:"ended,omitempty"`
-	// IsStopping means that it is still on its way down, after a request.
+	// IsStopping means that it is still on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
 	// Component is set for an unhealthy component. Unit is then the unit of its client, if that is known.
 	Component string `json:"-"`

@@ -22,7 +22,8 @@ func (w *starting) readSpared(ctx context.Context, s *session) error {
 	return err
 }
 
-// refuseForSpared fails the units whose start would start a stopped one. The others are then requested without their target, which wants all.
+// refuseForSpared fails the units whose start would start a stopped one. The others are then requested without their target,
+// which wants all of them.
 func (w *starting) refuseForSpared(ctx context.Context, s *session) error {
 	if len(w.stopped) == 0 {
 		return nil

@@ -55,7 +55,6 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 				continue
 			}
 			now := MemberView{Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason, Ended: true}
-			now.IsStopping = member.IsStopping
 			before := m.endedIndex(target, member.Unit)
 			if before >= 0 && !m.state.Ended[before].Ended {
 				now = m.state.Ended[before] // it has never started
@@ -201,7 +200,7 @@ func (m *Machine) endedMembers() []MemberView {
 	for i := range ended {
 		ended[i].Optional, ended[i].Unstarted = m.isOptional(ended[i].Target, ended[i].Unit), m.isUnstarted(ended[i].Unit)
 		restart := m.restartOf(ended[i].Unit)
-		ended[i].IsInUpgrade, ended[i].IsStuck = restart.IsInUpgrade, restart.IsStuck
+		ended[i].IsInUpgrade, ended[i].IsStuck, ended[i].IsStopping = restart.IsInUpgrade, restart.IsStuck, restart.IsStopping
 		ended[i].OfMaster = m.wantedBy(RoleMaster, ended[i].Unit)
 	}
 

@@ -58,6 +58,9 @@ func (m *Machine) noteStop(member *Member) {
 		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
 		m.noteInterruption(member.Unit)
 	}
+	if m.restartOf(member.Unit).IsStopped {
+		m.ensureRestart(member.Unit).IsStopping = member.IsStopping
+	}
 }
 
 // hasCauseEnded reports whether the package manager has finished, or the unit is back with which the member has stopped. With

@@ -195,6 +195,8 @@ type UnitRestart struct {
 	IsStopped   bool `json:"stopped,omitempty"`
 	IsInUpgrade bool `json:"in_upgrade,omitempty"`
 	StopsAlong  bool `json:"stops_along,omitempty"`
+	// IsStopping means that it was last seen on its way down.
+	IsStopping bool `json:"stopping,omitempty"`
 	// StartAt is when the recovery starts it after such a stop, or 0. WindowEnd is when it last had to.
 	StartAt   Instant `json:"start_at,omitempty"`
 	WindowEnd Instant `json:"window_end,omitempty"`

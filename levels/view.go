@@ -108,7 +108,7 @@ type MemberView struct {
 	// The outcome is failed, or done if it was stopped on request.
 	Ended bool `json:"ended,omitempty"`
 	// IsStopping means that it is still on its way down.
-	IsStopping bool `json:"stopping,omitempty"`
+	IsStopping bool `json:"-"`
 	// Component is set for an unhealthy component. Unit is then the unit of its client, if that is known.
 	Component string `json:"-"`
 	// Optional means that the failure of the member does not make the node unfit for service.

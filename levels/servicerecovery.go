@@ -23,6 +23,8 @@ type RecoveryItem struct {
 	Attempt int     `json:"attempt,omitempty"`
 	// Damped means that the move waits because the node has reached its limit of moves.
 	Damped bool `json:"damped,omitempty"`
+	// InUpgrade means that the start waits until the package manager has finished.
+	InUpgrade bool `json:"in_upgrade,omitempty"`
 }
 
 // RecoveryPlan lists what the recovery will do unless something changes.
@@ -54,10 +56,11 @@ func (m *Machine) RecoveryPlan() []RecoveryItem {
 	faults = slices.Concat(faults, idle)
 	for i := range faults {
 		item := RecoveryItem{Action: RecoveryRestart, Unit: faults[i].unit, Attempt: m.restartOf(faults[i].unit).Attempts}
+		item.InUpgrade = faults[i].Kind == FaultStopped && m.restartOf(item.Unit).IsInUpgrade
 		if at := m.situationOf(&faults[i]).restartAt(m, &faults[i]); at != never {
 			item.At, item.Attempt = at, item.Attempt+1
 			add(item)
-		} else if m.isSyncing(item.Unit) || faults[i].Kind == FaultStopped && m.restartOf(item.Unit).IsInUpgrade {
+		} else if m.isSyncing(item.Unit) || item.InUpgrade {
 			add(item)
 		}
 	}

@@ -244,6 +244,7 @@ recovery[].to                                  string, optional
 recovery[].at                                  instant, optional
 recovery[].attempt                             number, optional
 recovery[].damped                              boolean, optional
+recovery[].in_upgrade                          boolean, optional
 replication[]                                  object, optional
 replication[].component                        string
 replication[].has_set                          boolean

@@ -123,11 +123,11 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 
 // startAdvice says whether the node plans to start a stopped unit, and introduces the command that starts it.
 func startAdvice(status *levels.Status, unit, pronoun string) string {
-	isInUpgrade := func(member levels.MemberView) bool { return member.Unit == unit && member.IsInUpgrade }
+	isInUpgrade := func(item levels.RecoveryItem) bool { return item.Unit == unit && item.InUpgrade }
 	switch {
 	case !plansStart(status, unit):
 		return "; start " + pronoun + " again with: "
-	case slices.ContainsFunc(status.EndedMembers, isInUpgrade):
+	case slices.ContainsFunc(status.RecoveryPlan, isInUpgrade):
 		return ", which starts " + pronoun + " when the package manager has finished; to do that now: "
 	default:
 		return ", which starts " + pronoun + " again shortly; to do that now: "

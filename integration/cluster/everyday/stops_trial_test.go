@@ -87,6 +87,7 @@ func (s *dataSite) buildPackage(node *lab.Node, name, preinst, postinst string) 
 	node.WriteFile(s.T, dir+"/DEBIAN/control", "Package: "+name+"\nVersion: 2\nArchitecture: all\nMaintainer: root\nDescription: test\n")
 	node.WriteScript(s.T, dir+"/DEBIAN/preinst", "#!/bin/sh -e\n"+preinst+"\n")
 	node.WriteScript(s.T, dir+"/DEBIAN/postinst", "#!/bin/sh -e\n"+postinst+"\n")
+	s.run(node, "systemctl disable "+s.db.unit) // the presets of the first boot enable it
 	s.run(node, "rm -f /usr/sbin/policy-rc.d; dpkg-deb --build "+dir)
 
 	return dir + ".deb"

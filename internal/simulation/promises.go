@@ -63,7 +63,9 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	}
 	isBelow := u.name == resourceUnit && u.system.systemd.isOf("master", u.name)
 	isAbove := func(other *unit) bool {
-		return other.isService() && other.isOfMaster && other.isRunning() && !other.isKilled && !other.survivesKill()
+		isTimedOut := other.state == unitDeactivating && other.isOverdue && now >= other.stoppedAt+stuckTime // systemd has killed it
+
+		return other.isService() && other.isOfMaster && other.isRunning() && !other.isKilled && !isTimedOut
 	}
 	if isBelow && m.hasLease() && !u.isHung && !u.isKilled && slices.ContainsFunc(u.system.systemd.units, isAbove) {
 		j.fail(InvariantInOrder, "early-stop", m, "stops %s while a service of a higher level runs", u.name)

@@ -66,7 +66,7 @@ func (m *Machine) resumeRun() {
 		if task.Deadline != 0 {
 			task.Deadline = max(task.Deadline, m.now.Add(secondAttemptLimit))
 		}
-		m.emit(m.reissue(*task, nil))
+		m.emit(m.reissue(*task, m.sparedBelow(task.Target)))
 	}
 	m.updateWake()
 }

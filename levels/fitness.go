@@ -39,6 +39,15 @@ func (m *Machine) runsHereAlone(fault *localFault) bool {
 	return fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit)
 }
 
+// isMeasuredElsewhere reports whether a standby runs the same unit or check, and so shows whether it would do better. A busy service and
+// lost pings are not measured in that way: the load follows the role, and a path that loses some packets passes on each node at times.
+func (m *Machine) isMeasuredElsewhere(fault *localFault) bool {
+	isOfUnitOrCheck := fault.Kind == FaultCheck || fault.Kind == FaultUnit || fault.Kind == FaultStopped
+	mayBeLoad := fault.check.Failure == CheckBusy || fault.check.Kind == checkByPing
+
+	return isOfUnitOrCheck && !mayBeLoad && !fault.isBlocking && !m.runsHereAlone(fault)
+}
+
 func (m *Machine) isOfMasterAlone(target Target, unit string) bool {
 	return m.runsHereAlone(&localFault{target: target, unit: unit})
 }

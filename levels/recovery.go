@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// The recovery acts on the faults of this node until they are gone. It does not guess from the form of a fault what would help: it tries
-// once, looks, and remembers (recovery_failures.go). The table below says what may be done about a fault. A move then needs a node that
-// would serve better (recovery_move.go), and goes before a restart in place (recovery_restart.go).
+// The recovery acts on the faults of this node until they are gone. If other nodes run the same unit or check, it believes their results.
+// Otherwise it tries once, looks, and remembers (recovery_failures.go). The table below says what may be done about a fault. A move then
+// needs a node that would serve better (recovery_move.go), and goes before a restart in place (recovery_restart.go).
 
 const (
 	// never is the time of a step that is not taken.
@@ -78,24 +78,38 @@ func (m *Machine) memberFailureAction() FailureAction {
 	return m.state.Config.OnMemberFailure[RoleVice]
 }
 
-// isShared reports whether the fault has followed the role, or all nodes that could take over have it now.
+// isShared reports whether the fault has followed the role, or all nodes that could take over have it now. A process that answers also
+// shares the fault of a node on which its unit has failed, because it might not start again either.
 func (m *Machine) isShared(fault *localFault) bool {
-	has := func(peer PeerState) bool { return peer.has(fault.Fault) }
+	has := func(peer PeerState) bool {
+		return peer.has(fault.Fault) || fault.isAtWork() && peer.has(Fault{Kind: FaultUnit, Name: fault.unit})
+	}
 	lacks := func(peer PeerState) bool { return peer.CanTakeOver && !has(peer) }
 
 	return m.followsFrom(fault) != "" || slices.ContainsFunc(m.peers(), has) && !slices.ContainsFunc(m.peers(), lacks)
 }
 
-// followsFrom returns a node that has given up the role for the same fault, or "". One try says nothing about further nodes if the fault
-// is a fact of this one, such as a unit that does not start.
+// followsFrom returns a node that has given up the role for the same fault, or "" if that says nothing about another move.
 func (m *Machine) followsFrom(fault *localFault) NodeID {
 	for _, peer := range m.peers() {
-		if m.isMaster() && peer.hasFailedWith(fault) && !m.isAnew(fault) && !m.isDown(fault) {
+		if m.isMaster() && peer.hasFailedWith(fault) && m.heedsEarlierTry(fault) {
 			return peer.Node
 		}
 	}
 
 	return ""
+}
+
+// heedsEarlierTry reports whether the failure of an earlier master predicts that of the next one.
+func (m *Machine) heedsEarlierTry(fault *localFault) bool {
+	switch {
+	case m.isDown(fault): // a fact of this node, such as a unit that does not start
+		return false
+	case m.isMeasuredElsewhere(fault): // the present results count, until flap_limit shows that they mislead
+		return m.dampedUntil() != 0 && !m.isAnew(fault)
+	default: // each hiccup of a shared backend would otherwise stop a process that still serves its other clients
+		return fault.isAtWork() || !m.isAnew(fault)
+	}
 }
 
 func (m *Machine) isSharedWhileServing(fault *localFault) bool {

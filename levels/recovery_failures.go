@@ -134,6 +134,9 @@ func (m *Machine) trackFaults() {
 		if f.Kind == hasFault && f.Until == 0 && !slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }) {
 			m.state.Failures[i].Until = m.now.Add(steadyTime)
 		}
+		if f.Kind == gaveUpWith && m.state.Role == RoleVice && m.isAtRest() && m.wantedBy(RoleVice, f.Unit) { // its present state says more
+			m.state.Failures[i].Lacked, m.state.Failures[i].RecentUntil = 0, 0
+		}
 	}
 	for _, fault := range faults {
 		if entry := m.recall(hasFault, fault.Fault); entry == nil || entry.Until != 0 {

@@ -52,7 +52,7 @@ func (m *Machine) observePeers(ev PeersObserved) {
 	for _, peer := range ev.Peers {
 		old := before[peer.Node]
 		peer.Standing = peer.Standing.orEstimate(peer.Faults, m.state.Checks)
-		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt}
+		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt, WorsenedAt: old.WorsenedAt}
 		if peer.CanTakeOver {
 			next.AbleSince = cmp.Or(old.AbleSince, m.now)
 		} else if peer.MayClaim {
@@ -60,6 +60,8 @@ func (m *Machine) observePeers(ev PeersObserved) {
 		}
 		if len(peer.Faults)+int(peer.Standing.Doubts) < len(old.Faults)+int(old.Standing.Doubts) {
 			next.ImprovedAt = m.now
+		} else if len(peer.Faults) > len(old.Faults) || peer.Standing.Doubts > old.Standing.Doubts {
+			next.WorsenedAt = m.now
 		}
 		isFit := peer.Standing == Standing{Failed: peer.Standing.Failed, Answered: peer.Standing.Answered}
 		if peer.CanTakeOver && peer.IsPreferred && isFit {
@@ -193,13 +195,15 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 	return max(at, noticed, m.sharedEndTime(peer, fault))
 }
 
-// sharedEndTime returns when the fault would have ended here too, if it has just ended on the peer.
+// sharedEndTime returns when the fault would have ended here too, if it has just ended on the peer. One that the peer had while this node
+// was well is not shared, as with a check that passes only on the primary of a database.
 func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
-	if peer.ImprovedAt <= fault.since {
+	lag := fault.timing.RiseLag + riseTime
+	if peer.ImprovedAt <= fault.since || peer.WorsenedAt.Add(lag) < fault.since {
 		return 0
 	}
 
-	return peer.ImprovedAt.Add(fault.timing.RiseLag + riseTime)
+	return peer.ImprovedAt.Add(lag)
 }
 
 // letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so clients must

@@ -170,8 +170,10 @@ type Peer struct {
 type PeerState struct {
 	Peer
 
-	// ImprovedAt is when it last lost a fault or a doubt. SteadySince is when it became a target for a failback, or 0.
-	ImprovedAt  Instant `json:"improved_at,omitempty"`
+	// ImprovedAt is when it last lost a fault or a doubt, and WorsenedAt when it last gained one.
+	ImprovedAt Instant `json:"improved_at,omitempty"`
+	WorsenedAt Instant `json:"worsened_at,omitempty"`
+	// SteadySince is when it became a target for a failback, or 0.
 	SteadySince Instant `json:"steady_since,omitempty"`
 	// AbleSince is since when it can take over, and ClaimSince since when it may claim the role, or 0.
 	AbleSince  Instant `json:"able_since,omitempty"`

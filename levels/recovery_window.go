@@ -7,7 +7,7 @@ import (
 )
 
 // A service that is stopped or restarted, by whomever, may break others that need it. They would fail on any node, so their faults move
-// no role until it is back.
+// no role until it is back, unless a standby shows that they work there.
 
 // interruptionGrace is the time that the other services get to recover. It spans several restarts.
 const interruptionGrace = 15 * time.Second
@@ -81,7 +81,7 @@ func (i *Interruption) forget(unit string) {
 func (m *Machine) mayFollowFromStop(fault *localFault) bool {
 	interruption := &m.state.Recovery.Interruption
 	isOfService := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != "" && isService(fault.unit) && !fault.isBlocking
+	isOfAnother := interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
 
-	return isOfService && interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit}) ||
-		fault.handicap < handicapAllServices && m.keepsStop()
+	return isOfService && isOfAnother && !m.isMeasuredElsewhere(fault) || fault.handicap < handicapAllServices && m.keepsStop()
 }

@@ -15,8 +15,8 @@ const (
 	// loopExits is the number of exits in a row that make a restart loop. A run of stableRunTime ends the row.
 	loopExits     = 3
 	stableRunTime = time.Minute
-	// minRecoveryTime is how long a unit in a restart loop must stay active at least, before it counts as running again.
-	minRecoveryTime = 10 * time.Second
+	// minRunTime is how long a unit must stay active to count as started. With Type=simple, it is active before it has read its files.
+	minRunTime = time.Second
 )
 
 // restartHistory describes the recent exits of one unit after which systemd restarts it.
@@ -54,8 +54,9 @@ func (h *restartHistory) observe(st *state) {
 // otherwise done. If validFor is not 0, the outcome changes after that time.
 func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outcome, reason string, validFor time.Duration) {
 	why := cmp.Or(h.why, "it exits")
-	if st.active() && h.exits >= loopExits {
-		validFor = min(max(2*h.runTime, minRecoveryTime), stableRunTime) - now.since(st.activeEnter)
+	// A start that succeeds after failed ones, or a restart by hand, follows a repair. The past says nothing about that run.
+	if isRepaired := h.runTime == 0 || st.activeExit > h.activeExit; st.active() && h.exits >= loopExits && !isRepaired {
+		validFor = min(max(2*h.runTime, minRunTime), stableRunTime) - now.since(st.activeEnter)
 	}
 	switch {
 	case h.exits >= loopExits && (!st.active() || validFor > 0):

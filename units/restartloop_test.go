@@ -20,8 +20,9 @@ func TestRestartLoop(t *testing.T) {
 	}{
 		"one restart":     {[]time.Duration{time.Hour}, levels.OutcomeWaiting, 0},
 		"two restarts":    {[]time.Duration{time.Hour, s}, levels.OutcomeWaiting, 0},
-		"loop":            {[]time.Duration{time.Hour, s, s}, levels.OutcomeFailed, 10 * s},
-		"never active":    {[]time.Duration{time.Hour, 0, 0}, levels.OutcomeFailed, 10 * s},
+		"loop":            {[]time.Duration{time.Hour, s, s}, levels.OutcomeFailed, 2 * s},
+		"never active":    {[]time.Duration{time.Hour, 0, 0}, levels.OutcomeFailed, 0},
+		"exits at once":   {[]time.Duration{time.Hour, s / 100, s / 100}, levels.OutcomeFailed, s},
 		"slow loop":       {[]time.Duration{20 * s, 20 * s, 20 * s}, levels.OutcomeFailed, 40 * s},
 		"rare exits":      {[]time.Duration{time.Minute, time.Minute, time.Minute, time.Minute}, levels.OutcomeWaiting, 0},
 		"loop, then well": {[]time.Duration{s, s, s, time.Minute}, levels.OutcomeWaiting, 0},
@@ -48,6 +49,11 @@ func TestRestartLoop(t *testing.T) {
 		st.activeState, st.subState, st.activeEnter = "active", "running", now
 		if got, _, validFor := history.classify(&st, now); validFor != c.recovery || (got == levels.OutcomeFailed) != (c.recovery > 0) {
 			t.Errorf("%s: got %v for %v after its restart, want a failure for %v", name, got, validFor, c.recovery)
+		}
+		byHand := st
+		byHand.activeExit = now
+		if got, _, _ := history.classify(&byHand, now); got != levels.OutcomeDone {
+			t.Errorf("%s: got %v after a restart by hand, want done", name, got)
 		}
 		pass(c.recovery)
 		if got, _, _ := history.classify(&st, now); got != levels.OutcomeDone {

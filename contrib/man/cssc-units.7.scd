@@ -129,7 +129,8 @@ a failure. A failure is reported at once, or at the end of a run in progress; *o
 
 A unit does not count as running while systemd restarts it. It is in a _restart loop_ when it has exited three times without being active
 for a minute in between, whatever *RestartSec=* and the start limit say. That ends when it has been active for twice as long as in its last
-run, but at least 10 s and at most a minute. For a service that exits regularly, use a timer, or *on_failure = "continue"*.
+run, but at least a second and at most a minute. It ends at once if a start succeeds after one that has failed, or if you restart the running
+unit. For a service that exits regularly, use a timer, or *on_failure = "continue"*.
 
 # SUBUNITS
 

@@ -60,7 +60,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 				now = m.state.Ended[before] // it has never started
 			}
 			if now.Outcome == OutcomeFailed && (before < 0 || m.state.Ended[before].Outcome != OutcomeFailed) {
-				m.reportEnded(now)
+				m.reportEnded(now, m.hasNotComeUp(member))
 			}
 			ended = append(ended, now)
 		}
@@ -101,8 +101,11 @@ func (m *Machine) keptEnded(inactive []Member, isUnread func(unit string) bool) 
 
 func (m *Machine) replaceEnded(ended []MemberView) {
 	for _, old := range m.state.Ended {
-		if !slices.ContainsFunc(ended, func(now MemberView) bool { return now.Unit == old.Unit }) &&
-			m.outcomes[memberKey{old.Target, old.Unit}].Outcome == OutcomeFailed { // something else has started it, and it must stay observed
+		if slices.ContainsFunc(ended, func(now MemberView) bool { return now.Unit == old.Unit }) {
+			continue
+		}
+		m.clearFailedStart(old.Unit)
+		if m.outcomes[memberKey{old.Target, old.Unit}].Outcome == OutcomeFailed { // something else has started it, and it must stay observed
 			m.setMemberOutcome(old.Target, Member{Unit: old.Unit, Outcome: OutcomeAlready})
 		}
 	}
@@ -167,7 +170,10 @@ func (m *Machine) IsFinishedScript(member Member) bool {
 }
 
 // reportEnded reports the failure of a member that no run waits for.
-func (m *Machine) reportEnded(member MemberView) {
+func (m *Machine) reportEnded(member MemberView, isOfStart bool) {
+	if isOfStart {
+		m.markFailedStart(member.Target, member.Unit)
+	}
 	m.emit(ReportFailed{Participant: Participant{
 		Kind: KindMember, Name: member.Unit, Position: startPosition(member.Target), Target: member.Target,
 		Outcome: OutcomeFailed, Reason: member.Reason, Ended: m.now,

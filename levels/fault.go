@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
@@ -21,6 +22,7 @@ const (
 	FaultInit      FaultKind = "init"      // init was aborted
 	FaultStopped   FaultKind = "stopped"   // something has stopped a unit that other nodes run too
 	FaultMissing   FaultKind = "missing"   // the unit of a configured service is not installed, masked or not valid
+	FaultStart     FaultKind = "start"     // a unit did not start when the node was last master
 )
 
 // Fault is a reason why a node is not fit for service. A node without faults is fit; Handicap ranks the others.
@@ -43,6 +45,8 @@ func (f Fault) String() string {
 		text = f.Name + " has failed"
 	case FaultMissing:
 		text = f.Name + " cannot be started"
+	case FaultStart:
+		return f.Name + " did not start there last time; " + advice.ClearFailedStart
 	case FaultComponent:
 		text = "component " + f.Name + " is unhealthy"
 	case FaultInit:

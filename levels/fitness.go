@@ -86,7 +86,7 @@ func (m *Machine) localFaults() (faults []localFault) {
 		}
 	}
 
-	return faults
+	return append(faults, m.startFaults(faults)...)
 }
 
 func (m *Machine) checkFaults() (faults []localFault) {

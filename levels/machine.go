@@ -31,6 +31,8 @@ type Options struct {
 	FirstRun RunNumber
 	// Qualified is the node's persistent attribute.
 	Qualified bool
+	// FailedStarts is the last result of Machine.FailedStarts in the boot before.
+	FailedStarts []string
 }
 
 // Machine decides which sequences and levels run on one node. Create it with New or Restore.
@@ -103,7 +105,7 @@ func New(options Options) *Machine {
 		NextRegistration: 1,
 		NextOperation:    1,
 		NextTask:         1,
-		Recovery:         &RecoveryState{},
+		Recovery:         &RecoveryState{FailedStarts: slices.Concat(options.FailedStarts)},
 	}}
 	machine.index()
 

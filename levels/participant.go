@@ -76,6 +76,10 @@ type Member struct {
 	IsRequested bool `json:"requested,omitempty"`
 	// StartedAt is set for an ended unit whose last start has not succeeded.
 	StartedAt Instant `json:"started_at,omitempty"`
+	// HasExitedAtOnce means that an ended unit was active for only a moment, as one with Type=simple is that rejects its files.
+	HasExitedAtOnce bool `json:"exited_at_once,omitempty"`
+	// IsUnmet means that systemd has skipped a start because of a condition.
+	IsUnmet bool `json:"unmet,omitempty"`
 	// IsStopping means that an ended unit is still on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
 	// IsStuck means that a stop has failed because the unit has survived systemd's SIGKILL.

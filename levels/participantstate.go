@@ -68,6 +68,9 @@ func (m *Machine) failParticipant(i int, reason string) {
 func (m *Machine) reportFailure(i int, reason string) {
 	participant := &m.state.Run.Participants[i]
 	participant.Outcome, participant.Reason, participant.Ended = OutcomeFailed, reason, m.now
+	if participant.isLasting() && !participant.Stop {
+		m.markFailedStart(participant.Target, participant.Name)
+	}
 	if participant.Policy = m.effectivePolicy(participant); m.recoversStart(participant) {
 		participant.Policy = m.recoverStart(participant)
 	}

@@ -165,7 +165,9 @@ func (m *Machine) noteGivingUp() {
 		if entry.Unit, entry.Term, entry.Lacked = fault.unit, m.state.Term, 0; !fault.isOfMaster() || fault.Kind == FaultMissing {
 			continue
 		}
-		m.noteLasted(&fault)
+		if m.noteLasted(&fault); fault.isSilent() && fault.check.SinceStart && m.runsHereAlone(&fault) {
+			m.markFailedStart(fault.target, fault.unit)
+		}
 		if entry.RecentUntil = m.now.Add(gaveUpTime); m.needsMove(&fault) {
 			entry.Lacked = fault.handicap
 		}
@@ -229,10 +231,10 @@ func (m *Machine) standing(faults []localFault) Standing {
 func (m *Machine) forgetRecovery() bool {
 	before, recovery := len(m.state.Failures), cmp.Or(m.state.Recovery, &RecoveryState{})
 	m.forget(func(f failure) bool { return f.Kind != hasFault && f.Kind != lacksComponent })
-	hadYielded := recovery.Yielded
-	recovery.Yielded = false
+	wasMarked := recovery.Yielded || len(recovery.FailedStarts) > 0
+	recovery.Yielded, recovery.FailedStarts = false, nil
 
-	return hadYielded || len(m.state.Failures) < before
+	return wasMarked || len(m.state.Failures) < before
 }
 
 // retryOrForget is retry. A retry of promote also ends the delays of the recovery.

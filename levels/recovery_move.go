@@ -32,6 +32,11 @@ type plannedMove struct {
 
 func (p *Peer) has(fault Fault) bool { return slices.ContainsFunc(p.Faults, fault.isSame) }
 
+// isSuspectFor reports whether the services of the master have failed on the node, so that a restart in place is the better first try.
+func (p *Peer) isSuspectFor(fault *localFault) bool {
+	return p.Standing.GaveUp && fault.isOfMaster() || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind == FaultStart })
+}
+
 // hasFailedWith reports whether the node had the fault when it gave up the role. An earlier release does not say which it was.
 func (p *Peer) hasFailedWith(fault *localFault) bool {
 	if s := &p.Standing; s.Failed == 0 {
@@ -148,7 +153,7 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 		if fault.check.isPing() { // clients may be served, so a node that has just booted gets the time for its own verdict
 			move.at = max(move.at, peer.AbleSince.Add(doubtTime+fault.timing.RiseLag))
 		}
-	} else if (move.expected >= own || standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
+	} else if (move.expected >= own || peer.isSuspectFor(fault)) && !m.needsMove(fault) {
 		move.at = never
 	}
 	if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better

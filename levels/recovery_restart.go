@@ -191,7 +191,12 @@ func (m *Machine) restartStopFinished(ev TaskFinished) {
 }
 
 // noteStart records the result of a start outside a run. A unit that runs again has not ended in any of its targets.
-func (m *Machine) noteStart(member Member) {
+func (m *Machine) noteStart(target Target, member Member) {
+	if succeededToStart(member.Outcome) {
+		m.clearFailedStart(member.Unit)
+	} else if member.Outcome == OutcomeFailed && member.StoppedNeed == "" {
+		m.markFailedStart(target, member.Unit)
+	}
 	if m.restartOf(member.Unit).Unit == "" {
 		return
 	}

@@ -115,6 +115,8 @@ type RecoveryState struct {
 	Interruption Interruption  `json:"interruption,omitzero"`
 	// CarriedStops are the units that somebody had stopped when the node lost or changed its role.
 	CarriedStops []string `json:"carried_stops,omitempty"`
+	// FailedStarts are the units of the master whose last start on this node has failed. A change replaces the slice.
+	FailedStarts []string `json:"failed_starts,omitempty"`
 
 	// Deprecated: only version 0.4 uses it.
 	FaultSince map[string]Instant `json:"fault_since,omitempty"`

@@ -341,7 +341,7 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	has := func(word string) bool { return slices.Contains(strings.Split(reason, ","), word) }
 	member := Member{
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
-		IsStuck: has("stuck"), IsStopping: has("stopping"),
+		IsStuck: has("stuck"), IsStopping: has("stopping"), IsUnmet: has("unmet"), HasExitedAtOnce: has("at-once"),
 	}
 	if has("wants-db") {
 		member.StoppedNeed = "db.service"
@@ -422,7 +422,7 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 				if kind == "component" {
 					peer.Standing.Handicap = handicapAllServices
 				}
-				if kind == "check" && (subject == "a" || subject == "gateway") {
+				if kind == "start" || kind == "check" && (subject == "a" || subject == "gateway") {
 					peer.Standing.Handicap = handicapMinor
 				}
 			}

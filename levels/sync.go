@@ -210,6 +210,7 @@ func (m *Machine) finishSync(target Target, member Member) {
 	if m.keepInterrupted(target, member) {
 		return
 	}
+	member = m.failIfUnmet(target, member)
 	isRestart := slices.Contains(m.state.Sync.Units, member.Unit) && !m.isUnstarted(member.Unit)
 	if i := m.endedIndex(target, member.Unit); isRestart && i >= 0 && m.state.Ended[i].Ended && member.Outcome == OutcomeSkipped {
 		member.Outcome = OutcomeFailed // it has run here, so its clients miss it
@@ -220,7 +221,7 @@ func (m *Machine) finishSync(target Target, member Member) {
 		m.markFailed(target, member.Unit, reasonOf(member))
 	}
 	m.setMemberOutcome(target, member)
-	if m.noteStart(member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
+	if m.noteStart(target, member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
 		m.markFailed(target, member.Unit, reasonOf(member))
 		m.ensureRestart(member.Unit).IsUnstarted = !m.continuesWithout(target, member.Unit)
 	} else if m.restartOf(member.Unit).StopReason != "" && m.wants(target, member.Unit) { // why it was stopped matters less now

@@ -119,6 +119,9 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 		return i, false
 	}
 	participant := &m.state.Run.Participants[i]
+	if member = m.failIfUnmet(participant.Target, member); !participant.Stop && succeededToStart(member.Outcome) {
+		m.clearFailedStart(member.Unit)
+	}
 	if member.IsStuck && m.state.Recovery != nil {
 		m.ensureRestart(member.Unit).IsStuck = true
 	}
@@ -136,7 +139,9 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 		return i, false
 	default:
 		m.setBusy(i, false)
-		m.reportFailure(i, reasonOf(member))
+		if m.reportFailure(i, reasonOf(member)); member.StoppedNeed != "" { // it was not tried
+			m.clearFailedStart(member.Unit)
+		}
 		failedNow = true
 	}
 	m.recordOutcome(i)

@@ -266,7 +266,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		}
 		properties := s.endProperties(ctx, unit, st)
 		if outcome, reason := classifyEnd(unit, st, properties); outcome != levels.OutcomeWaiting {
-			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason}
+			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties)}
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
 			}
@@ -278,6 +278,10 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	}
 
 	return states, ended, nil
+}
+
+func hasExitedAtOnce(st *state, properties map[string]dbus.Variant) bool {
+	return value[string](properties, "Result") == "exit-code" && st.activeExit.since(st.activeEnter) < minRunTime
 }
 
 // endProperties returns those that classifyEnd needs.

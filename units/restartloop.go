@@ -138,7 +138,7 @@ func (w *restartWatch) classify(states map[string]*state, reasons map[string]str
 		h.why = cmp.Or(reasons[unit], h.why)
 		outcome, reason, validFor := h.classify(st, now)
 		if outcome != levels.OutcomeDone {
-			members = append(members, levels.Member{Unit: unit, Outcome: outcome, Reason: reason})
+			members = append(members, levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: h.runTime < minRunTime})
 		}
 		if validFor > 0 && (next == 0 || validFor < next) {
 			next = validFor

@@ -337,6 +337,7 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 		e.refused = value[string](s.typeProperties(ctx, p.unit), "Result") == "exec-condition"
 	}
 	outcome, reason := classifyStart(e)
+	p.member.IsUnmet = outcome == levels.OutcomeSkipped && st.loadState == "loaded"
 	if result == "canceled" && outcome == levels.OutcomeFailed {
 		p.member = levels.Member{Unit: p.unit, IsRequested: true}
 		w.driver.describeStop(ctx, s, &p.member, st)

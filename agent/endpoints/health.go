@@ -22,6 +22,7 @@ func exportHealth(to exporter, s *levels.Status) {
 	faults := to.family(gauge, "cssc_faults", "Faults of this node.", "kind")
 	for _, kind := range []levels.FaultKind{
 		levels.FaultCheck, levels.FaultUnit, levels.FaultComponent, levels.FaultPromote, levels.FaultStopped, levels.FaultMissing,
+		levels.FaultStart,
 		levels.FaultInit,
 	} {
 		faults(counted(s.Faults, func(f levels.Fault) bool { return f.Kind == kind }), string(kind))

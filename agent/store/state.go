@@ -40,6 +40,8 @@ type DurableState struct {
 	// TakenOverBy is a removed node that has continued the cluster without this one, in TakeoverTerm.
 	TakenOverBy  levels.NodeID `json:"taken_over_by,omitempty"`
 	TakeoverTerm levels.Term   `json:"takeover_term,omitempty"`
+	// FailedStarts is levels.Machine.FailedStarts, joined by spaces, so that the state stays comparable.
+	FailedStarts string `json:"failed_starts,omitempty"`
 	// Run is the number of the newest run.
 	Run levels.RunNumber `json:"run"`
 	// Boots counts the boots in which the agent ran.

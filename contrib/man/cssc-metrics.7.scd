@@ -133,7 +133,7 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	Whether this node has no fault.
 
 *cssc_faults*{kind}
-	Faults of this node: check, unit, component, promote, init, stopped or missing.
+	Faults of this node: check, unit, component, promote, init, stopped, missing or start.
 
 *cssc_nodes_unfit*
 	Nodes that are alive and have a fault, including this node.

@@ -76,7 +76,7 @@ included. If it belongs to a level itself, it stops with its own level.
 |  was active before
 :  already
 |  has a condition that is not met
-:  skipped
+:  skipped; a _[[service]]_ has failed, unless it is optional
 |  has no unit file
 :  skipped; *cssc status* warns. A master that runs no other service adds no address above a missing _[[service]]_.
 |  is masked

@@ -619,7 +619,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc sequence retry* [_SEQUENCE_]
 	Retry the failed participants of a held run. On a node whose promote failed, *cssc sequence retry
-	promote* makes it available for a role again immediately.
+	promote* makes it available for a role again immediately. It also clears the mark of a service that did not start there.
 
 *cssc sequence skip* [_SEQUENCE_]
 	Continue a held run without the failed participants.

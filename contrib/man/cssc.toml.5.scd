@@ -514,7 +514,7 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 
 *flap_window*
 	The time window of flap_limit, and the time, at least 90 s, before a node that has failed as master gets another try while
-	some service works. Default: "10m".
+	some service works. That wait does not apply if the failing check or service works on that node now. Default: "10m".
 
 *failback*
 	The master hands over to a node that precedes it in the node table when that node has been fit for this long. That

@@ -192,6 +192,7 @@ const (
 	StartOrBoot      = "on %s: cssc start, or boot it"
 	ReadLog          = "find out why masters are lost: cssc log"
 	StartOrJoin      = "start it, or if it has never joined, on %s: cssc join %s"
+	ClearFailedStart = "after a repair, run there: cssc sequence retry promote"
 	RetryPromote     = "fix the cause, then run: cssc sequence retry promote"
 	AddWitness       = "start the missing voters, or add a witness: cssc witness add NAME=ADDRESS"
 	ReplaceNode      = "cssc node remove %[1]s; then: cssc node add %[1]s=ADDRESS; on the new machine, run the join that it prints; if name and address stay, it only needs the join from: cssc token"

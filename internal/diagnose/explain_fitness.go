@@ -27,7 +27,7 @@ func (e Explainer) fitnessReasons(status *levels.Status, node levels.NodeView) [
 }
 
 func investigateFault(fault levels.Fault) string {
-	if fault.Kind == levels.FaultUnit {
+	if fault.Kind == levels.FaultUnit || fault.Kind == levels.FaultStart {
 		return "find the cause: journalctl -b -u " + shell.Quote(fault.Name)
 	}
 

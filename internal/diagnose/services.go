@@ -77,7 +77,7 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 	for _, node := range status.Nodes {
 		var faults []levels.Fault
 		for _, fault := range node.Faults {
-			if !node.Self || fault.Kind == levels.FaultCheck || isAbsentComponent(status, fault) {
+			if !node.Self || fault.Kind == levels.FaultCheck || fault.Kind == levels.FaultStart || isAbsentComponent(status, fault) {
 				faults = append(faults, fault)
 			}
 		}

@@ -138,7 +138,7 @@ func (u *unit) startJob(action levels.StartUnits) job {
 		case !u.hasFile():
 			return u.result(levels.OutcomeSkipped, "it has no unit file")
 		case !u.system.systemd.mayStart(u.name):
-			return u.result(levels.OutcomeSkipped, "a condition is not met")
+			return levels.Member{Unit: u.name, Outcome: levels.OutcomeSkipped, Reason: "a condition is not met", IsUnmet: true}
 		default:
 			hasBegun = true
 			u.start()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -197,7 +198,10 @@ func (d *State) Open(durable store.DurableState) { d.durable = durable }
 
 // NewMachine returns the machine of a new boot. The next Flush saves the count of boots.
 func (d *State) NewMachine(c levels.Config, firstTag levels.Tag) *levels.Machine {
-	d.machine = levels.New(levels.Options{Config: c, FirstTag: firstTag, FirstRun: d.durable.Run + 1, Qualified: d.durable.Qualified})
+	d.machine = levels.New(levels.Options{
+		Config: c, FirstTag: firstTag, FirstRun: d.durable.Run + 1, Qualified: d.durable.Qualified,
+		FailedStarts: strings.Fields(d.durable.FailedStarts),
+	})
 	d.serial, d.unsaved = 0, true
 	d.durable.Boots++
 

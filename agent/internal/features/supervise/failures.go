@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -133,6 +134,9 @@ func (p *failurePart) deadline() levels.Instant {
 func (p *failurePart) follow(now levels.Instant) {
 	p.own.Unit, p.unitUntil = p.Levels.KeepsFailing(now)
 	p.own.Wait = p.Units.SlowWait()
+	if units := strings.Join(p.Levels.FailedStarts(), " "); units != p.Disk.Durable().FailedStarts {
+		p.Disk.ChangeDurable(func(s *store.DurableState) { s.FailedStarts = units })
+	}
 	if version := p.Roster.GossipVersion(); version != p.version {
 		p.version = version
 		p.readGossip()

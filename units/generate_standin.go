@@ -68,6 +68,15 @@ func GenerateKeptServices(old []string) map[string]string {
 	return dropIns(old, "zz-cssc-move.conf", text)
 }
 
+// GenerateRetirement renders a drop-in by which systemd skips each start of the old tool's units after a move. Unlike a mask, a
+// condition fails neither the upgrade of a package nor a playbook.
+func GenerateRetirement(old []string) map[string]string {
+	const text = "# Made by cssc-generator: the cluster has taken over from this unit, see cssc(1).\n[Unit]\n" +
+		"ConditionPathExists=!" + names.StateDir + "/" + names.RetiredName + "\n"
+
+	return dropIns(old, "zz-cssc-retired.conf", text)
+}
+
 func dropIns(units []string, name, text string) map[string]string {
 	files := map[string]string{}
 	for _, unit := range units {

@@ -27,6 +27,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/sdnotify"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/keepalivedconf"
@@ -179,12 +180,24 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	p.Fence, p.Watchdog = fenceUnits{n.system, s.runDir}, watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()}
 	p.OldTools, p.OldProcesses, p.Balanced, p.Migration = foreign, foreign, foreign.VirtualServices, state
 	p.Connect, p.RunsHook, p.Loopback = connect, runsHook, ifaddr.LoopbackCopies
+	p.MarkRetired = markerAt(filepath.Join(s.stateDir, names.RetiredName))
 	p.OldFiles = func(path string) []byte {
 		return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
 	}
 	n.backend.Agent = agent.New(options)
 
 	return state, nil
+}
+
+// markerAt returns a function that creates or removes an empty file, so that a power cut does not undo it.
+func markerAt(path string) func(exists bool) error {
+	return func(exists bool) error {
+		if exists {
+			return atomicfile.Write(path, nil, atomicfile.Options{Mode: 0o644, Durability: atomicfile.Durable})
+		}
+
+		return errors.Join(atomicfile.Remove(path), atomicfile.Sync(filepath.Dir(path)))
+	}
 }
 
 // wireGroup returns the options with the ports that every group has for itself. now is nil if the files are not valid.

@@ -124,6 +124,7 @@ func machineFiles(root string, loaded *config.Config) (files, late map[string]st
 	if _, err := os.Stat(filepath.Join(root, names.StateDir, names.MigrationName)); err == nil || loaded.HasStandIn() {
 		maps.Copy(files, units.GenerateKeptServices(oldunits.OfKeepalived(root)))
 	}
+	maps.Copy(files, units.GenerateRetirement(oldunits.OfMove(root)))
 	if loaded.HasStandIn() {
 		var standIn map[string]string
 		standIn, late = units.GenerateStandIn(root, oldunits.OfKeepalived(root))

@@ -240,7 +240,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc migrate keepalived* [_FILE_]
 	Apply _FILE_, by default the translation of the nodes' keepalived.conf, take its addresses over from the running keepalived, and disable
 	that on all nodes; see _from-keepalived.md_. All nodes must answer and allow _apply_ in *remote_operations*. The cluster must have no
-	address and no pause.
+	address and no pause. Until *--back*, the file /var/lib/cssc/old-tool-retired makes systemd skip each start of keepalived.
 
 	Unless the ports of the addresses, the master's services and its checks work in time, which *--timeout* can change, the move is undone, and
 	the exit status is 1. The same holds unless the cluster would then survive the loss of its master. That is not required if keepalived ran

@@ -3,6 +3,9 @@ package names
 // MigrationName is the file in StateDir that exists from the beginning of a move until it is undone.
 const MigrationName = "migration.json"
 
+// RetiredName is the file in StateDir that keeps the old tool from starting, from its stop in a move until the way back.
+const RetiredName = "old-tool-retired"
+
 // What the scripts of keepalived find after a move.
 const (
 	KeepalivedUnit = "keepalived.service"

@@ -26,6 +26,9 @@ func moveAndReturn(t *testing.T, s *site) time.Duration {
 	wait := s.longestWait(func() { s.Expect(s.n1, 0, migrateLine, "cssc has taken over") })
 	t.Logf("clients have waited for %v", wait)
 	fixture.AwaitPage(t, s.Lab, s.n2)
+	for _, node := range s.servers() {
+		harness.Shell(t, node, "systemctl restart keepalived") // systemd skips it
+	}
 	s.awaitKeepalived(false)
 	s.Expect(s.n2, 0, migrateLine, "^no changes")
 	harness.AwaitOutput(t, s.n1, map[int]string{2: "two masters only", 3: "one master at most"}[len(s.Nodes())], "cssc", "status")

@@ -48,6 +48,8 @@ type Store interface {
 type Ports struct {
 	Units Units
 	Store Store
+	// MarkRetired creates or removes names.RetiredName. It may be nil.
+	MarkRetired marker
 	// Files returns migration.Report.Files for its File. It may be nil.
 	Files func(path string) []byte
 	// Processes can be nil.
@@ -63,6 +65,17 @@ type Ports struct {
 	// Prober is the ARP probe of two_node = "available", and Connect tries a TCP port. Either may be nil.
 	Prober  Prober
 	Connect func(ctx context.Context, target netip.AddrPort) error
+}
+
+// marker creates or removes a file that other programs look for.
+type marker func(exists bool) error
+
+func (m marker) set(exists bool) error {
+	if m == nil {
+		return nil
+	}
+
+	return m(exists)
 }
 
 // Feature is safe for concurrent use.

@@ -89,6 +89,9 @@ func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migratio
 	if err != nil {
 		return err
 	}
+	if err := f.ports.MarkRetired.set(false); err != nil { // the way back of version 0.5 leaves the file
+		return err
+	}
 	record.Running = lists.FilterMap(services, func(u migration.Unit) (string, bool) { return u.Name, u.IsActive && !tool.RunsServices })
 	if err := f.save(&record); err != nil || tool.RunsServices {
 		return err
@@ -108,7 +111,7 @@ func (f *Feature) disable(ctx context.Context, tool migration.Tool) error {
 	return err
 }
 
-// retire disables and stops the old tool.
+// retire disables and stops the old tool, and keeps it from starting: it would take the addresses beside cssc.
 func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
 	if record := *f.record.Load(); record.Phase == migration.Restored {
 		record.Phase = migration.Open
@@ -130,7 +133,7 @@ func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
 		}
 	}
 
-	return err
+	return errors.Join(err, f.ports.MarkRetired.set(true))
 }
 
 // stop stops a unit of the old tool. Its scripts may stop a service that cssc has taken over. That is no fault, and is undone at once.
@@ -210,6 +213,9 @@ func (f *Feature) restore(ctx context.Context, tool migration.Tool, isFinal bool
 		return fmt.Errorf("%w: cssc still has addresses on %s", levels.ErrRefused, f.Self())
 	}
 	f.Journal.NoteCommand(peer.Requester(ctx, f.Self()), fmt.Sprintf("migration: return to %s on %s", tool.Name, f.Self()))
+	if err := f.ports.MarkRetired.set(false); err != nil {
+		return err
+	}
 	for _, service := range record.Running {
 		_ = f.ports.Units.Enqueue(ctx, service, "start") // the old tool must return even if a service has been uninstalled
 	}

@@ -49,8 +49,8 @@ type Ports struct {
 	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
 	OldTools  oldTools
 	Migration migrationStore
-	// MarkRetired keeps the old tool from starting, or ends that. It can be nil.
-	MarkRetired func(isRetired bool) error
+	// MarkRetired keeps the old tool from starting, and MarkMoving lets the addresses wait for its stop. Either can be nil.
+	MarkRetired, MarkMoving func(isSet bool) error
 	// OldFiles returns the configuration of keepalived for cssc import. An empty path is the default. It can be nil.
 	OldFiles func(path string) []byte
 	// Balanced returns the TCP services of IPVS that have a real server. It can be nil.

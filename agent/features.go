@@ -61,7 +61,7 @@ func addFeatures(h *host.Host, ports *completePorts, options *Options) (f featur
 	f.migrating = migrating.New(h, migrating.Ports{
 		Units: ports.OldTools, Store: ports.Migration, Files: ports.OldFiles, IsVacant: f.configuring.IsVacant,
 		Prober: ports.Addresses, Connect: ports.Connect, RunsHook: ports.RunsHook, Processes: ports.OldProcesses, Loopback: ports.Loopback,
-		Balanced: ports.Balanced, MarkRetired: ports.MarkRetired,
+		Balanced: ports.Balanced, MarkRetired: ports.MarkRetired, MarkMoving: ports.MarkMoving,
 	})
 	twins.Add(h, ports.Addresses) // after fencing, whose report it completes
 	supervise.Add(h, ports.DialChecker)

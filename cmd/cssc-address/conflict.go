@@ -83,7 +83,7 @@ func (h *holder) requireUnused() (limit time.Duration, err error) {
 			h.claimedSince = h.host.now()
 		}
 	}
-	conflict := fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", h.inquiry.claimant)
+	conflict := &inUseError{fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", h.inquiry.claimant)}
 	result, err := h.inquiry.step(h.host, ofInquiry)
 	if err != nil {
 		return startLimit, err

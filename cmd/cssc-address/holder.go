@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/migration"
 )
 
 const (
@@ -53,6 +54,8 @@ type host interface {
 	read() (lease.Record, error)
 	// isPaused reports whether the cluster is paused.
 	isPaused() bool
+	// isMoving reports whether cssc migrate is taking the addresses over from another tool.
+	isMoving() bool
 	// inspect returns the state of the address. The error says why this node cannot have it.
 	inspect() (addressState, error)
 	// countTraffic returns a number that grows when the protocols of the address receive a packet. It follows inspect.
@@ -166,7 +169,7 @@ func (h *holder) run(ctx context.Context) error {
 
 // take adds the address as soon as the lease allows it and no other machine uses it.
 func (h *holder) take(ctx context.Context) error {
-	begin := h.host.now()
+	begin, extension := h.host.now(), time.Duration(0)
 	for ctx.Err() == nil {
 		limit, err := h.tryTake()
 		if err == nil {
@@ -175,7 +178,10 @@ func (h *holder) take(ctx context.Context) error {
 		if errors.Is(err, errThrottled) { // the wait for the lease may have used the time
 			begin = h.host.now()
 		}
-		if h.host.now() >= max(begin, h.claimedSince)+int64(limit) || h.fallback && errors.Is(err, errNoLease) {
+		if _, isUsed := errors.AsType[*inUseError](err); isUsed && h.host.isMoving() { // the old tool serves until an agent has stopped it
+			extension = migration.HandoverTimeout
+		}
+		if h.host.now() >= max(begin, h.claimedSince)+int64(max(limit, extension)) || h.fallback && errors.Is(err, errNoLease) {
 			return err
 		}
 		h.host.wait(nextMultiple(h.host.now(), retryInterval))

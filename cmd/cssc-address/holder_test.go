@@ -30,6 +30,7 @@ type node struct {
 	isDeaf        bool
 	packets       uint64
 	isReady       bool
+	hasOpenMove   bool
 	// pausedUntil is the end of a pause of the cluster.
 	pausedUntil int64
 	// cached is what a switch answers to broadcast probes, and with proxiesUnicast to all probes.
@@ -79,6 +80,8 @@ func (n *node) wait(until int64) {
 func (n *node) read() (lease.Record, error) { return n.record, nil }
 
 func (n *node) isPaused() bool { return n.time < n.pausedUntil }
+
+func (n *node) isMoving() bool { return n.hasOpenMove }
 
 func (n *node) countTraffic() (uint64, error) { return n.packets, nil }
 
@@ -371,5 +374,27 @@ func TestWhyThereIsNoAddress(t *testing.T) {
 				t.Errorf("got %v, ready %v, the address is there: %v", err, n.isReady, n.present())
 			}
 		})
+	}
+}
+
+// TestAddressWaitsForTheOldTool ends an obstacle after 30 s. Only a move waits so long, and only for an address that is in use.
+func TestAddressWaitsForTheOldTool(t *testing.T) {
+	t.Parallel()
+	const other = "02:00:00:00:00:09"
+	for name, c := range map[string]struct {
+		node
+		waits bool
+	}{
+		"on this node":    {node{hasOpenMove: true, linkError: &inUseError{errors.New("in use")}}, true},
+		"on another node": {node{hasOpenMove: true, other: other}, true},
+		"without a move":  {node{other: other}, false},
+		"without a link":  {node{hasOpenMove: true, linkError: errors.New("down")}, false},
+	} {
+		n := &c.node
+		n.t, n.time, n.record = t, ms(1), lease.Record{Held: true, Term: 1, Until: lease.Forever, KillAt: lease.Forever}
+		n.events = map[int64]func(){ms(30000): func() { n.other, n.linkError = "", nil }}
+		if err := (&holder{host: n, role: "master"}).take(t.Context()); (err == nil) != c.waits {
+			t.Errorf("%s: got %v after %v", name, err, time.Duration(n.time))
+		}
 	}
 }

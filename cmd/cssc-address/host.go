@@ -23,6 +23,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // systemHost implements host on the real system.
@@ -125,6 +126,14 @@ func (s *systemHost) isPaused() bool {
 	record, err := pause.Inspect()
 
 	return err == nil && record.Held && s.now() < record.Until
+}
+
+func (*systemHost) isMoving() bool { return isMoveOpen() }
+
+func isMoveOpen() bool {
+	_, err := os.Stat(filepath.Join(names.RunDir, names.MovingName))
+
+	return err == nil
 }
 
 func (s *systemHost) inspect() (addressState, error) {

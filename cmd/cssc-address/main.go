@@ -20,6 +20,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/program"
 )
@@ -69,6 +70,9 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 		_, _ = fmt.Fprintf(errOut, "cssc-address: %v\n", err)
 
 		return 2
+	}
+	if !c.serve && !c.stop && isMoveOpen() {
+		notify(fmt.Sprint("EXTEND_TIMEOUT_USEC=", (migration.HandoverTimeout + startLimit).Microseconds()))
 	}
 	if err := c.execute(ctx, out); err != nil {
 		if c.IP.IsValid() {

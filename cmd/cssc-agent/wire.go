@@ -181,6 +181,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	p.OldTools, p.OldProcesses, p.Balanced, p.Migration = foreign, foreign, foreign.VirtualServices, state
 	p.Connect, p.RunsHook, p.Loopback = connect, runsHook, ifaddr.LoopbackCopies
 	p.MarkRetired = markerAt(filepath.Join(s.stateDir, names.RetiredName))
+	p.MarkMoving = markerAt(filepath.Join(s.runDir, names.MovingName))
 	p.OldFiles = func(path string) []byte {
 		return keepalivedconf.Collect(cmp.Or(path, keepalivedconf.DefaultFile)).Pack()
 	}

@@ -11,10 +11,12 @@ import (
 const (
 	// KeepAliveInterval is the interval at which a command sends KeepAlive.
 	KeepAliveInterval = time.Second
+	// HandoverTimeout bounds the time for which an address and the stop of the old tool wait for each other.
+	HandoverTimeout = time.Minute
 	// holderDelay and backupDelay are the times without a command after which an agent restores its old tool. The holder is first.
 	holderDelay = 5 * time.Second
 	backupDelay = 7 * time.Second
-	// viceTimeout bounds the wait for further claims. The master's unit fails if another machine keeps its address for 3 s.
+	// viceTimeout bounds the wait for further claims. Up to version 0.5, an address fails if another machine keeps it for 3 s.
 	viceTimeout = 1500 * time.Millisecond
 )
 

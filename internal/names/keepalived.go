@@ -14,3 +14,6 @@ const (
 	// ScriptsUnit has the scripts of checks, and what they have started.
 	ScriptsUnit = UnitPrefix + "scripts.service"
 )
+
+// MovingName is the file in RunDir that exists while a move is open. A takeover must not wait for the disk with the record.
+const MovingName = "moving"

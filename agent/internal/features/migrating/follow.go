@@ -17,8 +17,6 @@ import (
 const (
 	// idleInterval is the interval of the checks while no client waits for them.
 	idleInterval = 500 * time.Millisecond
-	// handoverTimeout bounds the time for which a node checks at pollInterval whether cssc waits for the addresses.
-	handoverTimeout = time.Minute
 	// abandonedAfter is the time without a command after which an open record is a problem.
 	abandonedAfter = 10 * time.Second
 )
@@ -127,7 +125,7 @@ func (w *follower) pass(ctx context.Context, record *migration.Record) (isUrgent
 	}
 	duty := migration.Follow(sight)
 	if duty == migration.Wait || duty == migration.StartIfVacant && !w.ports.IsVacant(ctx, record.Addresses) {
-		return sight.Own.HasAddresses && sight.Own.IsActive() && time.Since(w.loadedAt) < handoverTimeout
+		return sight.Own.HasAddresses && sight.Own.IsActive() && time.Since(w.loadedAt) < migration.HandoverTimeout
 	}
 	_ = w.locked(ctx, func(ctx context.Context) error {
 		switch {

@@ -48,8 +48,8 @@ type Store interface {
 type Ports struct {
 	Units Units
 	Store Store
-	// MarkRetired creates or removes names.RetiredName. It may be nil.
-	MarkRetired marker
+	// MarkRetired is for names.RetiredName, and MarkMoving for names.MovingName. Either may be nil.
+	MarkRetired, MarkMoving marker
 	// Files returns migration.Report.Files for its File. It may be nil.
 	Files func(path string) []byte
 	// Processes can be nil.
@@ -236,6 +236,7 @@ func (f *Feature) setRecord(record *migration.Record) {
 	f.record.Store(record)
 	f.Facts.HasProbeWorked.Store(false)
 	f.Facts.IsMoving.Store(record != nil && record.Phase == migration.Open && !record.IsBack)
+	_ = f.ports.MarkMoving.set(f.Facts.IsMoving.Load()) // otherwise an address waits only for the usual time
 	f.Facts.HasOldServices.Store(record != nil && record.RunsServices() && (record.IsBack || record.Phase == migration.Restored))
 }
 

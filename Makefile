@@ -135,6 +135,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	into $$lib/system contrib/dist/systemd/system/*; \
 	into $$lib/system-preset contrib/dist/systemd/system-preset/*.preset; \
 	into $$lib/logind.conf.d contrib/dist/systemd/logind.conf.d/*.conf; \
+	into $$usr/lib/tmpfiles.d contrib/dist/tmpfiles.d/*.conf; \
 	into $$lib/catalog contrib/dist/catalog/*.catalog; \
 	into $$usr/share/dbus-1/system.d contrib/dist/dbus-1/system.d/*.conf; \
 	into $$usr/share/dbus-1/interfaces contrib/dist/dbus-1/interfaces/*.xml; \

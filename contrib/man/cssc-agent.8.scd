@@ -192,6 +192,9 @@ _packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an instal
 /usr/lib/systemd/system-preset/90-cssc.preset
 	Keeps the services disabled after the installation.
 
+/usr/lib/tmpfiles.d/cssc.conf
+	Removes the roles and markers of the last boot after a soft reboot, which keeps /run.
+
 # DIAGNOSTICS
 
 Every kind of message has a MESSAGE_ID. *journalctl -x -u cssc-agent* explains what happened, what the cluster does about it,

@@ -9,6 +9,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/grouping"
+	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -51,6 +53,8 @@ func (l *loop) describe() *host.Report {
 		text := l.ports.Endpoints.Problem()
 		report.Found.SetIf(text != "", "endpoints", levels.ProblemEndpointsFailed, text)
 	}
+	takeover.MarkExpected(report.Status,
+		lists.FilterMap(c.Checks, func(check config.HealthCheck) (string, bool) { return check.Name, check.PassesOnOne }))
 	for i := range l.Hooks {
 		if describe := l.Hooks[i].Describe; describe != nil {
 			describe(report)

@@ -33,6 +33,8 @@ type Fault struct {
 	Name string `json:"name"`
 	// Text is the cause, such as the output of the check.
 	Text string `json:"text,omitempty"`
+	// IsExpected marks a check with one_node that fails on a standby, and not on the master. Only a Status has it.
+	IsExpected bool `json:"expected,omitempty"`
 }
 
 // String describes the fault, as in "check web fails: connection refused".

@@ -86,7 +86,8 @@ func (m *Machine) heldFault() localFault {
 	for i := 0; isHeld && i < len(run.Participants); i++ {
 		p := &run.Participants[i]
 		if isRetried := p.Outcome == OutcomeRunning && p.RetryCause != ""; (p.Outcome == OutcomeFailed || isRetried) && !m.recoversStart(p) {
-			fault := localFault{Fault: Fault{FaultComponent, p.Name, cmp.Or(p.Reason, p.RetryCause)}, awaitsOperator: p.Policy == PolicyHold}
+			fault := localFault{awaitsOperator: p.Policy == PolicyHold}
+			fault.Fault = Fault{Kind: FaultComponent, Name: p.Name, Text: cmp.Or(p.Reason, p.RetryCause)}
 			if p.Kind == KindMember {
 				fault.Kind, fault.unit = FaultUnit, p.Name
 			}

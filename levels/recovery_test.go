@@ -15,7 +15,11 @@ import (
 // TestPackedFaultsMayBeCut checks that every prefix that gossip may carry keeps the number of faults and invents no name.
 func TestPackedFaultsMayBeCut(t *testing.T) {
 	t.Parallel()
-	faults := []Fault{{FaultCheck, "link:eth0", "no carrier"}, {FaultUnit, "a b.service", "x|y\nz"}, {FaultPromote, "master", strings.Repeat("e", 300)}}
+	faults := []Fault{
+		{Kind: FaultCheck, Name: "link:eth0", Text: "no carrier"},
+		{Kind: FaultUnit, Name: "a b.service", Text: "x|y\nz"},
+		{Kind: FaultPromote, Name: "master", Text: strings.Repeat("e", 300)},
+	}
 	packed := PackFaults(faults)
 	if got := packed.Unpack(); len(packed) != MaxPackedFaults || got[0] != faults[0] || got[1].Text != "x?y?z" || !strings.HasSuffix(got[2].Text, "e...") {
 		t.Errorf("got %q from %d bytes", got, len(packed))

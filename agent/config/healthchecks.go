@@ -94,6 +94,13 @@ type HealthCheck struct {
 	SkipsProbes bool `json:",omitempty"`
 	// Weight is set if the key minor differs from its default.
 	Weight levels.CheckWeight `json:",omitempty"`
+	// PassesOnOne means that the check is meant to pass on one node only, such as the primary of a database.
+	PassesOnOne bool `json:",omitempty"`
+}
+
+// MayPassOnOne reports whether the check can have PassesOnOne. A dead link or a broken unit is never normal.
+func (c HealthCheck) MayPassOnOne() bool {
+	return c.Unit == "" && slices.Contains([]string{CheckHTTP, CheckTCP, CheckCommand}, c.Kind)
 }
 
 // PublicTarget returns what is checked, without the parts that may be secret: the credentials and the query of a URL, and the
@@ -200,6 +207,8 @@ func (r *reader) healthCheck(t *table) {
 	t.checkTarget(&entry)
 	t.checkUnit(&entry)
 	t.checkWeight(&entry)
+	t.flag("one_node", &entry.PassesOnOne)
+	t.requireFor(entry.MayPassOnOne(), "a check with http, tcp or command, and without unit", "one_node")
 	t.checkResponse(&entry)
 	r.checkScript(t, &entry)
 	t.duration("interval", minCheckInterval, time.Hour, &entry.Interval)

@@ -80,6 +80,7 @@ func TestInvalidChecks(t *testing.T) {
 		"stand_in = 'pacemaker'":               `want "keepalived"`,
 		"stand_in = 'keepalived'\nfall = 2":    "only to other kinds",
 		tcp + "keepalived = true":              "only to a check with command",
+		"link = 'a'\none_node = true":          "only to a check with http, tcp or command",
 		"command = 'a'\ncounts = false":        "only to a check with keepalived",
 		"command = []":                         "want a program",
 		"command = ' '":                        "want a program",

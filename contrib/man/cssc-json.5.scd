@@ -148,6 +148,7 @@ faults[]                                       object, optional
 faults[].kind                                  string
 faults[].name                                  string
 faults[].text                                  string, optional
+faults[].expected                              boolean, optional
 compat[]                                       string, optional
 version                                        string
 quorate                                        boolean
@@ -198,6 +199,7 @@ nodes[].faults[]                               object, optional
 nodes[].faults[].kind                          string
 nodes[].faults[].name                          string
 nodes[].faults[].text                          string, optional
+nodes[].faults[].expected                      boolean, optional
 nodes[].handicap                               number, optional
 nodes[].out_of_sync[]                          string, optional
 nodes[].port_closed                            boolean, optional

@@ -129,6 +129,9 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	1 for the state of a check on this node, 0 for the others: idle, unknown, passing, failing. The unit
 	is empty for a check of the node.
 
+*cssc_check_failure_expected*{check,kind,unit}
+	Whether a check with *one_node* fails on this node, and not on the master. The next three metrics do not count such a failure.
+
 *cssc_fit*
 	Whether this node has no fault.
 

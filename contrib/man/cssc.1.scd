@@ -255,7 +255,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		repeat the command.
 
 	*--drill*
-		End with *cssc drill*, and undo the move if that fails.
+		End with *cssc drill*, and undo the move if that fails. If no standby passes its checks, the move is refused before keepalived is stopped.
 
 	*--accept-losses*
 		Proceed even if no node could take over, the translation loses something, or _FILE_ lacks an address that keepalived has or the service

@@ -67,7 +67,7 @@ groups:
           summary: "No fit node would take over from the master {{ $labels.instance }}. Run: cssc explain{{ with $labels.group }} --group {{ . }}{{ end }}"
 
       - alert: CsscCheckFailing
-        expr: cssc_check_state{state="failing"} == 1
+        expr: cssc_check_state{state="failing"} == 1 unless ignoring (state) cssc_check_failure_expected == 1
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -231,3 +231,8 @@ func StepFailedTrial(group string) levels.ConfigStepKind {
 
 	return levels.ConfigStepTrial + levels.ConfigStepKind(":"+group)
 }
+
+// FailedTrialPrefix begins the warning of such a step. cssc migrate recognizes the check by it, so it must not change.
+func FailedTrialPrefix(check string, node levels.NodeID) string {
+	return "check " + check + " fails on " + string(node) + ": "
+}

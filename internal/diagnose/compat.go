@@ -63,7 +63,7 @@ func PassesLenientCheck(status *levels.Status) bool {
 	}
 	hasNewFault := func(node levels.NodeView) bool {
 		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {
-			return f.Kind == levels.FaultCheck || f.Kind == levels.FaultMissing
+			return f.Kind == levels.FaultCheck && !f.IsExpected || f.Kind == levels.FaultMissing
 		})
 	}
 	counts := func(problem levels.Problem) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -15,6 +16,11 @@ func (e Explainer) fitnessReasons(status *levels.Status, node levels.NodeView) [
 	}
 	var list []Reason
 	for _, fault := range slices.Compact(slices.Clone(node.Faults)) {
+		if fault.IsExpected {
+			list = append(list, good("fitness", fmt.Sprintf("check %s fails on %s, which is normal with one_node", fault.Name, node.Node)))
+
+			continue
+		}
 		list = append(list, bad("fitness", levels.ProblemNodeUnfit, fmt.Sprintf("%s is unfit: %s", node.Node, fault), investigateFault(fault)))
 	}
 	if node.Self {
@@ -45,7 +51,7 @@ func (e Explainer) Recovery(status *levels.Status) []string {
 		}
 		texts = append(texts, string(status.Node)+" "+recoveryText(item, when, FindNode(status.Nodes, item.To).Alive))
 	}
-	if len(texts) > 0 || len(status.Faults) == 0 || status.Run != nil {
+	if len(texts) > 0 || len(takeover.Unexpected(status.Faults)) == 0 || status.Run != nil {
 		return texts
 	}
 	if status.Pause != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -76,7 +77,7 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 	var list []levels.Problem
 	for _, node := range status.Nodes {
 		var faults []levels.Fault
-		for _, fault := range node.Faults {
+		for _, fault := range takeover.Unexpected(node.Faults) {
 			if !node.Self || fault.Kind == levels.FaultCheck || fault.Kind == levels.FaultStart || isAbsentComponent(status, fault) {
 				faults = append(faults, fault)
 			}

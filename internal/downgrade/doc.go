@@ -19,6 +19,7 @@ const (
 	V03 Release = "0.3"
 	V04 Release = "0.4"
 	V05 Release = "0.5"
+	V06 Release = "0.6"
 )
 
 // ParseRelease accepts the name of an earlier release.

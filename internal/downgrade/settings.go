@@ -48,6 +48,8 @@ func additions() []addition {
 		{V05, `address\.source`, ""},
 		{V05, `resource\.role`, "all"},
 		{V05, `compat\.keep_stopped_units`, ""},
+
+		{V06, `check\.one_node`, ""},
 	}
 }
 

@@ -36,7 +36,7 @@ func Of(status *levels.Status) Cluster {
 
 // hasOwnFault reports whether a node has a fault besides the units of all nodes without which the master serves, too.
 func (c Cluster) hasOwnFault(node *levels.NodeView) bool {
-	return slices.ContainsFunc(node.Faults, func(fault levels.Fault) bool {
+	return slices.ContainsFunc(Unexpected(node.Faults), func(fault levels.Fault) bool {
 		isSame := func(other levels.Fault) bool { return other.Kind == fault.Kind && other.Name == fault.Name }
 
 		return fault.Kind != levels.FaultUnit || !slices.Contains(c.OnAllNodes, fault.Name) ||

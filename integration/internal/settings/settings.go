@@ -234,6 +234,7 @@ func checkValues() map[string]string {
 		"check.insecure": `|true`,
 
 		"check.keepalived": `|true`,
+		"check.one_node":   `|true`,
 		"check.counts":     `|false`,
 		"check.stand_in":   `|"keepalived"`,
 	}
@@ -245,7 +246,7 @@ func (s Choice) checks() string {
 	const script = "command = \"true\"\n"
 	others := map[string]string{
 		"http": insecure, "tcp": "", "ping": "", "link": "", "status": https + insecure, "body": https + insecure, "ca_file": https, "insecure": https,
-		"host": https + insecure, "keepalived": script, "counts": script + "keepalived = true\n", "stand_in": "",
+		"host": https + insecure, "keepalived": script, "counts": script + "keepalived = true\n", "stand_in": "", "one_node": script,
 	}
 	keys := slices.Sorted(maps.Keys(others))
 	var text strings.Builder

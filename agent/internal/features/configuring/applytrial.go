@@ -123,7 +123,7 @@ func judgeTrial(checks []string, groups map[string]string, nodes []levels.NodeID
 			case levels.CheckPassing:
 				passing = append(passing, nodes[i])
 			case levels.CheckFailing:
-				text := fmt.Sprintf("check %s fails on %s: %s", name, nodes[i], peer.Clean(check.Output))
+				text := agreed.FailedTrialPrefix(name, nodes[i]) + peer.Clean(check.Output)
 				if lines = append(lines, warningStep(agreed.StepFailedTrial(groups[name]), text, nodes[i])); !answer.HasFault && !force {
 					refusals = append(refusals, errors.New(text))
 				}

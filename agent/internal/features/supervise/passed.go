@@ -18,7 +18,7 @@ import (
 
 // digestOf identifies what a check asks, but not how often.
 func digestOf(check config.HealthCheck) string {
-	check.Name, check.Interval, check.Fall, check.Rise, check.StartPeriod, check.Wait = "", 0, 0, 0, 0, false
+	check.Name, check.Interval, check.Fall, check.Rise, check.StartPeriod, check.Wait, check.PassesOnOne = "", 0, 0, 0, 0, false, false
 	text, _ := json.Marshal(check) // the type has no value that JSON lacks
 	sum := sha256.Sum256(text)
 

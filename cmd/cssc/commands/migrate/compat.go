@@ -34,6 +34,11 @@ func completeStep(step levels.ConfigStep) levels.ConfigStep {
 	return step
 }
 
+// isFailureOf reports whether a step says that a check fails on a node. The released form of a step has no field for the check.
+func isFailureOf(step levels.ConfigStep, check string, node levels.NodeID) bool {
+	return strings.HasPrefix(step.Text, levels.PlanWarning+agreed.FailedTrialPrefix(check, node))
+}
+
 // isTooOldForFiles recognizes an agent of version 0.4 or earlier. It refuses WithFiles from another node, and ignores it from a command.
 func isTooOldForFiles(answer cli.Answer[*migration.Report]) bool {
 	if answer.Err == nil {

@@ -27,11 +27,17 @@ const (
 	acceptHint      = "or give up the failover with --accept-losses"
 )
 
+// errNoDrill refuses a move before it has touched the old tool, also if only the trial of the scripts reveals it.
+var errNoDrill = errors.New("a drill needs a second eligible node whose checks pass")
+
 // planProof sets NoFailover and Unfit, and returns the last lines of the plan. It refuses a move whose proof is certain to fail.
 // steps are those of the dry run.
 func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []levels.ConfigStep) (lines []string, _ error) {
 	if err := m.findUnfit(plan, steps); err != nil {
 		return nil, err
+	}
+	for _, warning := range m.acceptOneNode(plan, steps) {
+		m.warnings = append(m.warnings, levels.PlanWarning+warning)
 	}
 	if plan.NoFailover = m.excuseFailover(plan); plan.NoFailover == "" {
 		var remedies []string
@@ -80,7 +86,7 @@ func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error 
 		plan.Groups[i].Unfit = unfit(plan.Groups[i].Name)
 	}
 	if m.flags.drills && countEligible(&m.Next)-len(plan.AllUnfit()) < 2 {
-		return refuse("leave out --drill", "a drill needs a second eligible node whose checks pass")
+		return cli.Fail(cli.Refused, errNoDrill, "leave out --drill")
 	}
 
 	return nil
@@ -108,6 +114,9 @@ func (m *move) tryScripts(ctx context.Context) error {
 	}
 	if err = cmp.Or(err, m.findUnfit(plan, tried.Steps)); err != nil || len(plan.AllUnfit()) == 0 {
 		return err
+	}
+	for _, warning := range m.acceptOneNode(plan, tried.Steps) {
+		m.PrintWarning(warning)
 	}
 	for _, node := range plan.Nodes {
 		err = cmp.Or(err, m.request(ctx, node, migration.NoteUnfit))

@@ -51,6 +51,9 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 		step, outcome := m.command.Next(m.Reports)
 		if outcome != migration.Unfinished {
 			stop() // the agents go on by themselves
+			if errors.Is(m.failure, errNoDrill) && len(m.command.Pending(m.Reports)) == 0 {
+				return cli.Prefixed(m.name(), m.failure)
+			}
 			m.removeEmptyGroups(ctx, outcome)
 
 			return m.conclude(signaled, outcome, document)
@@ -71,6 +74,8 @@ func (m *move) noteFailure(ctx context.Context, step migration.Step, err error) 
 	switch m.command.Failed(step, m.Reports); {
 	case step.Action == migration.Revert, step.Action == migration.Drain:
 		m.stuck = err
+	case errors.Is(err, errNoDrill):
+		m.failure = err
 	case m.command.IsBack && !wasBack:
 		_, hints := cli.Classify(err)
 		m.failure = cli.Fail(cli.Failed, joinErrors(m.failure, err), hints...)

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -322,7 +323,7 @@ func fitness(f Facts) []Result {
 		recovery[other.Node] = other.Recovery
 	}
 	for _, node := range a.Nodes {
-		if !node.Alive || node.IsFit() {
+		if node.Faults = takeover.Unexpected(node.Faults); !node.Alive || node.IsFit() {
 			continue
 		}
 		text := fmt.Sprintf("%s is unfit: %s", node.Node, levels.DescribeFaults(node.Faults))

@@ -39,15 +39,21 @@ func Collect(path string) Supply {
 	}
 	host, _ := os.Hostname() // without one, no conditional line names this node
 	host, _, _ = strings.Cut(host, ".")
-	supply := Supply{ScriptUser: "root"}
+	supply := Supply{ScriptUser: DefaultUser()}
 	if supply.Config, err = NewFiles(RealDisk{}).Read(path, host); err != nil {
 		return Supply{Problem: err.Error()}
 	}
-	if found, err := user.Lookup("keepalived_script"); err == nil {
-		supply.ScriptUser = found.Username
-	}
 
 	return supply
+}
+
+// DefaultUser returns Supply.ScriptUser for this machine. keepalived prefers keepalived_script to root if that user exists.
+func DefaultUser() string {
+	if found, err := user.Lookup("keepalived_script"); err == nil {
+		return found.Username
+	}
+
+	return "root"
 }
 
 // Pack returns the form in which an agent sends the supply.

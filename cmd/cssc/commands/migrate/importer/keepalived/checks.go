@@ -31,7 +31,7 @@ func (t *translation) writeChecks() (hasMinor bool) {
 			}
 		}
 	}
-	penalties := map[int]bool{}
+	penalties, removesAddresses := map[int]bool{}, false
 	for _, key := range order {
 		all := uses[key]
 		first := all[max(0, slices.IndexFunc(all, func(u use) bool { return u.weight == 0 }))]
@@ -42,10 +42,12 @@ func (t *translation) writeChecks() (hasMinor bool) {
 			t.Notef(kind, first.Place, "%s: %s", first.probe, effect)
 			t.compareUses(first, all)
 			penalties[first.penalty()] = true
+			removesAddresses = removesAddresses || first.weight == 0
 		}
 	}
-	if len(penalties) > 0 {
-		t.Notef(importer.Usual, importer.Place{}, "if a check fails on all nodes, the master keeps its addresses, with or without a weight")
+	if removesAddresses {
+		t.Notef(importer.Differs, importer.Place{},
+			"if a check without a weight fails on all nodes, keepalived removes the addresses, but cssc leaves them on the master")
 	}
 	if delete(penalties, 0); len(penalties) > 1 {
 		t.Notef(importer.Differs, importer.Place{}, "if minor checks fail on several nodes, their number decides, not the sum of their weights")
@@ -220,7 +222,8 @@ func (t *translation) compareUses(first use, all []use) {
 		t.isPortable(b.script) // each node has its own copy of the script
 		switch {
 		case !slices.Equal(a.command, b.command) || u.isReverse != first.isReverse:
-			t.Notef(importer.Lost, b.Place, "%s: all nodes run the command of %s; move the difference into the script", b, a.Place)
+			t.Notef(importer.Lost, b.Place, "%s: all nodes run the command of %s; move the difference into the script, "+
+				"or write localhost for each node's own address", b, a.Place)
 		case (u.weight == 0) != (first.weight == 0), a.interval != b.interval, a.timeout != b.timeout, a.fall != b.fall, a.rise != b.rise:
 			t.Notef(importer.Differs, u.Place, "%s gets the settings of %s", b, first.Place)
 		}

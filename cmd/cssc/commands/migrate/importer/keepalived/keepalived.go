@@ -56,6 +56,7 @@ func Translate(base importer.Base, sources ...Source) (importer.Result, error) {
 	if !slices.ContainsFunc(sources, Source.hasFile) {
 		host, _ := os.Hostname() // without one, the node gets a placeholder
 		own := Source{Node: cmp.Or(string(base.Config.Local.Node), host), Path: DefaultFile}
+		own.Supply.ScriptUser = keepalivedconf.DefaultUser()
 		sources = append(lists.Filter(sources, func(s Source) bool { return s.Node != own.Node }), own)
 	}
 
@@ -200,7 +201,7 @@ func (t *translation) load(source Source) (*machine, error) {
 	if len(ids) > 0 && source.Node == "" && len(t.machines) == 0 {
 		return nil, importer.Place{File: source.Path}.Errorf("the file has conditional lines; name its node, as in NODE=%s", source.Path)
 	}
-	statements, err := parse(lines)
+	statements, err := t.parse(lines)
 	if err != nil {
 		return nil, err
 	}

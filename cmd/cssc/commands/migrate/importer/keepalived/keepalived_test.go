@@ -109,6 +109,7 @@ func syntaxExamples() []example {
 	return []example{
 		one("braces", "vrrp_instance web\n{\ninterface eth0\nvirtual_router_id 5\nvirtual_ipaddress\n{192.0.2.100/24}}", oneIP, "!fault:"),
 		one("comments", "! a\n# b {\n"+web(`notify_master "/bin/x a#b" # }`, "nopreempt! c"), `["/bin/x", "a#b"]`, "!failback", "!fault:"),
+		one("no last brace", strings.TrimSuffix(web(), "}\n"), oneIP, "fault:   n1.conf:1: …lacks its }", "!lost:"),
 		one("CRLF", strings.ReplaceAll(web(), "\n", "\r\n"), oneIP, "!fault:"),
 		one("byte-order mark", "\ufeff"+web(), oneIP, "fault:   n1.conf:1: …byte-order mark"),
 		one("Latin-1 comment", "# caf\xe9\n"+web(), oneIP),
@@ -145,7 +146,7 @@ func badExamples() []example {
 		one("sed", web("virtual_ipaddress {", "@VIP@ dev eth0", "}"), "error: n1.conf:5: …placeholder"),
 		one("missing include", "\ninclude gone.conf", "error: n1.conf:2: include gone.conf: no such file"),
 		one("circle", "include a\n-- a --\n\ninclude n1.conf\n", "error: a:2: include n1.conf: the file includes itself"),
-		one("open brace", "\nvrrp_instance web {\ntrack_script { a }", `error: n1.conf:2: the block of "vrrp_instance" is not closed`),
+		one("open brace", "\nvrrp_instance web {\ntrack_script { a }\n"+second(), `error: n1.conf:2: the block of "vrrp_instance" is not closed`),
 		one("extra brace", web()+"}", "error: n1.conf:6: this } closes no block"),
 		one("deep braces", strings.Repeat("a {\n", 1000), "error: n1.conf:33: "),
 		one("open quote", web(`auth_pass "hunter2`), "error: n1.conf:4: a quotation mark", "!hunter2"),

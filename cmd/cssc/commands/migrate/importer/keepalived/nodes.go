@@ -271,7 +271,8 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 	switch delay := lead.failback(); {
 	case returns:
 		if t.Group != "" || t.set(at, "failback", delay) {
-			t.Notef(importer.Same, at, "preemption: the role returns to the preferred node after %s, unless an operator has moved it", delay)
+			t.Notef(importer.Differs, at, "preemption: the role returns to the preferred node after %s, unless an operator has moved it; "+
+				"clients then wait briefly, because the address is removed before it is added", delay)
 		}
 	case t.Group == "" && t.base.Config.Levels.Recovery.Failback > 0:
 		t.Notef(importer.Differs, at, "keepalived does not preempt here, but the cluster has failback")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"os/user"
 	"reflect"
 	"regexp"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 )
 
 // passwordPattern matches the usual ways to give a password on a command line.
@@ -29,16 +29,13 @@ var passwordPattern = regexp.MustCompile(strings.Join([]string{
 const mailScript = `from=$1 to=$2; shift 2; printf 'From: %s\nTo: %s\nSubject: [%s] %s\n\n%s\n\n%s\n' "$from" "$to" ` +
 	`"$CSSC_CLUSTER" "$CSSC_EVENT" "$CSSC_TEXT" "$CSSC_STATUS" | curl -sS --crlf -T - "$@"`
 
-// userOf returns the user of a script. keepalived prefers keepalived_script to root if that user exists.
+// userOf returns the user of a script.
 func (m *machine) userOf(s script) string {
 	if name := cmp.Or(s.user, m.scriptUser); name != "" {
 		return name
 	}
-	if found, err := user.Lookup("keepalived_script"); err == nil {
-		return found.Username
-	}
 
-	return "root"
+	return keepalivedconf.DefaultUser()
 }
 
 // isPortable reports whether a command may be written. It also notes a script that cannot work as it is.

@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -37,7 +38,7 @@ func (s *statement) word(index int) string {
 }
 
 // parse returns the statements at the top level. A brace ends a statement wherever it stands.
-func parse(lines []line) ([]*statement, error) {
+func (t *translation) parse(lines []line) ([]*statement, error) {
 	open := []*statement{{}}
 	add := func(at importer.Place, text string) {
 		s := &statement{line: line{at, text}}
@@ -73,11 +74,18 @@ func parse(lines []line) ([]*statement, error) {
 		}
 		add(l.Place, l.text[from:])
 	}
-	if last := open[len(open)-1]; len(open) > 1 {
+	if last := open[len(open)-1]; len(open) > 2 || len(open) == 2 && slices.ContainsFunc(last.block, isTopLevelBlock) {
 		return nil, last.Errorf("the block of %.40q is not closed; add the missing }", last.keyword())
+	} else if len(open) == 2 {
+		t.Notef(importer.Fault, last.Place, "the block of %.40q lacks its }, so it ends with the file", last.keyword())
 	}
 
 	return open[0].block, nil
+}
+
+// isTopLevelBlock finds what a missing brace in the middle of a file has put into another block.
+func isTopLevelBlock(s *statement) bool {
+	return s.hasBlock && (strings.HasPrefix(s.keyword(), "vrrp_") || s.keyword() == "virtual_server" || s.keyword() == "global_defs")
 }
 
 // splitQuoted splits a text at white space outside of quotes, which it removes. keepalived does so twice to a script: first to

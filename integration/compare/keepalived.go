@@ -127,8 +127,12 @@ func (keepalived) start(s *site) {
 	s.boot(s.servers[0])
 	lab.Eventually(s.t, setUpLimit, "the address on n1", s.isOnFirst)
 	s.boot(s.lab.Nodes()[1:]...)
+	isSettled := "grep Entering | tail -n 1 | grep BACKUP"
+	if s.row.hasReplicas {
+		isSettled = "grep 'VRRP_Script.* failed'"
+	}
 	for _, node := range s.servers[1:] {
-		s.await(node, "journalctl -u keepalived -o cat | grep Entering | tail -n 1 | grep BACKUP")
+		s.await(node, "journalctl -u keepalived -o cat | "+isSettled)
 	}
 	if s.row.spared != "" {
 		s.await(s.servers[0], "echo 1 >/etc/keepalived/away1")

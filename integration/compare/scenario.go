@@ -33,6 +33,7 @@ type Scenario struct {
 	clusters       []string
 	networks       string
 	services       []service
+	hasReplicas    bool
 	hasGateway     bool
 	needsPacemaker bool
 	hasWeights     bool
@@ -154,6 +155,8 @@ func (s *Scenario) parseLine(line string) error {
 		s.spared, s.without = strings.TrimPrefix(rest, "spares "), []string{Third, Fourth}
 
 		return oneOf([]string{rest}, "spares n1", "spares n2", "spares none")
+	case "replicas":
+		s.hasReplicas = true
 	case "gateway":
 		s.hasGateway = true
 	case "source":

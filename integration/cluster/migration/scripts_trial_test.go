@@ -25,7 +25,13 @@ const (
 // prepare runs on both servers first. more follows the instance in the file.
 func newScriptedSite(t *testing.T, prepare, settings, more string) *site {
 	t.Helper()
-	s := newSite(t, 2)
+
+	return newSite(t, 2).withScripts(prepare, settings, more)
+}
+
+func (s *site) withScripts(prepare, settings, more string) *site {
+	t := s.T
+	t.Helper()
 	file := typicalFile{text: "vrrp_script web {\nscript \"/usr/local/bin/obey check\"\n" + settings + "\n}\n" +
 		instance("web", 100, "track_script {\nweb\n}\nnotify \"/usr/local/bin/obey notify\"") + more}
 	for i, node := range s.servers() {

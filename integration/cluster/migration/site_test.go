@@ -30,8 +30,13 @@ type site struct {
 // newSite boots the machines, with keepalived enabled and stopped.
 func newSite(t *testing.T, size int) *site {
 	t.Helper()
+
+	return newSiteOf(t, size, lab.NodeConfig{Extra: lab.WithNginxKeepalived})
+}
+
+func newSiteOf(t *testing.T, size int, server lab.NodeConfig) *site {
+	t.Helper()
 	l := lab.New(t)
-	server := lab.NodeConfig{Extra: lab.WithNginxKeepalived}
 	manual.Boot(t, l, []lab.NodeConfig{server, server, {}}[:size])
 	l.HostAddress(t)
 	s := &site{&fixture.AddressCluster{Cluster: &harness.Cluster{Cluster: &lab.Cluster{Lab: l}, T: t}}, l.Nodes()[0], l.Nodes()[1]}

@@ -18,7 +18,7 @@ import (
 func (l *loop) nextStatus() *levels.Status {
 	report := l.describe()
 	l.outage = report.OutageCause
-	l.Roster.ReportOutage(cmp.Or(report.WaitElsewhere, l.outage))
+	l.Roster.ReportOutage(cmp.Or(report.WaitElsewhere, diagnose.OutageForOthers(report.Status)))
 	report.OutageCause = cmp.Or(report.Wait, l.outage)
 	report.Outage = report.OutageCause.Text
 	diagnose.DropSplitEffects(report.Status)

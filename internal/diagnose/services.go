@@ -58,6 +58,17 @@ func OutageText(status *levels.Status) string {
 	return "the service is down: " + status.Outage
 }
 
+// OutageForOthers returns the outage that a master reports. It adds the answer to a check without a verdict: that is no fault yet, so
+// the other nodes would not learn it otherwise.
+func OutageForOthers(status *levels.Status) levels.Outage {
+	outage := status.OutageCause
+	if outage.Kind == levels.OutageDoubt {
+		outage.Text += checkOutput(status)
+	}
+
+	return outage
+}
+
 // checkOutput returns the answer to the check that causes the outage. Only the master has it, and the master sends the alert.
 func checkOutput(status *levels.Status) string {
 	cause := status.OutageCause

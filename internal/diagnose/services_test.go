@@ -18,3 +18,14 @@ func TestOutageBesideACloneMayBePartial(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherNodesLearnTheAnswerToACheckInDoubt(t *testing.T) {
+	t.Parallel()
+	for kind, want := range map[levels.OutageKind]string{levels.OutageDoubt: "why (status 401)", levels.OutageCheck: "why"} {
+		status := levels.Status{OutageCause: levels.Outage{Kind: kind, Node: "n1", Name: "web", Text: "why"}}
+		status.Node, status.Checks = "n1", []levels.CheckView{{Name: "web", Output: "status 401"}}
+		if got := diagnose.OutageForOthers(&status).Text; got != want {
+			t.Errorf("%s: got %q, want %q", kind, got, want)
+		}
+	}
+}

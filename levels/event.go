@@ -104,6 +104,8 @@ type (
 		Members map[Target][]string
 		// Missing are the members that the configuration lists as services and that systemd cannot start, each with a Reason.
 		Missing []Member `json:",omitempty"`
+		// Released are units that no role needs to stop once they have left its targets: they have stopped, or are another group's.
+		Released []string `json:",omitempty"`
 	}
 	// MemberSettled reports the result of one unit before its task has finished.
 	MemberSettled struct {

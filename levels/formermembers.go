@@ -3,7 +3,8 @@ package levels
 import "slices"
 
 // A unit can leave its target while it runs: by cssc detach, a removed link or another configuration. If a role has
-// started it, it still belongs to that role. So the machine remembers it, and stops it together with the target.
+// started it, it still belongs to that role. So the machine remembers it, and stops it together with the target,
+// unless the owner has released it.
 
 // rememberFormer records a unit that an active target of a role does not want any more.
 func (m *Machine) rememberFormer(target Target, unit string) {
@@ -26,13 +27,14 @@ func (m *Machine) stopsAsMember(former MemberView) bool {
 }
 
 // updateFormer compares the members with the previous ones.
-func (m *Machine) updateFormer(previous map[Target][]string) {
+func (m *Machine) updateFormer(previous map[Target][]string, released []string) {
 	m.dropFormer(m.stopsAsMember)
 	for _, target := range slices.Concat(m.targetsOfRole(RoleMaster), m.targetsOfRole(RoleVice)) {
 		for _, unit := range previous[target] {
 			m.rememberFormer(target, unit)
 		}
 	}
+	m.dropFormer(func(former MemberView) bool { return slices.Contains(released, former.Unit) })
 }
 
 func (m *Machine) dropFormer(matches func(MemberView) bool) {

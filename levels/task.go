@@ -276,7 +276,7 @@ func (m *Machine) observeMembers(ev MembersObserved) {
 			m.members[target] = units
 		}
 	}
-	m.updateFormer(previous)
+	m.updateFormer(previous, ev.Released)
 	m.observeMissing(ev.Missing)
 	maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool { return !m.wants(key.target, key.unit) })
 	m.forgetEnded(func(ended MemberView) bool { return !m.wants(ended.Target, ended.Unit) })

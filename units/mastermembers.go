@@ -47,7 +47,7 @@ func (p *PrivateConn) MasterMembers(ctx context.Context) ([]MasterMember, error)
 }
 
 // MasterMembersWith is [PrivateConn.MasterMembers] with units that have been members. It omits those that have stopped and cannot
-// start again, and those that have moved to init.
+// start again, and those that have moved to init or to another group.
 func (p *PrivateConn) MasterMembersWith(ctx context.Context, former []string) ([]MasterMember, error) {
 	s, err := p.session(ctx)
 	if err != nil {
@@ -94,22 +94,27 @@ func (s *session) addFormerStates(ctx context.Context, found map[string]*state, 
 
 		return states[name].inactive() && (isConnection || addressunit.Is(name) || states[name].loadState == "not-found")
 	})
-	if former, err = s.withoutInitMembers(ctx, former); err != nil {
+	if former, err = s.withoutMovedMembers(ctx, former); err != nil {
 		return err
 	}
 
 	return s.addMemberStates(ctx, found, former[:min(len(former), max(maxMasterMembers-len(found), 0))])
 }
 
-// withoutInitMembers drops the former members that now run on all nodes, and what belongs to them.
-func (s *session) withoutInitMembers(ctx context.Context, former []string) ([]string, error) {
+// withoutMovedMembers drops the former members that now run on all nodes or for another group, and what belongs to them.
+func (s *session) withoutMovedMembers(ctx context.Context, former []string) ([]string, error) {
 	if len(former) == 0 {
 		return nil, nil
 	}
-	targets, err := s.loadedUnits(ctx, []string{names.UnitPrefix + levels.Init.String() + "-*" + targetSuffix})
+	targets, err := s.loadedUnits(ctx, []string{names.UnitPrefix + "*" + targetSuffix})
 	if err != nil {
 		return nil, err
 	}
+	targets = slices.DeleteFunc(targets, func(name string) bool {
+		target, isTarget := parseTarget(name)
+
+		return !isTarget || target.Momentary() || isTargetOf(s.group, name) && target.Group != levels.Init.String()
+	})
 	states, err := s.readSome(ctx, targets, func(string) []string { return wantKinds() })
 	if err != nil {
 		return nil, err

@@ -54,6 +54,7 @@ type Feature struct {
 	admission   admissionPart
 	former      formerPart
 	rollout     rolloutPart
+	released    releasePart
 	calls       calls
 }
 
@@ -73,7 +74,7 @@ type calls struct {
 // New adds the feature.
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports, installing: make(chan struct{}, 1), reloading: make(chan struct{}, 1)}
-	f.files.Feature, f.activation.Feature, f.memberSync.Feature = f, f, f
+	f.files.Feature, f.activation.Feature, f.memberSync.Feature, f.released.Feature = f, f, f, f
 	f.catchUp.Feature, f.admission.Feature, f.former.Feature, f.rollout.Feature = f, f, f, f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
 	f.oldBehavior = oldBehaviorPart{Feature: f, keeper: h.Register.NewKeeper(topicCompat, compatInterval)}
@@ -91,6 +92,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
+	h.Add(host.Hooks{Follow: f.released.follow, Resync: f.released.joinResync})
 	h.Add(host.Hooks{Hold: f.holdMoved, Describe: f.describeMoved})
 	if h.Group == "" {
 		h.Add(host.Hooks{Start: func() { f.publishAgreed(0) }, Follow: f.publishAgreed})

@@ -180,6 +180,7 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 		return fmt.Errorf("reload: %w: %s has not stopped, as the new configuration requires; to find the cause: systemctl status %s",
 			levels.ErrRefused, strings.Join(running, " "), shell.Quote(running...))
 	}
+	f.Tasks.Send(ctx, func() { f.released.noteStopped(units) })
 
 	return nil
 }

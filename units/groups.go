@@ -13,7 +13,7 @@ import (
 )
 
 // GenerateGroupVariable renders the drop-ins that tell the services of a group to which one they belong. The keys are paths as in
-// [Generated].
+// [Generated]. A service that reads the role.env of the default group gets that of its own afterwards, whose values take precedence.
 func (i *Installed) GenerateGroupVariable() map[string]string {
 	if i.group == "" {
 		return nil
@@ -21,11 +21,27 @@ func (i *Installed) GenerateGroupVariable() map[string]string {
 	out := map[string]string{}
 	for _, unit := range i.withStarted(allUnits(i.Wanted)) {
 		if unitType(unit) == "service" && mayKill(unit) {
-			out[unit+".d/zz-cssc-group.conf"] = "# Made by cssc-generator.\n[Service]\nEnvironment=" + names.GroupVariable + "=" + i.group + "\n"
+			out[unit+".d/zz-cssc-group.conf"] = "# Made by cssc-generator.\n[Service]\nEnvironment=" + names.GroupVariable + "=" + i.group + "\n" +
+				i.roleEnvironmentLine(unit)
 		}
 	}
 
 	return out
+}
+
+// roleEnvironmentLine returns "" for a unit that is known not to read role.env. The file of another generator cannot be examined.
+func (i *Installed) roleEnvironmentLine(unit string) string {
+	own := filepath.Join(names.DirOf(i.group, names.RunDir), roleEnvironment) + "\n"
+	for _, option := range i.tree.options(unit) {
+		if option.Name == "EnvironmentFile" && strings.HasSuffix(option.Value, "/"+filepath.Base(names.RunDir)+"/"+roleEnvironment) {
+			return "EnvironmentFile=" + own // without it, the unit would start with the values of the default group
+		}
+	}
+	if !i.tree.has(unit) && !isGeneratedMember(unit) {
+		return "EnvironmentFile=-" + own
+	}
+
+	return ""
 }
 
 // foreignMembers returns the group of each unit that is attached to a level of another group, or would be without its [[service]].

@@ -182,6 +182,9 @@ on /run/cssc/cssc-service-start.
 The agent keeps /run/cssc/role.env up to date, for *EnvironmentFile=* and for shell scripts, neither of which expands anything in its
 values. Every user can read it.
 
+A service of a _[[group]]_ that names this file in *EnvironmentFile=* gets the values of its group. A script that opens the file itself
+must read _/run/cssc/groups/$CSSC_GROUP/role.env_ there.
+
 [[ *variable*
 :[ *value*
 |  CSSC_NODE, CSSC_CLUSTER

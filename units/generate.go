@@ -44,7 +44,7 @@ func Generate(ranges LevelRanges, installed *Installed) Generated {
 	}
 	// The reference also keeps the targets loaded with their time stamps. From these a restarted agent sees which momentary
 	// targets it has already started.
-	out.Files[orderTarget(names.AgentUnit)] = renderOrderTarget(names.AgentUnit, builder.targets())
+	out.Files[orderTarget(names.AgentUnit)] = renderOrderTarget(names.AgentUnit, installed.loaded(builder.targets()))
 	out.Files[names.AgentUnit+".d/"+dropInName] = "# Made by cssc-generator.\n[Unit]\nWants=" + orderTarget(names.AgentUnit) + "\n"
 	out.Files[names.LeaveUnit+".d/"+dropInName] = builder.renderLeave()
 
@@ -152,7 +152,7 @@ func (o *orderBuilder) render(r targetSpec) string {
 	if r.target.Momentary() {
 		text.WriteString("StopWhenUnneeded=yes\n")
 	}
-	writeNames(&text, "After", o.after[unit])
+	writeNames(&text, "After", o.installed.loaded(o.after[unit]))
 	writeNames(&text, "Before", o.before[unit])
 
 	return text.String()
@@ -182,7 +182,7 @@ func (o *orderBuilder) renderLeave() string {
 	members := lists.Filter(allUnits(o.installed.Wanted), func(name string) bool { return !isLevelTarget(name) && name != names.LeaveUnit })
 	var text strings.Builder
 	text.WriteString("# Made by cssc-generator: at shutdown this unit stops before all targets and members.\n[Unit]\n")
-	writeNames(&text, "After", o.targets())
+	writeNames(&text, "After", o.installed.loaded(o.targets()))
 	writeNames(&text, "After", members)
 
 	return text.String()

@@ -36,7 +36,7 @@ func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration
 		max(lease/watchdogParts, shortestWatchdog).Milliseconds(), max(lease/abortParts, shortestAbort).Milliseconds())
 
 	return map[string]string{
-		orderTarget(unit):          renderOrderTarget(unit, append(targets, lists.Filter(members, mayKill)...)),
+		orderTarget(unit):          renderOrderTarget(unit, append(installed.loaded(targets), lists.Filter(members, mayKill)...)),
 		unit + ".d/" + guardDropIn: guard.String(),
 		names.AgentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + names.ConfigFile +
 			": this node may become master of a larger cluster.\n[Unit]\nWants=" + unit + "\nAfter=" + unit + "\n",

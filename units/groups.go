@@ -44,6 +44,28 @@ func (i *Installed) roleEnvironmentLine(unit string) string {
 	return ""
 }
 
+// loaded returns the targets that generated units may name, which makes systemd load them. A named group leaves out its empty levels. They
+// are never active, and a hundred of them for each group would slow down every reload. Their files exist for whoever else names them.
+func (i *Installed) loaded(targets []string) []string {
+	return lists.Filter(targets, func(name string) bool {
+		target, _ := parseTarget(name)
+
+		return i.group == "" || target.Plain || len(i.Wanted[name]) > 0
+	})
+}
+
+// extendedTargets returns the targets of a named group to which generators have added something. cssc-generator does not know the members
+// of the others at first, so nothing may have loaded their targets.
+func extendedTargets(group string) []string {
+	if group == "" {
+		return nil
+	}
+	output := openTree("", generatorPath())
+	output.group = group
+
+	return output.levelTargets()
+}
+
 // foreignMembers returns the group of each unit that is attached to a level of another group, or would be without its [[service]].
 func (t *tree) foreignMembers() map[string]string {
 	found := map[string]string{}

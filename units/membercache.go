@@ -163,11 +163,12 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 	return members, nil
 }
 
-// targetUnits returns the names of all level targets. cssc-generator orders the agent before each of them, so they are loaded
+// targetUnits returns the names of the level targets that may have members. cssc-generator orders the agent before them, so they are loaded
 // with its unit. ListUnitFiles would read all unit files, which takes PID 1 0.1 s and more.
 func (s *session) targetUnits(ctx context.Context) ([]string, error) {
 	s.readSummary(ctx, []string{names.AgentUnit})
 	listed, err := s.loadedUnits(ctx, []string{names.UnitOf(s.group, names.UnitPrefix+"*"+targetSuffix)})
+	listed = lists.AppendNew(listed, extendedTargets(s.group)...)
 
 	return lists.Filter(listed, func(name string) bool { return isTargetOf(s.group, name) }), err
 }

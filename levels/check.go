@@ -63,6 +63,8 @@ type CheckView struct {
 	PeerLost bool `json:"peer_lost,omitempty"`
 	// Weight is empty if the kind and the unit decide how much a failure counts.
 	Weight CheckWeight `json:"weight,omitempty"`
+	// IsOfNode means that the default group runs the check, and that its result counts for this group too.
+	IsOfNode bool `json:"of_node,omitempty"`
 }
 
 // CheckWeight says how much a failing check counts against its node.

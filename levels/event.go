@@ -136,7 +136,11 @@ type (
 )
 
 // ChecksObserved replaces the states of all checks. The owner sends it when one of them has changed.
-type ChecksObserved struct{ Checks []CheckView }
+type ChecksObserved struct {
+	Checks []CheckView
+	// NodeHealth is zero without groups. The machine shares its slice, so nobody may change that.
+	NodeHealth NodeHealth `json:",omitzero"`
+}
 
 // Events from operators and from the operating system.
 type (

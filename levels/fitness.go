@@ -75,7 +75,7 @@ func (m *Machine) published(faults []localFault) []localFault {
 // localFaults decides whether this node is fit. A unit counts once, with its worst fault.
 func (m *Machine) localFaults() (faults []localFault) {
 	members, _ := m.memberFaults()
-	for _, fault := range slices.Concat(m.missingFaults(), members, m.blockingFaults(), m.checkFaults(), m.promoteFaults()) {
+	for _, fault := range slices.Concat(m.missingFaults(), members, m.nodeFaults(), m.blockingFaults(), m.checkFaults(), m.promoteFaults()) {
 		entry := cmp.Or(m.recall(hasFault, fault.Fault), &failure{At: m.now})
 		fault.since, fault.isRelapse = entry.At, entry.Count > 1
 		switch i := slices.IndexFunc(faults, func(other localFault) bool { return other.unit == fault.unit }); {
@@ -204,7 +204,7 @@ func isOfAllRoles(target Target) bool {
 // doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, a unit
 // of all roles that systemd restarts, and a fault that is not published.
 func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
-	subjects := map[string]Handicap{}
+	subjects := m.nodeDoubts()
 	for _, check := range m.state.Checks {
 		isInDoubt := check.State == CheckUnknown || check.State == CheckPassing && check.Failures > 0
 		if target, counts := m.checkedTarget(check.Unit); counts && isInDoubt {

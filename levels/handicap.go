@@ -134,7 +134,7 @@ func (m *Machine) servesClients() bool {
 		return isAddress(unit) && (m.runs(target, unit) || !m.activeTargets[target] && m.blocker(target, unit) == "" && m.heldFault().Kind == "")
 	})
 
-	return (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
+	return isReachable && m.servesByNode(faults) || (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
 		isOfClients := isService(unit) && unit != names.RoutesUnit && !names.IsInstance(unit, names.HooksUnit) &&
 			(hasAddress || !isOfAllRoles(target))
 		isUseless := slices.ContainsFunc(faults, func(f localFault) bool { return f.isSilent() && f.unit == unit }) ||

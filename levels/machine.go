@@ -332,7 +332,7 @@ func (m *Machine) applyObservation(ev Event) {
 func (m *Machine) applyHealth(ev Event) {
 	switch ev := ev.(type) {
 	case ChecksObserved:
-		m.state.Checks = slices.Clone(ev.Checks)
+		m.state.Checks, m.state.NodeHealth = slices.Clone(ev.Checks), ev.NodeHealth
 	case PeersObserved:
 		m.observePeers(ev)
 	case NodesObserved:

@@ -59,7 +59,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"))
 		}
 	}
-	if stopped = cmp.Or(stopped, deferred); stopped.Kind != "" {
+	if stopped = cmp.Or(stopped, deferred, v.nodeOutage()); stopped.Kind != "" {
 		return stopped
 	}
 	var unanswered, doubt Outage

@@ -59,7 +59,7 @@ func (m *Machine) restartMayHelp(fault *localFault) bool {
 	wasInVain := restart.HasFailed || restart.IsStuck || restart.Attempts >= vainRestarts && !m.isSyncing(fault.unit)
 	outlastsIt := fault.check.SinceStart || wasInVain && m.now < restart.At.Add(repairedTime)
 
-	return m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt
+	return m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt || m.mayNodeRepair(fault.unit)
 }
 
 // isDown reports whether the fault is a fact of this node that no load and no other server can cause, and that outlasts a restart.
@@ -110,7 +110,7 @@ func (m *Machine) sharedRestartTime(fault *localFault) Instant {
 	switch at := m.restartTime(fault); {
 	case !fault.isAtWork():
 		return at
-	case m.isMaster():
+	case m.isMaster(), m.state.NodeHealth.HasClients && isOfAllRoles(fault.target):
 		return never
 	default:
 		return max(at, fault.since.Add(m.memory()))

@@ -47,6 +47,7 @@ func (m *Machine) ViewSummary() *View {
 		Checks:        slices.Clone(m.state.Checks),
 		Faults:        m.faults(),
 		Recovery:      m.recoveryView(),
+		NodeHealth:    m.state.NodeHealth,
 		Compat:        m.state.Config.Compat,
 	}
 	view.MissingMembers = m.missingNow()

@@ -79,8 +79,9 @@ type Snapshot struct {
 	Unwell []UnwellComponent `json:"unwell,omitempty"`
 	// Missing is that of the last MembersObserved.
 	Missing []Member `json:"missing,omitempty"`
-	// Checks is the last ChecksObserved.
-	Checks []CheckView `json:"checks,omitempty"`
+	// NodeHealth and Checks are the last ChecksObserved.
+	NodeHealth NodeHealth  `json:"node_health,omitzero"`
+	Checks     []CheckView `json:"checks,omitempty"`
 	// IsPaused is the last PauseObserved.
 	IsPaused bool `json:"paused,omitempty"`
 	// Recovery is nil in the state of an earlier release, until the first PeersObserved.

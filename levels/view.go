@@ -45,6 +45,8 @@ type View struct {
 	Checks   []CheckView  `json:"checks,omitempty"`
 	Faults   []Fault      `json:"faults,omitempty"`
 	Recovery RecoveryView `json:"-"`
+	// NodeHealth is that of the last ChecksObserved.
+	NodeHealth NodeHealth `json:"-"`
 	// Compat lists the behaviors of earlier releases that this node keeps.
 	Compat Compat `json:"compat,omitempty"`
 }

@@ -42,6 +42,8 @@ type Config struct {
 	// the preferred node of a group is the first of its Nodes.
 	Groups []Config `json:",omitempty"`
 	Group  string   `json:",omitempty"`
+	// OfNode is zero without groups. A named group has only its Checks.
+	OfNode NodeEntries `json:",omitzero"`
 	// Hash covers the settings that must be equal on every node. If hashes differ, [Differences]
 	// names the settings from the fingerprints.
 	Hash        string

@@ -30,6 +30,13 @@ type groupEntry struct {
 	place    Problem
 }
 
+// NodeEntries are the entries of the default group that count for every group: they run on all nodes, and name no group.
+type NodeEntries struct {
+	// Units are those of services and resources.
+	Units  []string      `json:",omitempty"`
+	Checks []HealthCheck `json:",omitempty"`
+}
+
 // groupUse is the key group of another entry.
 type groupUse struct {
 	name  string
@@ -73,12 +80,37 @@ func (r *reader) ifOwn(read func(*table)) func(*table) {
 		if group != "" {
 			r.groupUses = append(r.groupUses, groupUse{group, t.position("group")})
 		}
-		if group == r.config.Group || r.ignoresGroups {
-			read(t)
-		} else {
+		if group != r.config.Group && !r.ignoresGroups {
 			t.known = sortedKeys(t.values)
+
+			return
+		}
+		c := &r.config
+		services, resources, checks := len(c.Services), len(c.Resources), len(c.Checks)
+		if read(t); text == "" {
+			r.ofNode.add(c.Services[services:], c.Resources[resources:], c.Checks[checks:])
 		}
 	}
+}
+
+// add leaves out the checks that follow the rules of keepalived, where a script counts only for the instances that track it.
+func (n *NodeEntries) add(services []Service, resources []Resource, checks []HealthCheck) {
+	for _, service := range services {
+		if service.Role() == RoleAll {
+			n.Units = append(n.Units, service.Unit)
+		}
+	}
+	for _, resource := range lists.Filter(resources, Resource.IsOfAllNodes) {
+		n.Units = append(n.Units, resource.Unit(), resource.Monitor())
+	}
+	n.Checks = append(n.Checks, lists.Filter(checks, func(check HealthCheck) bool { return !check.Keepalived && !isStandIn(check) })...)
+}
+
+// nodeEntries returns Config.OfNode. The check of a service belongs where that service does.
+func (r *reader) nodeEntries() NodeEntries {
+	return NodeEntries{Units: r.ofNode.Units, Checks: lists.Filter(r.ofNode.Checks, func(check HealthCheck) bool {
+		return check.Unit == "" || slices.Contains(r.ofNode.Units, check.Unit)
+	})}
 }
 
 // shared is ifOwn for what must be in one place. Nodes that gave it different groups could both have it, and they agree only on cssc.toml.
@@ -159,7 +191,8 @@ func (c Config) powerSetting() string {
 func (r *reader) readGroups(paths, texts []string) {
 	for _, entry := range r.groups {
 		own := r.again()
-		own.config.Group = entry.name
+		r.config.OfNode = r.nodeEntries()
+		own.config.Group, own.config.OfNode.Checks = entry.name, r.config.OfNode.Checks
 		own.read(paths, texts)
 		for _, problem := range own.problems {
 			if problem.Key == "mastership.two_node" { // its position does not show the group

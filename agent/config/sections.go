@@ -43,6 +43,8 @@ type reader struct {
 	witnessPlace Problem
 	groups       []groupEntry
 	groupUses    []groupUse
+	// ofNode are the entries that name no group, of which readGroups keeps those that can be the node's.
+	ofNode NodeEntries
 	// ignoresGroups makes it read the entries of all groups.
 	ignoresGroups bool
 	// early means that the host may not have its name yet.

@@ -52,10 +52,7 @@ func (cssc) config(s *site, members []*lab.Node) string {
 		fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\n%s", n.address(), groupKey(n.home))
 	}
 	for _, v := range s.row.services {
-		text.WriteString(serviceEntry(v) + checkEntry(v, v.home))
-		if v.isOnAll && s.row.spared != "" {
-			text.WriteString(checkEntry(v, 1))
-		}
+		text.WriteString(serviceEntry(v) + checkEntry(v))
 	}
 	if s.row.spared != "" {
 		fmt.Fprintf(&text, "[[group]]\nname = %q\nprefer = \"n2\"\n", secondGroup)
@@ -85,8 +82,8 @@ func serviceEntry(v service) string {
 	return text
 }
 
-func checkEntry(v service, home int) string {
-	check := fmt.Sprintf("[[check]]\nname = %q\nunit = %q\n", v.id()+strings.Repeat("-2", home), v.fullName()) + groupKey(home)
+func checkEntry(v service) string {
+	check := fmt.Sprintf("[[check]]\nname = %q\nunit = %q\n", v.id(), v.fullName()) + groupKey(v.home)
 	switch v.check {
 	case "none":
 		return ""

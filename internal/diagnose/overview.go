@@ -69,8 +69,10 @@ func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) O
 	return o
 }
 
-// Join appends the overview of other groups.
+// Join appends the overview of other groups. The checks of the node are in that of the default group.
 func Join(o, other Overview) Overview {
+	other.Checks = slices.DeleteFunc(slices.Clone(other.Checks), func(check NodeCheck) bool { return check.IsOfNode })
+
 	return Overview{Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks)}
 }
 

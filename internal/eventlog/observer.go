@@ -152,6 +152,7 @@ func (o *Observer) followChecks() {
 	for _, check := range status.Checks {
 		entry := levels.LogEntry{Kind: levels.LogFailure, Node: status.Node, Unit: check.Unit}
 		switch wasFailing := o.failing[check.Name]; {
+		case check.IsOfNode: // the default group logs it
 		case check.State == levels.CheckFailing && !wasFailing:
 			if o.failing == nil {
 				o.failing = map[string]bool{}

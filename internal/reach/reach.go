@@ -41,6 +41,9 @@ func (r *Record) Note(term levels.Term, test Test) {
 	}
 }
 
+// WasOpen reports whether the port was ever reached.
+func (r *Record) WasOpen() bool { return r.hasPassed }
+
 // HasPassed reports whether the port was reached, and has not failed under another master since. So a port that is closed on all nodes
 // moves the role only once.
 func (r *Record) HasPassed(term levels.Term) bool {

@@ -19,7 +19,8 @@ import (
 // other group. No loop waits for another. Each publishes what the others need, and wakes them.
 type Family struct {
 	Cluster *Host
-	// Machine and Agreed are published by Cluster.
+	// Health, Machine and Agreed are published by Cluster. Health has the checks and units that count for every group.
+	Health  atomic.Pointer[levels.ChecksObserved]
 	Machine atomic.Pointer[grouping.Machine]
 	Agreed  atomic.Pointer[Agreed]
 	// Forget makes this node a new voter in every group. It is for tasks.

@@ -91,10 +91,16 @@ func groupOf(entry tomltext.Entry) string {
 	return group
 }
 
+func isOfNode(entry tomltext.Entry) bool {
+	return entry[groupKey] == nil && RoleOf(entry) == config.RoleAll
+}
+
 // CheckGroup refuses the edit if its subject is in another group.
 func (e Edit) CheckGroup(agreedText, group string) error {
 	for _, owner := range groupsOf(agreedText, e.array, e.isSubject) {
-		if owner != group {
+		if owner != group && len(groupsOf(agreedText, e.array, func(t tomltext.Entry) bool { return e.isSubject(t) && isOfNode(t) })) > 0 {
+			return cli.Fail(cli.Refused, errors.New("it runs on all nodes, and counts for every group already"), "omit --group")
+		} else if owner != group {
 			return cli.Fail(cli.Refused, errors.New("it is in "+config.DescribeGroup(owner)),
 				fmt.Sprintf("omit --group; to move it to another group, first run: cssc %s remove %s", e.array,
 					shell.Quote(cmp.Or(cmp.Or(e.Subjects...), e.Subject))))

@@ -34,8 +34,9 @@ const (
 type ServiceFlags struct {
 	Roles                     []string
 	Level, Check, StartPeriod *string
-	// Group is that of a new service.
-	Group string
+	// Group is that of a new service. IsGroupNamed keeps one of all nodes from counting for the other groups.
+	Group        string
+	IsGroupNamed bool
 }
 
 // AddService returns the edit that adds a unit or changes its settings.
@@ -88,8 +89,10 @@ func StopService(name string, stops bool) (Edit, error) {
 // serviceOptions are the wanted settings of a service. What is not given keeps its value.
 type serviceOptions struct {
 	unit, group string
-	roles       []string
-	level       []tomltext.Field
+	// namedGroup is "default" if a new entry must say so.
+	namedGroup string
+	roles      []string
+	level      []tomltext.Field
 	// check is the kind of the check with its target, or nil. Without a key it stands for no check.
 	check *tomltext.Field
 	// startPeriod is for all checks of the unit, or nil.
@@ -154,6 +157,9 @@ func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
 	}
 	if len(o.roles) > 1 && slices.Contains(o.roles, config.RoleAll) {
 		return nil, cli.Usagef("--role %s: all includes the other roles", strings.Join(o.roles, ","))
+	}
+	if flags.IsGroupNamed && slices.Contains(o.roles, config.RoleAll) {
+		o.namedGroup = cli.GroupName(o.group)
 	}
 	if o.level, err = levelFields(flags.Level); err != nil {
 		return nil, err
@@ -226,7 +232,8 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 			unwanted = unwanted[1:]
 		default:
 			isStopped := len(found) > 0 && entries[found[0]]["stopped"] == true
-			fields = append(slices.Insert(fields, 0, setting("unit", o.unit)), unlessEmpty(groupKey, group), unlessEmpty("stopped", isStopped))
+			fields = append(slices.Insert(fields, 0, setting("unit", o.unit)), unlessEmpty(groupKey, cmp.Or(group, o.namedGroup)),
+				unlessEmpty("stopped", isStopped))
 		}
 		if err := putEntry(text, ServiceArray, target, append(fields, o.levelOf(role)...)...); err != nil {
 			return err

@@ -3,8 +3,10 @@
 package groups
 
 import (
+	"reflect"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -71,7 +73,18 @@ func namesAll(shutdown levels.OperationRequested) bool {
 	return (&levels.RunRecord{OperationReason: shutdown.Reason}).ClusterOperation() == levels.OperationClusterShutdown
 }
 
+// publishHealth tells the groups the state of what belongs to the node.
+func (p *machinePart) publishHealth() {
+	var next levels.ChecksObserved
+	entries := p.Config().OfNode
+	checks := lists.Map(entries.Checks, func(check config.HealthCheck) string { return check.Name })
+	if next.NodeHealth, next.Checks = p.Levels.NodeHealth(entries.Units, checks); !reflect.DeepEqual(p.Family.Health.Swap(&next), &next) {
+		p.Family.WakeGroups()
+	}
+}
+
 func (p *machinePart) publish() {
+	p.publishHealth()
 	operation, vote, durable := running(p.Host), p.Election.Machine.State(), p.Disk.Durable()
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -41,8 +42,9 @@ type checkPart struct {
 	// without a task.
 	requests   chan checkwire.Request
 	disconnect context.CancelFunc
-	// observed is the list of the last event. isObserved reports that this process has sent one.
+	// observed and health are those of the last event. isObserved reports that this process has sent one.
 	observed   []levels.CheckView
+	health     levels.NodeHealth
 	isObserved bool
 	writer     *register.Keeper
 
@@ -94,7 +96,7 @@ func (p *checkPart) follow(now levels.Instant) {
 func (p *checkPart) track(c *config.Config) {
 	before, isFirst := p.tracked, p.source == nil
 	if p.source, p.tracked = c, nil; isFirst {
-		p.observed = p.View.Checks
+		p.observed, p.health = p.View.Checks, p.View.NodeHealth
 	}
 	for _, check := range c.NodeChecks() {
 		next := &trackedCheck{order: checkwire.Order{Check: check}, target: check.PublicTarget(), digest: digestOf(check)}
@@ -231,15 +233,28 @@ func (p *checkPart) publish(now levels.Instant) {
 			PeerLost: result.PeerLost && result.State == levels.CheckPassing, IsOccupied: result.IsOccupied, StopTime: result.StopTime,
 		}
 	}
-	views = slices.Concat(views, p.clients.faults(), p.spaceFaults())
-	if slices.Equal(views, p.observed) && (p.isObserved || len(views) == 0) {
+	node := p.ofOtherGroups()
+	views = slices.Concat(views, node.Checks, p.clients.faults(), p.spaceFaults())
+	if slices.Equal(views, p.observed) && reflect.DeepEqual(node.NodeHealth, p.health) && (p.isObserved || len(views) == 0) {
 		return
 	}
 	for i, view := range views[:len(p.tracked)] {
 		p.logChange(now, p.tracked[i], view)
 	}
-	p.observed, p.isObserved = views, true
-	p.Push(levels.ChecksObserved{Checks: slices.Clone(views)})
+	p.observed, p.health, p.isObserved = views, node.NodeHealth, true
+	p.Push(levels.ChecksObserved{Checks: slices.Clone(views), NodeHealth: node.NodeHealth})
+}
+
+// ofOtherGroups returns what this group must know of the others on its node.
+func (p *checkPart) ofOtherGroups() (node levels.ChecksObserved) {
+	if p.Group != "" {
+		return *cmp.Or(p.Family.Health.Load(), &node)
+	}
+	node.NodeHealth.HasClients = len(p.source.OfNode.Units) > 0 && slices.ContainsFunc(p.Family.Members(), func(m host.Member) bool {
+		return m.Status() != nil && m.Status().Role == levels.RoleMaster
+	})
+
+	return node
 }
 
 // spaceFaults returns a failing check for a standby whose /run is full, since addresses and services may not start there. It is minor,

@@ -54,6 +54,8 @@ type clientPort struct {
 	target                   netip.AddrPort
 	network                  netip.Prefix
 	check, unit, addressUnit string
+	// isOfNode means that the check is not the group's own, so its service may not be meant for this address.
+	isOfNode bool
 }
 
 func (p *clientPart) add(f *feature) {
@@ -72,12 +74,12 @@ func clientPorts(c *config.Config) (ports []clientPort) {
 		if address.Target.Group != levels.RoleMaster.String() || ip.IsLinkLocalUnicast() {
 			continue
 		}
-		for _, check := range c.Checks {
+		for i, check := range slices.Concat(c.Checks, c.OfNode.Checks) {
 			checked, isProbed := checkwire.ProbedPort(check)
 			target := netip.AddrPortFrom(ip, checked.Port())
 			if isProbed && (checked.Addr().IsLoopback() || checked == target) && target.Port() != mysqlPort && len(ports) < maxClientPorts &&
 				!slices.ContainsFunc(ports, func(other clientPort) bool { return other.target == target }) {
-				ports = append(ports, clientPort{target, address.IP, check.Name, check.Unit, address.Unit()})
+				ports = append(ports, clientPort{target, address.IP, check.Name, check.Unit, address.Unit(), i >= len(c.Checks)})
 			}
 		}
 	}
@@ -169,6 +171,9 @@ func (p *clientPart) view(port clientPort) levels.CheckView {
 		return view
 	}
 	view.Output = fmt.Sprintf("%s cannot connect to %s: %s", verdict.Failed.Node, port.target, verdict.Failed.Failure)
+	if port.isOfNode && !verdict.IsMastersFault() && !p.records[port.target].WasOpen() {
+		view.State = levels.CheckIdle
+	}
 	for target, other := range p.verdicts {
 		if target.Port() == port.target.Port() && other.State == levels.CheckPassing && verdict.Failed.HasEcho && !verdict.IsMastersFault() {
 			view.State = levels.CheckIdle

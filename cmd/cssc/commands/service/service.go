@@ -47,7 +47,7 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 
 	return configure.EditCommand(a, "the check fails, or ", cmd, func(args []string) (edit.Edit, error) {
 		wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}
-		wanted.Group, wanted.StartPeriod = a.Group, cli.IfGiven(cmd, "start-period", startPeriod)
+		wanted.Group, wanted.IsGroupNamed, wanted.StartPeriod = a.Group, a.IsGroupNamed, cli.IfGiven(cmd, "start-period", startPeriod)
 
 		return edit.AddService(args[0], wanted)
 	})

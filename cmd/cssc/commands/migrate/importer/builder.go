@@ -104,6 +104,8 @@ type Node struct {
 type Builder struct {
 	// Group is that of the entries that Add writes.
 	Group string
+	// HasGroups means that the translation has named groups, or will get some.
+	HasGroups bool
 
 	base        Base
 	text, local string
@@ -150,7 +152,7 @@ func (b *Builder) Cluster(name string, nodes []Node) {
 // Add appends an entry such as [[address]] below a comment, unless the text has the same entry. If cssc refuses the entry,
 // Add leaves it out and returns the reason.
 func (b *Builder) Add(array, comment string, fields ...Field) error {
-	entry := "[[" + tomltext.KeyPath("", array) + "]]\n" + assignments(fields...) + assignments(F("group", b.Group))
+	entry := "[[" + tomltext.KeyPath("", array) + "]]\n" + assignments(fields...) + assignments(F("group", b.groupOf(array, fields)))
 	own, err := tomltext.Parse(entry)
 	if err != nil || slices.ContainsFunc(fields, func(f Field) bool { return !utf8.ValidString(fmt.Sprint(f.Value)) }) {
 		return errors.New("it is not valid UTF-8 text")

@@ -47,6 +47,16 @@ func (b *Builder) AddGroup(id, prefer string, failback time.Duration) {
 	b.Group, b.groups = name, append(b.groups, name)
 }
 
+// groupOf returns the key group of an entry. The old tools say for whom a check or a clone counts, so it must not count for all groups.
+func (b *Builder) groupOf(array string, fields []Field) string {
+	isOfAll := slices.ContainsFunc(fields, func(f Field) bool { return f.Key == "role" && fmt.Sprint(f.Value) == config.RoleAll })
+	if b.HasGroups && (array == "check" || isOfAll) {
+		return cmp.Or(b.Group, names.DefaultGroup)
+	}
+
+	return b.Group
+}
+
 // RefuseGroupsf records why the old configuration cannot have groups.
 func (b *Builder) RefuseGroupsf(format string, args ...any) {
 	b.noGroups = cmp.Or(b.noGroups, fmt.Sprintf(format, args...))

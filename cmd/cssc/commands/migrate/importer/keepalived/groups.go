@@ -33,6 +33,7 @@ func (t *translation) writeGroups(sets [][]*router) {
 		t.RefuseGroupsf("all instances depend on one service for the virtual_server blocks")
 	}
 	var groups []string
+	t.HasGroups = true
 	for n, set := range sets[:min(len(sets), config.MaxGroups+2)] {
 		if n > 0 {
 			t.writeGroup(set[0])

@@ -73,7 +73,7 @@ func (t *translation) add(p *primitive, array string, fields ...importer.Field) 
 	if p.level > 0 || p.level == 0 && (p.kind == kindService || p.kind == kindAddress) {
 		fields = append(fields, importer.F("level", p.level))
 	}
-	t.builder.Group = p.home
+	t.builder.Group, t.builder.HasGroups = p.home, t.hasGroups
 	if err := t.builder.Add(array, comment, fields...); err != nil {
 		t.omitf(importer.Lost, p, "%v", err)
 	}

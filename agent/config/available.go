@@ -42,6 +42,11 @@ func (c Config) ProbedAddresses() []Address {
 	return append(first, others...)[:min(len(first)+len(others), maxProbedAddresses)]
 }
 
+func (c Config) hasRoleEntries() bool {
+	return len(c.Addresses) > 0 || slices.ContainsFunc(c.Services, func(s Service) bool { return s.Role() != RoleAll }) ||
+		slices.ContainsFunc(c.Resources, func(r Resource) bool { return !r.IsOfAllNodes() })
+}
+
 // checkAvailable refuses what a second master would damage, and what the probe cannot serve. A new cluster has no address yet.
 func (r *reader) checkAvailable() {
 	c := &r.config
@@ -64,6 +69,7 @@ func (r *reader) checkAvailable() {
 		refuse("allows two masters in a split network, so it cannot protect %s"+instead, c.Services[mount].Unit)
 	case c.Mastership.RequireStopped:
 		refuse("allows two masters in a split network, which require_stopped forbids" + instead)
+	case c.Group == "" && len(r.groups) > 0 && !c.hasRoleEntries(): // it probes for the address of another group
 	case len(c.ProbedAddresses()) == 0 && len(c.Services)+len(c.Resources)+len(c.Addresses) > 0:
 		refuse(advice.NoAddressToProbe)
 	}

@@ -13,7 +13,7 @@ import (
 // ShouldSurviveMasterLoss reports whether the configuration lets another node take over without an operator. That takes two
 // eligible nodes, and three voters or two with fence devices or a probe. With require_stopped, the master needs a device or a watchdog.
 func ShouldSurviveMasterLoss(status *levels.Status) bool {
-	if len(status.Groups) > 0 && status.Succession != nil && IsIdle(status) { // it has no address to probe, and no client
+	if s := status.Succession; len(status.Groups) > 0 && s != nil && !s.Ready && IsIdle(status) { // the groups with clients say why
 		return false
 	}
 	return shouldElectSuccessor(status) && !status.Holder.NeedsOperator()

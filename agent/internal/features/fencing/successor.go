@@ -65,14 +65,6 @@ func (p *successorPart) describe(report *host.Report) {
 		ByProbe: s.ByProbe,
 	}
 	if s.ByProbe {
-		report.Succession.Probe = p.probeState()
+		report.Succession.Probe = levels.ProbeUntested // the feature twins knows more
 	}
-}
-
-func (p *successorPart) probeState() levels.ProbeState {
-	if !p.Register.Stored().Probe.IsProven || len(p.Config().ProbedAddresses()) == 0 {
-		return levels.ProbeUntested
-	}
-
-	return levels.ProbeWorks
 }

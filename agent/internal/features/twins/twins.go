@@ -76,7 +76,7 @@ func (f *feature) follow(now levels.Instant) {
 // veto says why no takeover may rest on a probe, or is empty. A mount that only a unit's link attaches escapes the check of the
 // configuration.
 func (f *feature) veto() string {
-	if len(f.Config().ProbedAddresses()) == 0 {
+	if !f.hasAddresses() {
 		return advice.NothingToProbe
 	}
 	for _, s := range f.Levels.Services() {
@@ -90,7 +90,8 @@ func (f *feature) veto() string {
 
 // newProbe returns a probe for a task.
 func (f *feature) newProbe() func(context.Context) addressunit.ProbeResult {
-	request := core.ProbeRequest(f.Config())
+	c, _ := f.probed()
+	request := core.ProbeRequest(c)
 
 	return func(ctx context.Context) addressunit.ProbeResult { return f.prober.Probe(ctx, request) }
 }
@@ -102,9 +103,9 @@ func (f *feature) runProbe(id uint64) {
 
 		return func() {
 			ev := election.AddressProbed{ID: id, HasAddress: result.IsHeld, IsQuiet: f.test.IsQuiet(result), Leap: voting.Leap(), Time: time.Now()}
-			if f.veto() == "" {
-				ev.Finding, ev.IsTwin = f.test.Judge(f.Register.Stored().Probe, f.View.Checks, result)
-				ev.HasDoubt = vacancy.HasDoubt(f.View.Checks)
+			if _, view := f.probed(); f.veto() == "" {
+				ev.Finding, ev.IsTwin = f.test.Judge(f.Register.Stored().Probe, view.Checks, result)
+				ev.HasDoubt = vacancy.HasDoubt(view.Checks)
 			}
 			_ = f.Election.Step(ev)
 		}
@@ -114,8 +115,9 @@ func (f *feature) runProbe(id uint64) {
 // healthyTerm returns the term of a master that serves, if both nodes are in touch, and 0 otherwise.
 func (f *feature) healthyTerm() levels.Term {
 	twin := levels.NodeID(f.Election.Machine.Twin())
-	if twin == "" || !f.View.MasterReady || f.Election.Master() == "" || !f.Roster.IsHeard(twin) || !f.Register.Exists() ||
-		len(f.Config().ProbedAddresses()) == 0 {
+	_, view := f.probed()
+	if twin == "" || !view.MasterReady || !f.View.MasterReady || f.Election.Master() == "" || !f.Roster.IsHeard(twin) || !f.Register.Exists() ||
+		!f.hasAddresses() {
 		return 0
 	}
 
@@ -144,20 +146,20 @@ func (f *feature) isStranger(ctx context.Context, master levels.NodeID, result a
 }
 
 func (f *feature) runTest() {
-	probe, term, master := f.newProbe(), f.testedTerm, f.View.Master
+	c, view := f.probed()
+	probe, term, master := f.newProbe(), f.testedTerm, view.Master
 	before, stored := f.test, f.Register.Stored().Probe
 	f.tester.Run(func(ctx context.Context) {
 		result := probe(ctx)
 		isStranger := master != f.Self() && before.IsNewUser(stored, result) && f.isStranger(ctx, master, result)
 		var known, next agreed.Probe
 		err := f.Tasks.Do(ctx, func() {
-			outage, _ := f.Roster.ReportedOutage(f.View.Master)
-			if mayLackAddress := outage.Text != "" && result.User == ""; mayLackAddress || isStranger {
+			if mayLackAddress := f.hasOutage(c.Group) && result.User == ""; mayLackAddress || isStranger {
 				f.testAt = f.Clock().Add(vacancy.RetryInterval)
 			} else if f.healthyTerm() == term {
 				var delay time.Duration
 				known = f.Register.Stored().Probe
-				next, delay = f.test.Note(known, f.Election.HasLease(), result)
+				next, delay = f.test.Note(known, f.isHolder(c.Group, master), result)
 				f.testAt = f.Clock().Add(delay)
 			}
 		})
@@ -182,9 +184,12 @@ func (f *feature) describe(report *host.Report) {
 		return
 	}
 	known := f.Register.Stored().Probe
+	if known.IsProven && f.hasAddresses() {
+		s.Probe = levels.ProbeWorks
+	}
 	switch veto, flaw := f.veto(), f.test.Explain(known); {
 	case veto != "":
-		if s.Ready, s.Why = false, veto; len(f.Config().ProbedAddresses()) > 0 {
+		if s.Ready, s.Why = false, veto; f.hasAddresses() {
 			s.Probe = levels.ProbeBlind
 		}
 	case flaw == "":

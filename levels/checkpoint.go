@@ -17,4 +17,6 @@ type CheckpointView struct {
 	Version   uint64 `json:"version"`
 	Term      Term   `json:"term"`
 	Size      int    `json:"size"`
+	// Group is set only in a list that covers several groups.
+	Group string `json:"group,omitempty"`
 }

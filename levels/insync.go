@@ -90,6 +90,8 @@ type ReplicationView struct {
 	AcceptedLosses uint64 `json:"accepted_losses"`
 	// Replicas are the eligible nodes in the order of the node table.
 	Replicas []ReplicaView `json:"replicas"`
+	// Group is set only in a list that covers several groups.
+	Group string `json:"group,omitempty"`
 }
 
 // ReplicaView is the copy of a component's data on one node.

@@ -31,6 +31,8 @@ func scriptGroup(ts *testscript.TestScript, _ bool, args []string) {
 			status.Nodes[1].Why = status.Nodes[2].Why // this node too
 		}
 		status.Members = []levels.MemberView{{Unit: name + ".service", Target: levels.RoleTarget(levels.RoleMaster, 3)}}
+		status.Replication = []levels.ReplicationView{{Component: name, Replicas: []levels.ReplicaView{{}}}}
+		status.Checkpoints = []levels.CheckpointView{{Component: name}}
 		diagnose.Complete(status)
 		own := &scriptEnv{agent: newFakeAgent(status)}
 		if len(args) > 2 {

@@ -346,6 +346,7 @@ An array like _groups_ of the status, with the group _default_ first. *state* an
 Unless a group is selected, *cssc status* describes the default group, and _groups_ has the others. _cluster_services_, _cluster_checks_
 and the entries of the log then cover all groups; their *group* is absent for the default one. _diagnosis_ has the problems of the others
 as _group-failed_ or _group-degraded_. If the default group has nothing to run, its lack of a master is only a warning.
+_group_replication_ has the replicas of the others. In the status of a named group, *of_node* marks the checks that count for every group.
 
 ## cssc log
 

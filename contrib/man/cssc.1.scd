@@ -463,10 +463,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 # NODE COMMANDS
 
-*cssc switchover*
+*cssc switchover* [_SERVICE_]
 	Hand over the master role to the vice, or else to the first node that can take over. The command works on any node. It succeeds when the
 	services of the new master run, their checks pass, and another node reaches their ports. It fails if a component fails in demote (the
-	master then keeps its role), if another node or none becomes master, or after the time limits of promote.
+	master then keeps its role), if another node or none becomes master, or after the time limits of promote. A service or an address
+	selects its group.
 
 	_operations.md_ says when it needs *--force*.
 
@@ -827,8 +828,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 A group has its own master, see _groups.md_. The entries without a group form the group *default*. A command applies to the selected group,
 or else to the default one, with these exceptions:
 
-- *status*, *watch*, *log*, *doctor*, *verify*, *report* and the lists of services, addresses and checks cover all groups unless one is
-  selected. *status --check* then fails if any group does not serve or needs attention. Nodes, runs and replicas are shown for one group.
+- *status*, *watch*, *log*, *doctor*, *verify*, *report* and the lists of services, addresses, checks, in-sync sets and checkpoints cover
+  all groups unless one is selected. *status --check* then fails if any group does not serve or needs attention. Nodes and runs are shown
+  for one group.
+- A service that is added with *--role all* counts for every group, unless *--group* names one, which may be *default*.
 - A unit or an address of the cluster implies its group. A change with another *--group* is refused.
 - *pause*, *resume*, *failover --fenced* and *voter reset* apply to all groups unless one is selected, which cannot be *default*.
   *--accept-data-loss* always applies to one group.
@@ -838,7 +841,7 @@ or else to the default one, with these exceptions:
 - *import* turns independent instances and resource groups into groups, or says why it cannot. *migrate* moves and proves each of them.
 - A command that only some groups accept has failed, and names the others.
 
-In the plain output, a list with rows of a group has the last column GROUP, and its lines *service* and *check* end with *group=*.
+In the plain output, a list with rows of a group has the last column GROUP, and its lines *service*, *check* and *replica* end with *group=*.
 
 # OTHER NODES
 

@@ -3,6 +3,8 @@ package advice
 import (
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // groupCommands would reach another group without --group. A service's name implies its group, and failover --fenced, unlock and
@@ -12,11 +14,12 @@ const groupCommands = "address add,attach,blame,checkpoint delete,checkpoint get
 	"sequence abort,sequence retry,sequence skip,service add,status,switchover,sync"
 
 // InGroup adds --group to the commands in a text that need it, and to those in more. It leaves a command that has the flag, and any
-// text of the default group.
+// text of the default group. It also names the unit of the group's own hooks.
 func InGroup(group, text string, more ...string) string {
 	if group == "" {
 		return text
 	}
+	text = strings.ReplaceAll(text, names.HooksUnit, names.UnitOf(group, names.HooksUnit))
 	parts, commands := strings.Split(text, "cssc "), slices.Concat(strings.Split(groupCommands, ","), more)
 	for i, part := range parts[1:] {
 		clause := part[:strings.IndexAny(part+";", ";\"\n")]

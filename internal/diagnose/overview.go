@@ -21,6 +21,8 @@ type NodeCheck struct {
 type Overview struct {
 	Services []levels.ServiceView `json:"cluster_services"`
 	Checks   []NodeCheck          `json:"cluster_checks"`
+	// GroupReplication is Status.Replication of the other groups.
+	GroupReplication []levels.ReplicationView `json:"group_replication,omitempty"`
 }
 
 // NodesToAsk returns the other nodes whose status an overview needs: the master, the vice, and then the first eligible ones
@@ -73,7 +75,10 @@ func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) O
 func Join(o, other Overview) Overview {
 	other.Checks = slices.DeleteFunc(slices.Clone(other.Checks), func(check NodeCheck) bool { return check.IsOfNode })
 
-	return Overview{Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks)}
+	return Overview{
+		Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks),
+		GroupReplication: slices.Concat(o.GroupReplication, other.GroupReplication),
+	}
 }
 
 func (o *Overview) add(status *levels.Status) {

@@ -167,32 +167,60 @@ func GroupStatuses(ctx context.Context, a *App, groups []levels.GroupView) []Gro
 // Covers reports whether a command that examines all groups includes this one.
 func (a *App) Covers(group string) bool { return group == a.Group || a.Group == "" && !a.IsGroupNamed }
 
-// SelectOwner selects the group that has a unit, unless --group names one. Without an answer it changes nothing.
-func (a *App) SelectOwner(ctx context.Context, name string) {
+// SelectOwner selects the group that has a unit, unless --group names one. It fails if a group that may have the unit does not answer.
+// Without an agent it changes nothing, because some commands need none.
+func (a *App) SelectOwner(ctx context.Context, name string) error {
 	if a.IsGroupNamed {
-		return
+		return nil
 	}
-	cluster := AskBriefly(ctx, a.InGroup("").Status)
-	unit, err := units.UnitName(name)
-	if err != nil || cluster == nil || len(cluster.Groups) == 0 {
-		return
+	_, err := a.FindOwner(ctx, name)
+
+	return err
+}
+
+// FindOwner selects the group that has a unit, an address or a resource, and reports whether there is one.
+func (a *App) FindOwner(ctx context.Context, name string) (isFound bool, _ error) {
+	cluster, err := a.InGroup("").Status(ctx)
+	if IsAny(err, context.DeadlineExceeded, dbusapi.ErrTimeout, levels.ErrTryAgain, levels.ErrBusy) {
+		return false, err
+	} else if err != nil {
+		return false, nil //nolint:nilerr // a command that needs the agent reports the same error
 	}
-	ctx, cancel := context.WithTimeout(ctx, SystemTimeout)
+	unit, _ := units.UnitName(name)
+	spellings := []string{name, cmp.Or(unit, name)}
+	if len(cluster.Groups) == 0 {
+		return hasAny(cluster, spellings), nil
+	}
+	limited, cancel := context.WithTimeout(ctx, SystemTimeout)
 	defer cancel()
-	found, _ := a.Units.Inspect(ctx, unit) // only an alias needs it
-	isUnit := func(other string) bool { return other == unit || other == cmp.Or(found.Unit, unit) }
-	for _, answer := range AskGroups(ctx, a, append(cluster.Groups, levels.GroupView{}), func(own *App, status *levels.Status) (bool, error) {
-		if !diagnose.FindNode(status.Nodes, status.Node).Eligible { // it has no units of a role
-			status = cmp.Or(AskNodes(ctx, own, status)[status.Master], status)
+	if found, _ := a.Units.Inspect(limited, unit); found.Unit != "" { // only an alias needs it
+		spellings = append(spellings, found.Unit)
+	}
+	for _, answer := range AskGroups(ctx, a, append([]levels.GroupView{{}}, cluster.Groups...), func(own *App, s *levels.Status) (bool, error) {
+		if !diagnose.FindNode(s.Nodes, s.Node).Eligible { // it has no units of a role
+			s = cmp.Or(AskNodes(ctx, own, s)[s.Master], s)
 		}
 
-		return slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return isUnit(s.Unit) }) ||
-			slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return isUnit(m.Unit) }), nil
+		return hasAny(s, spellings), nil
 	}) {
-		if answer.Value {
+		if err = cmp.Or(err, answer.Err); answer.Value {
 			*a = *a.InGroup(answer.Group)
+
+			return true, nil
 		}
 	}
+
+	return false, err
+}
+
+// hasAny reports whether a group has a unit, an address or a resource with one of the names.
+func hasAny(status *levels.Status, spellings []string) bool {
+	return slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return slices.Contains(spellings, m.Unit) }) ||
+		slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool {
+			ip, _, _ := strings.Cut(s.Name, "/")
+
+			return slices.Contains(spellings, s.Unit) || slices.Contains(spellings, s.Name) || slices.Contains(spellings, ip)
+		})
 }
 
 // AddGroups adds the column GROUP with the group of each row, unless all are the default one. For scripts it comes last.

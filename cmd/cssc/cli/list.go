@@ -25,6 +25,8 @@ type Listing[T any] struct {
 	Table       func(*levels.Status, []T) *Grid
 	// Hint, if set, returns advice about a name that is not in the list, or "".
 	Hint func(*levels.Status, string) string
+	// InGroup, if set, marks an entry with its group. The list then covers all groups.
+	InGroup func(entry *T, group string)
 }
 
 // ListCommand returns the command for a Listing.
@@ -35,8 +37,8 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 		Long:              fmt.Sprintf("%s. With %s, list only the named ones.", l.Short, strings.ToUpper(l.Noun)),
 		Example:           "  cssc " + l.Name + "\n  cssc " + l.Name + " --json",
 		ValidArgsFunction: CompleteFromStatus(a, l.Completions),
-		RunE: a.OnStatus(CallTimeout, func(_ context.Context, _ *Agent, status *levels.Status, args []string) error {
-			entries, err := l.named(status, args)
+		RunE: a.OnStatus(CallTimeout, func(ctx context.Context, _ *Agent, status *levels.Status, args []string) error {
+			entries, err := l.named(status, append(l.Entries(status), l.ofOtherGroups(ctx, a, status)...), args)
 			if err != nil {
 				return err
 			}
@@ -46,9 +48,27 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 	}
 }
 
+func (l Listing[T]) ofOtherGroups(ctx context.Context, a *App, status *levels.Status) (entries []T) {
+	if l.InGroup == nil {
+		return nil
+	}
+	for _, answer := range GroupStatuses(ctx, a, a.OtherGroups(status)) {
+		if answer.Err != nil {
+			a.PrintWarning("not shown: " + answer.Err.Error())
+
+			continue
+		}
+		for _, entry := range l.Entries(answer.Value) {
+			l.InGroup(&entry, answer.Group)
+			entries = append(entries, entry)
+		}
+	}
+
+	return entries
+}
+
 // named returns the named entries, or all if there are no names. For an unknown name, the error lists the available ones.
-func (l Listing[T]) named(status *levels.Status, names []string) ([]T, error) {
-	entries := l.Entries(status)
+func (l Listing[T]) named(status *levels.Status, entries []T, names []string) ([]T, error) {
 	known := lists.AppendNew(nil, lists.Map(entries, l.NameOf)...)
 	for _, name := range names {
 		switch err := fmt.Errorf("%s %q: not found", l.Noun, name); {

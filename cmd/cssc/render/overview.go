@@ -57,6 +57,7 @@ func HealthText[State ~string](p cli.Painter, health State) string {
 func ReplicationGrid(a *cli.App, views []levels.ReplicationView) *cli.Grid {
 	p := a.Paint()
 	g := &cli.Grid{Header: []string{"REPLICATION", "NODE", "IN SYNC", "LAG", "STATE"}}
+	var groups []string
 	for _, view := range views {
 		for _, replica := range view.Replicas {
 			inSync, state := "", replica.State
@@ -75,8 +76,10 @@ func ReplicationGrid(a *cli.App, views []levels.ReplicationView) *cli.Grid {
 				state = strings.TrimPrefix(state+"; warning: "+replica.Obstacle, "; ")
 			}
 			g.Add(cli.Printable(view.Component), p.Name(replica.Node), inSync, lagText(replica.LagBytes), cli.Printable(state))
+			groups = append(groups, view.Group)
 		}
 	}
+	g.AddGroups(a, groups)
 
 	return g
 }

@@ -110,7 +110,7 @@ func roleTargets(word string, at []string) ([]levels.Target, error) {
 func attachUnit(ctx context.Context, a *cli.App, unit string, targets []levels.Target) error {
 	ctx, cancel := a.Limited(ctx, cli.ReloadTimeout)
 	defer cancel()
-	a.SelectOwner(ctx, unit)
+	_ = a.SelectOwner(ctx, unit) // Attach needs no agent, and refuses the unit of another group by its files
 	wait := cli.BeginWait(ctx, awaitedReload)
 	before, _ := a.Units.Inspect(ctx, unit) // attach reports the same error
 	warnings, err := a.Units.Attach(ctx, unit, targets)

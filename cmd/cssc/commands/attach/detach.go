@@ -22,7 +22,10 @@ func detachCommand(a *cli.App) *cobra.Command {
 			defer cancel()
 			owner := *a
 			owner.IsGroupNamed = false
-			if owner.SelectOwner(ctx, args[0]); a.IsGroupNamed && owner.Group != a.Group {
+			if err := owner.SelectOwner(ctx, args[0]); err != nil && !a.IsGroupNamed {
+				return cli.Fail(cli.Unreachable, fmt.Errorf("detach %s: find its group: %w", args[0], err), "name it, as in: --group default")
+			}
+			if a.IsGroupNamed && owner.Group != a.Group {
 				return cli.Fail(cli.Refused, fmt.Errorf("detach %s: it is in %s", args[0], config.DescribeGroup(owner.Group)), "omit --group")
 			}
 			a := &owner

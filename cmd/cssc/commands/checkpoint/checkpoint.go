@@ -32,12 +32,14 @@ func Command(a *cli.App) *cobra.Command {
 		Name: "list", Noun: "component", Short: "List the checkpoints that this node knows", Empty: "no service has a checkpoint",
 		Entries:     func(status *levels.Status) []levels.CheckpointView { return status.Checkpoints },
 		NameOf:      func(view levels.CheckpointView) string { return view.Component },
+		InGroup:     func(view *levels.CheckpointView, group string) { view.Group = group },
 		Completions: checkpointOffers,
 		Table: func(_ *levels.Status, views []levels.CheckpointView) *cli.Grid {
 			g := &cli.Grid{Header: []string{"COMPONENT", "BYTES", "VERSION", "TERM"}}
 			for _, view := range views {
 				g.Add(cli.Printable(view.Component), strconv.Itoa(view.Size), cli.Decimal(view.Version), cli.Decimal(view.Term))
 			}
+			g.AddGroups(a, lists.Map(views, func(view levels.CheckpointView) string { return view.Group }))
 
 			return g
 		},

@@ -28,6 +28,7 @@ func Command(a *cli.App) *cobra.Command {
 		Empty:       "no service has an in-sync set or reports on its replicas",
 		Entries:     func(status *levels.Status) []levels.ReplicationView { return status.Replication },
 		NameOf:      func(view levels.ReplicationView) string { return view.Component },
+		InGroup:     func(view *levels.ReplicationView, group string) { view.Group = group },
 		Completions: replicationOffers,
 		Table: func(_ *levels.Status, views []levels.ReplicationView) *cli.Grid {
 			return render.ReplicationGrid(a, views)

@@ -30,8 +30,11 @@ func unlockCommand(a *cli.App) *cobra.Command {
 }
 
 // endBackoffs ends the back-off of a node in the other groups. By themselves, they follow only the lock of their machine.
-func endBackoffs(ctx context.Context, a *cli.App, node levels.NodeID) (err error) {
-	cluster := cmp.Or(cli.AskBriefly(ctx, a.Status), &levels.Status{})
+func endBackoffs(ctx context.Context, a *cli.App, node levels.NodeID) error {
+	cluster, err := a.Status(ctx)
+	if err != nil {
+		return cli.Prefixed("the node is unlocked, but its groups were not asked for a back-off", err)
+	}
 	for _, answer := range cli.AskGroups(ctx, a.Silent(), cluster.Groups, func(own *cli.App, status *levels.Status) (bool, error) {
 		if view := diagnose.FindNode(status.Nodes, cmp.Or(node, status.Node)); !view.Qualified || !diagnose.InBackoff(view) {
 			return false, nil

@@ -41,7 +41,9 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.SelectOwner(cmd.Context(), unit)
+			if err := a.SelectOwner(cmd.Context(), unit); err != nil {
+				return err
+			}
 			control.unit, control.only = unit, levels.NodeID(node)
 
 			return control.run(cmd.Context())
@@ -68,7 +70,9 @@ func serviceStopCommand(a *cli.App) *cobra.Command {
 	}
 
 	return configure.EditCommand(a, "", cmd, func(args []string) (edit.Edit, error) {
-		a.SelectOwner(cmd.Context(), args[0])
+		if err := a.SelectOwner(cmd.Context(), args[0]); err != nil {
+			return edit.Edit{}, err
+		}
 
 		return edit.StopService(listedName(cmd.Context(), a, args[0]), true)
 	})
@@ -83,7 +87,9 @@ func serviceStartCommand(a *cli.App) *cobra.Command {
 
 		ValidArgsFunction: completeServices(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			a.SelectOwner(cmd.Context(), args[0])
+			if err := a.SelectOwner(cmd.Context(), args[0]); err != nil {
+				return err
+			}
 			e, err := edit.StopService(listedName(cmd.Context(), a, args[0]), false)
 			if err != nil {
 				return err

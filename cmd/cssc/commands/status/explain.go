@@ -90,7 +90,10 @@ func explainUnit(ctx context.Context, a *cli.App, status *levels.Status, name st
 	if err != nil {
 		return notNode
 	}
-	if a.SelectOwner(ctx, unit); a.Group != status.Group {
+	if err := a.SelectOwner(ctx, unit); err != nil {
+		return err
+	}
+	if a.Group != status.Group {
 		if status, err = a.Status(ctx); err != nil {
 			return err
 		}

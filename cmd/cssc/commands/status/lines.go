@@ -24,9 +24,9 @@ func replicaLines(views []levels.ReplicationView) string {
 			if r.LagBytes != levels.LagUnknown {
 				lag = strconv.FormatInt(r.LagBytes, 10)
 			}
-			fmt.Fprintf(&lines, "replica %s node=%s in_sync=%s lag_bytes=%s state=%s obstacle=%s\n",
+			fmt.Fprintf(&lines, "replica %s node=%s in_sync=%s lag_bytes=%s state=%s obstacle=%s%s\n",
 				cli.Quoted(view.Component), cli.Quoted(string(r.Node)), cli.OrDash(inSync), cli.OrDash(lag), cli.Quoted(r.State),
-				cli.Quoted(r.Obstacle))
+				cli.Quoted(r.Obstacle), cli.Optional(" group=", view.Group))
 		}
 	}
 
@@ -92,7 +92,7 @@ func statusLines(a *cli.App, status *levels.Status, overview diagnose.Overview) 
 	}
 	lines.WriteString(pauseLine(a, status))
 	lines.WriteString(overviewLines(overview))
-	lines.WriteString(replicaLines(status.Replication))
+	lines.WriteString(replicaLines(status.Replication) + replicaLines(overview.GroupReplication))
 	if status.Run != nil {
 		lines.WriteString(render.RunLines(status.Run))
 	}

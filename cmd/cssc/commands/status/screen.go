@@ -16,8 +16,8 @@ import (
 func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview) string {
 	blocks := []string{clusterText(a, status) + "\n" + guaranteeText(a, status), nodeGrid(a, status).Render(a.Paint(), a.Width()) + "\n"}
 	blocks = append(blocks, overviewScreens(a, status, overview)...)
-	if len(status.Replication) > 0 {
-		blocks = append(blocks, render.ReplicationGrid(a, status.Replication).Render(a.Paint(), a.Width())+"\n")
+	if views := slices.Concat(status.Replication, overview.GroupReplication); len(views) > 0 {
+		blocks = append(blocks, render.ReplicationGrid(a, views).Render(a.Paint(), a.Width())+"\n")
 	}
 	if status.Run != nil {
 		blocks = append(blocks, render.RunScreen(a, status))

@@ -45,12 +45,35 @@ func (w *world) address() string {
 // meets reports whether a fault concerns the group. One of another group's unit is no reason to stop anything. Only dns changes its group.
 func (w *world) meets(f fault) bool {
 	switch {
+	case w.sharesUnit(unitOf(f.of)), w.sharesUnit(unitOf("web")) && f.kind == faultWebClosed, w.group != "" && f.kind == faultCheckFails:
+		return true
 	case f.isOfUnit() && f.of != "dns":
 		return w == w.worldOf(history.Step{Words: []string{"unit=" + f.of}})
 	case f.kind == faultCheckFails, f.kind == faultWebClosed, f.kind == faultNoAdapter:
 		return w.side == "web"
 	default:
 		return true
+	}
+}
+
+// sharesUnit reports whether a unit counts for this named group, because the default group runs it on all nodes.
+func (w *world) sharesUnit(name string) bool {
+	return w.group != "" && w.cluster().find(func(m *machine) bool { return m.system != nil && m.system.systemd.isOf("init", name) }) != nil
+}
+
+// lacksSharedUnit reports whether such a unit is in a state on the machine.
+func (m *machine) lacksSharedUnit(isLacking func(*unit) bool) bool {
+	d := &m.cluster().system.systemd
+
+	return m.world.group != "" && slices.ContainsFunc(d.units, func(u *unit) bool { return d.isOf("init", u.name) && isLacking(u) })
+}
+
+// checkOwner precedes an order to stop the unit. Each group has its own copy of a unit here, but systemd has only one.
+func (u *unit) checkOwner() {
+	for _, s := range u.system.systems {
+		if other := s.systemd.unit(u.name); s != u.system && other.isActive() && other.isOfMaster {
+			u.system.world.judge.fail(InvariantLeftAlone, "foreign-stop", u.system.machine, "stops %s, which another group runs", u.name)
+		}
 	}
 }
 

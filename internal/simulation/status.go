@@ -74,6 +74,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	switch {
 	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, j.world.side):
 		return "serving"
+	case status.IsServing() && named.hasLease() && named.lacksSharedUnit(func(u *unit) bool { return u.state == unitFailed }):
+		return "serving"
 	case status.MayBeServing() && j.world.has(faultSilentGateway):
 		return ""
 	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() &&
@@ -118,6 +120,11 @@ func (m *machine) runsServices() bool {
 
 func (m *machine) isFlawless() bool {
 	isAway := func(u *unit) bool { return u.isOutOfOrder() || u.isRunning() && !u.isActive() }
+	if m.lacksSharedUnit(func(u *unit) bool {
+		return u.isOutOfOrder() || !u.isActive() || m.cluster().world.judge.ever["wrong_check"]
+	}) {
+		return false
+	}
 
 	return len(m.faults) == 0 && !m.world.judge.ever["wrong_check"] && m.runsServices() && !slices.ContainsFunc(m.system.systemd.units, isAway)
 }

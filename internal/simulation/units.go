@@ -156,7 +156,7 @@ func (f unitsPort) Stop(ctx context.Context, action levels.StopUnits) ([]levels.
 
 func (u *unit) stopJob(action levels.StopUnits) job {
 	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
-	switch {
+	switch u.checkOwner(); {
 	case action.Overdue > 0 && u.survivesKill():
 		return u.survivor
 	case action.Overdue > 0 && u.isRunning():

@@ -117,3 +117,31 @@ func TestManyGroupsOfAPairNeedAHigherARPRate(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesOfTheNode(t *testing.T) {
+	t.Parallel()
+	entries := `[[service]]
+unit = "haproxy"
+role = "all"
+[[service]]
+unit = "named"
+role = "all"
+group = "default"
+`
+	for _, keys := range []string{
+		`"proxy"; unit = "haproxy.service"`, `"dns"; unit = "named.service"`, `"web"; unit = "nginx.service"`, `"node"`, `"own"; group = "default"`,
+	} {
+		entries += "[[check]]\ntcp = \"localhost:1\"\nname = " + strings.ReplaceAll(keys, "; ", "\n") + "\n"
+	}
+	c := loadGroups(t, groupDB+entries)
+	got := c.OfNode.Units
+	for _, check := range c.Groups[0].OfNode.Checks {
+		got = append(got, check.Name)
+	}
+	if want := "[haproxy.service proxy node]"; fmt.Sprint(got) != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+	if c.Groups[0].Hash != loadGroups(t, groupDB).Groups[0].Hash {
+		t.Error("the entries of the node change the hash of a group, which version 0.5 compares")
+	}
+}

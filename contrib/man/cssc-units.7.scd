@@ -47,7 +47,8 @@ The targets without a level also start if they have no units, so that systemd sh
 
 A _[[group]]_ has its own instance of each target, such as _cssc-master-3@db.target_, of _cssc-guard@.service_ and of
 _cssc-hooks@.service_. The files that this page names in _/run/cssc_ are in _/run/cssc/groups/NAME_. Its services get the variable
-*CSSC_GROUP*, by which *cssc* and the client libraries select the group.
+*CSSC_GROUP*, by which *cssc* and the client libraries select the group. systemd loads the target of a group's empty level only when a
+unit or a command names it.
 
 The master and the vice of such a group run only its _[[service]]_ entries and the units of cssc and its adapters. Any other link of their
 targets is masked, because another node could have enabled that unit for another group. The unit gets the drop-in _zz-cssc-unlisted.conf_, whose

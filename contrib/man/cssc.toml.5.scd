@@ -87,6 +87,9 @@ A group has its own master, and fails over by itself. A _[[service]]_, _[[addres
 _[[component]]_, and the table _[routing]_, belongs to the group that its key *group* names, and without that key to the group "default".
 All other settings apply to every group. A named group and its services, addresses and resources cannot be in conf.d.
 
+Without the key, some entries belong to the node, so that their faults count in every group: a service or a resource with the role "all",
+its checks, and a check without *unit*, *keepalived* and *stand_in*. With *group* = "default" they count for that group alone.
+
 A cluster has at most 16 of these entries, and none beside _[[fence]]_, *watchdog* or *self_fence*. A unit, an address, a disk or the name of
 a check can be in only one group. A check may watch a unit of another group only if that runs on all nodes.
 

@@ -3,6 +3,7 @@
 package pages_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -49,6 +50,39 @@ func TestTrialGroupsPage(t *testing.T) {
 	c.Expect(n3, 0, "cssc verify", "group www: groups: tied.service: it depends on dpkg-db-backup.timer of the group default")
 	n3.Run(t, "systemctl", "disable", "--no-reload", "tied.service")
 
-	reader.TypeRest()
+	reader.TypeUntil("An active-active pair")
 	requireNginxOn(t, c.Lab, n1)
+}
+
+// TestTrialActiveActivePair
+//
+// Goal: in the pair of the page, a web server that fails on either node costs that node its address. A default group that has lost its
+// address to another group still fails over.
+// Method: the section is typed, and a typo keeps nginx from restarting. Then the first address changes its group, and n1 loses power.
+func TestTrialActiveActivePair(t *testing.T) {
+	t.Parallel()
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2, Extra: lab.WithNginx}, 4*time.Second)
+	n1, n2 := c.Members()[0], c.Members()[1]
+	c.Boot(t, n1, n2)
+	c.WaitRolesAndVotes()
+	n1.WriteFile(t, "/etc/pair.toml", strings.Replace(c.Text(), "[mastership]\n", "[mastership]\ntwo_node = \"available\"\n", 1))
+	c.Expect(n1, 0, "cssc apply --yes /etc/pair.toml")
+	reader := manual.Open(t, c.Lab, "docs/groups.md")
+	reader.SkipUntil("An active-active pair")
+	reader.TypeRest()
+	harness.AwaitSuccess(t, n1, "cssc status --check")
+	c.Expect(n1, 4, "cssc service add nginx --role all --group second", "counts for every group already")
+
+	c.Expect(n2, 1, "echo typo >/etc/nginx/conf.d/typo.conf; systemctl restart nginx")
+	harness.AwaitSuccess(t, n1, "ip address | grep 192.0.2.101")
+	c.Expect(n2, 6, "cssc status --group second --check", "n2 is unfit.*nginx")
+	c.Expect(n2, 0, "rm /etc/nginx/conf.d/typo.conf")
+	harness.AwaitSuccess(t, n1, "cssc status --check")
+	c.Expect(n1, 0, "cssc switchover 192.0.2.101 --yes", "n2")
+
+	c.Expect(n1, 0, "cssc address remove 192.0.2.100 --yes && cssc group add first && cssc address add 192.0.2.100/24 --group first")
+	harness.AwaitSuccess(t, n2, "cssc status --check")
+	c.CutPower(t, n1)
+	harness.AwaitSuccess(t, n2, "test $(cssc status | grep -c 'master=n2 master_ready=yes') = 3")
+	t.Log(n2.Run(t, "cssc", "status"))
 }

@@ -48,7 +48,8 @@ func OfGroups(status *levels.Status) (list []levels.Problem) {
 		shown := Attention(status)
 		for _, problem := range groupProblems(&group) {
 			isSame := func(other levels.Problem) bool {
-				return other.Kind == problem.Kind && (other.Kind == levels.ProblemPaused || advice.Fact(other.Text) == advice.Fact(problem.Text))
+				return problem.Unit != "" && other.Unit == problem.Unit && other.Node == problem.Node ||
+					other.Kind == problem.Kind && (other.Kind == levels.ProblemPaused || advice.Fact(other.Text) == advice.Fact(problem.Text))
 			}
 			kind := levels.ProblemGroupDegraded
 			if problem.Severity == levels.SeverityError {

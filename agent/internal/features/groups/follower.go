@@ -185,5 +185,9 @@ func (p *follower) noteFailure(now levels.Instant, op *levels.OperationView) {
 
 func (p *follower) describe(report *host.Report) {
 	report.Group = p.Group
+	for _, unit := range report.NodeHealth.Units { // no member of this group shows it
+		problem := problems.Of(advice.NodeUnfit, p.Self(), unit.Fault.String()).WithNode(p.Self()).WithUnit(unit.Unit)
+		report.Found.PutIf(unit.Fault.Kind != "", "node's "+unit.Unit, problem)
+	}
 	report.Found.PutIf(p.isDue && p.failure != nil, "machine", problems.Of(advice.GroupLags, p.failure))
 }

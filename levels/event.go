@@ -138,7 +138,7 @@ type (
 // ChecksObserved replaces the states of all checks. The owner sends it when one of them has changed.
 type ChecksObserved struct {
 	Checks []CheckView
-	// NodeHealth is zero without groups. The machine shares its slice, so nobody may change that.
+	// NodeHealth is zero without groups. The machine shares its slices, so nobody may change them.
 	NodeHealth NodeHealth `json:",omitzero"`
 }
 

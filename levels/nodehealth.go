@@ -14,6 +14,8 @@ type NodeHealth struct {
 	Units []NodeUnit `json:",omitempty"`
 	// HasClients tells the default group that the node is the master of another one.
 	HasClients bool `json:",omitempty"`
+	// Followed are the checks whose failure has followed such a role to this node, as load does.
+	Followed []string `json:",omitempty"`
 }
 
 // NodeUnit is the state of a service or resource of the node.
@@ -103,6 +105,11 @@ func (m *Machine) nodeDoubts() map[string]Handicap {
 
 func (m *Machine) mayNodeRepair(unit string) bool {
 	return slices.ContainsFunc(m.state.NodeHealth.Units, func(u NodeUnit) bool { return u.Unit == unit && u.RestartMayHelp })
+}
+
+// worksForOtherGroup reports whether a unit only looks broken here, because it has the clients of another group.
+func (m *Machine) worksForOtherGroup(fault *localFault) bool {
+	return fault.isAtWork() && slices.Contains(m.state.NodeHealth.Followed, fault.Name)
 }
 
 // servesByNode reports whether a service of the node works for the clients of this group's addresses.

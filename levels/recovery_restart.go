@@ -78,7 +78,7 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	isBlocked := m.blocker(fault.target, fault.unit) != "" && !restart.IsStuck // only another kill shows that it has stopped
 	delay := retryDelay(restart.Attempts)
 	switch {
-	case !m.isRestartable(fault), m.awaitsSync(fault), role.Leads() && !m.state.MasterKnown, isBlocked:
+	case !m.isRestartable(fault), m.awaitsSync(fault), role.Leads() && !m.state.MasterKnown, isBlocked, m.worksForOtherGroup(fault):
 		return never
 	case fault.Kind == FaultStopped:
 		return m.startTime(fault.unit)

@@ -368,6 +368,11 @@ func (s *scenarioRunner) member(unit, text string) Member {
 func checksOf(named map[string]string) (observed ChecksObserved) {
 	for _, key := range slices.Sorted(maps.Keys(named)) {
 		name, unit, _ := strings.Cut(key, ":")
+		if name == "of-node" {
+			addNodeHealth(&observed.NodeHealth, unit, named[key])
+
+			continue
+		}
 		check := CheckView{Name: name, Kind: name, Unit: unit}
 		state, stopTime, _ := strings.Cut(named[key], ",stop=")
 		if check.StopTime, _ = time.ParseDuration(stopTime); stopTime == "infinity" {
@@ -393,6 +398,19 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 	}
 
 	return observed
+}
+
+// addNodeHealth parses words such as of-node:proxy.service=failed, of-node=clients and of-node:proxy=followed.
+func addNodeHealth(health *NodeHealth, name, state string) {
+	switch state {
+	case "clients":
+		health.HasClients = true
+	case "followed":
+		health.Followed = []string{name}
+	default:
+		fault := Fault{Kind: FaultUnit, Name: name}
+		health.Units = append(health.Units, NodeUnit{Unit: name, Fault: fault, Outage: OutageFailure, RestartMayHelp: state == "crashed"})
+	}
 }
 
 // peers parses a line such as: peers n0=fit,preferred n2=check:gateway,doubt n3=had:check:web.

@@ -94,3 +94,25 @@ func TestDropInOfATargetCountsLikeALink(t *testing.T) {
 		t.Errorf("web gets a condition of db: %s", got)
 	}
 }
+
+func TestUnitsOfANamedGroup(t *testing.T) {
+	t.Parallel()
+	root := writeTree(t, map[string]string{"counter.service": "[Service]\nEnvironmentFile=/run/cssc/role.env\n", "plain.service": "[Service]\n"})
+	target := levels.RoleTarget(levels.RoleMaster, 3)
+	entries := []serviceunit.Entry{{Unit: "counter.service", Target: target}, {Unit: "plain.service", Target: target}}
+	installed := Listed{Group: "db", Entries: entries}.Scan(root)
+	for name, text := range installed.GenerateGroupVariable() {
+		if strings.Contains(text, "EnvironmentFile=/run/cssc/groups/db/role.env\n") != strings.HasPrefix(name, "counter") {
+			t.Errorf("%s:\n%s", name, text)
+		}
+	}
+	files := Generate(LevelRangesOf(levels.DefaultConfig("")), installed).Files
+	if files["cssc-master-2@db.target"] == "" || !strings.Contains(files["cssc-agent-order.target"], "cssc-master-3@db.target") {
+		t.Error("an empty level has no file, or one with members is not loaded")
+	}
+	for name, text := range files {
+		if strings.Contains(text, "cssc-master-2@db.target") {
+			t.Errorf("%s makes systemd load an empty level", name)
+		}
+	}
+}

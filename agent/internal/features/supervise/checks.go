@@ -9,7 +9,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
-	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -250,9 +249,13 @@ func (p *checkPart) ofOtherGroups() (node levels.ChecksObserved) {
 	if p.Group != "" {
 		return *cmp.Or(p.Family.Health.Load(), &node)
 	}
-	node.NodeHealth.HasClients = len(p.source.OfNode.Units) > 0 && slices.ContainsFunc(p.Family.Members(), func(m host.Member) bool {
-		return m.Status() != nil && m.Status().Role == levels.RoleMaster
-	})
+	for _, m := range p.Family.Members() {
+		if status := m.Status(); status != nil && status.Role == levels.RoleMaster && len(p.source.OfNode.Units) > 0 {
+			if node.NodeHealth.HasClients = true; status.Recovery.SharedWith != "" {
+				node.NodeHealth.Followed = append(node.NodeHealth.Followed, status.Recovery.SharedFault.Name)
+			}
+		}
+	}
 
 	return node
 }

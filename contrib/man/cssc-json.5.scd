@@ -144,6 +144,7 @@ checks[].stop_time                             duration, optional
 checks[].untested                              boolean, optional
 checks[].peer_lost                             boolean, optional
 checks[].weight                                string, optional
+checks[].of_node                               boolean, optional
 faults[]                                       object, optional
 faults[].kind                                  string
 faults[].name                                  string
@@ -259,11 +260,13 @@ replication[].replicas[].obstacle              string, optional
 replication[].replicas[].freshness             string, optional
 replication[].replicas[].excluded              boolean, optional
 replication[].replicas[].in_sync               boolean
+replication[].group                            string, optional
 checkpoints[]                                  object, optional
 checkpoints[].component                        string
 checkpoints[].version                          number
 checkpoints[].term                             number
 checkpoints[].size                             number
+checkpoints[].group                            string, optional
 fence_devices[]                                object, optional
 fence_devices[].name                           string
 fence_devices[].node                           string
@@ -330,6 +333,8 @@ cluster_checks[].stop_time                     duration, optional
 cluster_checks[].untested                      boolean, optional
 cluster_checks[].peer_lost                     boolean, optional
 cluster_checks[].weight                        string, optional
+cluster_checks[].of_node                       boolean, optional
+group_replication[]                            object, optional, like replication[]
 attention[]                                    string
 ```
 

@@ -117,6 +117,19 @@ func (b *boot) of(group string) *system {
 	return b.systems[slices.IndexFunc(b.systems, func(s *system) bool { return s.world.group == group })]
 }
 
+// ownerOf returns the process of the group whose units have an address for which this one probes.
+func (p *process) ownerOf(address string) *process {
+	for _, s := range p.systems[1:] {
+		for _, addresses := range s.systemd.addresses {
+			if s.process != nil && slices.Contains(addresses, address) {
+				return s.process
+			}
+		}
+	}
+
+	return p
+}
+
 // groupsPort gives a group a process of its own, which halts and dies with that of the default group.
 type groupsPort struct{ p *process }
 

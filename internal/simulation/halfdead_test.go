@@ -32,3 +32,19 @@ func TestMasterWithOneOfTwoCablesLetsGoOnlyForANodeThatAnswers(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultGroupWithoutAddressFollowsTheAddressOfAnother(t *testing.T) {
+	const settings = "settings address=yes available=yes nodes=n1,n2 group=web "
+	for text, masterships := range map[string]int{
+		"prefer=n2\n+20s power-cut n1":   3,
+		"prefer=n2\n+20s cut n1 from=n2": 3,
+		"prefer=n1\n+20s cut n1 from=n2": 2,
+	} {
+		var trace strings.Builder
+		result := simulate(t, parse(t, settings+text+"\n+30s settle"), &trace, plantNone)
+		journal, _, _ := strings.Cut(trace.String(), "STEP settle")
+		if len(result.Violations) > 0 || strings.Count(journal, "this node is the master of term") != masterships {
+			t.Errorf("%q: want %d masterships in both groups; violations: %v\n%s", text, masterships, result.Violations, journal)
+		}
+	}
+}

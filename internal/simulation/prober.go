@@ -18,7 +18,7 @@ func (r proberPort) Probe(ctx context.Context, request addressunit.ProbeRequest)
 	p := r.p
 	err := p.do(func() error {
 		for _, address := range request.Addresses {
-			p.probe(address.IP.Addr().String(), &result)
+			p.ownerOf(address.IP.Addr().String()).probe(address.IP.Addr().String(), &result)
 		}
 
 		return p.sleep(ctx, probeTime)

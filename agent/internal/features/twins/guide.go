@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// The cluster needs a master of the default group even if all addresses are in other groups: for changes, and to start the services of
+// The cluster needs a master of the default group even if all addresses are in other groups: without one, init starts no service of
 // the nodes. That group then probes for the addresses of the first other one. While the nodes are out of touch, its master is therefore
 // the node that has those.
 

@@ -97,7 +97,9 @@ func TestDropInOfATargetCountsLikeALink(t *testing.T) {
 
 func TestUnitsOfANamedGroup(t *testing.T) {
 	t.Parallel()
-	root := writeTree(t, map[string]string{"counter.service": "[Service]\nEnvironmentFile=/run/cssc/role.env\n", "plain.service": "[Service]\n"})
+	root := writeTree(t, map[string]string{
+		"counter.service": "[Service]\nEnvironmentFile=/run/cssc/role.env\n", "plain.service": "[Service]\n",
+	})
 	target := levels.RoleTarget(levels.RoleMaster, 3)
 	entries := []serviceunit.Entry{{Unit: "counter.service", Target: target}, {Unit: "plain.service", Target: target}}
 	installed := Listed{Group: "db", Entries: entries}.Scan(root)

@@ -129,7 +129,8 @@ role = "all"
 group = "default"
 `
 	for _, keys := range []string{
-		`"proxy"; unit = "haproxy.service"`, `"dns"; unit = "named.service"`, `"web"; unit = "nginx.service"`, `"node"`, `"own"; group = "default"`,
+		`"proxy"; unit = "haproxy.service"`, `"dns"; unit = "named.service"`, `"web"; unit = "nginx.service"`, `"node"`,
+		`"own"; group = "default"`,
 	} {
 		entries += "[[check]]\ntcp = \"localhost:1\"\nname = " + strings.ReplaceAll(keys, "; ", "\n") + "\n"
 	}

@@ -196,7 +196,8 @@ func (a *App) FindOwner(ctx context.Context, name string) (isFound bool, _ error
 	if found, _ := a.Units.Inspect(limited, unit); found.Unit != "" { // only an alias needs it
 		spellings = append(spellings, found.Unit)
 	}
-	for _, answer := range AskGroups(ctx, a, append([]levels.GroupView{{}}, cluster.Groups...), func(own *App, s *levels.Status) (bool, error) {
+	all := append([]levels.GroupView{{}}, cluster.Groups...)
+	for _, answer := range AskGroups(ctx, a, all, func(own *App, s *levels.Status) (bool, error) {
 		if !diagnose.FindNode(s.Nodes, s.Node).Eligible { // it has no units of a role
 			s = cmp.Or(AskNodes(ctx, own, s)[s.Master], s)
 		}

@@ -36,7 +36,8 @@ func TestTrialMovedService(t *testing.T) {
 	c.run(n1, 0, "test $(systemctl list-units --all --no-legend 'cssc-*@b.target' | wc -l) -lt 15")
 	c.run(n1, 0, "systemctl show -P LoadState cssc-master-3@b.target", "^loaded")
 	n1.WriteFile(t, "/etc/systemd/system-generators/late",
-		"#!/bin/sh\nmkdir $1/cssc-init-3@b.target.wants; ln -s /etc/systemd/system/once@.service $1/cssc-init-3@b.target.wants/once@late.service\n")
+		"#!/bin/sh\nmkdir $1/cssc-init-3@b.target.wants\n"+
+			"ln -s /etc/systemd/system/once@.service $1/cssc-init-3@b.target.wants/once@late.service\n")
 	c.run(n1, 0, "chmod +x /etc/systemd/system-generators/late; systemctl daemon-reload")
 	harness.AwaitSuccess(t, n1, "cssc sync --group b && systemctl is-active once@late")
 }

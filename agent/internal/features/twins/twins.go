@@ -116,8 +116,8 @@ func (f *feature) runProbe(id uint64) {
 func (f *feature) healthyTerm() levels.Term {
 	twin := levels.NodeID(f.Election.Machine.Twin())
 	_, view := f.probed()
-	if twin == "" || !view.MasterReady || !f.View.MasterReady || f.Election.Master() == "" || !f.Roster.IsHeard(twin) || !f.Register.Exists() ||
-		!f.hasAddresses() {
+	if twin == "" || !view.MasterReady || !f.View.MasterReady || f.Election.Master() == "" || !f.Roster.IsHeard(twin) ||
+		!f.Register.Exists() || !f.hasAddresses() {
 		return 0
 	}
 

@@ -277,7 +277,8 @@ func groupExamples() []example {
 	return []example{
 		two("opposite nodes", probeScript()+web(high, tracked)+second(up, tracked), probeScript()+web(tracked)+second(high, up, tracked),
 			"[[group]]\nname = \"api\"\nprefer = \"n2\"\nfailback = \"3s\"\n", "\"192.0.2.101/24\"\ninterface = \"eth0\"\ngroup = \"api\"",
-			"[\"/bin/up\"]\ngroup = \"api\"", `name = "chk-2"`, "once for each group", "rise = 12\ngroup = \"default\"\n\n", "rise = 12\ngroup = \"api\"",
+			"[\"/bin/up\"]\ngroup = \"api\"", `name = "chk-2"`, "once for each group",
+			"rise = 12\ngroup = \"default\"\n\n", "rise = 12\ngroup = \"api\"",
 			`two_node = "available"`, "!vice", "translated completely"),
 		two("no preemption", web(high)+second("nopreempt"), web()+second(high, "nopreempt"), "\"n2\"\nfailback = \"0s\""),
 		two("the same reasons to move", web(high)+second(high), web()+second(), flat, "always moves together"),

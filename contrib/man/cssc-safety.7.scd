@@ -98,6 +98,8 @@ the agent gets _restart_grace_, and a takeover waits that long if the node fails
 Every mastership has a number, the term, which is higher than all before it. Use it as a *fencing token*: send it with every write, and let
 the storage refuse a lower term than it has seen. This is the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
 
+A sole voter also serves if it cannot write to its disk. After a crash, it may then use the terms of that time again.
+
 Store terms in 64 bits. *cssc failover --fenced*, *cssc voter reset* and a takeover with _available_ take the new term from the wall clock, so it rises even across
 nodes without contact, if two of them are further apart than the difference of the clocks plus 2 s.
 

@@ -153,7 +153,7 @@ func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool)
 	case t.holder == n.index && (t.unsaved || n.saved != nil && n.saved.Term < term): // it failed before its term was saved or known to others
 	case t.holder >= 0:
 		w.fail("I2", "%s is elected in term %d, in which %s was master", n.id, term, name(t.holder))
-	case term <= *newest:
+	case term <= *newest && !w.isForgotten(n, *newest):
 		w.fail("I2", "%s is elected in term %d after a mastership of term %d", n.id, term, *newest)
 	case !isCaretaker && (!n.table.Eligible || !n.qualified):
 		w.fail("I7", "%s is elected: eligible %v, qualified %v", n.id, n.table.Eligible, n.qualified)
@@ -175,6 +175,13 @@ func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool)
 	if !isCaretaker {
 		w.truth.masterships++
 	}
+}
+
+// isForgotten reports whether no disk has the term, because the only voter has led it without being able to save.
+func (w *simulation) isForgotten(n *node, term election.Term) bool {
+	t := w.truth.of(n.founding, term)
+
+	return len(n.mem.Record.Voters) == 1 && t.holder == n.index && t.unsaved
 }
 
 // checkSame checks R1: a record has the same votes on all nodes. Its master or the founder saves it first.

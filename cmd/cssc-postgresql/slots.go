@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -81,14 +82,17 @@ func (s *server) unreadySlot(ctx context.Context) (string, error) {
 
 // optionalSenders returns the processes that serve other consumers of the log, and standbys that cannot take over. A shutdown waits
 // until each of those has confirmed all.
+//
+// A loaded or locked server may not answer in time, so the consumers are also found by the user in the titles of their processes.
 func (s *server) optionalSenders() [][]string {
-	if s.connection == nil {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), quitTimeout)
 	defer cancel()
-	// Without an answer, wal_sender_timeout ends the wait.
-	rows, _ := query(ctx, s.connection, fmt.Sprintf(optionalSendersQuery, excludedName, s.Mode != replica.Asynchronous))
+	rows, _ := s.execute(ctx, fmt.Sprintf(optionalSendersQuery, excludedName, s.Mode != replica.Asynchronous))
+	for _, pid := range s.childrenOf(s.process.Pid) {
+		if _, session, isSender := strings.Cut(commandLine(pid), ": walsender "); isSender && !strings.HasPrefix(session, roleName+" ") {
+			rows = append(rows, []string{strconv.Itoa(pid)})
+		}
+	}
 
 	return rows
 }

@@ -242,10 +242,13 @@ func ofAnswer(node, master *levels.NodeView, problem levels.Problem, isShared bo
 	return purposes
 }
 
-// fitnessClass keeps a refusal from naming a missing unit twice, with different advice.
+// fitnessClass keeps a refusal from naming a missing unit or a failed start twice.
 func fitnessClass(faults []levels.Fault, named Obstacles) class {
 	isNew := func(fault levels.Fault) bool {
-		return fault.Kind != levels.FaultMissing || !slices.ContainsFunc(named, func(o Obstacle) bool { return o.Unit == fault.Name })
+		return !slices.ContainsFunc(named, func(o Obstacle) bool {
+			return fault.Kind == levels.FaultMissing && o.Unit == fault.Name ||
+				fault.Kind == levels.FaultStart && o.Kind == levels.ProblemPromoteFailed
+		})
 	}
 	if len(faults) == 0 || slices.ContainsFunc(faults, isNew) {
 		return lessFit

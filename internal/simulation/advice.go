@@ -57,6 +57,10 @@ func (m *machine) hasState() bool { return m.agent() != nil && m.world.judge.nod
 // adviceIn returns the commands in a text that the operator has read on a machine. A failover belongs on a healthy node, and one that
 // accepts a loss on that with the best copy of the data, as docs/replication.md says.
 func (s *session) adviceIn(text string, m *machine) (list []advice) {
+	marked := s.world.machine(nodePattern.FindString(text))
+	if marked != nil && slices.ContainsFunc(history.Services(), marked.hasLatentFault) {
+		text = strings.ReplaceAll(text, wording.ClearFailedStart, "") // that is for after the repair
+	}
 	text = wording.InGroup(m.world.group, text) // as cssc does
 	toStep := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", "fence on n", "fence on node=n", " n", " on=n", "--", "",
 		"voter ", "voter-", "service start ", "service-start unit=")

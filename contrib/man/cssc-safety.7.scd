@@ -81,8 +81,10 @@ The times are in milliseconds since the last request that a majority has answere
 :  252.5
 :  10100
 
-Every value is safe. A shorter lease speeds up a takeover, but a network or CPU stall as long as _demote after_ costs a healthy master its
-role. _floor_ is meant for dedicated machines, and _wide_ for networks with long pauses.
+Every value is safe. A shorter lease speeds up a takeover, but a network that is silent until _demote after_ costs a healthy master its
+role. A master that was paused itself first asks the voters, for at most half of the time that is left until the kill. So it keeps its role
+through a pause of 0.65 leases, or half a lease with _floor_: 1.3 s by default.
+_floor_ is meant for dedicated machines, and _wide_ for networks with long pauses.
 
 The settings can change while the cluster runs; a longer lease that was already granted runs out first. With nodes of 0.1 or 0.2, shortening
 the lease can produce two masters.

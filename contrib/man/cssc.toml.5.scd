@@ -567,8 +567,8 @@ Four times are derived from the lease and seldom need to be set:
 	into cease_after. Default: an eighth of the lease.
 
 *cease_after*
-	After this time without a response from a majority, the master begins to release the role. It must end before kill_margin begins. Default:
-	six tenths of the lease.
+	After this time without a response from a majority, the master begins to release the role. It must end before kill_margin begins. A master
+	that was paused at that time first asks once more, see *cssc-safety*(7). Default: six tenths of the lease.
 
 *kill_margin*
 	Services that still run this long before the end of the lease are killed. Default: a tenth of the lease, at least 50 ms and at most a fifth

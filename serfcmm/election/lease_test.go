@@ -180,8 +180,9 @@ func TestMasterDoesNotContinueAfterDemote(t *testing.T) {
 			Config: config, State: cluster.State(), Lease: Lease{Term: 5, From: now, Until: now.Add(config.masterLease(config.Lease))},
 			Serving: true, Now: now, FirstRound: 10,
 		})
-		m.Step(now, Ticked{})
-		now = now.Add(config.CeaseAfter)
+		for end := now.Add(config.CeaseAfter); now < end; {
+			now = min(m.Step(now, Ticked{}).Wake, end)
+		}
 		m.Step(now, Ticked{})
 		if m.phase() != PhaseCeasing {
 			t.Fatalf("it is %v without an answer", m.phase())

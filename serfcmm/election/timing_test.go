@@ -1,6 +1,7 @@
 package election_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -89,5 +90,39 @@ func TestVoterKeepsTheLongerLeaseOfAnEarlierRelease(t *testing.T) {
 	}
 	if c.line("run 15s"); c.master() != "n2" { // the cluster checks I1 after every step
 		t.Errorf("got the master %q, want n2\n%s", c.master(), c.out.String())
+	}
+}
+
+// Goal: a stall of the master for 1.3 s interrupts nothing, wherever it begins between two renewals, and however often it returns.
+func TestStalledMasterAsksBeforeItCeases(t *testing.T) {
+	t.Parallel()
+	c := formedCluster(t, "2s")
+	for gap := 10 * time.Millisecond; gap < time.Second; gap += 30 * time.Millisecond {
+		for _, line := range []string{"pause n1", "run 1300ms", "wake n1", "run " + gap.String()} {
+			if c.line(line); strings.Contains(c.out.String(), "role lost") {
+				t.Fatalf("n1 has lost its role\n%s", c.out.String())
+			}
+		}
+	}
+}
+
+// Goal: a master that is cut off ceases after 1.2 s. Only a stall at that time delays it, once, and by at most half of what is left.
+// Method: the times count from the last answered renewal. The kill is at 1780 ms.
+func TestCutOffMasterCeasesInTime(t *testing.T) {
+	t.Parallel()
+	for stalls, want := range map[string]string{
+		"": "1.2s", "900ms": "1.2s", "1100ms": "1.35s", "1580ms": "1.68s", "1800ms": "1.8s", "700ms 1300ms": "1.3s",
+	} {
+		c := formedCluster(t, "2s")
+		c.line("cut n1")
+		n := c.nodes["n1"]
+		for end := range strings.FieldsSeq(stalls) {
+			c.line("pause n1")
+			c.line("run " + n.machine.Lease().From.Add(parseTime(t, end)).Sub(n.reading(c.now)).String())
+			c.line("wake n1")
+		}
+		if c.line("run 2s"); !strings.Contains(c.out.String(), "no majority has answered for "+want) {
+			t.Errorf("with stalls until %q, n1 has not ceased after %s\n%s", stalls, want, c.out.String())
+		}
 	}
 }

@@ -44,7 +44,7 @@ func (m *Machine) considerTimers(consider func(at Instant, counts bool)) {
 		consider(m.lease.Until, true)
 		consider(m.rightGrant.until, m.mayHaveRight())
 		consider(m.caretakerEnd(), m.isCaretaker)
-		consider(m.ceaseAt(), !m.ceasing)
+		consider(m.answerDeadline(), !m.ceasing)
 		consider(m.killAt(), m.ceasing && !m.killIssued)
 	}
 }

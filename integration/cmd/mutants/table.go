@@ -205,7 +205,7 @@ func restarts() []mutant {
 			"messages leave before the state is saved",
 		},
 		{
-			"late-master-continues", "master.go", "if m.isMaster() && m.now >= m.lease.Until {", "if false && m.now >= m.lease.Until {",
+			"late-master-continues", "master.go", "if m.now >= m.lease.Until {", "if false && m.now >= m.lease.Until {",
 			"a master that was late continues when an old answer arrives first",
 		},
 		{

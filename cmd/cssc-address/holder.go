@@ -294,6 +294,8 @@ func (h *holder) keep() error {
 	if !may {
 		if !h.record.Held || h.record.Due(now) {
 			h.absent, h.isRemoved = true, h.isRemoved || h.host.remove() == nil
+		} else if now+int64(lifetime) > h.record.Until { // after a stall the address has expired, and the agent is about to renew the lease
+			next = min(next, nextMultiple(now, retryInterval))
 		}
 		h.forgetProbes()
 		h.host.wait(next)

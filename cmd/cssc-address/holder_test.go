@@ -213,6 +213,23 @@ func TestAddressEndsWithTheLease(t *testing.T) {
 	}
 }
 
+// Goal: an address that has expired within the lease, as in a stall of the machine, returns right after the next renewal of the lease.
+func TestExpiredAddressReturnsWithTheLease(t *testing.T) {
+	t.Parallel()
+	_, err := runNode(t, 1000, 3000, map[int]func(*node){
+		2250: func(n *node) { n.expires = 0 },
+		2260: (*node).renewLease,
+		2320: func(n *node) {
+			if !n.present() || n.announcedIn(2260, 2320) == 0 {
+				t.Errorf("the address is there: %v, and was announced at %v", n.present(), n.announced)
+			}
+		},
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 // TestAddressWithAShortLease
 //
 // Goal: the process removes the address itself before the end of a lease that is too short for the kernel.

@@ -191,3 +191,19 @@ func TestUpgradeKeepsValuesAndHash(t *testing.T) {
 		}
 	}
 }
+
+// Goal: a key that was appended below the wrong table is answered with the right table, not with a similar key.
+func TestMisplacedKeyNamesItsTable(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"[[address]]\nip = '192.0.2.100/24'\nfailback = '5m'": "it belongs in [mastership]",
+		"[[address]]\nip = '192.0.2.100/24'\nfalback = true":  `did you mean "fallback"`,
+		"[[service]]\nunit = 'a'\nstart_period = '1s'":        "it belongs in [[check]]",
+		"two_node = 'hold'": "it belongs in [mastership]",
+	} {
+		_, err := Check(t.TempDir(), text)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), " ip, ip,") {
+			t.Errorf("%q: got %v, want %q and each choice once", text, err, want)
+		}
+	}
+}

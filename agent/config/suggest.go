@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,10 +22,28 @@ func Closest(name string, candidates []string) string {
 
 // didYouMean returns the allowed names and, if one is similar, a suggestion.
 func didYouMean(name string, candidates []string) string {
-	allowed := "valid choices: " + strings.Join(slices.Sorted(slices.Values(candidates)), ", ")
+	allowed := validChoices(candidates)
 	if near := Closest(name, candidates); near != "" {
 		return `did you mean "` + near + `"? ` + allowed
 	}
 
 	return allowed
+}
+
+func validChoices(candidates []string) string {
+	return "valid choices: " + strings.Join(slices.Compact(slices.Sorted(slices.Values(candidates))), ", ")
+}
+
+// tablesWith returns the headers of the top-level tables that have a key. It reads an empty table of each kind, and sees what is looked up.
+func (r *reader) tablesWith(key string) (headers []string) {
+	root := &table{source: &source{}, reader: r.again(), children: map[string]func(*table){}}
+	root.reader.root(root)
+	for _, header := range slices.Backward(slices.Sorted(maps.Keys(root.children))) {
+		empty := &table{source: root.source, reader: root.reader}
+		if root.children[header](empty); slices.Contains(empty.known, key) {
+			headers = append(headers, header)
+		}
+	}
+
+	return headers
 }

@@ -75,6 +75,8 @@ type table struct {
 	values map[string]any
 	known  []string
 	reader *reader
+	// children has the function that reads each table within this one, by its header. It is nil unless tablesWith asks.
+	children map[string]func(*table)
 }
 
 // recordPlace stores the position of a key for the checks after all files are read.
@@ -131,8 +133,14 @@ func (t *table) reportUnknownKeys() {
 		delete(rest, key)
 	}
 	unknown := sortedKeys(rest)
+	isOwn := func(header string) bool { return strings.HasPrefix(t.path, strings.Trim(header, "[]")) }
 	for _, key := range unknown[:min(len(unknown), maxUnknownKeys)] {
-		t.problem(key, "unknown key; %s", didYouMean(key, t.known))
+		// A key that many tables have, such as name, does not tell which one was meant.
+		if homes := t.reader.tablesWith(key); len(homes) > 0 && len(homes) <= 2 && !slices.ContainsFunc(homes, isOwn) {
+			t.problem(key, "unknown key here; it belongs in %s; %s", strings.Join(homes, " or "), validChoices(t.known))
+		} else {
+			t.problem(key, "unknown key; %s", didYouMean(key, t.known))
+		}
 	}
 	if more := len(unknown) - maxUnknownKeys; more > 0 {
 		t.problem(unknown[maxUnknownKeys], "unknown key, as are %d more in this table", more-1)
@@ -246,6 +254,9 @@ func (t *table) texts(key string, add func(string) error) bool {
 // sub reads a table within this one.
 func (t *table) sub(key string, read func(*table)) {
 	path := tomltext.KeyPath(t.path, key)
+	if t.children != nil {
+		t.children["["+path+"]"] = read
+	}
 	if values, ok := typedValue[map[string]any](t, key, "a table ["+path+"]"); ok {
 		t.readChild(path, values, read)
 	}
@@ -254,6 +265,9 @@ func (t *table) sub(key string, read func(*table)) {
 // forEachEntry reads every entry of an array of tables.
 func (t *table) forEachEntry(key string, read func(*table)) {
 	path := tomltext.KeyPath(t.path, key)
+	if t.children != nil {
+		t.children["[["+path+"]]"] = read
+	}
 	entries, _ := typedValue[[]map[string]any](t, key, "entries that begin with [["+path+"]]")
 	for i, values := range entries {
 		t.readChild(tomltext.EntryPath(path, i), values, read)

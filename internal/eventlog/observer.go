@@ -37,7 +37,9 @@ type Observer struct {
 	seen    Observation
 	entries []levels.LogEntry
 
-	hasLeft bool
+	// hasLeft has last changed at changedAt, or never if that is 0.
+	hasLeft   bool
+	changedAt levels.Instant
 	// alive has the nodes that were seen alive, with their last state.
 	alive map[levels.NodeID]bool
 	// master and term name the newest mastership.
@@ -77,7 +79,7 @@ func (o *Observer) Deadline() levels.Instant { return cmp.Or(o.noMasterAt, o.end
 func (o *Observer) Step(seen Observation) []levels.LogEntry {
 	status, isFirst := seen.Status, o.seen.Status == nil
 	if hasLeft := status.State.HasLeft(); hasLeft != o.hasLeft {
-		*o = Observer{seen: seen, hasLeft: hasLeft} // what happens meanwhile is unknown
+		*o = Observer{seen: seen, hasLeft: hasLeft, changedAt: seen.Now} // what happens meanwhile is unknown
 		if !isFirst {
 			o.addPresence(status.Node, !hasLeft, true, seen.Now)
 		}
@@ -125,8 +127,10 @@ func (o *Observer) followNodes() {
 	for i := range o.seen.Status.Nodes {
 		node := &o.seen.Status.Nodes[i]
 		wasAlive, isKnown := o.alive[node.Node]
+		// What this node has heard before it left may expire just before the first answer arrives.
+		isOutdated := !isKnown && o.seen.Status.State == levels.StateJoining && node.Heard < o.changedAt
 		switch {
-		case node.Self, node.Alive == wasAlive:
+		case node.Self, node.Alive == wasAlive, isOutdated:
 			continue
 		case wasAlive && node.Problem.Kind != levels.ProblemNodeLeft:
 			o.addPresence(node.Node, false, false, o.lastHeard(node.Node))

@@ -160,6 +160,16 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 			[]steps{at(11, silent("n3", 9)), at(12), at(30, alive("n3")), at(31)},
 			[]string{"9s [node-lost] n3 is down or unreachable", "30s [node-back] n3 is back in the cluster"},
 		},
+		"a node that returns misses only those that it has heard since": {
+			[]steps{
+				at(1, state(levels.StateDown)), at(3, state(levels.StateJoining)), at(3.5, silent("n3", 0)),
+				at(4, peer(levels.NodeView{Node: "n3", Alive: true, Heard: instant(4)})), at(6, silent("n3", 5)),
+			},
+			[]string{
+				"1s [node-left] n2 has left the cluster", "3s [node-back] n2 is back in the cluster", "3s [serving] n1 serves",
+				"5s [node-lost] n3 is down or unreachable",
+			},
+		},
 		"an old message does not date a loss": {[]steps{at(50, silent("n3", 10))}, []string{"50s [node-lost] n3 is down or unreachable"}},
 		"this node is cut off": {
 			[]steps{at(10, noMaster("no majority; start a node")), at(15), at(30), at(40, master("n3", 5), serves)},

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -36,6 +39,17 @@ func AddLimitFlag(cmd *cobra.Command, limit *int, byDefault int, usage string) {
 // AddReasonFlag adds --reason.
 func AddReasonFlag(cmd *cobra.Command, reason *string) {
 	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the log")
+}
+
+// checkReason refuses a --reason that the agent would refuse, which a command of several steps would learn only halfway.
+func checkReason(cmd *cobra.Command) error {
+	reason, _ := cmd.Flags().GetString("reason") // not every command has one
+	isUnwanted := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\n\r\u0085", r) }
+	if len(reason) > dbusapi.MaxMessage || !utf8.ValidString(reason) || strings.ContainsFunc(reason, isUnwanted) {
+		return Fail(Refused, fmt.Errorf("--reason: want at most %d bytes of UTF-8 text without control characters", dbusapi.MaxMessage))
+	}
+
+	return nil
 }
 
 // AcceptWitnessFlag makes --witness, the released name of --voting-only, a spelling of that flag which the help does not show.

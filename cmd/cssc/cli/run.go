@@ -42,6 +42,9 @@ func NewRoot(a *App, commands ...*cobra.Command) *cobra.Command {
 		if a.Timeout < 0 {
 			return Usagef("--timeout %s: must not be negative", a.Timeout)
 		}
+		if err := checkReason(cmd); err != nil {
+			return err
+		}
 
 		return a.selectGroup(cmd)
 	}

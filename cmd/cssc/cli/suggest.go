@@ -60,7 +60,7 @@ func expectations() []struct{ words, hint string } {
 		{"validate-config config-test --config-test", "check the configuration: cssc verify"},
 		{"vip virtual-ip floating-ip virtual-ipaddress ip", "add a virtual IP: cssc address add ADDRESS/LENGTH"},
 		{
-			"track-script vrrp-script track-interface track-process",
+			"track-script vrrp-script track-interface track-process check-add check-create",
 			"check a service: cssc service add UNIT --check URL; other checks: [[check]] in cssc.toml(5)",
 		},
 		{
@@ -71,6 +71,10 @@ func expectations() []struct{ words, hint string } {
 			"priority failover-priority preempt nopreempt failback",
 			"the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE",
 		},
+		{"fence-add", "add a fence device: [[fence]] in cssc.toml(5)"},
+		{"alerts alert-add alert-create", "send a mail or run a command at an event: [[alert]] in cssc.toml(5)"},
+		{"check-remove alert-remove fence-remove", "delete its entry from the output of cssc config show, and run: cssc apply FILE"},
+		{"metrics prometheus exporter", "serve metrics over HTTP: [endpoints] in cssc.toml(5); their names: cssc-metrics(7)"},
 		{"tiebreaker arbiter qdevice split-brain", "add a third vote: cssc witness add NAME=ADDRESS"},
 		{"off", "stop a node in order and switch it off: cssc shutdown NODE --poweroff"},
 		{"lag", "the lag of the replicas: cssc insync list"},
@@ -110,7 +114,7 @@ func subcommands(cmd *cobra.Command, args []string) error {
 		hint = "keep a service stopped: cssc service stop UNIT; run it again: cssc service start UNIT"
 	}
 	if cmd.HasParent() && slices.Contains(strings.Fields("add remove stop restart enable disable create setup"), args[0]) {
-		expected = "" // the hint is about other things than those of this command
+		expected = ExpectedBy(cmd.Name() + "-" + args[0]) // the hint for the verb alone is about other things than those of this command
 	}
 
 	return Fail(Usage, fmt.Errorf("unknown command %q", args[0]), cmp.Or(expected, hint))

@@ -162,7 +162,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	node reaches their ports. Otherwise it exits with 6, and the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_
-		Set these keys. Separate several roles by commas.
+		Set these keys. Separate several roles by commas. The default role, _master_, suits a service with data. A proxy or web server
+		fails over sooner with _all_.
 
 	*--check* _URL_
 		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_.
@@ -964,7 +965,7 @@ signals and their arguments are those of *org.cssc.Agent1*(5).
 
 Run a web server on the master, with a virtual IP address for its clients:
 
-	# *cssc service add nginx --check http://localhost/*++
+	# *cssc service add nginx --role all --check http://localhost/*++
 # *cssc address add 192.0.2.100*
 
 Watch for failures from a script:

@@ -4,10 +4,8 @@ package pages_test
 
 import (
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -44,24 +42,15 @@ func bootBareNodes(t *testing.T) *lab.Lab {
 	return l
 }
 
-// requireNginxOn waits until nginx runs on exactly these of the running nodes.
-func requireNginxOn(t *testing.T, l *lab.Lab, want ...*lab.Node) {
+// requireNginxEverywhere waits until nginx runs on all nodes.
+func requireNginxEverywhere(t *testing.T, l *lab.Lab) {
 	t.Helper()
-	lab.Eventually(t, harness.SettleLimit, fmt.Sprintf("nginx on %s alone", harness.Names(want)), func() error {
-		for _, node := range l.Nodes() {
-			if !node.Running() {
-				continue
-			}
-			if output, code, err := node.Exec("pgrep", "-x", "nginx"); err != nil || (code == 0) != slices.Contains(want, node) {
-				return errors.Join(fmt.Errorf("its processes on %s are %q", node.Name, output), err)
-			}
-		}
-
-		return nil
-	})
+	for _, node := range l.Nodes() {
+		harness.AwaitOutput(t, node, "SubState=running", "systemctl", "show", "-p", "SubState", "nginx.service")
+	}
 }
 
-// requireSwitchoverUnderRequest hands the role over while a client is in the middle of a request, for which nginx would wait.
+// requireSwitchoverUnderRequest hands the role over while a client is in the middle of a request, which can never be answered.
 func requireSwitchoverUnderRequest(t *testing.T, l *lab.Lab, master *lab.Node) {
 	t.Helper()
 	conn, err := l.DialTCP(harness.SharedAddress+":80", harness.SettleLimit)
@@ -72,9 +61,10 @@ func requireSwitchoverUnderRequest(t *testing.T, l *lab.Lab, master *lab.Node) {
 	if _, err := conn.Write([]byte("GET / HTTP/1.0\r\n")); err != nil {
 		t.Fatal(err)
 	}
+	before := master.Run(t, "cat", "/run/nginx.pid")
 	master.Run(t, "cssc", "switchover", "--yes")
-	if journal := master.Journal(t, "-b", "-u", "nginx.service"); strings.Contains(journal, "timed out") {
-		t.Errorf("nginx has waited for a connection to the address that had left:\n%s", journal)
+	if after := master.Run(t, "cat", "/run/nginx.pid"); after != before {
+		t.Errorf("nginx has the process %s after the switchover, want still %s", after, before)
 	}
 	_ = conn.SetReadDeadline(time.Now().Add(harness.SettleLimit))
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
@@ -96,7 +86,7 @@ func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 	first := fixture.AwaitPage(t, l, l.Nodes()...)
 	requireSwitchoverUnderRequest(t, l, first)
 	master := fixture.AwaitPage(t, l, slices.DeleteFunc(l.Nodes(), func(node *lab.Node) bool { return node == first })...)
-	requireNginxOn(t, l, master)
+	requireNginxEverywhere(t, l)
 	harness.AwaitOutput(t, master, "status 0", "sh", "-c", "cssc status --check; echo status $?")
 
 	master.PowerCut(t)
@@ -106,8 +96,6 @@ func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 
 	master.Boot(t)
 	master.Run(t, "cssc", "status", "--wait")
-	requireNginxOn(t, l, fixture.AwaitPage(t, l, l.Nodes()...))
-	if journal := master.Journal(t, "-b", "-u", "nginx.service"); strings.Contains(journal, "Starting") {
-		t.Errorf("nginx has started at the boot of %s, which is not master:\n%s", master.Name, journal)
-	}
+	requireNginxEverywhere(t, l)
+	fixture.AwaitPage(t, l, next)
 }

@@ -117,8 +117,8 @@ func ReadDropIns(dir string) (files []DropIn) {
 	return files
 }
 
-// Notes points out arguments that look mistyped. They change neither the exit status nor whether the command asks, because a playbook
-// repeats its removals.
+// Notes points out arguments that look mistyped or forgotten. They change neither the exit status nor whether the command asks, because a
+// playbook repeats its removals.
 func (e Edit) Notes(agreedText string) []string {
 	text, err := tomltext.Parse(agreedText)
 	if err != nil || e.notes == nil { // Apply reports the error

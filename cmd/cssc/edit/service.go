@@ -47,6 +47,13 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 	}
 	e, err := serviceEdit("service add", name)
 	options.unit, e.change, e.Starts = e.Subject, options.put, true
+	e.notes = func(text *tomltext.Document) []string {
+		if len(options.roles) > 0 || !strings.HasSuffix(e.Subject, ".service") || len(findEntries(text, ServiceArray, e.isSubject)) > 0 {
+			return nil
+		}
+
+		return []string{"a service with data runs once; give a proxy or web server --role all"}
+	}
 
 	return e, err
 }

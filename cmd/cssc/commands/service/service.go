@@ -32,7 +32,8 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 			"installed on every node that can run it. If the service exists, the given options replace its " +
 			"settings, and an empty --level, --check or --start-period removes that setting. The command " +
 			"waits until the unit runs and its checks pass.",
-		Example: "  cssc service add nginx --check http://localhost/\n" +
+		Example: "  cssc service add nginx --role all --check http://localhost/\n" +
+			"  cssc service add mariadb\n" +
 			"  cssc service add postgresql@17-main --role master,vice --level 1 \\\n    --check tcp://localhost:5432",
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),

@@ -377,7 +377,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	If true, the check is meant to pass on one node only, such as the primary of a database. While it does not fail on the master, its
 	failure on a standby needs no attention, and that standby counts as able to take over. The role follows the check as it does without
 	this key. Only for *http*, *tcp* and *command* without *unit*. *cssc migrate* sets it for a check that fails on all standbys.
-	Default: false.
+	Adding such a check needs *cssc apply --force*, because its trial fails on them. Default: false.
 
 *user*
 	The user of *command*, from /etc/passwd. Default: "nobody".

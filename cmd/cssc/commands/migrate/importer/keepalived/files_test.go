@@ -50,10 +50,12 @@ func TestFilesOfTheAgents(t *testing.T) {
 		"secured scripts with a user": {"", []Source{
 			supplied(t, "n1", secured+probeScript("user root")+web(tracked, "notify /bin/chk root"), sh),
 		}, []string{"[[check]]", "[[hook]]", "!fault:"}},
-		"check without a weight": {"", []Source{supplied(t, "n1", checked, sh)}, []string{"differs: …keepalived removes the addresses"}},
-		"no file":                {"", []Source{first, {Node: "n2"}}, []string{oneIP, "differs: n2 has no file"}},
-		"no answer":              {"", []Source{first, off}, []string{oneIP, "todo:    the file of n2 is not compared: it is off", "!has no file"}},
-		"voter":                  {voter, []Source{first, supplied(t, "n3", web(), "")}, []string{"n3 only votes", "!lost:"}},
+		"check without a weight": {"", []Source{supplied(t, "n1", checked, sh)}, []string{
+			"differs: …keepalived removes the addresses",
+		}},
+		"no file":   {"", []Source{first, {Node: "n2"}}, []string{oneIP, "differs: n2 has no file"}},
+		"no answer": {"", []Source{first, off}, []string{oneIP, "todo:    the file of n2 is not compared: it is off", "!has no file"}},
+		"voter":     {voter, []Source{first, supplied(t, "n3", web(), "")}, []string{"n3 only votes", "!lost:"}},
 		"address of a voter": {voter, []Source{first, supplied(t, "n3", second(), "")}, []string{
 			"lost: …192.0.2.101/24 is only in the file of n3",
 		}},
@@ -76,7 +78,8 @@ func TestBriefVerdictOfAnOrdinaryPair(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, result.Brief(), "!same:", "differs: …preemption: …clients then wait", "!fails on all nodes", "!after a boot", "--all", "translated completely")
+	expect(t, result.Brief(), "!same:", "differs: …preemption: …clients then wait", "!fails on all nodes",
+		"!after a boot", "--all", "translated completely")
 	expect(t, result.Verdict(), "same:", "differs: after a boot of all nodes", "!--all")
 }
 

@@ -301,7 +301,7 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 	}
 	t.Notef(kind, lead.at("advert_int"), "a lost master is replaced after about one lease (%s) instead of three adverts (%s)",
 		lease, 3*lead.advert)
-	t.Notef(importer.Usual, importer.Place{}, "after a boot of all nodes, clients wait some seconds longer than under keepalived")
+	t.Notef(importer.Usual, importer.Place{}, "after a boot of all nodes, clients wait longer than under keepalived if the machines are busy")
 }
 
 func (t *translation) set(at importer.Place, key string, value any) bool {

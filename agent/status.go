@@ -53,8 +53,8 @@ func (l *loop) describe() *host.Report {
 		text := l.ports.Endpoints.Problem()
 		report.Found.SetIf(text != "", "endpoints", levels.ProblemEndpointsFailed, text)
 	}
-	takeover.MarkExpected(report.Status,
-		lists.FilterMap(c.Checks, func(check config.HealthCheck) (string, bool) { return check.Name, check.PassesOnOne }))
+	takeover.MarkExpected(report.Status, lists.FilterMap(slices.Concat(c.Checks, c.OfNode.Checks),
+		func(check config.HealthCheck) (string, bool) { return check.Name, check.PassesOnOne }))
 	for i := range l.Hooks {
 		if describe := l.Hooks[i].Describe; describe != nil {
 			describe(report)

@@ -3,7 +3,6 @@
 package pages_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -61,15 +60,10 @@ func TestTrialGroupsPage(t *testing.T) {
 // Method: the section is typed, and a typo keeps nginx from restarting. Then the first address changes its group, and n1 loses power.
 func TestTrialActiveActivePair(t *testing.T) {
 	t.Parallel()
-	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2, Extra: lab.WithNginx}, 4*time.Second)
-	n1, n2 := c.Members()[0], c.Members()[1]
-	c.Boot(t, n1, n2)
-	c.WaitRolesAndVotes()
-	n1.WriteFile(t, "/etc/pair.toml", strings.Replace(c.Text(), "[mastership]\n", "[mastership]\ntwo_node = \"available\"\n", 1))
-	c.Expect(n1, 0, "cssc apply --yes /etc/pair.toml")
-	reader := manual.Open(t, c.Lab, "docs/groups.md")
-	reader.SkipUntil("An active-active pair")
-	reader.TypeRest()
+	l := lab.New(t)
+	manual.Boot(t, l, []lab.NodeConfig{{Extra: lab.WithNginx}, {Extra: lab.WithNginx}})
+	manual.OpenSection(t, l, "docs/groups.md", "An active-active pair").TypeRest()
+	c, n1, n2 := &harness.Cluster{Cluster: &lab.Cluster{Lab: l}, T: t}, l.Nodes()[0], l.Nodes()[1]
 	harness.AwaitSuccess(t, n1, "cssc status --check")
 	c.Expect(n1, 4, "cssc service add nginx --role all --group second", "counts for every group already")
 
@@ -82,7 +76,7 @@ func TestTrialActiveActivePair(t *testing.T) {
 
 	c.Expect(n1, 0, "cssc address remove 192.0.2.100 --yes && cssc group add first && cssc address add 192.0.2.100/24 --group first")
 	harness.AwaitSuccess(t, n2, "cssc status --check")
-	c.CutPower(t, n1)
+	n1.PowerCut(t)
 	harness.AwaitSuccess(t, n2, "test $(cssc status | grep -c 'master=n2 master_ready=yes') = 3")
 	t.Log(n2.Run(t, "cssc", "status"))
 }

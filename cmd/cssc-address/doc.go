@@ -9,7 +9,8 @@
 //
 // An address has a lifetime of one second in the kernel, which the holder renews four times a second
 // while the lease lasts. If the holder does not run, the kernel removes the address before the lease
-// ends. Each cssc-address@IP.service runs --start and --stop, and has no process in between, unless
+// ends. Under a lease without an end, the lifetime is five seconds, and is renewed every four.
+// Each cssc-address@IP.service runs --start and --stop, and has no process in between, unless
 // cssc-generator gives it one.
 //
 // holder.go and conflict.go decide for one address, on one goroutine. task.go runs one such goroutine for each address of

@@ -14,7 +14,10 @@ import (
 const (
 	// lifetime is the time after which the kernel removes the address without a renewal. The kernel
 	// counts whole seconds.
-	lifetime = ifaddr.LeasedSeconds * time.Second
+	lifetime = time.Second
+	// longLifetime replaces it under a lease without an end. Each renewal is an event for all programs that follow the addresses, and ntpd
+	// looks for a new one only after 3 s without any.
+	longLifetime = ifaddr.LeasedSeconds * time.Second
 	// expiryDelay is the time by which the kernel may be late, because it rounds its timer up.
 	expiryDelay = 250 * time.Millisecond
 	// renewMargin is the time that a renewal may take.
@@ -65,7 +68,7 @@ type host interface {
 	// ask sends a probe to a hardware address, and heard returns a claim since its last call. Neither waits.
 	ask(hardware string, level urgency) error
 	heard() claim
-	// set adds the address or renews it.
+	// set adds the address or renews it. It may leave out a renewal of longLifetime that is not due.
 	set(lifetime time.Duration) error
 	// remove removes the address if it is there.
 	remove() error
@@ -243,11 +246,20 @@ func (h *holder) allows(margin time.Duration) bool {
 	return r.Until == lease.Forever || r.Until-r.From <= int64(shortLease) || now+int64(lifetime+expiryDelay+margin) <= r.Until
 }
 
+// allowedLifetime returns longLifetime if no other node counts on an end of the lease, and the address would expire before the guard acts.
+func (h *holder) allowedLifetime() time.Duration {
+	if h.record.Until == lease.Forever && !h.record.Due(h.host.now()+int64(longLifetime+expiryDelay+renewMargin)) {
+		return longLifetime
+	}
+
+	return lifetime
+}
+
 // renew sets the address and announces it if that is due. The process may have been paused in between, and the lease have
 // ended, so it removes an address that was renewed too late.
 func (h *holder) renew() error {
 	h.isRemoved = false
-	if err := h.host.set(lifetime); err != nil {
+	if err := h.host.set(h.allowedLifetime()); err != nil {
 		return err
 	}
 	if !h.mayRenew(0) {

@@ -415,3 +415,22 @@ func TestAddressWaitsForTheOldTool(t *testing.T) {
 		}
 	}
 }
+
+// Goal: whenever the holder hangs, the kernel removes the address, and a long lifetime does not outlast the wait for a lost agent.
+func TestLifetimeIsLongOnlyUnderALeaseWithoutAnEnd(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		until, killAt int64
+		want          time.Duration
+	}{
+		"a pair that holds":       {lease.Forever, lease.Forever, longLifetime},
+		"an available pair":       {lease.Forever, ms(12000), longLifetime},
+		"its agent is gone":       {lease.Forever, ms(5000), lifetime},
+		"a lease that may shrink": {ms(60000), ms(59000), lifetime},
+	} {
+		n := &node{t: t, record: lease.Record{Held: true, Until: c.until, KillAt: c.killAt}}
+		if _, err := (&holder{host: n}).tryTake(); err != nil || n.expires != int64(c.want+expiryDelay) {
+			t.Errorf("%s: the address expires after %v, want a lifetime of %v; error: %v", name, time.Duration(n.expires), c.want, err)
+		}
+	}
+}

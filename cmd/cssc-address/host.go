@@ -51,6 +51,8 @@ type systemHost struct {
 	absentAt int64
 	// singleUntil is how long the address stays without a prefix after the node's own address in the network was last seen.
 	singleUntil int64
+	// renewed is what the kernel has got last.
+	renewed renewal
 	// near is the socket on the interface, or nil. It stays open, so that it receives the claims of other machines.
 	near *neighbors
 }
@@ -288,7 +290,7 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	if len(others) > 0 && isNew && !f.entry.IsSingleIP() {
 		s.kernel.removeOldRoute(f.entry, device)
 	}
-	err := s.kernel.set(f, device, s.request.Label, lifetime)
+	err := s.renew(f, device, lifetime)
 	if err != nil {
 		return fmt.Errorf("add the address: %w", err)
 	}
@@ -298,6 +300,30 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	}
 	if f.needsRoute {
 		err = errors.Join(err, s.kernel.route(s.address.IP, device))
+	}
+
+	return err
+}
+
+// renewal is a request to the kernel. Its period is counted on the lease clock, so that all addresses of the node pause at the same time.
+type renewal struct {
+	form   form
+	length time.Duration
+	period int64
+}
+
+// renew sets the address. With longLifetime it does so once in a period, unless the kernel's entry has changed.
+func (s *systemHost) renew(f form, device int, length time.Duration) error {
+	if s.file.File == nil { // no stop command removes what a killed process of its own leaves behind
+		length = lifetime
+	}
+	next := renewal{f, length, (s.now() + int64(earlyMargin)) / int64(longLifetime-lifetime)}
+	if length == longLifetime && next == s.renewed && slices.Contains(s.entries, ifaddr.Entry{Prefix: f.entry, Link: device, IsLeased: true}) {
+		return nil
+	}
+	err := s.kernel.set(f, device, s.request.Label, length)
+	if err == nil {
+		s.renewed = next
 	}
 
 	return err
@@ -317,7 +343,7 @@ func (s *systemHost) recordPrefix(hasPrefix bool) error {
 
 func (s *systemHost) remove() (err error) {
 	held := s.request
-	s.request.Link = 0
+	s.request.Link, s.renewed = 0, renewal{}
 	switch ip := s.address.IP.Addr(); {
 	case s.isEnding() && held.Link != 0 && s.file.File != nil && s.file.isLockedByStop(): // it resets the connections first
 		return nil

@@ -109,9 +109,11 @@ func (k *kernel) entries(since int64) ([]ifaddr.Entry, error) {
 		if err != nil {
 			return nil, fmt.Errorf("list the addresses of this node: %w", err)
 		}
-		maps.DeleteFunc(k.prefixed, func(_ ifaddr.Entry, at int64) bool { return now-at > int64(lifetime) })
+		maps.DeleteFunc(k.prefixed, func(_ ifaddr.Entry, at int64) bool { return now-at > int64(longLifetime) })
 		for i, one := range all { // one whose lifetime was cleared must not pass for an address of the node, and make the others yield
-			all[i].IsLeased = one.IsLeased || k.prefixed[one] != 0
+			if k.prefixed[one] != 0 {
+				all[i].IsLeased, all[i].IsCleared = true, true
+			}
 		}
 		k.readAt, k.addresses, k.links, k.indexes = now, all, map[int]netlink.Link{}, map[string]int{}
 	}

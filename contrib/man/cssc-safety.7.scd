@@ -286,7 +286,8 @@ _restart_grace_. That makes no second master. _Do:_ add a second network; run *c
 
 *An address that the kernel removes late.* If *cssc-address*(8) and the guard both fail, the address can outlast the lease by 0.7 s. With a
 lease under 1.8 s, a frozen node keeps it for 1.25 s after the last renewal. The next master waits if it can reach the node. A virtual
-machine that resumes may misdirect clients by old ARP answers, until the master's next announcement.
+machine that resumes may misdirect clients by old ARP answers, until the master's next announcement. Under a lease without an end, as in
+a pair without a witness, a frozen node keeps the address for up to 5.25 s, even if the lease has got an end in the 250 ms before.
 
 *Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes a service that only registers
 callbacks, a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// LeasedSeconds is the lifetime that cssc-address gives an entry. No other program keeps one so short.
-const LeasedSeconds = 1
+// LeasedSeconds is the longest lifetime that cssc-address gives an entry. No other program keeps one so short.
+const LeasedSeconds = 5
 
 // LoopbackIndex is the index of lo.
 const LoopbackIndex = 1
@@ -23,6 +23,8 @@ type Entry struct {
 	Link int
 	// IsLeased marks an entry of cssc-address.
 	IsLeased bool
+	// IsCleared marks such an entry whose lifetime another program has removed. Only cssc-address can tell.
+	IsCleared bool
 }
 
 // IsLoopbackCopy reports whether the entry is the node's own on lo, as a real server for direct routing has one of a virtual IP.
@@ -75,5 +77,5 @@ func Parse(data []byte) Entry {
 		rest = rest[min((length+syscall.RTA_ALIGNTO-1)&^(syscall.RTA_ALIGNTO-1), len(rest)):]
 	}
 
-	return Entry{netip.PrefixFrom(ip, int(data[lengthAt])), int(binary.NativeEndian.Uint32(data[indexAt:])), isLeased}
+	return Entry{Prefix: netip.PrefixFrom(ip, int(data[lengthAt])), Link: int(binary.NativeEndian.Uint32(data[indexAt:])), IsLeased: isLeased}
 }

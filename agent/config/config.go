@@ -203,6 +203,8 @@ type Limits struct {
 	HistoryRuns int
 	// ARPRate is 0 unless a file sets it; see [Config.ARPRate].
 	ARPRate int `json:",omitempty"`
+	// NoPortCheck is set by port_check = false.
+	NoPortCheck bool `json:",omitempty"`
 }
 
 // Endpoints is the [endpoints] table.

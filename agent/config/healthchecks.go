@@ -151,7 +151,7 @@ func (c Config) NodeChecks() []HealthCheck {
 			checks = append(checks, link)
 		}
 		name := CheckPort + ":" + link.PublicTarget()
-		if !slices.ContainsFunc(checks, func(other HealthCheck) bool { return other.Name == name }) {
+		if !c.Limits.NoPortCheck && !slices.ContainsFunc(checks, func(other HealthCheck) bool { return other.Name == name }) {
 			checks = append(checks, c.portCheck(name, address))
 		}
 	}

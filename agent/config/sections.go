@@ -243,6 +243,9 @@ func (r *reader) limits(t *table) {
 	t.integer("registrations_per_client", 1, 65536, &core.MaxRegistrationsPerClient)
 	t.integer("history_runs", 1, 10000, &r.config.Limits.HistoryRuns)
 	t.integer("arp_rate", addressunit.MinARPRate, addressunit.MaxARPRate, &r.config.Limits.ARPRate)
+	checksPorts := !r.config.Limits.NoPortCheck
+	t.flag("port_check", &checksPorts)
+	r.config.Limits.NoPortCheck = !checksPorts
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

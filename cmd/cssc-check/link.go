@@ -95,20 +95,25 @@ func (w *linkWatch) check(check config.HealthCheck) error {
 			return nil
 		}
 	}
-	all, err := config.Interfaces()
-	if err != nil {
-		return cmp.Or(before, err)
-	}
-	for i := range all { // during a migration, the old tool still has the address
-		all[i].Addresses = slices.DeleteFunc(all[i].Addresses, func(ip netip.Prefix) bool { return ip.Addr() == check.Network.Addr() })
-	}
-	name, err := config.Address{IP: check.Network}.InterfaceOf(all)
+	name, err := interfaceOf(check.Network)
 	if err != nil {
 		return cmp.Or(before, err) // an interface without a carrier may lose its addresses
 	}
 	w.found = name
 
 	return checkLink(name)
+}
+
+func interfaceOf(address netip.Prefix) (string, error) {
+	all, err := config.Interfaces()
+	if err != nil {
+		return "", err
+	}
+	for i := range all { // during a migration, the old tool still has the address
+		all[i].Addresses = slices.DeleteFunc(all[i].Addresses, func(ip netip.Prefix) bool { return ip.Addr() == address.Addr() })
+	}
+
+	return config.Address{IP: address}.InterfaceOf(all)
 }
 
 func checkLink(name string) error {

@@ -51,7 +51,8 @@ stand-in does.
 # THE PORT CHECK
 
 The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier and passes nothing. It asks two machines by ARP
-or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits. Its state is:
+or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits.
+_limits.port_check_ = false turns it off. Its state is:
 
 *passing*
 	A machine answers, or the loss of one ordinary machine or of other nodes explains the silence. It is _untested_ unless a machine
@@ -59,7 +60,7 @@ or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networ
 	other node in that network has stopped answering.
 
 *failing*
-	The gateway, or two machines, no longer answer. The first answer ends it.
+	The gateway, or two machines, no longer answer. Four answers in a row end it, or one where only the gateway was ever heard.
 	The role moves only to a node whose check passes and is not untested, and so not to one of version 0.4.
 
 *unknown*

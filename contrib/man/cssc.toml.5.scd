@@ -231,7 +231,7 @@ and a changed level with the next start or stop.
 *source*
 	If true, the address is the source of outgoing packets wherever it would be after *ip address add*, even beside an address of the node
 	itself. That matters for IPv6, and for an IPv4 prefix that is longer than the node's; see *cssc-address*(8). A change takes effect within
-	10 seconds, and keeps the connections. Default: false.
+	10 seconds, and keeps the connections. With the node's own IPv4 prefix the key has no effect, and *cssc verify* warns. Default: false.
 
 # [routing]
 
@@ -685,6 +685,10 @@ and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 *arp_rate*
 	The maximum number of ARP packets per second that the addresses and the port check send on one interface, from 4 to 1000. Neighbor
 	discovery has the same limit. A change applies to each address from its next start. Default: 12.
+
+*port_check*
+	If false, the node does not ask other machines whether the port of an address works, see *cssc-check*(8). A lost carrier is still noticed.
+	Only a *ping* check then finds a port that has a carrier and passes nothing. Default: true.
 
 *history_runs*
 	The number of finished runs in the history. Default: 200. The newest 4 MiB of runs keep their

@@ -50,6 +50,7 @@ func additions() []addition {
 		{V05, `compat\.keep_stopped_units`, ""},
 
 		{V06, `check\.one_node`, ""},
+		{V06, `limits\.port_check`, ""},
 	}
 }
 

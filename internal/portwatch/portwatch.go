@@ -2,7 +2,7 @@
 //
 // A port that has a carrier may pass nothing. The machine watches two others on that network: one outside the cluster, if possible the
 // gateway, and a second one, if possible another node. Their answers show that the port works. Silence counts against the port only if
-// the loss of one ordinary machine does not explain it.
+// the loss of one ordinary machine does not explain it. It keeps a third machine in reserve, because those two may fail together.
 //
 // The machine counts questions instead of time, so a checker that is starved or throttled only judges later.
 package portwatch
@@ -19,15 +19,18 @@ import (
 )
 
 const (
-	// stepsPerInterval says how much faster questions follow each other while nobody answers.
-	stepsPerInterval = 5
+	// stepsPerInterval says how much faster questions follow each other while nobody answers. Some switches block a host that sends
+	// more than 30 ARP packets in 5 s.
+	stepsPerInterval = 3
 	// These count the unanswered questions to watched machines: until an attempt has failed, and until the port has.
 	doubtAfter = 2
-	failAfter  = 12
+	failAfter  = 9
 	// answerWeight is how many of them one answer makes up for. A port that loses most packets still passes some.
 	answerWeight = 3
+	// failedSilence is the count of a port that has failed, which four answers in a row make up for.
+	failedSilence = 4 * answerWeight
 	// lossyFor is the number of questions after a failed attempt in which the port fails only after twice as many. If a fifth of the packets
-	// is lost in each direction, failAfter would be reached every other day.
+	// is lost in each direction, failAfter would be reached several times a day.
 	lossyFor = 100
 	// An answer after a lost question adds gapWeight to a count of at most maxGaps, and any other one subtracts 1. So the count rises
 	// if more than a third is lost, and hardly for one outage. From doubtfulGaps on, no attempt passes: this node would miss a master.
@@ -62,7 +65,7 @@ type Machine struct {
 	hasAnswer, isFailing bool
 	// silence counts the unanswered questions to watched machines that no answer has made up for.
 	silence int
-	// isOpen means that the last question has no answer yet, wasToWatched that it went to a watched machine.
+	// isOpen means that the last question has no answer yet, wasToWatched that one is expected.
 	isOpen, wasToWatched bool
 	// questions counts all of them, and sinceTold the steps since the last one for all nodes.
 	questions, sinceTold int
@@ -81,7 +84,16 @@ func New(interval time.Duration, wasFailing bool) *Machine {
 }
 
 // AnswerTime is how long to wait after a question.
-func (m *Machine) AnswerTime() time.Duration { return m.interval / stepsPerInterval }
+func (m *Machine) AnswerTime() time.Duration { return m.pace() / stepsPerInterval }
+
+// pace returns the present interval. A gateway that gets all questions gets them no faster than one of two machines.
+func (m *Machine) pace() time.Duration {
+	if m.isIsolated() {
+		return 2 * m.interval
+	}
+
+	return m.interval
+}
 
 // SetCarrier notes the state of the link. After a new carrier, the machines that answered before must do so again.
 func (m *Machine) SetCarrier(has bool) {
@@ -129,14 +141,21 @@ func (m *Machine) HearNode(hardware string, isGreeting bool) {
 
 // Answer notes the answer of a machine. That of an unknown one counts for nothing.
 func (m *Machine) Answer(ip netip.Addr, hardware string) {
-	n, before := m.find(ip), m.outsider()
+	n := m.find(ip)
 	if n == nil || !m.hasCarrier {
 		return
 	}
 	if m.countGap(); m.isFailing || !m.hasAnswer {
-		m.silence = min(m.silence, failAfter)
+		m.silence = min(m.silence, failedSilence)
 	}
-	if m.silence > answerWeight {
+	if n.isWatched && m.silence >= doubtAfter { // it was silent itself, so the port may have lost the answers of the others too
+		for _, other := range lists.Filter(m.known, isWatched) {
+			other.isAsked, other.misses = false, 0
+		}
+	}
+	if m.isIsolated() { // nothing tells a port that loses packets from a gateway that limits its answers
+		m.gaps = 0
+	} else if m.silence > answerWeight {
 		n.hardware, n.isAsked, n.misses = hardware, false, 0
 		m.silence, m.retested, m.isOpen = m.silence-answerWeight, n, false
 
@@ -150,9 +169,6 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	m.hasLostNode = m.hasLostNode && !m.isNode(n)
 	m.countMisses()
 	m.chooseWatched()
-	if now := m.outsider(); now != nil && now != before {
-		m.sinceTold = tellEvery
-	}
 }
 
 func (m *Machine) countGap() {
@@ -167,14 +183,16 @@ func (m *Machine) countGap() {
 // Next returns the question to ask now, if there is one.
 func (m *Machine) Next() (Question, bool) {
 	watched, outsider := m.leastAsked(isWatched), m.outsider()
-	mustTell := m.sinceTold >= tellEvery
+	mustTell, reserve := m.sinceTold >= tellEvery, m.reserve()
 	switch other := m.nextOther(); {
 	case !m.hasCarrier:
 		return Question{}, false
 	case m.retested != nil:
 		return m.questionTo(m.retested), true
-	case mustTell && outsider != nil && m.silence == 0:
+	case outsider != nil && (mustTell || !outsider.isTold) && m.silence == 0:
 		return Question{Target: outsider.ip, IsForAll: true}, true
+	case reserve != nil && !reserve.isTold && m.silence == 0:
+		return Question{Target: reserve.ip, IsForAll: true}, true
 	case mustTell && outsider == nil && (watched == nil || m.isTurnOfOthers()):
 		return Question{IsForAll: true}, true
 	case other != nil && (watched == nil || m.isTurnOfOthers() || m.wasToWatched && m.silence == 0 && other.askedAt == 0):
@@ -186,7 +204,7 @@ func (m *Machine) Next() (Question, bool) {
 	}
 }
 
-// isTurnOfOthers reports whether a question may go to a machine that is not watched. During a search that is three times.
+// isTurnOfOthers reports whether a question may go to a machine that is not watched. During a search that is twice.
 func (m *Machine) isTurnOfOthers() bool {
 	if m.silence > 0 {
 		return m.wasToWatched && m.silence%otherEvery == doubtAfter
@@ -197,6 +215,10 @@ func (m *Machine) isTurnOfOthers() bool {
 
 // nextOther returns a machine that would be better to watch. While nobody answers, any may show that the port works.
 func (m *Machine) nextOther() *neighbor {
+	if reserve := m.reserve(); reserve != nil && !reserve.isAsked && m.silence > 0 {
+		return reserve
+	}
+
 	return m.leastAsked(func(n *neighbor) bool { return !n.isWatched && (m.silence > 0 || m.isWanted(n)) })
 }
 
@@ -213,11 +235,14 @@ func (m *Machine) questionTo(n *neighbor) Question {
 func (m *Machine) Asked(q Question) {
 	n := m.find(q.Target)
 	m.questions, m.retested = m.questions+1, nil
-	if m.isOpen, m.wasToWatched = true, n != nil && n.isWatched; n != nil {
-		n.isAsked, n.askedAt = true, m.questions
-	}
-	if q.IsForAll {
+	if q.IsForAll && m.sinceTold >= tellEvery {
 		m.sinceTold = 0
+		for _, other := range m.known {
+			other.isTold = false
+		}
+	}
+	if m.isOpen, m.wasToWatched = true, n != nil && (n.isWatched || q.IsForAll); n != nil {
+		n.isAsked, n.askedAt, n.isTold = true, m.questions, n.isTold || q.IsForAll
 	}
 }
 
@@ -239,7 +264,7 @@ func (m *Machine) Settle() time.Duration {
 		return 0
 	case !isUnanswered:
 	case m.isFailing: // only answers in a row end that
-		m.silence = max(m.silence, failAfter)
+		m.silence = max(m.silence, failedSilence)
 	case !hasWatched:
 		m.countMisses()
 	case m.isSilenceTelling():
@@ -253,7 +278,7 @@ func (m *Machine) Settle() time.Duration {
 		return 0
 	}
 
-	return m.interval - m.AnswerTime()
+	return m.pace() - m.AnswerTime()
 }
 
 // Result returns the verdict.

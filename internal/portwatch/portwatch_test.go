@@ -24,6 +24,8 @@ type station struct {
 	isCut bool
 	// inputLoss is the share of the packets that do not reach it.
 	inputLoss float64
+	// mayAnswer, unless nil, limits its answers.
+	mayAnswer func() bool
 
 	*Machine
 
@@ -42,6 +44,8 @@ type network struct {
 	now      time.Duration
 	loss     float64
 	stations []*station
+	// isIsolating means that no packet passes between nodes.
+	isIsolating bool
 }
 
 // eachPhase runs a test with the checks at many offsets against each other.
@@ -85,6 +89,10 @@ func (w *network) pair(gateway *station, clients ...*station) (master, vice *sta
 }
 
 func (w *network) passes(from, to *station) bool {
+	if w.isIsolating && from.Machine != nil && to.Machine != nil {
+		return false
+	}
+
 	return from != to && !from.isCut && !to.isCut && w.random.Float64() >= max(w.loss, to.inputLoss)
 }
 
@@ -96,7 +104,7 @@ func (w *network) send(from *station, q Question) {
 		if q.To != "" && q.To != to.hardware || !w.passes(from, to) {
 			continue
 		}
-		if to.ip == q.Target && w.passes(to, from) {
+		if to.ip == q.Target && w.passes(to, from) && (to.mayAnswer == nil || to.mayAnswer()) {
 			from.inbox = append(from.inbox, func() { from.Answer(to.ip, to.hardware) })
 		}
 		if to.Machine != nil {
@@ -157,8 +165,8 @@ func (w *network) requirePassing(isUntested bool, nodes ...*station) {
 
 func (w *network) requireFailure(s *station) {
 	w.Helper()
-	if s.doubtedAt == 0 || s.doubtedAt > time.Second || s.failedAt == 0 || s.failedAt > 2500*time.Millisecond {
-		w.Errorf("%s has a doubt after %v and fails after %v, want 1 s and 2.5 s at most", s.ip, s.doubtedAt, s.failedAt)
+	if s.doubtedAt == 0 || s.doubtedAt > time.Second || s.failedAt == 0 || s.failedAt > 2800*time.Millisecond {
+		w.Errorf("%s has a doubt after %v and fails after %v, want 1 s and 2.8 s at most", s.ip, s.doubtedAt, s.failedAt)
 	}
 }
 
@@ -388,6 +396,63 @@ func TestPeerIsLostOnlyWhileItIsSilentOnAWorkingPort(t *testing.T) {
 		vice.SetCarrier(true)
 		if w.run(2 * time.Second); master.Result().PeerLost {
 			w.Error("the peer is still lost after its boot")
+		}
+	})
+}
+
+func TestDeadPortSendsLittle(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		master, _ := w.pair(w.machine(), w.machine())
+		master.isCut = true
+		if w.run(5 * time.Second); master.sent > 16 {
+			w.Errorf("%d questions in 5 s", master.sent)
+		}
+	})
+}
+
+func TestLossOfGatewayAndMasterIsNoFailure(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		gateway := w.machine()
+		master, vice := w.pair(gateway)
+		var client *station
+		for range 2 { // the second one replaces a client that has left
+			if client != nil {
+				client.isCut = true
+				w.run(40 * time.Second)
+				w.requirePassing(false, master, vice)
+			}
+			if client = w.machine(); master.NeedsMore() {
+				master.Learn(client.ip, client.hardware)
+			}
+			w.run(10 * time.Second)
+		}
+		gateway.isCut, master.isCut = true, true
+		w.run(3 * time.Second)
+		w.run(time.Minute)
+		w.requirePassing(false, vice)
+	})
+}
+
+func TestGatewayThatLimitsItsAnswersIsNoFailure(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		gateway, burst := w.machine(), 1+w.random.IntN(2)
+		var answers []time.Duration
+		w.isIsolating, gateway.mayAnswer = true, func() bool { // two a second
+			if len(answers) >= burst && w.now-answers[len(answers)-burst] < time.Duration(burst)*time.Second/2 {
+				return false
+			}
+			answers = append(answers, w.now)
+
+			return true
+		}
+		master, vice := w.pair(gateway)
+		w.run(10 * time.Minute)
+		if master.failedAt != 0 || vice.failedAt != 0 {
+			w.Errorf("the nodes fail after %v and %v", master.failedAt, vice.failedAt)
+		}
+		master.isCut = true
+		if w.run(5 * time.Second); master.failedAt == 0 {
+			w.Error("a dead port passes")
 		}
 	})
 }

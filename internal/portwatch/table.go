@@ -25,6 +25,8 @@ type neighbor struct {
 	// isWatched means that it is expected to answer, isHeard that it has done so since the new carrier, and isAsked that it owes an answer.
 	isWatched, isHeard, isAsked bool
 	misses                      int
+	// isTold means that the other nodes have lately heard a question to it.
+	isTold bool
 	// askedAt is the number of the last question to it, or 0.
 	askedAt int
 }
@@ -59,11 +61,30 @@ func (t *table) outsider() *neighbor {
 	return t.first(func(n *neighbor) bool { return n.isWatched && n.isHeard && !t.isNode(n) })
 }
 
+// reserve returns a further machine outside the cluster that has answered its last question, or nil.
+func (t *table) reserve() *neighbor {
+	return t.first(func(n *neighbor) bool { return n.isHeard && n.misses == 0 && t.isFurther(n) })
+}
+
+// isFurther reports whether the machine is neither a node nor a watched one, under any address.
+func (t *table) isFurther(n *neighbor) bool {
+	return !t.isNode(n) && t.first(func(other *neighbor) bool { return other.isWatched && other.hardware == n.hardware }) == nil
+}
+
+// isIsolated reports whether only the gateway has been heard, as behind a switch port that reaches no other.
+func (t *table) isIsolated() bool {
+	gateway := t.find(t.gateway)
+
+	return len(t.nodes) == 0 && gateway != nil && gateway.isHeard &&
+		t.first(func(n *neighbor) bool { return n.isHeard && n.hardware != gateway.hardware }) == nil
+}
+
 func (t *table) learn(ip netip.Addr, hardware string) *neighbor {
 	n := t.find(ip)
 	if n == nil {
 		if len(t.known) >= maxKnown {
-			isSpare := func(n *neighbor) bool { return !n.isWatched && n.ip != t.gateway }
+			reserve := t.reserve()
+			isSpare := func(n *neighbor) bool { return !n.isWatched && n != reserve && n.ip != t.gateway }
 			oldest := cmp.Or(t.first(func(n *neighbor) bool { return isSpare(n) && !t.isNode(n) }), t.first(isSpare))
 			t.known = slices.DeleteFunc(t.known, func(n *neighbor) bool { return n == oldest })
 		}
@@ -133,7 +154,7 @@ func (t *table) unwatchAll() {
 	}
 }
 
-// isWanted reports whether chooseWatched would keep the machine if it answered.
+// isWanted reports whether chooseWatched would keep the machine if it answered, or whether it would be the reserve.
 func (t *table) isWanted(n *neighbor) bool {
 	switch {
 	case t.isGateway(n), len(t.Watched()) < 2:
@@ -141,7 +162,7 @@ func (t *table) isWanted(n *neighbor) bool {
 	case t.isNode(n):
 		return t.first(func(n *neighbor) bool { return n.isWatched && t.isNode(n) }) == nil
 	default:
-		return t.outsider() == nil
+		return t.outsider() == nil || t.reserve() == nil && n.misses < unwatchAfter && t.isFurther(n)
 	}
 }
 
@@ -159,5 +180,5 @@ func (t *table) Watched() []netip.Addr {
 
 // NeedsMore reports whether it is worth while to learn of further machines.
 func (m *Machine) NeedsMore() bool {
-	return m.silence >= doubtAfter || m.outsider() == nil || len(m.Watched()) < 2
+	return m.silence >= doubtAfter || m.outsider() == nil || m.reserve() == nil
 }

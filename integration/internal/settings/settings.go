@@ -57,6 +57,7 @@ func Values() map[string]string {
 		"limits.registrations":            `|2000`,
 		"limits.registrations_per_client": `|10`,
 		"limits.arp_rate":                 `|12|100`,
+		"limits.port_check":               `|false`,
 		"limits.history_runs":             `|1|50`,
 		"endpoints.listen":                `|"127.0.0.1:7947"|"0.0.0.0:7948"`,
 		"endpoints.exposed":               `|true`,

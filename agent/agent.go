@@ -55,6 +55,8 @@ type Ports struct {
 	OldFiles func(path string) []byte
 	// Balanced returns the TCP services of IPVS that have a real server. It can be nil.
 	Balanced func() []netip.AddrPort
+	// OwnAddresses returns that field of the status. It can be nil.
+	OwnAddresses func() []levels.OwnAddress
 	// Loopback returns the node's own addresses on lo. It can be nil.
 	Loopback func() ([]netip.Addr, error)
 	// OldProcesses can be nil. Then no migration notices an old tool in a container.

@@ -80,7 +80,7 @@ func (l *loop) newCore(log journal.Writer) *core.Core {
 	options, ports := &l.options, &l.ports
 	c := &core.Core{
 		Version: options.Version, Incarnation: options.Incarnation, Clock: ports.Clock, LeaseClock: ports.LeaseClock,
-		Journal: log, Problems: problems.New(),
+		Journal: log, Problems: problems.New(), OwnAddresses: ports.OwnAddresses,
 		Inbox: make(chan core.Request, core.InboxSize), Codec: store.NewCodec(),
 	}
 	c.Shared.IsStale.Store(true) // the first status is not published yet

@@ -190,7 +190,7 @@ func rules() map[string]rule {
 		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/eventlog", "internal/grouping", "internal/takeover", "x/ansi"})},
 		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},
 		"cmd/cssc/configure": {imports: slices.Concat(ofCommands, []string{
-			"cmd/cssc/edit", "cmd/cssc/follow", "agent/config", "internal/membership", "internal/tomltext",
+			"cmd/cssc/edit", "cmd/cssc/follow", "cmd/cssc/nodeaddr", "agent/config", "internal/membership", "internal/tomltext",
 		})},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{

@@ -17,6 +17,12 @@ type NetworkView struct {
 	Silent []NodeID `json:"silent,omitempty"`
 }
 
+// OwnAddress is an address of a machine, with the length of its network.
+type OwnAddress struct {
+	Interface string `json:"interface"`
+	IP        string `json:"ip"`
+}
+
 // SilentPath means that the messages of a node arrive on other networks, but not on this one. Both fields count from 0; From is
 // the sender's place in the node table.
 type SilentPath struct{ Network, From int }

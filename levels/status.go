@@ -75,6 +75,8 @@ type Status struct {
 	Groups []GroupView `json:"groups,omitempty"`
 	// Clock is set only in the reply to NodeStatus.
 	Clock *ClockView `json:"clock,omitempty"`
+	// OwnAddresses are the first addresses of the machine that have a network. They are set only in that reply too.
+	OwnAddresses []OwnAddress `json:"own_addresses,omitempty"`
 }
 
 // IsServing reports whether a master has started its services, they run, and none of its checks fails. MasterReady says only

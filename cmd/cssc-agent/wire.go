@@ -32,6 +32,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/keepalivedconf"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/internal/watchdog"
@@ -232,7 +233,7 @@ func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (ag
 			System: port.System(n.system), Store: port.Store(state),
 			NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, FenceRight: fenceRight, Pause: pause, Bus: n.server,
 			DialChecker: dialChecker, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
-			Alerts: alerts, Addresses: addressProber{n.system}, Witness: n.witness,
+			Alerts: alerts, Addresses: addressProber{n.system}, Witness: n.witness, OwnAddresses: nodecheck.OwnAddresses,
 		},
 		Version: version, Incarnation: incarnation, FirstTag: firstTag(), BusReady: n.server.Ready(),
 	}, state, nil

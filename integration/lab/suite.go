@@ -54,6 +54,7 @@ const (
 	WithFenceAgents Extra = "with-fence-agents" // fence_ipmilan; only on Trixie, where it has a package of its own
 	WithNginx       Extra = "with-nginx"        // the web server of the README
 	WithPostfix     Extra = "with-postfix"      // on Bookworm, a service whose daemon is in another unit
+	WithNTPsec      Extra = "with-ntpsec"       // a server that follows the addresses of its node
 	WithPodman      Extra = "with-podman"       // with Quadlet only on Trixie; BusyBox is the content of a container
 	WithServices    Extra = "with-services"     // nginx, unbound, Redis and Postfix, with curl and nftables
 
@@ -90,7 +91,7 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}
-	case WithHAProxy, WithKeepalived, WithNginx, WithPostfix:
+	case WithHAProxy, WithKeepalived, WithNginx, WithPostfix, WithNTPsec:
 		return []string{strings.TrimPrefix(string(e), "with-")}
 	case WithPython:
 		return []string{"python3-dbus", "python3-gi"}

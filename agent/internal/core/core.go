@@ -35,6 +35,8 @@ type Core struct {
 	// Clock counts CLOCK_BOOTTIME. Leases use LeaseClock.
 	Clock      func() levels.Instant
 	LeaseClock func() election.Instant
+	// OwnAddresses may be nil. It asks the kernel, so the loop does not call it.
+	OwnAddresses func() []levels.OwnAddress
 
 	Journal   journal.Writer
 	Problems  *problems.Registry

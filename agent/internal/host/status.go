@@ -85,15 +85,18 @@ func keepLocalProblems(status *levels.Status) {
 	}
 }
 
-// statusDocument returns the document of GetStatus with the clocks of this node.
+// statusDocument returns the document of GetStatus with the clocks and addresses of this node.
 func (h *Host) statusDocument(ctx context.Context) ([]byte, error) {
 	h.WaitPublished(ctx)
 	status := h.Status()
 	if status == nil {
 		return nil, core.ErrJustStarted
 	}
+	if status = h.withClocks(status); h.OwnAddresses != nil {
+		status.OwnAddresses = h.OwnAddresses()
+	}
 
-	return json.Marshal(h.withClocks(status).Document())
+	return json.Marshal(status.Document())
 }
 
 func (h *Host) withClocks(status *levels.Status) *levels.Status {

@@ -98,7 +98,7 @@ func (c editor) attempt(ctx context.Context, retrying *cli.Wait) (mayRetry bool,
 	retrying.Set("")
 	isRefused := errors.Is(err, errEditedByHand) // a node may have installed a newer text during the check
 	if err == nil {
-		for _, note := range c.edit.Notes(base.Text) {
+		for _, note := range append(c.edit.Notes(base.Text), c.addressNotes(ctx, planned)...) {
 			c.PrintErrorf("note: %s\n", note)
 		}
 		c.flags.Yes = c.flags.Yes || !needsConfirmation(planned)

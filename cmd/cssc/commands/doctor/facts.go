@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
+	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/dbusapi"
@@ -52,6 +53,7 @@ func facts(ctx context.Context, a *cli.App) checks.Facts {
 		}
 	} else {
 		facts.DryRunDenied = checks.FactOf(checkOperations(ctx, a))
+		facts.NetworkNotes = configure.NetworkNotes(ctx, a, &facts.Agent.Value.Status, &facts.Config.Value)
 	}
 	members := facts.Agent.Value.Members
 	self, _ := setup.OwnEntry(&facts.Config.Value) // a cluster of one has none

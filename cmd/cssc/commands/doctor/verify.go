@@ -156,12 +156,13 @@ func nameFindings(ctx context.Context, loaded config.Config) []finding {
 	return problemFindings("warning", "configuration", lists.Map(missing, needs.Missing.Problem))
 }
 
-// bindFindings checks that the services of this node can bind the addresses.
+// bindFindings checks that the services of this node can bind the addresses, and that the key source has an effect.
 func bindFindings(loaded config.Config) []finding {
 	if len(loaded.Addresses) == 0 {
 		return nil
 	}
-	var problems []config.Problem
+	all, _ := config.Interfaces() // nameFindings reports the error
+	problems := nodecheck.Machine{Interfaces: all}.IdleSources(loaded.Addresses)
 	addresses := lists.Map(loaded.Addresses, func(a config.Address) units.Address {
 		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
 	})

@@ -216,6 +216,9 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if m.command = (&migration.Command{Plan: plan, MustDrill: m.flags.drills}); !m.flags.acceptsLosses {
 		m.before = m.Reports
 	}
+	for _, note := range configure.NetworkNotes(ctx, m.App, m.Cluster, &m.Next) {
+		proof = append(proof, "note: after the move, "+note)
+	}
 
 	return slices.Concat(describe(&m.facts, plan, lines), proof, m.warnings), ctx.Err()
 }

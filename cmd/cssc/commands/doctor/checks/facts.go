@@ -53,6 +53,8 @@ type Facts struct {
 	Host    Host
 	// Links is empty for a node with one network.
 	Links Fact[[]Link]
+	// NetworkNotes say what would make the cluster fit its machines better.
+	NetworkNotes []string
 	// Watchdog is the device that the configuration names.
 	Watchdog WatchdogDevice
 	// Units lists problems of the unit dependencies; they are checked only with a valid

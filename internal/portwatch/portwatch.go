@@ -148,7 +148,7 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	if m.countGap(); m.isFailing || !m.hasAnswer {
 		m.silence = min(m.silence, failedSilence)
 	}
-	if n.isWatched && m.silence >= doubtAfter { // it was silent itself, so the port may have lost the answers of the others too
+	if n.isAskedAgain { // it was silent itself, so the port may have lost the answers of the others too
 		for _, other := range lists.Filter(m.known, isWatched) {
 			other.isAsked, other.misses = false, 0
 		}
@@ -242,7 +242,7 @@ func (m *Machine) Asked(q Question) {
 		}
 	}
 	if m.isOpen, m.wasToWatched = true, n != nil && (n.isWatched || q.IsForAll); n != nil {
-		n.isAsked, n.askedAt, n.isTold = true, m.questions, n.isTold || q.IsForAll
+		n.isAskedAgain, n.isAsked, n.askedAt, n.isTold = n.isAsked, true, m.questions, n.isTold || q.IsForAll
 	}
 }
 

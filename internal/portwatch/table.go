@@ -25,6 +25,8 @@ type neighbor struct {
 	// isWatched means that it is expected to answer, isHeard that it has done so since the new carrier, and isAsked that it owes an answer.
 	isWatched, isHeard, isAsked bool
 	misses                      int
+	// isAskedAgain means that it still owed an answer at its last question.
+	isAskedAgain bool
 	// isTold means that the other nodes have lately heard a question to it.
 	isTold bool
 	// askedAt is the number of the last question to it, or 0.

@@ -314,6 +314,9 @@ clock                                          object, optional
 clock.calendar_usec                            number
 clock.lease                                    number
 clock.boot                                     instant, optional
+own_addresses[]                                object, optional
+own_addresses[].interface                      string
+own_addresses[].ip                             string
 cluster_services[]                             object, like services[]
 cluster_checks[]                               object
 cluster_checks[].node                          string, optional

@@ -120,12 +120,12 @@ func ntpdUnit(c *config.Config) string {
 	return unit
 }
 
-// ntpdNotes applies where a lease has an end, and no hook names ntpd yet. ntpd waits for a pause in the renewals of all addresses.
+// ntpdNotes applies where a lease has an end, and no hook has the name ntpd yet. ntpd waits for a pause in the renewals of all addresses.
 func ntpdNotes(c *config.Config, unit string) []string {
 	all, voters := c.Merged(), lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
 	isOfVice := func(a config.Address) bool { return a.Target.Group == levels.RoleVice.String() }
 	isCure := func(hook config.Hook) bool {
-		return strings.Contains(strings.Join(hook.Command["master"], " "), "restart ntp")
+		return hook.Name == "ntpd"
 	}
 	if unit == "" || len(all.Addresses) == 0 || slices.ContainsFunc(all.Hooks, isCure) ||
 		voters <= 2 && !slices.ContainsFunc(all.Addresses, isOfVice) {
@@ -135,5 +135,5 @@ func ntpdNotes(c *config.Config, unit string) []string {
 	return []string{fmt.Sprintf("ntpd does not notice the cluster's addresses, because they are renewed four times a second; "+
 		"if clients ask %s for the time, let ntpd restart when it arrives: cssc config show | "+
 		`sed '$a[[hook]]\nname="ntpd"\naddress="%[1]s"\nuser="root"\nmaster="systemctl try-restart %s"' | cssc apply --yes -`,
-		all.Addresses[0].IP.Addr(), unit)}
+		all.Addresses[0].IP.Addr(), shell.Quote(unit))}
 }

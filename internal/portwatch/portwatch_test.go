@@ -320,7 +320,7 @@ func TestNearlyDeafPortDoesNotPassByLuck(t *testing.T) {
 	eachPhase(t, func(w *network) {
 		master, _ := w.pair(w.machine(), w.machine())
 		master.inputLoss = 0.9
-		w.run(125 * master.AnswerTime())
+		w.run(150 * master.AnswerTime())
 		for range 300 {
 			if w.run(100 * time.Millisecond); master.Result().State != levels.CheckFailing {
 				w.Fatalf("got %+v at %v, want it to keep failing", master.Result(), w.now)

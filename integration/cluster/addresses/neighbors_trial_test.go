@@ -33,15 +33,24 @@ func newTimeCluster(t *testing.T, config lab.ClusterConfig) *harness.Cluster {
 	return c
 }
 
+func makeAvailable(t *testing.T, master, vice *lab.Node) {
+	t.Helper()
+	harness.Shell(t, master, `cssc config show | sed '/^.mastership.$/a two_node = "available"' | cssc apply --yes -`)
+	harness.AwaitSuccess(t, vice, "cssc status | grep 'two masters only'")
+}
+
 // TestTrialNtpdInAPair
 //
 // Goal: ntpd finds the address by itself, and the kernel still removes that from a master whose programs all hang.
 func TestTrialNtpdInAPair(t *testing.T) {
 	for _, kind := range []string{"available", "hold"} {
 		t.Run(kind, func(t *testing.T) {
-			c := newTimeCluster(t, lab.ClusterConfig{Size: 2, Mastership: "two_node = '" + kind + "'\n"})
+			c := newTimeCluster(t, lab.ClusterConfig{Size: 2})
 			roles := c.WaitStable()
 			c.Expect(roles.Master, 1, addShared+" | grep ntpd")
+			if kind == "available" {
+				makeAvailable(t, roles.Master, roles.Vice)
+			}
 			harness.AwaitSuccess(t, roles.Vice, askTime)
 			c.Expect(roles.Master, 0, "cssc switchover --yes")
 			harness.AwaitSuccess(t, roles.Master, askTime)
@@ -59,7 +68,7 @@ func TestTrialNotesOfANewAddress(t *testing.T) {
 	if t.Log(notes); len(cures) != 2 {
 		t.Fatal("want two commands")
 	}
-	c.Expect(roles.Vice, 0, "cssc doctor; true", regexp.QuoteMeta(cures[0]), regexp.QuoteMeta(cures[1]))
+	c.Expect(roles.Vice, 0, "cssc doctor; true", regexp.QuoteMeta(cures[0]), "try-restart ntpsec")
 	c.Expect(roles.Vice, 1, askTime)
 	for _, cure := range cures {
 		t.Log(roles.Master.Run(t, "sh", "-c", cure))
@@ -97,7 +106,7 @@ func TestTrialPortCheckAndItsSwitch(t *testing.T) {
 // Goal: the vice does not blame its port, although only the master has ever heard of a third machine.
 // Method: the client only answers, and so sends no broadcast.
 func TestTrialGatewayAndMasterDieTogether(t *testing.T) {
-	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2, Mastership: "two_node = 'available'\n"}, harness.CalmLease)
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2}, harness.CalmLease)
 	gateway, client := c.Node(t, lab.NodeConfig{}), c.Node(t, lab.NodeConfig{})
 	c.Boot(t, append(c.Members(), gateway, client)...)
 	roles := c.WaitStable()
@@ -105,7 +114,8 @@ func TestTrialGatewayAndMasterDieTogether(t *testing.T) {
 		harness.Shell(t, node, "ip route add default via "+gateway.Address)
 	}
 	harness.AwaitSuccess(t, roles.Master, addShared)
-	harness.AwaitSuccess(t, roles.Vice, "cssc status | grep 'can fail over' && grep -r "+gateway.Address+" /var/lib/cssc/ports")
+	makeAvailable(t, roles.Master, roles.Vice)
+	harness.AwaitSuccess(t, roles.Vice, "grep -r "+gateway.Address+" /var/lib/cssc/ports")
 	harness.Shell(t, roles.Master, "bash -c 'echo >/dev/udp/"+client.Address+"/9'")
 	harness.AwaitSuccess(t, client, "ip neighbor show "+roles.Vice.Address+" | grep .")
 	gateway.PowerCut(t)

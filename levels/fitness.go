@@ -39,13 +39,18 @@ func (m *Machine) runsHereAlone(fault *localFault) bool {
 	return fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit)
 }
 
-// isMeasuredElsewhere reports whether a standby runs the same unit or check, and so shows whether it would do better. A busy service and
-// lost pings are not measured in that way: the load follows the role, and a path that loses some packets passes on each node at times.
+// isMeasuredElsewhere reports whether a standby runs the same unit or check, and so shows whether it would do better. Lost pings are not
+// measured in that way, because a path that loses some packets passes on each node at times.
 func (m *Machine) isMeasuredElsewhere(fault *localFault) bool {
 	isOfUnitOrCheck := fault.Kind == FaultCheck || fault.Kind == FaultUnit || fault.Kind == FaultStopped
-	mayBeLoad := fault.check.Failure == CheckBusy || fault.check.Kind == checkByPing
 
-	return isOfUnitOrCheck && !mayBeLoad && !fault.isBlocking && !m.runsHereAlone(fault)
+	return isOfUnitOrCheck && !fault.isBlocking && !m.runsHereAlone(fault) && fault.check.Kind != checkByPing && !m.mayBeLoad(fault)
+}
+
+// mayBeLoad reports whether a unit has become too busy to answer as soon as it got the clients, which a standby does not have. One that
+// has coped with them at first has another fault, such as a proxy that keeps trying a dead backend.
+func (m *Machine) mayBeLoad(fault *localFault) bool {
+	return fault.check.Failure == CheckBusy && (fault.isRelapse || fault.since < m.state.Recovery.MasterSince.Add(busyTime))
 }
 
 func (m *Machine) isOfMasterAlone(target Target, unit string) bool {

@@ -54,7 +54,9 @@ func TestTrialNtpdInAPair(t *testing.T) {
 			harness.AwaitSuccess(t, roles.Vice, askTime)
 			c.Expect(roles.Master, 0, "cssc switchover --yes")
 			harness.AwaitSuccess(t, roles.Master, askTime)
-			c.Expect(roles.Vice, 0, "systemctl freeze cssc-agent cssc-guard cssc-address && timeout 6.5 ip monitor address | grep Deleted")
+			c.Expect(roles.Vice, 0, "systemctl freeze cssc-agent cssc-guard cssc-address && "+
+				"timeout 6.5 sh -c 'while ip address | grep -q "+harness.SharedAddress+"; do :; done'")
+			roles.Vice.PowerCut(t) // without agent and guard, nothing else stops its services
 		})
 	}
 }

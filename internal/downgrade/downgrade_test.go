@@ -155,3 +155,11 @@ func TestGroupsNeedTheFifthRelease(t *testing.T) {
 	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:1: group is unknown", "cssc.toml:5: service.group", "cssc.toml:8: address.group")
 	requireFindings(t, dir, Settings(dir, V05))
 }
+
+func TestAvailableDefaultGroupNeedsAnAddressInTheFifthRelease(t *testing.T) {
+	t.Parallel()
+	dir := directory(t, map[string]string{"cssc.toml": "[local]\nnode = 'n1'\n[security]\ninsecure = true\n[mastership]\ntwo_node = 'available'\n" +
+		"[[node]]\nname = 'n1'\naddress = '192.0.2.1'\n[[node]]\nname = 'n2'\naddress = '192.0.2.2'\n" +
+		"[[group]]\nname = 'a'\n[[service]]\nunit = 'nginx'\nrole = 'all'\n[[address]]\nip = '192.0.2.100/24'\ngroup = 'a'\n"})
+	requireFindings(t, dir, Settings(dir, V05), `two_node = "available" needs an address in the default group`)
+}

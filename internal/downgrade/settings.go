@@ -82,15 +82,25 @@ func Settings(dir string, release Release) []string {
 			found = append(found, fmt.Sprintf("%s:%d: %s", name, 1+strings.Count(text[:offset], "\n"), refused[offset]))
 		}
 	}
-	if release.lacks(V05) && loaded.IsAvailable() && len(loaded.Resources) > 0 {
-		found = append(found, `two_node = "available" allows no [[resource]]; replace each by a [[service]], or set "hold" and add a witness`)
-	}
+	found = append(found, refusedIfAvailable(&loaded, release)...)
 	keys, _ := os.ReadFile(loaded.Security.Keyring) // no release starts with a keyring that cannot be read
 	if text, _ := textfile.Editable(keys); release.lacks(V04) && text != string(keys) {
 		found = append(found, loaded.Security.Keyring+`: save it as UTF-8 without a byte-order mark, with "\n" at the end of each line`)
 	}
 
 	return found
+}
+
+func refusedIfAvailable(c *config.Config, release Release) []string {
+	switch {
+	case !c.IsAvailable():
+	case release.lacks(V05) && len(c.Resources) > 0:
+		return []string{`two_node = "available" allows no [[resource]]; replace each by a [[service]], or set "hold" and add a witness`}
+	case release.lacks(V06) && len(c.Addresses) == 0 && len(c.Services)+len(c.Resources) > 0:
+		return []string{`two_node = "available" needs an address in the default group, which has services; move one there`}
+	}
+
+	return nil
 }
 
 func hasCRLFInString(saved, text string) bool {

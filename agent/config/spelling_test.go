@@ -202,7 +202,7 @@ func TestMisplacedKeyNamesItsTable(t *testing.T) {
 		"two_node = 'hold'": "it belongs in [mastership]",
 	} {
 		_, err := Check(t.TempDir(), text)
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), " ip, ip,") {
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), " ip, ip,") { //nolint:dupword // the fault
 			t.Errorf("%q: got %v, want %q and each choice once", text, err, want)
 		}
 	}

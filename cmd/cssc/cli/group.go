@@ -184,7 +184,7 @@ func (a *App) FindOwner(ctx context.Context, name string) (isFound bool, _ error
 	if IsAny(err, context.DeadlineExceeded, dbusapi.ErrTimeout, levels.ErrTryAgain, levels.ErrBusy) {
 		return false, err
 	} else if err != nil {
-		return false, nil //nolint:nilerr // a command that needs the agent reports the same error
+		return false, nil // a command that needs the agent reports the same error
 	}
 	unit, _ := units.UnitName(name)
 	spellings := []string{name, cmp.Or(unit, name)}

@@ -13,7 +13,8 @@ func TestOnlyASharedAndUnusedNetworkIsNamed(t *testing.T) {
 	t.Parallel()
 	const commands = "cssc node add --yes n1=192.0.2.1,10.0.0.1 && cssc node add --yes n2=192.0.2.2,10.0.0.2"
 	nodes := []config.Node{
-		{Name: "n1", Address: "192.0.2.1:7946", Eligible: true}, {Name: "n2", Address: "192.0.2.2:7946", Eligible: true},
+		{Name: "n1", Address: "192.0.2.1:7946", Eligible: true},
+		{Name: "n2", Address: "192.0.2.2:7946", Eligible: true},
 		{Name: "voter", Address: "192.0.2.3:7946"},
 	}
 	used, virtual := []netip.Addr{netip.MustParseAddr("192.0.2.1")}, []config.Address{{IP: netip.MustParsePrefix("10.0.0.100/24")}}

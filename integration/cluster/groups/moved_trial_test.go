@@ -25,7 +25,7 @@ func TestTrialMovedService(t *testing.T) {
 	harness.AwaitSuccess(t, n1, "! grep once@web /run/cssc/guard-members && cssc status --check")
 	c.run(n1, 0, "cssc switchover --yes")
 	c.requirePlace("web", "n1")
-	c.requireStarts("web", "n1 n1")
+	c.requireStarts("web", "n1 n1") //nolint:dupword // two starts
 
 	for range 2 {
 		harness.AwaitSuccess(t, n1, "cssc status --wait --check")

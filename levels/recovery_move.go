@@ -183,7 +183,7 @@ func (m *Machine) needsMove(fault *localFault) bool {
 // ownFaultTime returns from when on the fault is known to be one of this node alone. The peer may notice the beginning of a shared
 // fault later than this node, and its end earlier.
 func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
-	at, noticed := max(fault.since.Add(fault.grace), m.workEnd(fault)), fault.since.Add(fault.timing.FallLag)
+	at, noticed := max(fault.since.Add(fault.grace), m.workEnd(fault)), fault.since
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		at = max(at, m.state.Run.Started.Add(riseTime))
 	}

@@ -181,7 +181,7 @@ func sameEnded(ended []levels.Member, shown []levels.MemberView, ignored []strin
 	}
 
 	return len(known) == len(ended) && !slices.ContainsFunc(ended, func(member levels.Member) bool {
-		member.StartedAt, member.HasExitedAtOnce = 0, false
+		member.StartedAt, member.HasExitedAtOnce, member.IsUnmet = 0, false, false
 
 		return !slices.Contains(known, member)
 	})

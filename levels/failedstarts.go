@@ -42,7 +42,7 @@ func (m *Machine) clearFailedStart(unit string) {
 func (m *Machine) hasNotComeUp(member Member) bool {
 	isAwaited := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.judges(member.Unit) && c.isInDoubt() })
 
-	return member.Outcome == OutcomeFailed && (member.StartedAt != 0 || member.HasExitedAtOnce || isAwaited)
+	return member.Outcome == OutcomeFailed && (member.StartedAt != 0 || member.HasExitedAtOnce || member.IsUnmet || isAwaited)
 }
 
 // startFaults returns the marks of a standby. They rank it behind a sound node, but add nothing to the handicap of its other faults, so

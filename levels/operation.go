@@ -80,7 +80,7 @@ func (m *Machine) beginOperation(ev OperationRequested) {
 		m.startStoppedUnits()
 	}
 	if ev.Kind == OperationQualify {
-		m.forgetRecovery()
+		m.forgetRecovery(m.state.Qualified) // the end of a maintenance says nothing about a service
 	}
 	if ev.Kind == OperationSwitchover {
 		m.noteSwitchover(ev)

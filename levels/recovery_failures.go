@@ -228,11 +228,14 @@ func (m *Machine) standing(faults []localFault) Standing {
 }
 
 // forgetRecovery ends all delays, because an operator says that their cause is gone. It reports whether there were any.
-func (m *Machine) forgetRecovery() bool {
+// isRepaired also clears the failed starts.
+func (m *Machine) forgetRecovery(isRepaired bool) bool {
 	before, recovery := len(m.state.Failures), cmp.Or(m.state.Recovery, &RecoveryState{})
 	m.forget(func(f failure) bool { return f.Kind != hasFault && f.Kind != lacksComponent })
 	wasMarked := recovery.Yielded || len(recovery.FailedStarts) > 0
-	recovery.Yielded, recovery.FailedStarts = false, nil
+	if recovery.Yielded = false; isRepaired {
+		recovery.FailedStarts = nil
+	}
 
 	return wasMarked || len(m.state.Failures) < before
 }
@@ -242,7 +245,7 @@ func (m *Machine) retryOrForget(sequence Sequence) error {
 	if run := m.state.Run; m.isStalled() && run.Phase == PhaseWaiting && run.Sequence == sequence {
 		return m.sync(SyncRequested{})
 	}
-	if sequence != Promote || m.state.Run != nil || !m.forgetRecovery() {
+	if sequence != Promote || m.state.Run != nil || !m.forgetRecovery(true) {
 		return m.retry(sequence)
 	}
 	m.repeatPromote()

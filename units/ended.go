@@ -267,6 +267,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		properties := s.endProperties(ctx, unit, st)
 		if outcome, reason := classifyEnd(unit, st, properties); outcome != levels.OutcomeWaiting {
 			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties)}
+			member.IsUnmet = reason == conditionUnmet
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
 			}

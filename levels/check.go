@@ -57,6 +57,8 @@ type CheckView struct {
 	// sets itself, or 0. The longest duration stands for infinity.
 	IsOccupied bool          `json:"occupied,omitempty"`
 	StopTime   time.Duration `json:"stop_time,omitempty"`
+	// HasBacklog means that a busy unit has left connections to the checked port unaccepted.
+	HasBacklog bool `json:"backlog,omitempty"`
 	// Untested means that a check of a port passes without an answer from a machine outside the cluster.
 	Untested bool `json:"untested,omitempty"`
 	// PeerLost means that such a machine answers, but the only other node on that network has stopped doing so.

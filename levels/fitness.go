@@ -47,10 +47,12 @@ func (m *Machine) isMeasuredElsewhere(fault *localFault) bool {
 	return isOfUnitOrCheck && !fault.isBlocking && !m.runsHereAlone(fault) && fault.check.Kind != checkByPing && !m.mayBeLoad(fault)
 }
 
-// mayBeLoad reports whether a unit has become too busy to answer as soon as it got the clients, which a standby does not have. One that
-// has coped with them at first has another fault, such as a proxy that keeps trying a dead backend.
+// mayBeLoad reports whether a unit is too busy to accept its clients, or to answer them ever since it got them. A standby has none.
+// Otherwise a busy unit has another fault, such as a proxy that keeps trying a dead backend.
 func (m *Machine) mayBeLoad(fault *localFault) bool {
-	return fault.check.Failure == CheckBusy && (fault.isRelapse || fault.since < m.state.Recovery.MasterSince.Add(busyTime))
+	cameWithClients := fault.isRelapse || fault.since < m.state.Recovery.MasterSince.Add(busyTime)
+
+	return fault.check.Failure == CheckBusy && (fault.check.HasBacklog || cameWithClients)
 }
 
 func (m *Machine) isOfMasterAlone(target Target, unit string) bool {

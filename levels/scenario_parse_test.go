@@ -381,6 +381,8 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 		switch check.State = CheckState(state); state {
 		case "occupied":
 			check.State, check.Failure, check.IsOccupied = CheckFailing, CheckBusy, true
+		case "backlog":
+			check.State, check.Failure, check.HasBacklog = CheckFailing, CheckBusy, true
 		case "falling":
 			check.State, check.Failures = CheckPassing, 1
 		case "untested":

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -31,10 +32,7 @@ type listener struct{ inode, process, unit string }
 // find answers an order of the kind checkwire.KindListener.
 func (l *listeners) find(order checkwire.Order) checkwire.Result {
 	target, _ := netip.ParseAddrPort(order.Check.Target) // nothing listens at the zero value
-	inode := listeningSocket(unix.AF_INET, target)
-	if inode == "" {
-		inode = listeningSocket(unix.AF_INET6, target)
-	}
+	inode := socketFor(target).inode
 	if inode == "" {
 		return checkwire.Result{ID: order.ID, State: levels.CheckFailing, Output: "nothing listens"}
 	}
@@ -50,12 +48,22 @@ func (l *listeners) find(order checkwire.Order) checkwire.Result {
 	return checkwire.Result{ID: order.ID, State: levels.CheckPassing, Output: l.known[target].process, Owner: l.known[target].unit}
 }
 
-// listeningSocket returns the inode of a socket that accepts connections to the target, or "". It asks sock_diag(7) for the listening
+// socket is a listening one. hasBacklog means that connections wait for its process to accept them.
+type socket struct {
+	inode      string
+	hasBacklog bool
+}
+
+func socketFor(target netip.AddrPort) socket {
+	return cmp.Or(listeningSocket(unix.AF_INET, target), listeningSocket(unix.AF_INET6, target))
+}
+
+// listeningSocket returns a socket that accepts connections to the target, or the zero value. It asks sock_diag(7) for the listening
 // sockets alone. /proc/net/tcp and package netlink walk the table of all connections, which takes milliseconds even if it is empty.
-func listeningSocket(family byte, target netip.AddrPort) string {
+func listeningSocket(family byte, target netip.AddrPort) socket {
 	const (
-		requestSize, statesAt                 = 56, 4        // struct inet_diag_req_v2
-		replySize, portAt, addressAt, inodeAt = 72, 4, 8, 68 // struct inet_diag_msg
+		requestSize, statesAt                          = 56, 4            // struct inet_diag_req_v2
+		replySize, portAt, addressAt, queueAt, inodeAt = 72, 4, 8, 56, 68 // struct inet_diag_msg
 	)
 	query := make([]byte, requestSize)
 	query[0], query[1] = family, unix.IPPROTO_TCP
@@ -72,11 +80,13 @@ func listeningSocket(family byte, target netip.AddrPort) string {
 			ip = netip.AddrFrom4([4]byte(reply[addressAt:]))
 		}
 		if ip.IsUnspecified() || ip == target.Addr() || ip == netip.IPv6Loopback() { // localhost has that address too
-			return strconv.FormatUint(uint64(binary.NativeEndian.Uint32(reply[inodeAt:])), 10)
+			inode, queued := binary.NativeEndian.Uint32(reply[inodeAt:]), binary.NativeEndian.Uint32(reply[queueAt:])
+
+			return socket{strconv.FormatUint(uint64(inode), 10), queued > 0}
 		}
 	}
 
-	return ""
+	return socket{}
 }
 
 // socketOwner describes a process that has the socket. One of the kernel has none.

@@ -92,7 +92,8 @@ func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober
 		next.At = time.Now() // after the start of the unit
 	}
 	if next.Failure = probe.run(ctx); next.Failure != "" {
-		next.Kind = probe.kind
+		port, hasPort := checkwire.ProbedPort(order.Check)
+		next.Kind, next.HasBacklog = probe.kind, hasPort && probe.kind == "" && socketFor(port).hasBacklog
 		h.inspectUnit(ctx, order, &next) // it may have been stopped during the attempt
 	}
 

@@ -57,7 +57,8 @@ type Result struct {
 	State levels.CheckState
 	// Failures counts the failed attempts in a row of a check that still passes.
 	Failures int `json:",omitempty"`
-	// Failure, SinceStart, IsOccupied and StopTime are those of levels.CheckView.
+	// HasBacklog, Failure, SinceStart, IsOccupied and StopTime are those of levels.CheckView.
+	HasBacklog bool                `json:",omitempty"`
 	Failure    levels.CheckFailure `json:",omitempty"`
 	SinceStart bool                `json:",omitempty"`
 	IsOccupied bool                `json:",omitempty"`

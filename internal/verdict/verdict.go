@@ -26,6 +26,8 @@ type Attempt struct {
 	IsReloading bool
 	// HasExited means that the unit has no process, so it is not at work, whatever this attempt and earlier ones have seen.
 	HasExited bool
+	// HasBacklog means that connections to the checked port were waiting to be accepted.
+	HasBacklog bool
 	// CPUTime is what the unit has used so far, or 0 if that was not read.
 	CPUTime time.Duration
 	// IsOccupied, StartTime and StopTime are those of units.Activity.
@@ -92,12 +94,13 @@ func (m *Machine) Step(a Attempt) {
 // pass counts a passed attempt. Only a failing check must rise, so that a start is not delayed.
 func (m *Machine) pass() {
 	if m.streak++; m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
-		m.isUp, m.order.HasPassed, m.occupiedFor = true, true, 0
+		m.isUp, m.order.HasPassed, m.occupiedFor, m.result.HasBacklog = true, true, 0, false
 		m.enter(levels.CheckPassing, "")
 	}
 }
 
 func (m *Machine) fail(a Attempt) {
+	m.result.HasBacklog = m.result.HasBacklog || a.HasBacklog
 	if m.occupiedFor = max(m.occupiedFor-1, 0); a.IsOccupied && !isAnswer(a.Kind) {
 		m.occupiedFor = m.order.Check.Fall + 1
 	}
@@ -162,7 +165,7 @@ func (m *Machine) Result() checkwire.Result {
 	if result.State == levels.CheckFailing {
 		result.SinceStart, result.IsOccupied = !m.isUp && m.order.Check.Unit != "", m.occupiedFor > 0
 	} else {
-		result.Failure, result.StopTime = "", 0
+		result.Failure, result.StopTime, result.HasBacklog = "", 0, false
 	}
 
 	return result

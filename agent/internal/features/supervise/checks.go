@@ -230,6 +230,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
 			PeerLost: result.PeerLost && result.State == levels.CheckPassing, IsOccupied: result.IsOccupied, StopTime: result.StopTime,
+			HasBacklog: result.HasBacklog && result.Failure == levels.CheckBusy,
 		}
 	}
 	node := p.ofOtherGroups()

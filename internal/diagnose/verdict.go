@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/advice"
-	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -50,9 +49,7 @@ func ServiceVerdict(status *levels.Status, counts func(subject string) bool) (ve
 			verdict = next
 		}
 	}
-	hasFailed := func(service levels.ServiceView) bool { return service.State == levels.ServiceFailed }
-	// A failure comes first, because it stops the other services of its role.
-	for _, service := range append(lists.Filter(status.Services, hasFailed), slices.DeleteFunc(slices.Clone(status.Services), hasFailed)...) {
+	for _, service := range slices.SortedStableFunc(slices.Values(status.Services), causesFirst) {
 		ip, _, _ := strings.Cut(service.Name, "/")
 		if !service.Wanted || service.Optional || !counts(service.Unit) && !counts(ip) {
 			continue
@@ -78,6 +75,17 @@ func ServiceVerdict(status *levels.Status, counts func(subject string) bool) (ve
 	}
 
 	return verdict
+}
+
+// causesFirst puts a failure first, because it stops the other services of its role. An address may only be waiting for one of those.
+func causesFirst(a, b levels.ServiceView) int {
+	rank := func(service levels.ServiceView) int {
+		hasFailed := service.State == levels.ServiceFailed
+
+		return slices.Index([]bool{hasFailed && service.Kind != levels.ServiceAddress, hasFailed, true}, true)
+	}
+
+	return cmp.Compare(rank(a), rank(b))
 }
 
 func unitVerdict(node levels.NodeID, service levels.ServiceView) Verdict {

@@ -36,3 +36,14 @@ func TestVerdictNamesTheFailureBeforeWhatItHasStopped(t *testing.T) {
 		t.Errorf("got %+v, want the journal of web.service", got)
 	}
 }
+
+func TestVerdictNamesTheServiceForWhichAnAddressWaits(t *testing.T) {
+	t.Parallel()
+	status := &levels.Status{Services: []levels.ServiceView{
+		{Name: "192.0.2.100/24", Kind: levels.ServiceAddress, Unit: "address.service", State: levels.ServiceFailed, Wanted: true},
+		{Name: "web.service", Kind: levels.ServiceUnit, Unit: "web.service", State: levels.ServiceFailed, Wanted: true},
+	}}
+	if got := ServiceVerdict(status, func(string) bool { return true }); got.Hints[0] != JournalHint("", "web.service") {
+		t.Errorf("got %+v, want the journal of web.service", got)
+	}
+}

@@ -93,6 +93,7 @@ func (m *Machine) Step(a Attempt) {
 
 // pass counts a passed attempt. Only a failing check must rise, so that a start is not delayed.
 func (m *Machine) pass() {
+	m.cpuTime = 0 // the work for this answer says nothing about a hang after it
 	if m.streak++; m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
 		m.isUp, m.order.HasPassed, m.occupiedFor, m.result.HasBacklog = true, true, 0, false
 		m.enter(levels.CheckPassing, "")

@@ -107,3 +107,17 @@ func TestUnitThatComputesIsNotSilent(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkBeforeAHangIsNoSignOfLife(t *testing.T) {
+	t.Parallel()
+	var order checkwire.Order
+	order.Check.Fall = 2
+	m := New(order)
+	m.Step(Attempt{CPUTime: time.Second})
+	for range 2 {
+		m.Step(Attempt{Failure: "no answer", CPUTime: 2 * time.Second})
+	}
+	if got := m.Result(); got.State != levels.CheckFailing || got.Failure != "" {
+		t.Errorf("got %+v, want a silent failure", got)
+	}
+}

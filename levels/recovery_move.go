@@ -190,6 +190,11 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 	if m.runsHereAlone(fault) {
 		return at
 	}
+	for _, other := range m.peers() {
+		if other.has(fault.Fault) && fault.timing.FallLag > 0 { // two nodes have it, so the peer's next attempt may fail too
+			noticed = max(noticed, other.WorsenedAt.Add(fault.timing.FallLag))
+		}
+	}
 	if peer.AbleSince > fault.since { // an agent that was stopped returns with its old verdicts
 		noticed = max(noticed, peer.AbleSince.Add(fault.timing.RiseLag))
 	}

@@ -55,10 +55,8 @@ type RecoveryConfig struct {
 
 // CheckTiming says how much later than this node another one may notice the same change.
 type CheckTiming struct {
-	// Deprecated: only versions up to 0.5 use it.
-	FallLag time.Duration
-	// RiseLag lies between the verdicts "passing".
-	RiseLag time.Duration
+	// FallLag lasts from the verdict "failing" here to the first failed attempt there. RiseLag lies between the verdicts "passing".
+	FallLag, RiseLag time.Duration
 	// HasStartPeriod means that the configuration says how long the unit needs to start.
 	HasStartPeriod bool `json:",omitempty"`
 }

@@ -30,6 +30,8 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 		}
 	case "compat":
 		s.config.Compat = Compat{CompatKey(value)}
+	case "fall_one": // the value is a check that fails at its first attempt
+		s.config.Recovery.Checks = map[string]CheckTiming{value: {FallLag: 2 * time.Second}}
 	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0
 		s.config.Recovery.Sequences = []Sequence{Init, Promote, Demote}
 		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}

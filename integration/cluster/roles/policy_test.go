@@ -109,6 +109,7 @@ func checkFailedPromoteOfVice(c *harness.Cluster) {
 	}
 	c.RemoveShared(failureFile(before.Vice))
 	c.WaitRoles(spare, before.Vice)
+	before.Vice.Run(c.T, "cssc", "sequence", "retry", "promote")
 	c.Boot(c.T, before.Master)
 	c.WriteRecord(history.Heal, "-", "")
 	c.WaitRoles()

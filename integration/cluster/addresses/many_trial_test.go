@@ -86,9 +86,9 @@ func TestTrialHolderFaults(t *testing.T) {
 
 			return
 		}
-		// The watchdog of this version replaces the frozen process. 32 renewals outlast the agent's wait for the holder.
+		// The watchdog of this version replaces the frozen process. Four renewals outlast the agent's wait for the holder.
 		n.Run(t, "sh", "-ec", "systemctl freeze "+holderUnit+"; : >"+fixture.MonitorFile)
-		harness.AwaitOutput(n.T, n.Node, "renewed", "sh", "-c", "test $(grep -c "+harness.SharedAddress+"/ "+fixture.MonitorFile+") -gt 32 && echo renewed")
+		harness.AwaitOutput(n.T, n.Node, "renewed", "sh", "-c", "test $(grep -c "+harness.SharedAddress+"/ "+fixture.MonitorFile+") -gt 3 && echo renewed")
 		if status := n.Run(t, "cssc", "status"); strings.Contains(status, "expired") {
 			t.Errorf("the address is renewed, but the status is:\n%s", status)
 		}

@@ -89,7 +89,8 @@ func (j *judge) noteKill(u *unit, by stopper) {
 	}
 	m := u.system.machine
 	keepsLease := m.hasLease() && j.world.now()-j.node(m).lostMajorityAt >= j.calmTime() && j.hasMajority(m) && m.hasGoodDisk()
-	if by == byAgent && u.isSaving && keepsLease && !u.has(faultStuck) {
+	isForced := slices.ContainsFunc(j.world.operator.nodes[m.index].shutdowns, func(o *order) bool { return o.step.Has("force") })
+	if by == byAgent && u.isSaving && keepsLease && !isForced && !u.has(faultStuck) {
 		j.fail(InvariantNothingLost, "lost:memory", m, "kills %s while it saves its data", u.name)
 	}
 }

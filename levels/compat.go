@@ -39,8 +39,14 @@ const (
 	CompatKeepStaleVice     CompatKey = "keep_stale_vice"
 )
 
-// CompatKeepStoppedUnits keeps a behavior of version 0.4. Later versions add more keys.
+// CompatKeepStoppedUnits keeps a behavior of version 0.4.
 const CompatKeepStoppedUnits CompatKey = "keep_stopped_units"
+
+// The keys that keep a behavior of version 0.5. Later versions add more keys.
+const (
+	CompatAllowSkippedServices CompatKey = "allow_skipped_services"
+	CompatSeparateGroups       CompatKey = "separate_groups"
+)
 
 // Compat lists the keys that are in effect, sorted.
 type Compat []CompatKey

@@ -14,11 +14,12 @@ func (m *Machine) FailedStarts() []string {
 	return slices.Clone(m.state.Recovery.FailedStarts)
 }
 
-// failIfUnmet makes a failure of a listed service that systemd has skipped, because its clients get nothing. With recover_roles_only, that
-// would end the whole promote, which served the other clients in version 0.3.
-func (m *Machine) failIfUnmet(target Target, member Member) Member {
-	p := startOf(target, member.Unit)
-	if member.IsUnmet && m.isListed(p) && !m.isMadeOptional(p) && !m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+// failIfMissed makes a failure of a skipped start if clients miss the unit: it has run here before this restart, or it is a listed service
+// with an unmet condition.
+func (m *Machine) failIfMissed(target Target, member Member, isRestart bool) Member {
+	p, compat := startOf(target, member.Unit), m.state.Config.Compat
+	maySkip := m.isMadeOptional(p) || compat.Has(CompatAllowSkippedServices) || compat.Has(CompatRecoverRolesOnly)
+	if isRestart && member.Outcome == OutcomeSkipped || member.IsUnmet && m.isListed(p) && !maySkip {
 		member.Outcome = OutcomeFailed
 	}
 

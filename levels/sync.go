@@ -210,11 +210,9 @@ func (m *Machine) finishSync(target Target, member Member) {
 	if m.keepInterrupted(target, member) {
 		return
 	}
-	member = m.failIfUnmet(target, member)
-	isRestart := slices.Contains(m.state.Sync.Units, member.Unit) && !m.isUnstarted(member.Unit)
-	if i := m.endedIndex(target, member.Unit); isRestart && i >= 0 && m.state.Ended[i].Ended && member.Outcome == OutcomeSkipped {
-		member.Outcome = OutcomeFailed // it has run here, so its clients miss it
-	}
+	i := m.endedIndex(target, member.Unit)
+	hasEnded := i >= 0 && m.state.Ended[i].Ended && !m.isUnstarted(member.Unit)
+	member = m.failIfMissed(target, member, hasEnded && slices.Contains(m.state.Sync.Units, member.Unit))
 	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome) || m.recall(wasStopped, Fault{Name: member.Unit}) != nil
 	if hasRun && member.Outcome == OutcomeFailed && !m.state.Sync.FailedOnly && m.state.Recovery != nil && m.mayRestartUnits() {
 		m.ensureRestart(member.Unit).IsUnstarted = true // it is no longer merely stopped

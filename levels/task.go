@@ -119,7 +119,7 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 		return i, false
 	}
 	participant := &m.state.Run.Participants[i]
-	if member = m.failIfUnmet(participant.Target, member); !participant.Stop && succeededToStart(member.Outcome) {
+	if member = m.failIfMissed(participant.Target, member, false); !participant.Stop && succeededToStart(member.Outcome) {
 		m.clearFailedStart(member.Unit)
 	}
 	if member.IsStuck && m.state.Recovery != nil {

@@ -16,15 +16,18 @@ func upgraded(t *testing.T, release, main string) string {
 	t.Helper()
 	dir := t.TempDir()
 	files := map[string]string{mainFile: main}
-	for name, source := range map[string]string{names.CompatName: release, names.Compat04Name: "0.4"} {
+	for name, source := range map[string]string{names.CompatName: release, names.Compat04Name: "0.4", names.Compat05Name: "0.5"} {
 		kept, err := os.ReadFile("../../contrib/dist/compat/" + source + ".toml")
 		if err != nil {
 			t.Fatal(err)
 		}
 		files[name] = string(kept)
 	}
-	if release == "0.4" {
+	if release >= "0.4" {
 		delete(files, names.CompatName)
+	}
+	if release >= "0.5" {
+		delete(files, names.Compat04Name)
 	}
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -103,7 +106,7 @@ func TestManualNamesTheReleasesOfEachCompatKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, key := range compatKeys() {
-		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3", "0.4"}, func(release string) bool {
+		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3", "0.4", "0.5"}, func(release string) bool {
 			return !loadUpgraded(t, release, "").Levels.Compat.Has(key)
 		})
 		_, text, _ := strings.Cut(string(page), "\n*"+string(key)+"*\n")

@@ -54,7 +54,7 @@ type Config struct {
 	// nodes, services and [local], for [Changes].
 	Main     string            `json:",omitempty"`
 	Settings map[string]string `json:",omitempty"`
-	// CompatFiles holds the texts of compat.toml and compat-0.4.toml by these names, unless they are missing or empty.
+	// CompatFiles holds the texts of the files compat*.toml by their names, unless they are missing or empty.
 	CompatFiles map[string]string `json:",omitempty"`
 	// Warnings are allowed settings with unexpected effects.
 	Warnings []Problem

@@ -108,6 +108,10 @@ func (n *NodeEntries) add(services []Service, resources []Resource, checks []Hea
 
 // nodeEntries returns Config.OfNode. The check of a service belongs where that service does.
 func (r *reader) nodeEntries() NodeEntries {
+	if r.config.Levels.Compat.Has(levels.CompatSeparateGroups) {
+		return NodeEntries{}
+	}
+
 	return NodeEntries{Units: r.ofNode.Units, Checks: lists.Filter(r.ofNode.Checks, func(check HealthCheck) bool {
 		return check.Unit == "" || slices.Contains(r.ofNode.Units, check.Unit)
 	})}

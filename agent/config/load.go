@@ -27,7 +27,7 @@ const (
 	maxFiles    = 256
 )
 
-// Load reads dir/compat-0.4.toml, dir/compat.toml, dir/cssc.toml and dir/conf.d/*.toml. A missing file counts as empty. The error is
+// Load reads the compat files of dir, dir/cssc.toml and dir/conf.d/*.toml. A missing file counts as empty. The error is
 // always an *InvalidError; the Config must then not be used.
 func Load(dir string) (Config, error) { return load(dir, hostName()) }
 

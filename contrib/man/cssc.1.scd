@@ -316,7 +316,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	first.
 
 *cssc config end-compat*
-	End the behavior of earlier releases that an upgrade has kept: remove compat.toml and compat-0.4.toml from every node, and reload. An
+	End the behavior of earlier releases that an upgrade has kept: remove the compat files in /etc/cssc from every node, and reload. An
 	absent node follows when it returns. It needs a master, and accepts *--dry-run* and *--yes*. A rollback does not undo it.
 
 *cssc verify* [_FILE_|_DIR_]

@@ -6,6 +6,7 @@ cssc.toml - configuration of the cluster's agents
 
 # SYNOPSIS
 
+/etc/cssc/compat-0.5.toml++
 /etc/cssc/compat-0.4.toml++
 /etc/cssc/compat.toml++
 /etc/cssc/cssc.toml++
@@ -708,11 +709,18 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 
 # [compat]
 
-Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in compat-0.4.toml and compat.toml, with
-the former defaults of other tables. The cluster agrees on both files, and *cssc config end-compat* removes them; see _upgrade.md_.
+Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in the compat files, with
+the former defaults of other tables. The cluster agrees on these files, and *cssc config end-compat* removes them; see _upgrade.md_.
 
 While compat-0.4.toml exists, an explicit *on_failure* also has its meaning of 0.4: _continue_ for a whole sequence makes its units optional,
 and a master whose promote is held or retried keeps the role.
+
+*allow_skipped_services*
+	A _[[service]]_ that systemd skips because of a condition has not failed, unless it was running and is being restarted. The status
+	does not notice that its clients get nothing. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
+
+*separate_groups*
+	An entry without *group* counts only for the default group, even if it runs on all nodes. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
 
 *keep_stopped_units*
 	If true, a service that a package script has stopped stays stopped too, and a stopped service moves no address. If it is set to

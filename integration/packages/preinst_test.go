@@ -17,10 +17,10 @@ func TestUpgradeWritesOnlyTheCompatFilesThatTheReleaseLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for version, want := range map[string][]string{
-		"0.3.0-1~cssc1":                          {"compat-0.4.toml", "compat.toml", "cssc.toml"},
-		"0.4.0-1~cssc1":                          {"compat-0.4.toml", "cssc.toml"},
-		"0.5.0-1~cssc1":                          {"cssc.toml"},
-		"0.5.0~20270101.124037.g74ed70d-1~cssc1": {"cssc.toml"},
+		"0.3.0-1~cssc1":                          {"compat-0.4.toml", "compat-0.5.toml", "compat.toml", "cssc.toml"},
+		"0.4.0-1~cssc1":                          {"compat-0.4.toml", "compat-0.5.toml", "cssc.toml"},
+		"0.5.0-1~cssc1":                          {"compat-0.5.toml", "cssc.toml"},
+		"0.5.0~20270101.124037.g74ed70d-1~cssc1": {"compat-0.5.toml", "cssc.toml"},
 		"0.6.0-1~cssc1":                          {"cssc.toml"},
 	} {
 		root := t.TempDir()

@@ -5,6 +5,7 @@ package compatfiles
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -28,11 +29,23 @@ const text04 = `# An upgrade wrote this file, so that the cluster behaves as wit
 keep_stopped_units = true
 `
 
+// text05 is contrib/dist/compat/0.5.toml.
+const text05 = `# An upgrade wrote this file, so that the cluster behaves as with cssc 0.5 and earlier. cssc.toml overrides it.
+# For the current behavior on all nodes, run: ` + advice.EndCompat + `
+# See [compat] in cssc.toml(5).
+
+[compat]
+# A service that systemd skips because of a condition has not failed.
+allow_skipped_services = true
+# A check or a service of all nodes that names no group counts only for the default group.
+separate_groups = true
+`
+
 // Texts has the text of each file by its name. A missing file has the empty text.
 type Texts = map[string]string
 
 // Names returns the names of the files.
-func Names() []string { return []string{names.CompatName, names.Compat04Name} }
+func Names() []string { return []string{names.CompatName, names.Compat04Name, names.Compat05Name} }
 
 // Differing returns the names of the files whose texts differ.
 func Differing(a, b Texts) []string {
@@ -49,14 +62,13 @@ func Complete(texts Texts) Texts {
 	return all
 }
 
-// OfMember returns what a new node writes, given the texts that a member has sent. A member that sends none runs version 0.4 or
-// earlier, so the new node upgrades that cluster.
+// OfMember returns what a new node writes, given the texts that a member has sent. A member has an entry for each file that it knows. If
+// one is missing, it runs an earlier release, so the new node upgrades that cluster.
 func OfMember(sent Texts) Texts {
-	if len(sent) == 0 {
-		return Texts{names.Compat04Name: text04}
-	}
+	texts := Texts{names.Compat04Name: text04, names.Compat05Name: text05}
+	maps.Copy(texts, sent)
 
-	return Complete(sent)
+	return texts
 }
 
 // Write replaces or removes each file that has an entry.

@@ -11,14 +11,21 @@ import (
 
 func TestNewNodeTakesTheFilesOfTheMember(t *testing.T) {
 	t.Parallel()
-	packaged, err := os.ReadFile("../../contrib/dist/compat/0.4.toml")
-	if err != nil {
-		t.Fatal(err)
+	packaged := func(release string) string {
+		text, err := os.ReadFile("../../contrib/dist/compat/" + release + ".toml")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		return string(text)
 	}
 	for name, test := range map[string]struct{ sent, want Texts }{
-		"new cluster":      {Complete(nil), Texts{}},
-		"upgraded cluster": {Texts{names.Compat04Name: "# theirs\n", "cssc.toml": "x"}, Texts{names.Compat04Name: "# theirs\n"}},
-		"earlier release":  {nil, Texts{names.CompatName: "# own\n", names.Compat04Name: string(packaged)}},
+		"new cluster": {Complete(nil), Texts{}},
+		"version 0.5": {
+			Texts{names.CompatName: "", names.Compat04Name: "# theirs\n", "cssc.toml": "x"},
+			Texts{names.Compat04Name: "# theirs\n", names.Compat05Name: packaged("0.5")},
+		},
+		"version 0.4": {nil, Texts{names.CompatName: "# own\n", names.Compat04Name: packaged("0.4"), names.Compat05Name: packaged("0.5")}},
 	} {
 		dir, got := t.TempDir(), Texts{}
 		for _, texts := range []Texts{{names.CompatName: "# own\n"}, OfMember(test.sent)} {

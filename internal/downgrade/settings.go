@@ -51,6 +51,7 @@ func additions() []addition {
 
 		{V06, `check\.one_node`, ""},
 		{V06, `limits\.port_check`, ""},
+		{V06, `compat\.(allow_skipped_services|separate_groups)`, ""},
 	}
 }
 
@@ -61,7 +62,9 @@ func Settings(dir string, release Release) []string {
 		return []string{fmt.Sprintf("the configuration is not valid; correct it: %v", err)}
 	}
 	var found []string
-	firstReaders := map[string]Release{filepath.Join(dir, names.CompatName): V04, filepath.Join(dir, names.Compat04Name): V05}
+	firstReaders := map[string]Release{
+		filepath.Join(dir, names.CompatName): V04, filepath.Join(dir, names.Compat04Name): V05, filepath.Join(dir, names.Compat05Name): V06,
+	}
 	for _, name := range loaded.Files {
 		if release.lacks(firstReaders[name]) {
 			continue

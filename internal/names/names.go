@@ -11,10 +11,11 @@ const (
 	DropInName = "conf.d"
 	ConfigFile = ConfigDir + "/" + ConfigName
 	Keyring    = ConfigDir + "/keyring"
-	// CompatName and Compat04Name keep the behavior of earlier releases after an upgrade. Version 0.4 reads the first and refuses an
-	// unknown key in it, so the keys that keep its own behavior are in the second.
+	// CompatName and the next two keep the behavior of earlier releases after an upgrade. A release refuses an unknown key, so the keys
+	// that keep its own behavior are in a file that it does not read.
 	CompatName   = "compat.toml"
 	Compat04Name = "compat-0.4.toml"
+	Compat05Name = "compat-0.5.toml"
 )
 
 // The state of a node.

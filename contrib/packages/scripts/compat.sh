@@ -13,5 +13,8 @@ END
 	0.4) cat <<'END' ;;
 #INCLUDE ../../dist/compat/0.4.toml
 END
+	0.5) cat <<'END' ;;
+#INCLUDE ../../dist/compat/0.5.toml
+END
 	esac
 }

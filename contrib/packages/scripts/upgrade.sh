@@ -23,11 +23,13 @@ write_compat() {
 # systemd may restart the agent at any time after that.
 prepare_upgrade() {
 	release=$(release_of "$1")
-	# This version behaves like 0.5. That release has read both files, so they stay as the operator has left them.
-	case $release in '' | 0.5) return 0 ;; esac
+	test -n "$release" || return 0
 	test -e "$root/etc/cssc/cssc.toml" || test -n "$(ls -A "$root/var/lib/cssc" 2>/dev/null)" || return 0 # it was never used
 	runs_here "$release" || return 1
 	mkdir -p "$root/etc/cssc"
+	# A file that the release has read stays as the operator has left it.
+	write_compat 0.5 compat-0.5.toml || return 1
+	test "$release" != 0.5 || return 0
 	write_compat 0.4 compat-0.4.toml || return 1
-	test "$release" = 0.4 || write_compat "$release" compat.toml # 0.4 has read that file, so it stays as the operator has left it
+	test "$release" = 0.4 || write_compat "$release" compat.toml
 }

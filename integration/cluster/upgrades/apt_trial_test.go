@@ -12,11 +12,12 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialUpgradeFromLastReleaseByApt is part of every release check. Neither way writes a compat file or takes a prefix away.
+// TestTrialUpgradeFromLastReleaseByApt is part of every release check. Only the compat file of 0.5 is written, and no prefix is lost.
 func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
 	c := upgradeAndReturnByApt(t, lab.LastRelease, func(*harness.Cluster) {})
 	for _, node := range c.Members() {
-		c.Expect(node, 1, "ls /etc/cssc /run/cssc-address | grep -e compat -e no-prefix")
+		c.Expect(node, 1, "ls /etc/cssc /run/cssc-address | grep -e compat.toml -e compat-0.4 -e no-prefix")
+		c.Expect(node, 0, "grep separate_groups /etc/cssc/compat-0.5.toml")
 	}
 }
 
@@ -62,7 +63,7 @@ func upgradeAndReturnByApt(t *testing.T, release string, whenUpgraded func(*harn
 func requireOldBehaviorAgreed(c *harness.Cluster) {
 	for _, node := range c.Members() {
 		harness.AwaitSuccess(c.T, node, "test -s /etc/cssc/.compat-agreed && test ! -e /etc/cssc/compat.toml")
-		c.Expect(node, 0, "cssc doctor | grep earlier.releases", `verdict=pass .*in force: keep_stopped_units;.*cssc config end-compat`)
+		c.Expect(node, 0, "cssc doctor | grep earlier.releases", `verdict=pass .*keep_stopped_units, separate_groups;.*end-compat`)
 	}
 }
 

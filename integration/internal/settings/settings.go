@@ -164,6 +164,8 @@ func compatValues() map[string]string {
 		"compat.keep_broken_master":      `|true`,
 		"compat.keep_stale_vice":         `|true`,
 		"compat.keep_stopped_units":      `|true`,
+		"compat.allow_skipped_services":  `|true`,
+		"compat.separate_groups":         `|true`,
 		"compat.ignore_subunits":         `|true`,
 		"compat.keep_fence_timeouts":     `|true`,
 		"compat.skip_client_probes":      `|true`,

@@ -16,7 +16,7 @@ func configEndCompatCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "end-compat",
 		Short: "End the behavior of earlier releases that an upgrade has kept",
-		Long: "Remove compat.toml and compat-0.4.toml from /etc/cssc on every node, and reload. An absent node " +
+		Long: "Remove the files compat*.toml from /etc/cssc on every node, and reload. An absent node " +
 			"follows when it returns. cssc doctor lists the keys in force; those in cssc.toml stay.",
 		Example: "  cssc config end-compat --dry-run\n  cssc config end-compat",
 		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {

@@ -27,7 +27,7 @@ func TestTrialMoveOfAPrimary(t *testing.T) {
 	s := newScriptedSite(t, "[ $(hostname) = n1 ] || echo 'exit 1' >/run/check", "interval 1", "")
 	const state = "systemctl show -P InvocationID keepalived"
 	before := s.n2.Run(t, "sh", "-c", state)
-	s.Expect(s.n1, 4, moveLine+" --drill", "migrate keepalived: a drill needs a second eligible node")
+	s.Expect(s.n1, 1, moveLine+" --drill", "migrate keepalived: a drill needs a second eligible node")
 	if after := s.n2.Run(t, "sh", "-c", state); after != before {
 		t.Error("the refusal has restarted keepalived")
 	}

@@ -27,7 +27,7 @@ const (
 	acceptHint      = "or give up the failover with --accept-losses"
 )
 
-// errNoDrill refuses a move before it has touched the old tool, also if only the trial of the scripts reveals it.
+// errNoDrill ends a move before it has touched the old tool, also if only the trial of the scripts reveals it.
 var errNoDrill = errors.New("a drill needs a second eligible node whose checks pass")
 
 // planProof sets NoFailover and Unfit, and returns the last lines of the plan. It refuses a move whose proof is certain to fail.

@@ -52,7 +52,7 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 		if outcome != migration.Unfinished {
 			stop() // the agents go on by themselves
 			if errors.Is(m.failure, errNoDrill) && len(m.command.Pending(m.Reports)) == 0 {
-				return cli.Prefixed(m.name(), m.failure)
+				return cli.Fail(cli.Failed, cli.Prefixed(m.name(), errNoDrill), "leave out --drill")
 			}
 			m.removeEmptyGroups(ctx, outcome)
 

@@ -33,3 +33,8 @@ func MarkExpected(status *levels.Status, checks []string) {
 func Unexpected(faults []levels.Fault) []levels.Fault {
 	return slices.DeleteFunc(slices.Clone(faults), func(fault levels.Fault) bool { return fault.IsExpected })
 }
+
+// HasPresentFault leaves out the mark of a failed start, which must not keep a node from trying when no other can serve.
+func HasPresentFault(faults []levels.Fault) bool {
+	return slices.ContainsFunc(faults, func(fault levels.Fault) bool { return fault.Kind != levels.FaultStart })
+}

@@ -96,7 +96,7 @@ func (p *holderPart) othersCanFence() bool {
 	vice := cluster.Find(p.Role.Decision().Vice)
 	obstacles := cluster.Takeover.Obstacles(vice.NodeView, takeover.Evidence{}).For(takeover.Forced)
 
-	return vice.Answers() && len(obstacles) == 0 && vice.TroubleKind == "" && vice.IsFit()
+	return vice.Answers() && len(obstacles) == 0 && vice.TroubleKind == "" && !takeover.HasPresentFault(vice.Faults)
 }
 
 // noteEvent follows an event of the election. It reports whether the part waits for such events.

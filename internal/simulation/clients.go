@@ -28,6 +28,8 @@ type harm struct {
 	by      stopper
 	// served is the number of services that worked. It is no harm to exchange one for another.
 	served int
+	// isInVain reports a power-off for a node that is known to be unable to serve. It counts under any number of faults.
+	isInVain bool
 }
 
 // isWanted reports whether the configuration gives the service clients. One of the vice has none, nor has a stopped one.
@@ -85,7 +87,7 @@ func (j *judge) ask(c *client) {
 		could := j.couldServe(m, c.service)
 		c.couldBeServed = c.couldBeServed || could
 		switch since := &c.owedSince[i]; {
-		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.excusesOutage(m, c.service) || j.awaitsOperator(m, c.service):
+		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.isBeyondPromise() || j.excusesOutage(m, c.service) || j.isStopHeld():
 			*since = 0
 		case *since == 0:
 			*since = now
@@ -98,7 +100,7 @@ func (j *judge) ask(c *client) {
 	case h == nil:
 	case j.countServices(j.isServed) >= h.served || !j.judgesService() || w.operator.hasWithdrawnNode(h.at):
 		c.harm = nil
-	case j.awaitsOperator(h.machine, c.service): // so that the operator is asked
+	case j.isStopHeld(), !h.isInVain && j.isBeyondPromise(): // so that the operator is asked
 		c.harm = nil
 	case j.excusesOutage(h.machine, c.service):
 		h.at = max(h.at, now)
@@ -109,14 +111,14 @@ func (j *judge) ask(c *client) {
 }
 
 // noteHarm precedes a step of cssc on a machine that ends the services which the function names.
-func (j *judge) noteHarm(m *machine, by stopper, at time.Duration, ends func(service string) bool) {
+func (j *judge) noteHarm(m *machine, by stopper, at time.Duration, isInVain bool, ends func(service string) bool) {
 	served := j.countServices(func(service string) bool {
 		return (j.isServed(service) || slices.ContainsFunc(j.clients, func(c *client) bool { return c.service == service && c.harm != nil })) &&
 			(service != "web" || !m.has(faultWebClosed))
 	})
 	for _, c := range j.clients {
 		if m.serves(c.service) && !j.world.operator.isDismissed(m) && ends(c.service) {
-			c.harm = &harm{at, m, by, served}
+			c.harm = &harm{at, m, by, served, isInVain}
 		}
 	}
 }

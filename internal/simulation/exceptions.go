@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"time"
@@ -24,36 +25,18 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 	isKept := func(u *unit) bool {
 		return u.isKept && !u.isRunning() && (u.system.machine == m || u.isOfMaster && u.system.hasLease())
 	}
-	isClosed := func(one *machine) bool { return one.has(faultPortClosed) && one.isMasterOr(m) }
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
-		j.except("recovery-forbidden", j.isRecoveryForbidden(m)) || j.except("files-differ", j.lacksServiceByHand(service)) ||
-		j.except("stopped-by-hand", j.world.hasUnit(isKept)) ||
-		j.except("closed-ports", j.world.countFaults(faultPortClosed) > 1 && j.world.find(isClosed) != nil)
+		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service))
 }
 
-// awaitsOperator reports whether the machine need not serve without a command. Unlike excusesOutage, it leaves the advice to be judged.
-func (j *judge) awaitsOperator(m *machine, service string) bool {
-	isHeld := func(u *unit) bool {
+// isStopHeld reports whether demote_failure = "hold" waits for a command. Unlike excusesOutage, it leaves the advice to be judged.
+func (j *judge) isStopHeld() bool {
+	return j.except("operators-word", j.world.hasUnit(func(u *unit) bool {
 		isOverdue := u.hasOutlastedStop || u.state == unitDeactivating && j.world.now() >= u.stoppedAt+stopTimeout
 
 		return isOverdue && u.isOfMaster && u.system.hasLease() && u.system.run.settings["demote_failure"] == "hold"
-	}
-
-	return j.except("held-stop", j.world.hasUnit(isHeld)) || j.except("had-its-try", j.hasHadItsTry(m, service))
-}
-
-// hasHadItsTry reports whether a service has lately failed on the machine as master, and a try would interrupt another one.
-func (j *judge) hasHadItsTry(m *machine, service string) bool {
-	const flapWindow = 10 * time.Minute
-	failedAt, master := j.node(m).events["failed-as-master"], j.world.find((*machine).isMaster)
-	runsOther := func(other string) bool {
-		return other != service && master.system.systemd.unit(unitOf(other)).isActive()
-	}
-
-	return failedAt > 0 && m.system != nil && j.world.now()-failedAt < min(flapWindow, m.system.uptime()) &&
-		master != nil && master != m && master.reachesClients() &&
-		j.countServices(runsOther) > 0
+	}))
 }
 
 func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }
@@ -110,9 +93,9 @@ func (j *judge) isRecoveryForbidden(m *machine) bool {
 	})
 }
 
-// lacksServiceByHand reports whether a person has given some nodes a file with the service, and others one without.
+// lacksServiceByHand reports whether an edit, or a statement that has lost an apply, has left a node with a file that lacks the service.
 func (j *judge) lacksServiceByHand(service string) bool {
-	return j.ever["edit-by-hand"] && j.world.find(func(m *machine) bool {
+	return (j.ever["edit-by-hand"] || j.ledger.epoch > 0) && j.world.find(func(m *machine) bool {
 		return m.isRunning() && j.reference().Lists(m.name) && m.settings() != nil && !isWanted(m.system.run.settings, service)
 	}) != nil
 }
@@ -122,12 +105,15 @@ func (m *machine) hasLatentFault(service string) bool {
 	isBroken := func(name string) bool {
 		u := m.system.systemd.unit(name)
 
-		return u != nil && u.has(faultBroken) && (u.state != unitFailed || !m.system.systemd.isOf("init", name))
+		return u != nil && (u.has(faultBroken) || u.has(faultMissing) && u.hasFile()) &&
+			(u.state != unitFailed || !m.system.systemd.isOf("init", name))
 	}
 
 	return m.system != nil &&
 		(m.system.hidesPort() || m.findsStranger(m.world.address()) || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken))
 }
+
+func (m *machine) isMarked() bool { return bytes.Contains(m.state.durable, []byte(`"failed_starts"`)) }
 
 // stopsUnheard reports whether all work of the master on the machine is a stop that is stuck, of which the others could not hear.
 func (j *judge) stopsUnheard(m *machine) bool {

@@ -60,6 +60,7 @@ func (w *world) countFaults(kind string) int {
 // addFault begins a fault, and ends it after the time that the step gives.
 func (m *machine) addFault(f fault, step history.Step) {
 	percent, _ := strconv.Atoi(step.Option("percent"))
+	m.causes[f] = m.world.judge.faultSteps
 	for _, own := range m.views {
 		if own.world.meets(f) {
 			own.faults[f] = cmp.Or(step.Duration("takes"), time.Duration(percent))
@@ -124,6 +125,7 @@ func (m *machine) inject(step history.Step) {
 	}
 	switch step.Kind {
 	case "power-cut":
+		m.isStruckDown = true
 		m.powerOff()
 		w.repairLater(step, m.powerOn)
 	case "boot":

@@ -86,6 +86,9 @@ type findings struct {
 	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
 	// lastOutage is when a client was last not served.
 	lastStep, lastFault, lastOutage time.Duration
+	// faultSteps numbers the faults. isBeyond reports that several have met.
+	faultSteps int
+	isBeyond   bool
 	// isSingleFault reports that the last step is a fault that has met a whole and calm cluster.
 	isSingleFault bool
 	// isHandingOver reports the same of a switchover. isHandoverFault reports that the last step is a fault that has followed one.
@@ -106,6 +109,8 @@ type nodeRecord struct {
 	blankAt time.Duration
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
 	mayBeHolder bool
+	// ableAt is when it last had no fault that shows that it cannot serve.
+	ableAt time.Duration
 	// readableAt is when it was last excused from the age of its data.
 	readableAt time.Duration
 	// falseClaim is what its status has wrongly said since falseSince.
@@ -203,6 +208,7 @@ func (j *judge) isCalm() bool {
 
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
+	j.faultSteps++
 	j.isSingleFault, j.isHandoverFault, j.isHandingOver = j.isCalm() && !j.world.operator.mayBePaused(), j.isHandingOver, false
 	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
 	for _, w := range j.world.worlds {
@@ -274,6 +280,7 @@ func (j *judge) checkContacts() {
 		}
 		j.followTrouble(m)
 	}
+	j.followOverlap()
 }
 
 // followTrouble notes the state of a machine that gives cssc a reason to act.
@@ -284,6 +291,10 @@ func (j *judge) followTrouble(m *machine) {
 	})
 	if isFaulty || len(w.faults) > 0 {
 		j.troubledAt = w.now()
+	}
+	isKnownUnable := func(service string) bool { return !j.isHealthy(m, service) && (!m.hasLatentFault(service) || m.isMarked()) }
+	if !isFaulty || j.countServices(isKnownUnable) == 0 {
+		record.ableAt = w.now()
 	}
 	if m.isKeptOut() {
 		record.keptOutAt = w.now()

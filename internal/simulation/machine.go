@@ -34,6 +34,10 @@ type hardware struct {
 	// parsed caches the loader by directory and text.
 	parsed map[[2]string]config.Config
 
+	// causes has the number of the step that has begun each fault. isStruckDown reports a power cut or a freeze by a step.
+	causes       map[fault]int
+	isStruckDown bool
+
 	boots int
 	// offAt is the world's time at which it last lost its power.
 	offAt time.Duration
@@ -113,6 +117,7 @@ func newMachine(w *world, index int) *machine {
 	if w.group == "" {
 		m.hardware = &hardware{
 			index: index, name: fmt.Sprintf("n%d", index+1), skew: time.Duration(index*index+index+1) * 1013, parsed: map[[2]string]config.Config{},
+			causes: map[fault]int{},
 		}
 	} else {
 		m.hardware = w.cluster().machines[index].hardware
@@ -144,6 +149,7 @@ func (h *hardware) powerOn() {
 	if m.system != nil {
 		return
 	}
+	m.isStruckDown = false
 	if m.boots++; m.etc.text == "" {
 		m.writeConfig("")
 	}
@@ -226,7 +232,7 @@ func (s *system) freeze() {
 	if s.isFrozen {
 		return
 	}
-	s.isFrozen = true
+	s.isFrozen, s.isStruckDown = true, true
 	s.process.suspend()
 	s.guard.starve(0)
 }
@@ -236,7 +242,7 @@ func (s *system) thaw() {
 	if !s.isFrozen || s.isOver() {
 		return
 	}
-	s.isFrozen = false
+	s.isFrozen, s.isStruckDown = false, false
 	for _, own := range s.systems {
 		own.guard.inspect()
 	}

@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
@@ -142,6 +144,19 @@ func (o *operator) takeBackOrders() {
 	differs := func(m *machine) bool { return m.settings().String() != console.settings().String() }
 	mayDiffer := w.judge.ever["edit-by-hand"] || o.hasUnfinishedOrder() || w.judge.ledger.epoch > 0 // the status then names "cssc apply"
 	if reference.Has("stopped") || mayDiffer && slices.ContainsFunc(members, differs) {
-		give(console, "apply", "stopped=", "force")
+		o.agreeOnFile(console)
+	}
+}
+
+// agreeOnFile applies the file of a node. If that is refused, it discards an edit there, or else does what the refusal says.
+func (o *operator) agreeOnFile(m *machine) {
+	give := func(kind string, words ...string) error { return o.run(m, history.Step{Kind: kind, Words: words}) }
+	refusal := fmt.Sprint(give("apply", "stopped=", "force"))
+	if _, node, isNamed := strings.Cut(refusal, "cssc shutdown "); isNamed {
+		_ = give("shutdown", "noboot", "on="+nodePattern.FindString(node))
+		o.world.pass(time.Second)
+		_ = give("apply", "stopped=", "force")
+	} else if strings.Contains(refusal, "remove it with one") && give("config-discard") != nil {
+		_ = give("apply", "stopped=", "dns=", "dns_address=", "resource=", "force")
 	}
 }

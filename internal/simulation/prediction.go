@@ -19,8 +19,6 @@ type prediction struct {
 	at     time.Duration
 	master *machine
 	status *levels.Status
-	// unheard are the machines to which the master has had no clear link.
-	unheard []*machine
 }
 
 // notePrediction precedes a fault. It keeps the status if the master of a steady cluster is about to lose its power.
@@ -34,9 +32,7 @@ func (j *judge) notePrediction(m *machine, step history.Step) {
 	if status == nil || status.Master != m.id() {
 		return
 	}
-	j.prediction = &prediction{
-		at: w.now(), master: m, status: w.plantPrediction(status), unheard: slices.DeleteFunc(w.resolve("all"), m.hasClearLink),
-	}
+	j.prediction = &prediction{at: w.now(), master: m, status: w.plantPrediction(status)}
 }
 
 // checkPrediction compares the prediction with the outcome, unless another step has come first.
@@ -84,7 +80,7 @@ func (j *judge) checkRefusal(p *prediction, successor *machine, isPromised bool)
 	node := diagnose.FindNode(p.status.Nodes, successor.id())
 	switch obstacles := diagnose.Obstacles(p.status, node, takeover.Loss); {
 	case successor == p.master: // its board has switched it on again
-	case j.except("unheard-successor", slices.Contains(p.unheard, successor)):
+	case j.isBeyondPromise():
 	case len(obstacles) > 0:
 		j.fail(InvariantPredicted, "predicted:"+string(obstacles[0].Kind), successor, "serves, although the status has said that it %s",
 			obstacles[0].Brief)
@@ -100,9 +96,8 @@ func (j *judge) excusesPromise(p *prediction) bool {
 			return false
 		}
 
-		return j.except("erratic-machine", m.isErratic()) || slices.ContainsFunc(history.Services(), func(service string) bool {
-			return isWanted(j.reference(), service) && (j.except("latent-fault", m.hasLatentFault(service)) || j.excusesOutage(m, service))
-		})
+		return j.except("unseen-fault", m.isErratic() || j.countServices(m.hasLatentFault) > 0) ||
+			j.countServices(func(service string) bool { return j.excusesOutage(m, service) }) > 0
 	}) != nil
 }
 

@@ -13,7 +13,8 @@ import (
 func (j *judge) isUndisturbed(m *machine) bool {
 	o := &j.world.operator
 
-	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !m.settings().Has("failback")
+	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !m.settings().Has("failback") &&
+		!j.isBeyondPromise()
 }
 
 // noteStart follows the start of each unit.
@@ -55,13 +56,14 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	if by == bySystem {
 		return
 	}
-	if j.checkPause(u, "stops"); (u.isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) {
+	isOfMaster := u.isOfMaster && u.system.systemd.isOf("master", u.name) // else a change has asked for the stop
+	if j.checkPause(u, "stops"); (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) {
 		j.fail(InvariantLeftAlone, "needless-stop", m, "stops %s without a fault or a command", u.name)
 	}
 	if now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
 		return
 	}
-	isBelow := u.name == resourceUnit && u.system.systemd.isOf("master", u.name)
+	isBelow := u.name == resourceUnit && isOfMaster
 	isAbove := func(other *unit) bool {
 		isTimedOut := other.state == unitDeactivating && other.isOverdue && now >= other.stoppedAt+stuckTime // systemd has killed it
 
@@ -70,7 +72,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	if isBelow && m.hasLease() && !u.isHung && !u.isKilled && slices.ContainsFunc(u.system.systemd.units, isAbove) {
 		j.fail(InvariantInOrder, "early-stop", m, "stops %s while a service of a higher level runs", u.name)
 	}
-	j.noteHarm(m, by, now, func(service string) bool {
+	j.noteHarm(m, by, now, false, func(service string) bool {
 		return slices.Contains(needs(u.system.run.settings, service), u.name) && j.isHealthy(m, service) && !m.has(faultAgentStopped)
 	})
 }
@@ -101,9 +103,8 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 	if !m.hasWorkingBoard() { // the other node awaits a confirmation, and only then switches the power on
 		at += window
 	}
-	j.noteHarm(m, byBoard, at, func(service string) bool {
-		return j.lastFault < askedAt && m.agent() != nil && !j.except("latent-fault", by.hasLatentFault(service))
-	})
+	isInVain := askedAt-j.node(by).ableAt > j.calmTime()
+	j.noteHarm(m, byBoard, at, isInVain, func(string) bool { return j.lastFault < askedAt && m.agent() != nil })
 }
 
 // noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off.

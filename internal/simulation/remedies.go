@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
@@ -88,6 +89,17 @@ func (s shell) rollBack(ctx context.Context) error {
 	}
 	previous := s.numbered(history.SettingsOf(found.Entries[1].Text))
 	_, err := s.applySettings(ctx, previous, levels.ApplyRequest{Base: &found.Entries[0].Generation})
+
+	return err
+}
+
+// discardEdit is "cssc config show | cssc apply -", if the status names that.
+func (s shell) discardEdit(ctx context.Context) error {
+	status := s.process.freshStatus(ctx)
+	if status == nil || !strings.Contains(strings.Join(status.Problems, "\n"), "cssc config show | cssc apply -") {
+		return levels.ErrInvalid
+	}
+	_, err := s.applySettings(ctx, history.SettingsOf(s.process.savedState().Configuration.Text), levels.ApplyRequest{})
 
 	return err
 }

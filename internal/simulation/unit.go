@@ -193,9 +193,6 @@ func (u *unit) finishStart() {
 		u.later(jobTime, u.finishStart)
 	case u.name == monitorUnit && !resource.recover(), u.isBlocked(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
-		if u.isOfMaster {
-			u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
-		}
 		u.enter(unitFailed)
 	default:
 		u.activeAt = u.system.uptime()
@@ -226,9 +223,6 @@ func (u *unit) stop(by stopper) {
 	}
 	if u.system.world.judge.noteStop(u, by); u.short == "app" && u.system.world.plant == plantSharedTargets {
 		u.system.systems[0].systemd.load(unitOf("web")).stop(by)
-	}
-	if u.short == "web" && (u.system.has(faultWebClosed) || u.has(faultErrors)) && u.system.world.judge.lastMaster == u.system.machine {
-		u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
 	}
 	takes := cmp.Or(u.delay(faultSlowStop), u.delay(faultSlowSave), jobTime)
 	u.isSaving = u.isActive() && u.has(faultSlowSave) && !u.has(faultSlowStop) && !u.isHung && !u.isKilled

@@ -1,0 +1,65 @@
+package simulation
+
+import "slices"
+
+// cssc promises service under one fault at a time. This file counts the faults that are present at once.
+
+// followOverlap ends the promise of service when two faults meet. It holds again when all are repaired, or when the cluster has served
+// steadily under one: what cssc has concluded from two faults may outlast the first repair.
+func (j *judge) followOverlap() {
+	w := j.world
+	causes := map[any]bool{}
+	for _, kind := range w.faults {
+		causes[kind] = true
+	}
+	for _, m := range w.resolve("all") {
+		for _, own := range m.views {
+			own.addCauses(causes)
+		}
+	}
+	isOver := w.now()-j.lastStep >= j.calmTime() && (len(causes) == 0 || w.now()-j.lastOutage >= j.calmTime())
+	if isBeyond := len(causes) > 1 || j.isBeyond && !isOver; isBeyond != j.isBeyond {
+		w.log("%d faults are present", len(causes))
+		j.isBeyond = isBeyond
+	}
+}
+
+// addCauses adds the faults of a machine. All that one step has done to it is one fault. So is a power-off together with the fault for
+// which cssc has asked for it, and a shutdown by the operator is none.
+func (m *machine) addCauses(causes map[any]bool) {
+	j := &m.world.judge
+	if !j.reference().Lists(m.name) && (!m.isWitness() || !j.reference().Has("cssc_witness")) && !m.isMaster() {
+		return
+	}
+	for f := range m.faults {
+		if m.suffersFrom(f) {
+			causes[m.causes[f]] = true
+		}
+	}
+	if !m.isRunning() && m.isStruckDown || j.node(m).blankAt != 0 {
+		causes[m.hardware] = true
+	}
+	if m.system != nil && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isRunning() && u.isHung && !u.hasFault() }) {
+		causes[m] = true
+	}
+}
+
+// suffersFrom is false for what a sound machine may do, and for a fault of something that the cluster does not use.
+func (m *machine) suffersFrom(f fault) bool {
+	switch f.kind {
+	case faultSlowStart, faultSlowListen, faultSlowSave, faultBlocked, faultAlertFails, faultPlanted:
+		return false
+	case faultDiskSlow:
+		return !m.hasGoodDisk()
+	case faultLossy:
+		return m.isLossy()
+	case faultBoardFails, faultBoardSlow:
+		return !m.hasWorkingBoard() && m.settings().SwitchesPower()
+	default:
+		return !f.isOfUnit() || m.settings().Role(f.of) != "" || f.of == "fs" && m.settings().Has("resource")
+	}
+}
+
+func (u *unit) hasFault() bool { return u.has(faultBroken) || u.has(faultStuck) }
+
+func (j *judge) isBeyondPromise() bool { return j.except("several-faults", j.isBeyond) }

@@ -232,7 +232,7 @@ const (
 	InstallAwaitsStop   = "[config-not-installed] the new configuration waits for the stop of %s; to find the cause: {systemctl status %[2]s}; to end the wait for a service, and lose what it has not saved: {systemctl kill --signal=KILL %[2]s}"
 	InstallFailed       = "[config-not-installed] %s; the agent tries again\n{cssc config show}"
 	OldTextLoaded       = "[config-differs] this node has loaded the text of generation %d, which generation %d has replaced; to return to the agreed text: {cssc config show | cssc apply -}; to go back on all nodes: cssc config rollback %[1]d"
-	EditLoaded          = "[config-differs] this node has loaded an edited cssc.toml, not generation %d of the cluster; load the same text on the other nodes, or run: {cssc apply /etc/cssc/cssc.toml}; to see the agreed text: {cssc config show}"
+	EditLoaded          = "[config-differs] this node has loaded an edited cssc.toml, not generation %d of the cluster; load the same text on the other nodes, or run: {cssc apply /etc/cssc/cssc.toml}; to discard the edit: {cssc config show | cssc apply -}"
 	UnknownVoters       = "[unlisted-voter] %s: has a vote but is not in the configuration; to remove the vote: {cssc apply /etc/cssc/cssc.toml}"
 	CompatDiffers       = "[config-differs] the nodes differ in the behavior of earlier releases; make %s in %s the same on all nodes, and run there: {cssc reload}; or end that behavior on all nodes: {cssc config end-compat}"
 	HolderUnrecorded    = "[holder-unrecorded] %s: %s; details: {cssc doctor}"

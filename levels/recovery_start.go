@@ -118,6 +118,16 @@ func (m *Machine) blocks(failed, target Target, unit string) bool {
 	return height(target) > height(failed) && (!isAddress(unit) || !m.hasMember(isServing))
 }
 
+// mayTryElsewhere reports whether a new service that does not start is a fault like any other. It is not if it would keep others from
+// starting on the next master: the same typo there would then end the services that still run here.
+func (m *Machine) mayTryElsewhere(target Target, unit string) bool {
+	wouldWait := func(above Target, other string) bool {
+		return m.activeTargets[above] && !isAddress(other) && m.blocks(target, above, other)
+	}
+
+	return isService(unit) && m.isListed(startOf(target, unit)) && !m.hasMember(wouldWait)
+}
+
 // deferBlocked leaves the blocked and the stuck units to the recovery, and returns the others.
 func (m *Machine) deferBlocked(target Target, units []string) []string {
 	if m.state.Recovery == nil {

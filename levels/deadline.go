@@ -174,7 +174,7 @@ func (m *Machine) updateWake() {
 	run := m.state.Run
 	run.Wake = 0
 	if run.Phase == PhaseHeld {
-		run.Wake = run.RetryAt
+		run.Wake = run.RetryAt.Earlier(m.holdLimit())
 	}
 	for i := range run.Participants {
 		if participant := &run.Participants[i]; participant.Busy {

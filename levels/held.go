@@ -92,16 +92,19 @@ func (m *Machine) retryCallback(i int) {
 
 // skip continues a held run without its failed participants.
 func (m *Machine) skip(sequence Sequence) error {
-	run, err := m.heldRun("skip", sequence)
-	if err != nil {
+	if _, err := m.heldRun("skip", sequence); err != nil {
 		return err
 	}
-	for i := range run.Participants {
+	m.passFailed()
+
+	return nil
+}
+
+func (m *Machine) passFailed() {
+	for i := range m.state.Run.Participants {
 		m.passIfIdle(i)
 	}
 	m.leaveWaitingPhase()
-
-	return nil
 }
 
 // abort ends a held run as failed, unless the run cannot be undone. It also ends a shutdown that waits for other nodes.
@@ -116,10 +119,44 @@ func (m *Machine) abort(sequence Sequence) error {
 	switch {
 	case sequence == Shut:
 		return fmt.Errorf(advice.AbortShut, ErrRefused)
-	case sequence == Demote && (run.OperationID == 0 || run.LostLease):
+	case !run.canBeUndone():
 		return fmt.Errorf(advice.AbortDemote, ErrRefused)
 	}
 	m.cancel(outcomeFailed, "aborted by an operator: "+run.failuresText())
 
 	return nil
+}
+
+// holdLimit returns when a run of a shutdown of all nodes stops waiting for an operator or a retry, or 0 for any other run. The other nodes
+// and groups have stopped their services, and wait for this one. A run that cannot be undone gets the long default of
+// shutdown.timeout, because it then continues past the failure.
+func (m *Machine) holdLimit() Instant {
+	op, run, config := m.state.Operation, m.state.Run, &m.state.Config.Recovery
+	if op == nil || run.OperationID != op.ID || (&RunRecord{OperationReason: op.Reason}).ClusterOperation() != OperationClusterShutdown {
+		return 0
+	}
+	if config.ShutdownTimeout > 0 && (config.HasShutdownTimeout || !run.canBeUndone()) {
+		return op.Started.Add(config.ShutdownTimeout)
+	}
+
+	return op.Started.Add(defaultTimeout)
+}
+
+func (r *RunState) canBeUndone() bool {
+	return r.Sequence != Shut && (r.Sequence != Demote || r.OperationID != 0 && !r.LostLease)
+}
+
+// endHoldIfDue does at the holdLimit what the default policy would have done at once, and reports whether it did.
+func (m *Machine) endHoldIfDue() bool {
+	run, limit := m.state.Run, m.holdLimit()
+	if limit == 0 || m.now < limit || run.failuresText() == "" {
+		return false
+	}
+	if run.canBeUndone() {
+		m.cancel(outcomeFailed, "a shutdown of all nodes cannot wait any longer: "+run.failuresText())
+	} else {
+		m.passFailed()
+	}
+
+	return true
 }

@@ -40,6 +40,8 @@ type RecoveryConfig struct {
 	Untimed []Sequence `json:",omitempty"`
 	// HasShutdownTimeout means that shutdown.timeout is set, so that it limits those units too.
 	HasShutdownTimeout bool `json:",omitempty"`
+	// ShutdownTimeout is its value, also if that is the default.
+	ShutdownTimeout time.Duration `json:",omitempty"`
 	// HasStopTimeout means that the Timeout of demote is not the default. Only version 0.5 decides by it.
 	HasStopTimeout bool `json:",omitempty"`
 	// KeepsPolicies gives on_failure its meaning of version 0.4: continue makes the units of a whole sequence optional too, and a promote

@@ -68,7 +68,7 @@ func (m *Machine) advanceOnce() bool {
 // busy.
 func (m *Machine) nextStage() bool {
 	run := m.state.Run
-	if m.retryIfDue() {
+	if m.endHoldIfDue() || m.retryIfDue() {
 		return true
 	}
 	if m.mustHold() {
@@ -159,6 +159,7 @@ func (m *Machine) mustHold() bool {
 		return false
 	}
 	reason += m.scheduleRetry()
+	run.Wake = run.Wake.Earlier(m.holdLimit())
 	if run.Phase != PhaseHeld {
 		m.emit(ReportHeld{Run: run.Number, Position: run.position(), Reason: reason})
 	}

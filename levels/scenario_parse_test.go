@@ -37,6 +37,8 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}
 	case "untimed": // no sequence has a timeout, and the value says whether the shutdown has one
 		s.config.Recovery.Untimed, s.config.Recovery.HasShutdownTimeout = Sequences(), value == "but-shutdown"
+	case "shutdown.timeout":
+		s.config.Recovery.ShutdownTimeout, _ = time.ParseDuration(value)
 	case "from":
 		s.config.Recovery.KeepsPolicies = value == "0.4"
 	case "keep_stopped_units":

@@ -128,7 +128,9 @@ func (m *Machine) updateSuccessorWait() bool {
 	case op.Kind == OperationSwitchover && m.failOnWrongSuccessor(op):
 		return true
 	}
-	m.trackSuccessor(op.SuccessorWait)
+	if m.trackSuccessor(op.SuccessorWait); op.Kind == OperationShutdown && m.isHeldMaster(op.SuccessorWait.Successor) {
+		op.SuccessorWait.Until = min(op.SuccessorWait.Until, m.now.Add(m.takeoverLimit())) // the wait blocks all other operations
+	}
 	switch {
 	case m.successorReady(op.SuccessorWait) && op.Kind == OperationSwitchover:
 		m.finishOperation(ResultDone, "")
@@ -144,6 +146,12 @@ func (m *Machine) updateSuccessorWait() bool {
 	}
 
 	return true
+}
+
+func (m *Machine) isHeldMaster(node NodeID) bool {
+	master := m.state.RoleHolders.Master
+
+	return master.Node == node && legacyKind(master.Problem) == ProblemHeld
 }
 
 // successor returns the node that has the role now, and its term. The node is empty if there is
@@ -227,6 +235,8 @@ func (m *Machine) successorTimeoutReason(op *OperationState) string {
 	switch {
 	case node != "" && w.Role == RoleVice:
 		return fmt.Sprintf(advice.ViceNotReady, node, m.readyLimit(w.Role), m.successorProgress(node), node)
+	case op.Kind == OperationShutdown && m.isHeldMaster(node):
+		return fmt.Sprintf(advice.MasterNotReady, node, term, m.takeoverLimit(), m.successorProgress(node), node)
 	case node != "":
 		return fmt.Sprintf(advice.MasterNotReady, node, term, m.readyLimit(w.Role), m.successorProgress(node), node)
 	case w.Role == RoleVice:

@@ -124,6 +124,7 @@ func (r *reader) checkMastership() {
 func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
 	recovery.HasStopTimeout, recovery.HasShutdownTimeout = r.isSet("sequence.demote.timeout"), r.isSet("shutdown.timeout")
+	recovery.ShutdownTimeout = c.Shutdown.Timeout
 	recovery.KeepsPolicies, recovery.Listed, recovery.Stopped = c.CompatFiles[names.Compat04Name] != "", nil, nil
 	recovery.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".timeout")

@@ -661,7 +661,8 @@ NAME is master or vice. Nodes may have different values.
 # [shutdown]
 
 *timeout*
-	The time limit of all sequences of one shutdown together. Default: "55m", which ends no stop of a unit.
+	The time limit of all sequences of one shutdown together. Default: "55m", which ends no stop of a unit. In a shutdown of all nodes,
+	it also ends a held run; without the key, one that can be undone is aborted after 90 s.
 
 *emergency*
 	The time limit for the callbacks of *cssc-leave.service* if the operating system shuts down

@@ -44,6 +44,8 @@ type Feature struct {
 	ports Ports
 	// installing and reloading have capacity 1. They hold an entry while a task changes cssc.toml, and while one loads it.
 	installing, reloading chan struct{}
+	// awaited are the services that the running reload has yet to start.
+	awaited []levels.MemberView
 
 	files       filePart
 	activation  activationPart
@@ -82,7 +84,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{
 		Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip,
 	})
-	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync})
+	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync, Describe: f.describeAwaited})
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
 	h.Add(host.Hooks{Follow: f.oldBehavior.follow, Deadline: f.oldBehavior.deadline, Describe: f.oldBehavior.describe})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})

@@ -20,6 +20,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+const topicSlowStop = "slow stop in a change"
+
 // Reload is agent.Agent.Reload.
 func (f *Feature) Reload(ctx context.Context) error {
 	result := make(chan error, 1)
@@ -66,6 +68,7 @@ func (f *Feature) beginReload(ctx context.Context) error {
 
 func (f *Feature) endReload(ctx context.Context) {
 	_ = f.Tasks.Enter(context.WithoutCancel(ctx), func() {
+		f.awaited = nil
 		f.activation.withdrawStaged()
 		f.activation.savePrevious(nil)
 	})
@@ -187,11 +190,11 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 
 // reportSlowStop shows a problem from unitwork.SlowTime until ctx ends. A resource repeats a stop that fails, so that may take for ever.
 func (f *Feature) reportSlowStop(ctx context.Context, units []string) {
-	if topic := "stop of " + units[0]; async.Sleep(ctx, unitwork.SlowTime) {
+	if async.Sleep(ctx, unitwork.SlowTime) {
 		problem := problems.Of(advice.InstallAwaitsStop, strings.Join(units, " "), shell.Quote(units...))
-		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Put(topic, problem) })
+		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Put(topicSlowStop, problem) })
 		<-ctx.Done()
-		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Clear(topic) })
+		f.Tasks.Send(f.Tasks.Context(), func() { f.Problems.Clear(topicSlowStop) })
 	}
 }
 

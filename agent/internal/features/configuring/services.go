@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -86,6 +88,7 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 		f.reportInterruption(ctx, true)
 		defer f.reportInterruption(ctx, false)
 	}
+	f.noteAwaited(ctx, changes)
 	byRank := map[levels.Level][]string{}
 	for _, change := range changes {
 		if rank := change.level; !change.isWanted && change.IsActive {
@@ -106,4 +109,19 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 
 func (f *Feature) reportInterruption(ctx context.Context, isActive bool) {
 	_ = f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Push(levels.InterruptionObserved{Active: isActive}) }) // fails only at the exit
+}
+
+// noteAwaited records the services that start only after the stops of a change. The levels do not know them yet.
+func (f *Feature) noteAwaited(ctx context.Context, changes []serviceChange) {
+	awaited := lists.FilterMap(changes, func(c serviceChange) (levels.MemberView, bool) {
+		return levels.MemberView{Unit: c.Unit}, c.isWanted && !c.IsActive
+	})
+	_ = f.Tasks.Do(ctx, func() { f.awaited = awaited }) // the stops then fail too
+}
+
+// describeAwaited makes them an outage when a stop is slow.
+func (f *Feature) describeAwaited(report *host.Report) {
+	if report.Found.Has(topicSlowStop) {
+		report.MissingMembers = slices.Concat(report.MissingMembers, f.awaited)
+	}
 }

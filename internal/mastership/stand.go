@@ -45,6 +45,10 @@ func electionHandicap(f *Facts) levels.Handicap {
 			handicap = max(handicap, optionalHandicap)
 		}
 	}
+	// A node on which a service did not start may try when the master is off, but must not end one that may be serving.
+	if f.IsFencedPair && slices.ContainsFunc(f.View.Faults, func(fault levels.Fault) bool { return fault.Kind == levels.FaultStart }) {
+		handicap = max(handicap, optionalHandicap)
+	}
 
 	return handicap
 }

@@ -121,13 +121,13 @@ func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
 func HasDoubt(checks []levels.CheckView) bool { return slices.ContainsFunc(checks, castsDoubt) }
 
 // VerdictDelay returns how much longer than the lease those checks need to show that the master's silence is a fault of this node: until
-// their verdict if an attempt has failed, and otherwise until one would have.
+// their verdict if they have none or an attempt has failed, and otherwise until one would have.
 func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration {
 	var notice time.Duration
 	for _, check := range checks {
 		switch {
-		case !isOfNetwork(&check) || check.State != levels.CheckPassing:
-		case castsDoubt(check):
+		case !isOfNetwork(&check) || check.State == levels.CheckFailing:
+		case check.State != levels.CheckPassing, castsDoubt(check):
 			return verdictTime
 		case check.Kind == "ping":
 			notice = cmp.Or(notice, pingNoticeTime)

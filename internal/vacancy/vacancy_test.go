@@ -139,6 +139,7 @@ func TestVerdictDelayOutlastsAShortLease(t *testing.T) {
 		"a port, the default lease": {[]levels.CheckView{ping, port, ping}, 2 * time.Second, 0},
 		"a port, a short lease":     {[]levels.CheckView{port}, 400 * time.Millisecond, 700 * time.Millisecond},
 		"only the ping tells":       {[]levels.CheckView{ping, untested}, 2 * time.Second, 500 * time.Millisecond},
+		"a new carrier":             {[]levels.CheckView{{Kind: "port", State: levels.CheckUnknown}}, 2 * time.Second, 5 * time.Second},
 		"a failed attempt":          {[]levels.CheckView{ping, doubtful}, 2 * time.Second, 5 * time.Second},
 	} {
 		if got := VerdictDelay(c.checks, c.lease); got != c.want {

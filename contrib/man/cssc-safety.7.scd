@@ -2,7 +2,31 @@ cssc-safety(7)
 
 # NAME
 
-cssc-safety - the guarantee against split brain, and its limits
+cssc-safety - what cssc promises, and where that ends
+
+# THE PROMISE
+
+*Under any number of faults*, there is one master at most, and nothing that was acknowledged is lost. The status does not call a dead
+service served, and no serving master is powered off for a node that is known to be unable to serve.
+
+*Under any one fault*, also during ordinary commands, clients are served as the table for that kind of cluster says: _two-nodes.md_ has the
+one for pairs, and *SIZE OF THE CLUSTER* the other. cssc still gives each unit the time that it asks for, and obeys an operator's stop.
+
+*When all faults are repaired*, the cluster becomes whole, by itself or by the commands that *cssc status* names.
+
+*An operator is never stuck.* One command always brings a sound node into service, and the status names it when nothing else helps.
+
+Beyond that, cssc does what it can. Under several faults at once, a service may be down although some node could run it.
+
+The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happens without each.
+
+- Clocks run at the right rate, and disks keep what they have confirmed.
+- A node that is restored from a backup meets a node that has heard it since, before it votes or leads. No clone runs beside its original.
+- What an operator or a fence device states about a machine is true.
+- The master's work runs in its units, and ends when they are killed. For mounts and other work that may not, set *require_stopped*.
+- A service with data acknowledges only what its standbys have, and a service that can hang has a check.
+- Only the nodes have the cluster's key.
+- With *two_node = "available"*, the clients' network does not separate the nodes.
 
 # DESCRIPTION
 

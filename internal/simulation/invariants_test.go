@@ -3,6 +3,7 @@ package simulation
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 // TestEachInvariantCanFail plants a fault in a port. The history must violate the invariant with it, and nothing without it.
@@ -24,7 +25,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantEarlyCheckpoint, InvariantNothingLost, "settings nodes=n1,n2,n3 checkpoints=yes lease=10s\n+9s isolate master\n+30s switchover n2"},
 		{plantOldFile, InvariantNothingLost, "settings nodes=n1\n+1s apply n1 dns=master\n+5s power-cut n1 for=1s"},
 		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s power-cut master"},
-		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3 address=yes web=all\n+1s hang spare unit=web\n+1s power-cut master"},
+		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s disk-readonly all for=5s\n+30s power-cut master"},
 		{plantRefusedPowerOff, InvariantServed, "settings nodes=n1,n2 two_node=fence\n+0s settle\n+0s power-cut master"},
 		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+40s check-fails n2"},
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
@@ -72,5 +73,19 @@ func TestFalseStatementEndsTheVerdict(t *testing.T) {
 	result := simulate(t, parse(t, "settings nodes=n1,n2\n+1s isolate n1\n+10s failover n2 fenced=n1 unchecked"), nil, plantNone)
 	if !result.HasLied || len(result.Violations) > 0 {
 		t.Errorf("result = %+v, want a false statement and no violation", result)
+	}
+}
+
+// TestServiceIsJudgedUnderOneFault also checks that a step with several effects is one fault, and that a slow service is none.
+func TestServiceIsJudgedUnderOneFault(t *testing.T) {
+	for steps, isJudged := range map[string]bool{
+		"+1s unplug master": true,
+		"+1s slow-start all unit=web takes=3s\n+1s power-cut master": true,
+		"+1s break spare unit=web\n+1s power-cut master":             false,
+	} {
+		found := simulate(t, parse(t, "settings nodes=n1,n2,n3\n"+steps), nil, plantLostVotes).Violations
+		if len(found) == 0 || (found[0].At < 90*time.Second) != isJudged {
+			t.Errorf("%q: got %v, want a violation before the repair: %t", steps, found, isJudged)
+		}
 	}
 }

@@ -292,7 +292,9 @@ func (j *judge) followTrouble(m *machine) {
 	if isFaulty || len(w.faults) > 0 {
 		j.troubledAt = w.now()
 	}
-	isKnownUnable := func(service string) bool { return !j.isHealthy(m, service) && (!m.hasLatentFault(service) || m.isMarked()) }
+	isKnownUnable := func(service string) bool {
+		return !j.isHealthy(m, service) && (!m.hasLatentFault(service) || m.isMarked())
+	}
 	if !isFaulty || j.countServices(isKnownUnable) == 0 {
 		record.ableAt = w.now()
 	}

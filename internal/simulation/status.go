@@ -79,7 +79,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	case status.MayBeServing() && j.world.has(faultSilentGateway):
 		return ""
 	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() &&
-		master.system.masterWork() != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
+		master.system.masterWork() != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master) &&
+		(len(m.etc.keys) == 0 || slices.Contains(master.etc.keys, m.etc.keys[0])):
 		return "down"
 	default:
 		return j.falsePortClaim(m, status)

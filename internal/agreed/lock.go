@@ -17,8 +17,11 @@ type LocalLock struct {
 
 // Overrides reports whether the node must follow the entry, because it has missed or forgotten that change. If they differ otherwise,
 // the entry must follow the node: the operation has failed, was an unlock without a quorum, or is older than the state.
+// An unlock ends only a lock of which the state has known. Any other one is from before a join, and the unlock meant a former installation.
 func (l Lock) Overrides(local LocalLock) bool {
-	return l.IsLocked != local.IsLocked && l.Version > local.Seen
+	isUnknownLock := local.IsLocked && local.Seen == 0
+
+	return l.IsLocked != local.IsLocked && l.Version > local.Seen && !isUnknownLock
 }
 
 // SetLock changes the entry of a node, and reports whether it was different.

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -133,6 +134,7 @@ func (s shell) join(ctx context.Context) error {
 	if member == nil {
 		return levels.ErrUnreachable
 	}
+	ownKeys := m.etc.keys
 	m.etc.keys = member.etc.keys
 	w.noteEver("joined")
 	request := levels.JoinRequest{Address: history.AddressOf(member.name), By: requester}
@@ -155,6 +157,10 @@ func (s shell) join(ctx context.Context) error {
 	if _, name, isNamed := strings.Cut(fmt.Sprint(err), "join with the token of "); isNamed && isMember(w.machine(name)) {
 		m.etc.keys, request.Address = w.machine(name).etc.keys, history.AddressOf(name)
 		err = s.call(join)
+	}
+	if !mustLeave && errors.Is(err, levels.ErrRefused) && member.state.vote != nil && member.state.vote.OutdatedBy != "" &&
+		request.Address == history.AddressOf(member.name) {
+		m.etc.keys = ownKeys // cssc writes the keyring only after the member has answered its first request
 	}
 	if mustLeave && !hadNoEffect(err) {
 		w.after(restartDelay*10, func() { s.begin(m, history.Step{Kind: "start"}) })

@@ -188,11 +188,15 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	}); err != nil {
 		return peerwire.FileResponse{}, err
 	}
+	if outdatedBy != "" { // a join, also that of a member, would install keys that the cluster no longer accepts
+		return peerwire.FileResponse{}, fmt.Errorf("%w: the cluster has continued without %s, and has other keys; join with the token of %s",
+			levels.ErrRefused, f.Config().Levels.Node, outdatedBy)
+	}
 	if files := f.ports.Files; files != nil {
 		answer.Mode = files.Mode()
 	}
 	if request.Joining {
-		if err := checkJoiner(f.Status(), from, outdatedBy); err != nil {
+		if err := checkJoiner(f.Status(), from); err != nil {
 			return peerwire.FileResponse{}, err
 		}
 	}
@@ -200,14 +204,11 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	return answer, nil
 }
 
-func checkJoiner(status *levels.Status, joiner levels.NodeID, outdatedBy election.NodeID) error {
+func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
 	if status == nil {
 		return core.ErrJustStarted
 	}
 	switch at := slices.IndexFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == joiner }); {
-	case outdatedBy != "": // the new node would get keys that the cluster no longer accepts
-		return fmt.Errorf("%w: the cluster has continued without %s, and has other keys; join with the token of %s",
-			levels.ErrRefused, status.Node, outdatedBy)
 	case at < 0:
 		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(advice.JoinerUnlisted,
 			string(joiner), shell.Quote(string(joiner)))))

@@ -142,6 +142,8 @@ func (oldFiles) Mode() fs.FileMode                                        { retu
 func (oldFiles) Restrict(fs.FileMode) error                               { return nil }
 func (oldFiles) MissingAddresses(context.Context, config.Config) []string { return nil }
 func (oldFiles) WriteCompat(compatfiles.Texts) error                      { return nil }
+func (oldFiles) RemovedNodes() string                                     { return "" }
+func (oldFiles) SetRemovedNodes(string) error                             { return nil }
 func (oldFiles) CompatMark() string                                       { return "" }
 func (oldFiles) SetCompatMark(string) error                               { return nil }
 

@@ -111,6 +111,9 @@ func (f etcFiles) WriteCompat(texts compatfiles.Texts) error {
 func (f etcFiles) CompatMark() string            { return compatfiles.Mark(f.w.etc) }
 func (f etcFiles) SetCompatMark(id string) error { return compatfiles.SetMark(f.w.etc, id) }
 
+func (etcFiles) RemovedNodes() string         { return "" }
+func (etcFiles) SetRemovedNodes(string) error { return nil }
+
 // askAt sends a request to the node that has the address.
 func (t *testEnv) askAt(ctx context.Context, _, address string, from levels.NodeID, data []byte) ([]byte, error) {
 	node, _, _ := strings.Cut(address, ":")

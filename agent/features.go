@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
 	"github.com/cssc-ha/cssc/agent/internal/features/groups"
 	"github.com/cssc-ha/cssc/agent/internal/features/history"
+	"github.com/cssc-ha/cssc/agent/internal/features/inquiring"
 	"github.com/cssc-ha/cssc/agent/internal/features/keys"
 	"github.com/cssc-ha/cssc/agent/internal/features/lifecycle"
 	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
@@ -29,6 +30,7 @@ import (
 type features struct {
 	pausing     *pausing.Feature
 	configuring *configuring.Feature
+	inquiring   *inquiring.Feature
 	replication *replication.Feature
 	checkpoints *checkpoints.Feature
 	fencing     *fencing.Feature
@@ -49,6 +51,7 @@ func addFeatures(h *host.Host, ports *completePorts, options *Options) (f featur
 	f.configuring = configuring.New(h, configuring.Ports{
 		Files: ports.Files, Dial: ports.DialChecker, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
 	})
+	f.inquiring = inquiring.New(h, inquiring.Ports{Files: ports.Files, TryJoin: f.configuring.TryJoin})
 	f.replication = replication.New(h, ports.Store)
 	f.checkpoints = checkpoints.New(h) // after replication, for whose writes the clients of a database wait
 	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})

@@ -167,14 +167,14 @@ func (a *Agent) Resume(ctx context.Context, by string) (bool, error) {
 
 // Failover records an operator's statement that nodes are off and stay off. An accepted loss of data applies only to this group.
 func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
-	if isHandled, err := a.loop.features.configuring.ConfirmFormerOff(ctx, request); isHandled || err != nil {
+	if isHandled, err := a.loop.features.inquiring.ConfirmFormerOff(ctx, request); isHandled || err != nil {
 		return err
 	}
 	if request.Fenced == "" {
 		return a.loop.features.fencing.Failover(ctx, request)
 	}
 	if !request.Force {
-		if err := a.cluster.loop.features.configuring.RequireNoRejecter(ctx); err != nil {
+		if err := a.cluster.loop.features.inquiring.RequireNoRejecter(ctx); err != nil {
 			return err
 		}
 	}
@@ -190,7 +190,7 @@ func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) er
 
 // ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
 func (a *Agent) ResetVoter(ctx context.Context, by string) error {
-	if err := a.cluster.loop.features.configuring.RequireNoRejecter(ctx); err != nil {
+	if err := a.cluster.loop.features.inquiring.RequireNoRejecter(ctx); err != nil {
 		return err
 	}
 

@@ -67,6 +67,7 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
+		"internal/decide/absence",
 		"internal/compatfiles", "internal/grouping", "internal/migration", "internal/needs", "internal/outdated", "internal/port", "internal/witness", "x/sys",
 	}
 
@@ -150,8 +151,10 @@ func rules() map[string]rule {
 		},
 		"internal/witness/link": {imports: []string{"internal/witness", "internal/atomicfile", "internal/ifaddr", "serfcmm/keyring"}},
 
-		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
-		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},
+		"internal/decide/absence": {std: slices.Concat(pure, []string{"hash/fnv"})},
+
+		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/absence"}},
+		"serfcmm/election/sim": {imports: []string{"serfcmm/election", "internal/decide/absence"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
 		"serfcmm/keyring":      {imports: []string{"internal/atomicfile", "internal/textfile"}},
 		"serfcmm/wire": {

@@ -156,6 +156,24 @@ func (f configFiles) WriteCompat(texts compatfiles.Texts) error {
 func (f configFiles) CompatMark() string            { return compatfiles.Mark(f.dir) }
 func (f configFiles) SetCompatMark(id string) error { return compatfiles.SetMark(f.dir, id) }
 
+func (f configFiles) removedPath() string { return filepath.Join(f.dir, ".removed-nodes") }
+
+// RemovedNodes returns the text that SetRemovedNodes has saved, or "".
+func (f configFiles) RemovedNodes() string {
+	text, _ := os.ReadFile(f.removedPath())
+
+	return string(text)
+}
+
+// SetRemovedNodes saves the text. An empty one removes the file.
+func (f configFiles) SetRemovedNodes(text string) error {
+	if text == "" {
+		return atomicfile.Remove(f.removedPath())
+	}
+
+	return atomicfile.Write(f.removedPath(), []byte(text), atomicfile.Options{Mode: 0o600, Durability: atomicfile.Durable})
+}
+
 // askAt sends a request to the node at an address, encrypted with the keys of a file.
 func askAt(ctx context.Context, path, address string, from levels.NodeID, request []byte) ([]byte, error) {
 	var ring keyring.Ring

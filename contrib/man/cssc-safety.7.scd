@@ -169,7 +169,8 @@ which *cssc explain* shows.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and gives up its role
 for an answer within 35 s, unless its agent has restarted. It remembers such a takeover, and its status says what to do. That takes
-version 0.5 at the removal and on both nodes.
+version 0.5 at the removal and on both nodes. Their addresses are also in /etc/cssc/.removed-nodes, if that can be written, so that members
+which have all lost /var/lib/cssc still ask them.
 
 # CHANGES OF THE CLUSTER
 
@@ -332,7 +333,8 @@ on any node, eligible or not, and with *insecure = true* every host. See _operat
 
 *A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed or removed
 address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never heard
-that node. _Do:_ run the *cssc failover* that the status names.
+that node. A node of an unrelated cluster with other keys counts as silent, unless it runs 0.5 or earlier.
+_Do:_ run the *cssc failover* that the status names.
 
 *A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
 

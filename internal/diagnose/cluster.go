@@ -189,6 +189,8 @@ func deadDiskAdvice(status *levels.Status) string {
 func noVoteAdvice(status *levels.Status) string {
 	informed := NodeNames(Agents(status), func(n levels.NodeView) bool { return n.Alive && n.Vote && !n.Self && n.State == levels.StateUp })
 	switch {
+	case status.TakenOverBy != "": // the problem of that takeover names the way out
+		return "this node has no vote"
 	case 2*len(informed) > status.Voters:
 		return fmt.Sprintf(advice.OthersKnowWhy, informed[0])
 	case !FindNode(status.Nodes, status.Node).Eligible:

@@ -69,4 +69,7 @@ type ConfigFiles interface {
 	WriteCompat(texts compatfiles.Texts) error
 	CompatMark() string
 	SetCompatMark(id string) error
+	// RemovedNodes returns the text that SetRemovedNodes has saved beside cssc.toml, or "".
+	RemovedNodes() string
+	SetRemovedNodes(text string) error
 }

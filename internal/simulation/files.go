@@ -35,6 +35,7 @@ type etcFiles struct {
 	// isCompatRemoved reports that the agent has removed the file of the setting upgraded.
 	isCompatRemoved bool
 	compatMark      string
+	removedNodes    string
 }
 
 // writeConfig replaces cssc.toml. It adds a missing [local], which stands for the name of the host.
@@ -144,6 +145,20 @@ func (f filesPort) CompatMark() string {
 func (f filesPort) SetCompatMark(id string) error {
 	return f.p.do(func() error {
 		f.p.etc.compatMark = id
+
+		return nil
+	})
+}
+
+func (f filesPort) RemovedNodes() string {
+	text, _ := read(f.p, func() string { return f.p.etc.removedNodes })
+
+	return text
+}
+
+func (f filesPort) SetRemovedNodes(text string) error {
+	return f.p.do(func() error {
+		f.p.etc.removedNodes = text
 
 		return nil
 	})

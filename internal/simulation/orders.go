@@ -132,6 +132,7 @@ func (o *operator) takeBackOrders() {
 		} else if o.nodes[m.index].mayHaveLeft() {
 			give(m, "start")
 		}
+		o.followHeir(m)
 	}
 	if o.mayBePaused() {
 		give(console, "resume")
@@ -158,5 +159,18 @@ func (o *operator) agreeOnFile(m *machine) {
 		_ = give("apply", "stopped=", "force")
 	} else if strings.Contains(refusal, "remove it with one") && give("config-discard") != nil {
 		_ = give("apply", "stopped=", "dns=", "dns_address=", "resource=", "force")
+	}
+}
+
+// followHeir copies the files of a removed node that has taken over, as the status says, if those have become the files of the cluster.
+func (o *operator) followHeir(m *machine) {
+	if m.agent() == nil || m.agent().agent.Status() == nil {
+		return
+	}
+	heir := o.world.machine(string(m.agent().agent.Status().TakenOverBy))
+	if heir != nil && heir.isMaster() && o.world.judge.reference().Lists(heir.name) && heir.settings().Lists(m.name) {
+		m.etc.keys = heir.etc.keys
+		m.writeConfig(heir.etc.text)
+		_ = o.run(m, history.Step{Kind: "edit"}) // it reloads, and run logs the error
 	}
 }

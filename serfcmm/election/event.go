@@ -136,6 +136,8 @@ type (
 		Votes   []VoteShare
 		// IsUnlisted reports that it has said that its table lacks this node.
 		IsUnlisted bool
+		// IsUnknown reports that it has said that its cluster neither lists nor has removed a node with the address of this one.
+		IsUnknown bool
 		// HasOtherKeys reports that it has told Cluster and Record without authentication. HasNoRecord reports that it has said that it has none.
 		HasOtherKeys, HasNoRecord bool
 	}

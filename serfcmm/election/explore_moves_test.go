@@ -268,6 +268,7 @@ func TestForkCopiesEveryReference(t *testing.T) {
 		for field := range at.Fields() {
 			switch kind := field.Type.Kind(); {
 			case field.Name == "config" || field.Name == "result" || field.Name == "decoded":
+			case field.Name == "absence": // it never changes a list in place
 			case kind == reflect.Map || kind == reflect.Slice || kind == reflect.Pointer || kind == reflect.Interface:
 				found = append(found, prefix+field.Name)
 			case kind == reflect.Struct:
@@ -378,7 +379,7 @@ func (c *canonicalWriter) flags(flags ...bool) {
 func ignored(name string) bool {
 	switch name {
 	case "config", "result", "serial", "dropped", "stale", "reason", "noMasterReason", "Reason", "values", "wishList", "firstRound", "now", "flapLoggedAt", "newCluster", "answer",
-		"echo", "decoded", "writingSince":
+		"echo", "listed", "decoded", "writingSince":
 		return true
 	case "saved": // it is what the disk holds, unless a save has failed
 		return true

@@ -1,12 +1,12 @@
 package election
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/decide/absence"
 )
 
 // follower is what a node knows about its master.
@@ -93,7 +93,7 @@ func (m *Machine) receive(message Message) {
 	}
 	if sender.cluster != 0 {
 		m.dropMessage(message, advice.OfOtherCluster)
-		m.noteOtherCluster(message.From, message.Record)
+		m.noteOtherCluster(message.From, message.Record.of(sender.cluster))
 		if message.Kind == KindProbe {
 			m.answerProbe(message)
 		}
@@ -130,7 +130,8 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 	} else if replaced {
 		return false
 	}
-	sender.lastMessageAt, sender.isOff, m.firstContact = m.now, false, cmp.Or(m.firstContact, m.now)
+	sender.lastMessageAt, sender.isOff = m.now, false
+	m.absence.Hear(absence.Instant(m.now))
 
 	return true
 }
@@ -182,7 +183,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 	case KindPromise:
 		m.recordPromise(message)
 	case KindReport:
-		m.noteReport(message, sender)
+		m.noteReport(message)
 		if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {
 			sender.reportedAt, sender.mustReport = m.now, false
 		}
@@ -244,10 +245,8 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 		m.awaitViceChoice()
 		m.reason = "renewal of " + string(message.From)
 	}
-	if m.isInformed = true; m.state.ReplacedBy != "" {
-		m.state.ReplacedBy, m.dirty = "", true
-	}
-	m.endRejections()
+	m.absence.Follow()
+	m.saveMarks()
 	m.endLettingGo()
 	m.masterID, m.vice = message.From, message.Vice
 	m.lastMaster, m.lastVice, m.formerVice = message.From, message.Vice, message.Vice

@@ -24,6 +24,9 @@ func (m *Machine) foundCluster() {
 	if m.state.Term > 0 && len(m.config.Nodes) > 1 {
 		return // its state file comes from a cluster
 	}
+	if m.absence.AwaitsRemoved() {
+		return // as a new voter, it can follow a removed node that has taken over
+	}
 	m.found("all nodes have answered, and none has seen a master", m.state.Term)
 }
 
@@ -57,9 +60,9 @@ func (m *Machine) found(why string, term Term) {
 		Voters:       []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}},
 	}
 	m.state.Term, m.state.Vote, m.state.Master = max(m.state.Term, term), Identity{}, Identity{}
-	m.state.ReplacedBy, m.dirty = "", true
-	m.endRejections()
-	m.freeSince, m.inquiryUntil, m.isInformed = m.now, 0, true
+	m.freeSince, m.dirty = m.now, true
+	m.absence.Found()
+	m.saveMarks()
 	m.note(TopicVoters, "this node founds a cluster: %s", why)
 }
 
@@ -82,6 +85,7 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 	case m.knowsMaster():
 		return requestError(operation, ErrNotNeeded, "it follows %s", m.masterID)
 	}
+	m.absence.Forget()
 	m.abandonBallot("this node forgets its cluster")
 	m.state = State{Voter: voter}
 	m.promise, m.newCluster, m.released, m.held = promise{}, cluster, 0, nil

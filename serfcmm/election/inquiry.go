@@ -6,43 +6,51 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/decide/absence"
 )
 
-// While a node was off, an operator may have retired it, together with enough others to elect a master. So a node that has known no master
-// since its start asks all listed nodes for their records, and neither votes nor is a candidate until all have answered or the time is up.
-// A voter that a newer record lacks saves that record, and elects nobody from then on. rejection.go handles the nodes that run and do
-// not admit this one.
+// Package absence decides whether the cluster has gone on without this node. This file tells it what the election sees, and performs
+// what follows. A voter that a newer record lacks saves that record, and elects nobody from then on.
 
-const (
-	// bootTimeout bounds the wait of a sole voter after the start of the agent. A switch port with classic spanning tree takes 30 s to
-	// forward. inquiryLeases, times the lease, bounds it on a node whose network is up already.
-	bootTimeout   = 35 * time.Second
-	inquiryLeases = 3
-	// contactTimeout, or a longer lease, bounds the wait of any other node, from its first contact with another one.
-	contactTimeout = 2 * time.Second
-)
-
-// inquiry is the state of that wait.
+// inquiry is the state of the questions for the records of the other nodes.
 type inquiry struct {
-	// inquiryUntil ends the wait of a sole voter for answers to the probes after inquiryRound.
-	inquiryUntil Instant
+	absence absence.Machine
+	// inquiryRound precedes the probes whose answers count for a sole voter.
 	inquiryRound Round
-	// isInformed reports that this process has known a master. firstContact is the time of its first message from another node, or 0.
-	isInformed   bool
-	firstContact Instant
 	// catchUpUntil ends the time in which a node without a record takes one from a report.
 	catchUpUntil Instant
 }
 
-// inquire makes a sole voter wait for new reports of the other nodes, for the timeout or inquiryLeases, whichever is longer.
-func (m *Machine) inquire(timeout time.Duration) {
-	if !m.hasRecord() || m.hasOtherVoters() || m.isMaster() {
-		return
+// Absence is for the agent of this module, which adds the answers of removed nodes between two steps, and reads the verdict.
+func (m *Machine) Absence() *absence.Machine { return &m.absence }
+
+func (m *Machine) absentee() absence.Self {
+	return absence.Self{
+		Now: absence.Instant(m.now), Lease: m.config.Lease, Record: m.state.Record.of(m.state.Cluster), Twin: string(m.Twin()),
+		HasRecord: m.hasRecord(), HasOtherVoters: m.hasOtherVoters(), IsMaster: m.isMaster(), HasOtherMaster: m.hasOtherMaster(),
 	}
-	m.abandonBallot("another node may be the master")
-	m.inquiryUntil = max(m.inquiryUntil, m.now.Add(max(timeout, inquiryLeases*m.config.Lease)))
-	m.inquiryRound = m.round
-	m.eachNode(anyNode, func(id NodeID) { m.peers[id].hasNoNewerRecord = false })
+}
+
+func (n RecordNumber) of(cluster ClusterID) absence.Record {
+	return absence.Record{Cluster: uint64(cluster), Term: uint64(n.Term), Version: n.Version}
+}
+
+// saveMarks follows each call that may change them. Nothing else writes them into the state.
+func (m *Machine) saveMarks() (hasChanged bool) {
+	replacedBy, outdatedBy := NodeID(m.absence.Marks().ReplacedBy), NodeID(m.absence.Marks().OutdatedBy)
+	if hasChanged = replacedBy != m.state.ReplacedBy || outdatedBy != m.state.OutdatedBy; hasChanged {
+		m.state.ReplacedBy, m.state.OutdatedBy, m.dirty = replacedBy, outdatedBy, true
+	}
+
+	return hasChanged
+}
+
+// inquire makes a sole voter wait for new reports of the other nodes.
+func (m *Machine) inquire(timeout time.Duration) {
+	if m.absence.Inquire(m.absentee(), timeout) {
+		m.abandonBallot("another node may be the master")
+		m.inquiryRound = m.round
+	}
 }
 
 // isAwaited reports whether this node still needs an answer of the node.
@@ -53,7 +61,7 @@ func (m *Machine) isAwaited(node Node) bool {
 	case m.hasOtherVoters():
 		return p.lastMessageAt == 0 || m.isAhead(node)
 	default:
-		return !p.hasNoNewerRecord
+		return !m.absence.HasConfirmed(string(node.ID))
 	}
 }
 
@@ -62,17 +70,14 @@ func (m *Machine) inquiryEnd() Instant {
 	if m.awaitsVacancy() {
 		return Forever
 	}
-	if end := m.rejectionEnd(); end != 0 {
-		return end
+	if by, end := m.absence.Rejecter(absence.Instant(m.now), m.knowsMaster()); by != "" {
+		return Instant(end)
 	}
-	end := m.inquiryUntil
-	if m.hasOtherVoters() {
-		if m.isInformed || m.firstContact == 0 || m.followsTable() {
-			return 0
-		}
-		end = m.firstContact.Add(max(contactTimeout, m.config.Lease))
+	end := Instant(m.absence.SilenceEnd(m.absentee()))
+	if end == 0 || m.followsTable() && m.hasOtherVoters() {
+		return 0
 	}
-	if m.now >= end || !slices.ContainsFunc(m.config.Nodes, m.isAwaited) {
+	if !slices.ContainsFunc(m.config.Nodes, m.isAwaited) {
 		return 0
 	}
 
@@ -93,18 +98,17 @@ func (m *Machine) answerProbe(probe Message) {
 }
 
 // noteReport takes a newer record.
-func (m *Machine) noteReport(report Message, sender *peer) {
+func (m *Machine) noteReport(report Message) {
 	hasMaster := m.isMaster() || m.knowsMaster()
 	isFree := m.ballot == nil && !hasMaster && m.isUnpromised() // else a record could void the promise on which a lease rests
 	switch isNewer := m.hasNewerRecord(report); {
 	case isNewer && isFree && m.needsRecord(report):
 		m.storeRecord(report, Identity{})
 	case isNewer: // the inquiry lasts until this node can take that
-		m.firstContact = m.now
+		m.absence.Prolong(absence.Instant(m.now))
 	case isFree && report.Round > m.inquiryRound && report.Round <= m.round:
-		sender.hasNoNewerRecord = true
-		m.endRejection(report.From)
-		m.endRemoval(report)
+		m.absence.Confirm(m.absentee(), string(report.From), uint64(report.Cluster))
+		m.saveMarks()
 	}
 }
 
@@ -118,21 +122,85 @@ func (m *Machine) needsRecord(report Message) bool {
 }
 
 // noteOtherCluster retires this node if an operator has founded the cluster of another one while this one was off.
-func (m *Machine) noteOtherCluster(of NodeID, record RecordNumber) {
-	mayHaveBeenOff := !m.isInformed && !m.isMaster() && m.hasRecord() // else a stray cluster could retire a sound node
-	if !mayHaveBeenOff || m.state.ReplacedBy != "" || !m.isFoundedLater(record) {
+func (m *Machine) noteOtherCluster(of NodeID, record absence.Record) {
+	if !m.absence.MeetCluster(m.absentee(), string(of), record) {
 		return
 	}
-	m.state.ReplacedBy, m.dirty = of, true
+	m.saveMarks()
 	m.abandonBallot(m.replacedText())
 	m.endPause("an operator has founded a new cluster")
 	m.note(TopicVoters, "%s", m.replacedText())
 }
 
-// isFoundedLater reports whether an operator has founded another cluster after this node's last term. Only such a cluster has a term
-// from the wall clock.
-func (m *Machine) isFoundedLater(record RecordNumber) bool {
-	return record.Term >= max(leapEra, m.state.Record.Term+1)
+// noteRejection applies the answer of a node that does not admit this one.
+func (m *Machine) noteRejection(ev Rejected) {
+	p := m.peers[ev.By]
+	if p == nil || !m.hasRecord() || m.away {
+		return
+	}
+	answer := absence.Answer{
+		By: string(ev.By), Record: ev.Record.of(ev.Cluster), HasNoRecord: ev.HasNoRecord, IsUnlisted: ev.IsUnlisted, IsUnknown: ev.IsUnknown,
+		HasOtherKeys: ev.HasOtherKeys, WasHeard: p.lastMessageAt != 0,
+	}
+	if !ev.HasOtherKeys {
+		m.takeRejectersRecord(ev)
+	}
+	if !ev.HasOtherKeys && m.absence.MeetTwin(m.absentee(), answer) {
+		m.saveMarks()
+		if m.abandonBallot(m.replacedText()); m.isMaster() {
+			m.loseMastership(m.replacedText())
+		}
+	}
+	if !m.absence.Reject(m.absentee(), answer) {
+		return
+	}
+	if m.isMaster() {
+		m.loseMastership(string(ev.By) + " has other keys, and reports that term " + termText(ev.Record.Term) + " has begun")
+	}
+	if m.abandonBallot(string(ev.By) + " rejects this node"); m.saveMarks() {
+		m.note(TopicVoters, "%s", m.rejectionText())
+	}
+}
+
+// takeRejectersRecord applies what a node with a common key has told.
+func (m *Machine) takeRejectersRecord(ev Rejected) {
+	told := Message{From: ev.By, Refusal: RefusalRecord, Cluster: ev.Cluster, Record: ev.Record, Votes: ev.Votes}
+	switch {
+	case ev.Cluster != m.state.Cluster:
+		m.noteOtherCluster(ev.By, ev.Record.of(ev.Cluster))
+	case ev.Record.Version > 0 && m.hasNewerRecord(told) && !m.hasOtherMaster():
+		if m.isMaster() {
+			m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")
+		}
+		m.abandonBallot(string(ev.By) + " has a newer record of the voters")
+		m.storeRecord(told, Identity{})
+		m.note(TopicVoters, "%s no longer lists this node; voters of record %v: %v", ev.By, ev.Record, m.state.Record)
+	}
+}
+
+// rejecter returns a node for whose rejection this one waits, or "".
+func (m *Machine) rejecter() NodeID {
+	by, _ := m.absence.Rejecter(absence.Instant(m.now), m.knowsMaster())
+
+	return NodeID(by)
+}
+
+func (m *Machine) isRejectedBy(id NodeID) bool {
+	return m.absence.IsRejectedBy(absence.Instant(m.now), string(id))
+}
+
+// rejectionText explains the wait.
+func (m *Machine) rejectionText() string {
+	by := m.rejecter()
+	if by != m.state.OutdatedBy {
+		return fmt.Sprintf(advice.Rejected, by)
+	}
+	wayOut := ""
+	if !m.isRejectedBy(by) {
+		wayOut = m.wayOutText()
+	}
+
+	return fmt.Sprintf(advice.OutdatedKeys, by, wayOut)
 }
 
 func (m *Machine) replacedText() string {
@@ -169,8 +237,8 @@ func (m *Machine) inquiryText() string {
 	}
 
 	if !m.mayFoundWithData() {
-		return fmt.Sprintf(advice.SoleVoterWithoutData, m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "), joinNodes(awaited, ","))
+		return fmt.Sprintf(advice.SoleVoterWithoutData, m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "), joinNodes(awaited, ","))
 	}
 
-	return fmt.Sprintf(advice.SoleVoter, m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "), joinNodes(awaited, ","))
+	return fmt.Sprintf(advice.SoleVoter, m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "), joinNodes(awaited, ","))
 }

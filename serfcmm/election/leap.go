@@ -1,6 +1,10 @@
 package election
 
-import "time"
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/decide/absence"
+)
 
 // A node that founds the cluster again does not know the terms of the nodes that are off, which may have done the same. The wall
 // clock orders these leaps. Nothing else depends on it: with any clock the term rises above all that the node knows.
@@ -13,7 +17,7 @@ const (
 	// termsPerSecond lets the terms of the clock outrun those of elections, and gives nodes different terms in one second.
 	termsPerSecond = 4
 	// leapEra is the largest random leap of earlier releases.
-	leapEra = Term(1) << 30
+	leapEra = Term(absence.ClockEra)
 )
 
 // leap holds the values of an operator's statement that choose the next term.

@@ -30,13 +30,15 @@ func TestBootedMajorityMeetsOtherKeys(t *testing.T) {
 		change func(*election.Rejected)
 		waits  time.Duration
 	}{
-		"same record":       {func(*election.Rejected) {}, 0},
-		"reinstalled":       {func(r *election.Rejected) { *r = election.Rejected{By: "n1", HasOtherKeys: true, HasNoRecord: true} }, 0},
-		"unrelated cluster": {func(r *election.Rejected) { r.Cluster, r.Record.Term = 99, 50 }, 0},
-		"no notice":         {func(r *election.Rejected) { *r = election.Rejected{By: "n1"} }, 34 * time.Second},
-		"later version":     {func(r *election.Rejected) { r.Record.Version++ }, never},
-		"later term":        {func(r *election.Rejected) { r.Record.Term += 1 << 30 }, never},
-		"reset":             {func(r *election.Rejected) { r.Cluster, r.Record.Term = 99, 1<<31 }, never},
+		"same record":               {func(*election.Rejected) {}, 0},
+		"reinstalled":               {func(r *election.Rejected) { *r = election.Rejected{By: "n1", HasOtherKeys: true, HasNoRecord: true} }, 0},
+		"unrelated cluster":         {func(r *election.Rejected) { r.Cluster, r.Record.Term = 99, 50 }, 0},
+		"stranger after a takeover": {func(r *election.Rejected) { r.Cluster, r.Record.Term, r.IsUnknown = 99, 1<<31, true }, 0},
+		"removed by hand":           {func(r *election.Rejected) { r.Record.Term, r.IsUnknown = 1<<31, true }, never},
+		"no notice":                 {func(r *election.Rejected) { *r = election.Rejected{By: "n1"} }, 34 * time.Second},
+		"later version":             {func(r *election.Rejected) { r.Record.Version++ }, never},
+		"later term":                {func(r *election.Rejected) { r.Record.Term += 1 << 30 }, never},
+		"reset":                     {func(r *election.Rejected) { r.Cluster, r.Record.Term = 99, 1<<31 }, never},
 	} {
 		for locked, winner := range map[election.NodeID]election.NodeID{"n3": "n2", "n2": "n3"} {
 			t.Run(name, func(t *testing.T) {

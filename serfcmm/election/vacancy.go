@@ -1,6 +1,10 @@
 package election
 
-import "time"
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/decide/absence"
+)
 
 // With Config.Available, one of two nodes retires a silent other one when nobody answers for the master's addresses. That evidence is
 // false while the clients' network separates the nodes, so two masters can result. They keep probing, and one of them gives up as soon
@@ -10,7 +14,7 @@ import "time"
 const minProbePause = 250 * time.Millisecond
 
 // DoubtDelay is how long a doubt delays a takeover. A switch port with classic spanning tree takes 30 s to forward.
-const DoubtDelay = bootTimeout
+const DoubtDelay = absence.BootTimeout
 
 // trafficWindow tells a client, which repeats its request each second, from a single packet on an otherwise silent port.
 const trafficWindow = 3 * time.Second
@@ -285,25 +289,6 @@ func (m *Machine) claimObstacle() string {
 	}
 
 	return ""
-}
-
-// noteRemoval retires this node if its twin has removed it from their cluster. A probe would otherwise let it take over.
-func (m *Machine) noteRemoval(ev Rejected) {
-	isRemoval := ev.IsUnlisted && ev.By == m.Twin() && ev.Cluster == m.state.Cluster
-	if !isRemoval || m.state.ReplacedBy != "" {
-		return
-	}
-	m.state.ReplacedBy, m.dirty = ev.By, true
-	if m.abandonBallot(m.replacedText()); m.isMaster() {
-		m.loseMastership(m.replacedText())
-	}
-}
-
-// endRemoval follows an answer without a newer record. The twin gives one only if it lists this node again, and needs its vote then.
-func (m *Machine) endRemoval(report Message) {
-	if report.From == m.Twin() && report.From == m.state.ReplacedBy && report.Cluster == m.state.Cluster {
-		m.state.ReplacedBy, m.dirty = "", true
-	}
 }
 
 // isTwinServing reports whether the last probe has contradicted a statement that the other node is off.

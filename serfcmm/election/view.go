@@ -287,6 +287,8 @@ func (m *Machine) formingText() string {
 		missing += " and " + strconv.Itoa(more) + " more"
 	}
 	switch founder := m.config.founder(); {
+	case m.absence.AwaitsRemoved():
+		return "no cluster is founded while a removed node may have continued the former one"
 	case slices.ContainsFunc(m.config.Nodes, func(node Node) bool { return node.ID != m.config.Self && m.peers[node.ID].hasRecord }):
 		return "this node has no vote; the next master gives it one" + m.wayOutText()
 	case missing == "" && founder != m.config.Self:

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/absence"
 	"github.com/cssc-ha/cssc/internal/grouping"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -65,10 +66,8 @@ type Facts struct {
 	StopsServices bool
 	// HasLeft reports that this node has left the gossip, IsLeaving that the call to do so has not returned.
 	HasLeft, IsLeaving bool
-	// IsRejected reports that a listed node has answered that it does not list this one.
-	IsRejected bool
-	// AwaitsFormerNode reports that a removed node has taken over, or has yet to deny that.
-	AwaitsFormerNode bool
+	// Absence says whether the cluster has gone on without this node.
+	Absence absence.Verdict
 	// WitnessHasCandidate reports that the witness hears another node, and could vote for it.
 	WitnessHasCandidate bool
 	// IsWitnessOld reports that the witness answers, and knows no groups.

@@ -3,6 +3,8 @@
 package addresses_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -42,6 +44,16 @@ func TestTrialRemovedNodeHasTakenOver(t *testing.T) {
 		p.requireNoStart(kept)
 		harness.AwaitSuccess(t, kept, statement+" --yes")
 		p.awaitOnlyOn(kept)
+	})
+	t.Run("lost state", func(t *testing.T) {
+		p, kept, removed := takeOverOnRemovedNode(t)
+		if err := os.RemoveAll(filepath.Join(kept.Root(), "var/lib/cssc")); err != nil {
+			t.Fatal(err)
+		}
+		kept.Boot(t)
+		p.awaitHeldBack(kept, removed)
+		p.requireNoStart(kept)
+		p.follow(kept, removed)
 	})
 	t.Run("late link", func(t *testing.T) {
 		p, kept, removed := takeOverOnRemovedNode(t)

@@ -4,6 +4,8 @@ package fencing_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -75,6 +77,36 @@ func TestTrialRemovedNodesStayQuietAfterARotation(t *testing.T) {
 	kept.Run(t, "systemctl", "is-active", "cssc-master.target")
 	c.CutPower(t, append(removed, kept, added)...)
 	requireQuiet()
+}
+
+// TestTrialUnrelatedClusterCountsAsSilence gives the address of a dead node to another cluster, whose term is from the wall clock. After a
+// blackout the majority must elect a master.
+func TestTrialUnrelatedClusterCountsAsSilence(t *testing.T) {
+	t.Parallel()
+	cluster := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Mastership: fmt.Sprintf("lease = %q\n", quietLease)})
+	c := harness.WithRecorders(t, cluster, quietLease)
+	c.Boot(t)
+	stranger := c.WaitRoles().Vice
+	members := c.Without(stranger)
+	awaitStatusMatch(t, stranger, "voters=3 voters_heard=3")
+	c.CutPower(t, c.Members()...)
+	bootBlank := func() {
+		if err := os.RemoveAll(filepath.Join(stranger.Root(), "var/lib/cssc")); err != nil {
+			t.Fatal(err)
+		}
+		stranger.Boot(t)
+	}
+	fixture.Unconfigure(t, stranger)
+	bootBlank()
+	harness.Shell(t, stranger, fixture.InitLine("other", stranger, c.AddUnlistedNode(t, "")))
+	c.CutPower(t, stranger)
+	bootBlank()
+	harness.AwaitSuccess(t, stranger, "cssc voter reset --yes")
+	harness.AwaitSuccess(t, stranger, "cssc lock --force --yes") // the recorders allow one master
+	for _, node := range members {
+		node.Boot(t)
+	}
+	t.Log(awaitStatusMatch(t, members[0], "master_ready=yes"))
 }
 
 // TestTrialViceWithADeadServiceKeepsTheMaster cuts the link of a pair whose vice cannot run its service, under a policy that lets its init

@@ -1,5 +1,7 @@
 package main
 
+const rejectionFile = "../../internal/decide/absence/rejection.go"
+
 // inquiries returns the bugs of the inquiry.
 func inquiries() []mutant {
 	const file = "inquiry.go"
@@ -14,12 +16,12 @@ func inquiries() []mutant {
 			"a fenced voter returns and stands before a member has answered",
 		},
 		{
-			"inquiry-after-every-restart", "machine.go", "options.FirstRound, options.KnewMaster", "options.FirstRound, false",
+			"inquiry-after-every-restart", "machine.go", "options.KnewMaster", "false",
 			"a restart of the agent delays a failover",
 		},
 		{
-			"inquiry-never-ends-early", file, " || !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
-			" || !m.hasOtherVoters() && !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
+			"inquiry-never-ends-early", file, "if !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
+			"if !m.hasOtherVoters() && !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
 			"a cluster boots 2 s later although all nodes answer",
 		},
 		{
@@ -39,11 +41,11 @@ func inquiries() []mutant {
 			"a node of a replaced cluster is elected",
 		},
 		{
-			"inquiry-any-cluster-replaces", file, "max(leapEra, m.state.Record.Term+1)", "m.state.Record.Term+1",
+			"inquiry-any-cluster-replaces", rejectionFile, "max(ClockEra, own.Term+1)", "own.Term+1",
 			"a node retires for a cluster that no operator has founded",
 		},
 		{
-			"inquiry-replaces-a-running-node", file, "!m.isInformed && !m.isMaster()", "!m.isMaster()",
+			"inquiry-replaces-a-running-node", rejectionFile, "!m.isInformed && !self.IsMaster", "!self.IsMaster",
 			"a wrong reset elsewhere retires the nodes of a running cluster",
 		},
 	}
@@ -53,21 +55,21 @@ func inquiries() []mutant {
 func rejections() []mutant {
 	return []mutant{
 		{
-			"inquiry-rejection-not-saved", "rejection.go", "m.storeRecord(told, Identity{})", "",
+			"inquiry-rejection-not-saved", "inquiry.go", "m.storeRecord(told, Identity{})", "",
 			"a removed sole voter elects itself after its next boot",
 		},
 		{
-			"inquiry-rejected-master-stays", "rejection.go",
+			"inquiry-rejected-master-stays", "inquiry.go",
 			`m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")`,
 			"",
 			"a removed sole voter stays master beside the members",
 		},
 		{
-			"inquiry-rejection-is-silence", "rejection.go", "p.rejectsUntil = m.now.Add(max(bootTimeout, inquiryLeases*m.config.Lease))", "",
+			"inquiry-rejection-is-silence", rejectionFile, "self.after(BootTimeout)", "0",
 			"a booted voter times out although a node runs and rejects it",
 		},
 		{
-			"inquiry-other-keys-not-saved", "rejection.go", "m.state.OutdatedBy, m.dirty = ev.By, true", "",
+			"inquiry-other-keys-not-saved", rejectionFile, "m.marks.OutdatedBy = cmp", "_ = cmp",
 			"removed voters elect a master while the member with the new keys reboots",
 		},
 		{
@@ -75,7 +77,7 @@ func rejections() []mutant {
 			"a removed sole voter elects another removed node",
 		},
 		{
-			"inquiry-stray-blocks", "rejection.go", "m.isStray(ev) || ", "",
+			"inquiry-stray-blocks", rejectionFile, "a.isSilence(self) || ", "",
 			"a reinstalled machine with other keys keeps a majority from electing",
 		},
 	}

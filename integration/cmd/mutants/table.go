@@ -86,8 +86,8 @@ func votes() []mutant {
 			"a voter whose own members still run votes for another node",
 		},
 		{
-			"vote-despite-promise", file, "left > 0 {\n\t\treturn RefusalPromised, left\n\t}\n\tisEarly",
-			"left < 0 {\n\t\treturn RefusalPromised, left\n\t}\n\tisEarly",
+			"vote-despite-promise", file, "left > 0 {\n\t\treturn RefusalPromised, left\n\t}\n\tfirstContact",
+			"left < 0 {\n\t\treturn RefusalPromised, left\n\t}\n\tfirstContact",
 			"a voter votes while its promise to the master holds",
 		},
 		{

@@ -46,7 +46,7 @@ func timings() []mutant {
 func takeovers() []mutant {
 	return []mutant{
 		{
-			"takeover-sole-voter-does-not-wait", "machine.go", "m.inquire(bootTimeout)", "",
+			"takeover-sole-voter-does-not-wait", "machine.go", "m.inquire(absence.BootTimeout)", "",
 			"a fenced sole voter leads as soon as it boots",
 		},
 		{

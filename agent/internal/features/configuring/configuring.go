@@ -53,8 +53,6 @@ type Feature struct {
 	adoption    adoptionPart
 	catchUp     catchUpPart
 	oldBehavior oldBehaviorPart
-	admission   admissionPart
-	former      formerPart
 	rollout     rolloutPart
 	released    releasePart
 	calls       calls
@@ -67,7 +65,6 @@ type calls struct {
 	probeAddresses peer.Method[addressProbeRequest, addressProbeResponse]
 	rollout        peer.Method[rolloutRequest, rolloutResponse]
 	file           peer.Method[peerwire.FileRequest, peerwire.FileResponse]
-	voters         peer.Method[struct{}, votersResponse]
 	announce       peer.Method[announceRequest, struct{}]
 	compat         peer.Method[struct{}, compatResponse]
 	removeOld      peer.Method[removeRequest, struct{}]
@@ -77,7 +74,7 @@ type calls struct {
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports, installing: make(chan struct{}, 1), reloading: make(chan struct{}, 1)}
 	f.files.Feature, f.activation.Feature, f.memberSync.Feature, f.released.Feature = f, f, f, f
-	f.catchUp.Feature, f.admission.Feature, f.former.Feature, f.rollout.Feature = f, f, f, f
+	f.catchUp.Feature, f.rollout.Feature = f, f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
 	f.oldBehavior = oldBehaviorPart{Feature: f, keeper: h.Register.NewKeeper(topicCompat, compatInterval)}
 	f.registerMethods()
@@ -88,10 +85,6 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
 	h.Add(host.Hooks{Follow: f.oldBehavior.follow, Deadline: f.oldBehavior.deadline, Describe: f.oldBehavior.describe})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
-	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe, Elected: f.admission.elected})
-	h.Add(host.Hooks{
-		Start: f.former.start, Follow: f.former.follow, Deadline: f.former.deadline, Hold: f.former.hold, Describe: f.former.describe,
-	})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
 	h.Add(host.Hooks{Follow: f.released.follow, Resync: f.released.joinResync})
@@ -122,7 +115,6 @@ func (f *Feature) registerMethods() {
 		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),
 		rollout:        peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
 		file:           peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
-		voters:         peer.Register(f.Peers, peer.Spec{Name: "voters", Access: peer.FormerMembers(), Timeout: fileTimeout}, f.handleVoters),
 		compat:         peer.Register(f.Peers, peer.Spec{Name: "compat-files", Access: peer.Members(), Timeout: fileTimeout}, f.handleCompat),
 		announce:       peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
 	}

@@ -47,6 +47,13 @@ func (f *Feature) Join(ctx context.Context, request levels.JoinRequest) (steps [
 	return steps, nil
 }
 
+// TryJoin sends the first request of a join, which changes nothing, and returns its refusal.
+func (f *Feature) TryJoin(ctx context.Context, address string) error {
+	_, err := f.calls.file.CallAt(ctx, f.Config().Security.Keyring, address, peerwire.FileRequest{Joining: true})
+
+	return err
+}
+
 // checkSameCluster refuses the join of a node that knows a master, unless the address belongs to the same cluster.
 func (f *Feature) checkSameCluster(ctx context.Context, request levels.JoinRequest, seen *election.View) error {
 	answer, err := f.calls.file.CallAt(ctx, request.Keyring, request.Address, peerwire.FileRequest{})

@@ -85,21 +85,16 @@ func (p *machinePart) publishHealth() {
 
 func (p *machinePart) publish() {
 	p.publishHealth()
-	operation, vote, durable := running(p.Host), p.Election.Machine.State(), p.Disk.Durable()
+	operation, verdict, durable := running(p.Host), p.Facts.Absence, p.Disk.Durable()
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
 	if p.stall.IsLasting && !operation.Force && !operation.KeepVoting && !namesAll(operation) { // the groups may use the node meanwhile
 		operation, isForgotten = levels.OperationRequested{}, isForgotten && operation.Kind != levels.OperationDisqualify
 	}
 	next := grouping.Machine{
-		IsLocked:   !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
-		IsReplaced: durable.TakenOverBy != "", MayBeReplaced: p.Facts.AwaitsFormerNode,
+		IsLocked:  !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
+		IsOutcast: verdict.IsLikely, IsReplaced: verdict.IsCertain, MayBeReplaced: verdict.IsOpen,
 	}
-	if p.Election.Master() == "" {
-		isRemoved := p.Facts.IsRejected && vote.Record.Version > 0 && !p.Election.HasVote(p.Self())
-		next.IsOutcast, next.IsReplaced = p.Facts.IsRejected, next.IsReplaced || isRemoved || vote.ReplacedBy != "" || vote.OutdatedBy != ""
-	}
-	next.IsOutcast = next.IsOutcast || next.IsReplaced
 	next.AllStop = p.MasterStopsAll()
 	if operation.Kind == levels.OperationShutdown && !p.Levels.AwaitsMaster() { // the clients may need the masters of the groups too
 		next.Shutdown = operation

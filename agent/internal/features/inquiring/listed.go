@@ -1,8 +1,7 @@
-package configuring
+package inquiring
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,15 +9,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
-	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
-	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -46,8 +43,6 @@ type admissionPart struct {
 	isAsking bool
 	// round changes with silent. Questions that still wait for dead nodes must not delay the next ones beyond the inquiry.
 	round int
-	// published is the notice for nodes with other keys, or nil.
-	published *recordNotice
 	// rejectedBy are those that do not list this node. It is empty if one of the others does.
 	rejectedBy []levels.NodeID
 }
@@ -57,11 +52,12 @@ func (p *admissionPart) deadline() levels.Instant {
 }
 
 func (p *admissionPart) follow(now levels.Instant) {
-	p.publishNotice()
 	silent := p.silentNodes()
 	if !slices.Equal(silent, p.silent) {
 		p.silent, p.delay, p.at = silent, minAdmissionDelay, now.Add(minAdmissionDelay)
-		p.isAsking, p.Facts.IsRejected = false, p.Facts.IsRejected && len(silent) > 0
+		if p.isAsking = false; len(silent) == 0 {
+			p.machine().SetUnlisted(false)
+		}
 		p.round++
 		p.setRejectedBy(nil)
 	}
@@ -70,13 +66,15 @@ func (p *admissionPart) follow(now levels.Instant) {
 	}
 	p.delay = min(2*p.delay, maxAdmissionDelay)
 	p.at, p.isAsking = now.Add(p.delay), true
-	keyring, round := p.Config().Security.Keyring, p.round
-	p.Tasks.Run(2*fileTimeout, func(ctx context.Context) tasks.Result {
-		answers := async.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
+	round := p.round
+	p.Tasks.Run(2*questionTimeout, func(ctx context.Context) tasks.Result {
+		answers := async.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, node) })
 
 		return func() {
 			if round == p.round {
-				p.isAsking, p.Facts.IsRejected = false, p.Facts.IsRejected || slices.ContainsFunc(answers, isNotListed)
+				if p.isAsking = false; slices.ContainsFunc(answers, isNotListed) {
+					p.machine().SetUnlisted(true)
+				}
 				p.setRejectedBy(rejecters(silent, answers))
 			}
 		}
@@ -84,22 +82,20 @@ func (p *admissionPart) follow(now levels.Instant) {
 }
 
 // ask tells the election at once of a node that runs and rejects this one, by its table or by its keys.
-func (p *admissionPart) ask(ctx context.Context, keyring string, node config.Node) error {
-	_, err := p.calls.file.CallAt(ctx, keyring, node.Address, peerwire.FileRequest{Joining: true})
+func (p *admissionPart) ask(ctx context.Context, node config.Node) error {
+	err := p.ports.TryJoin(ctx, node.Address)
 	if !errors.Is(err, levels.ErrRefused) {
 		return err
 	}
-	var told votersResponse
-	var failure error
-	otherKeys, hasOtherKeys := errors.AsType[*peer.OtherKeysError](err)
-	if hasOtherKeys {
-		failure = json.Unmarshal(otherKeys.Notice, &told.recordNotice)
-	} else {
-		told, failure = p.calls.voters.CallAt(ctx, keyring, node.Address, struct{}{})
+	told, hasOtherKeys, failure := withNotice(votersResponse{}, err)
+	if !hasOtherKeys {
+		told, hasOtherKeys, failure = p.askRecord(ctx, node.Address)
 	}
 	event := election.Rejected{By: election.NodeID(node.Name)}
 	if failure == nil {
+		self, _ := core.FindNode(p.Config(), p.Config().Levels.Node)
 		event = told.rejection(node.Name)
+		event.IsUnknown = told.Known.Lacks(self.Address)
 	}
 	event.IsUnlisted, event.HasOtherKeys = isNotListed(err), hasOtherKeys
 	p.Tasks.Send(ctx, func() { _ = p.Election.Step(event) })
@@ -117,67 +113,13 @@ func (f *Feature) RequireNoRejecter(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, rejecterTimeout)
 	defer cancel()
-	keyring := p.Config().Security.Keyring
-	answers := async.MapParallel(nodes, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
+	answers := async.MapParallel(nodes, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, node) })
 	if at := slices.IndexFunc(answers, isNotListed); at >= 0 {
 		return fmt.Errorf("%w: %s has power and may be serving: it answers that it does not list this node; switch it off first",
 			levels.ErrRefused, nodes[at].Name)
 	}
 
 	return nil
-}
-
-// elected keeps the notice current, because a change of the record causes no batch.
-func (p *admissionPart) elected(election.Event, error) (needsBatch bool) {
-	p.publishNotice()
-
-	return false
-}
-
-// publishNotice lets a node with other keys find out whether this one has continued without it.
-func (p *admissionPart) publishNotice() {
-	state := p.Election.Machine.State()
-	next := noticeOf(&state)
-	if network := p.Network(); network != nil && (p.published == nil || *p.published != next) {
-		notice, _ := json.Marshal(next) // it has only numbers and a flag
-		network.PublishNotice(notice)
-		p.published = &next
-	}
-}
-
-// recordNotice identifies the record of the voters. It travels in clear.
-type recordNotice struct {
-	Cluster store.HexID   `json:"cluster"`
-	Term    election.Term `json:"term"`
-	Version uint32        `json:"version"`
-	// IsVoter reports that the node is in that record, and knows of no removal. Version 0.4 does not set it.
-	IsVoter bool `json:"voter,omitempty"`
-}
-
-func noticeOf(state *election.State) recordNotice {
-	isListed := slices.ContainsFunc(state.Record.Voters, func(v election.Voter) bool { return v.ID == state.Voter })
-
-	return recordNotice{
-		Cluster: store.HexID(state.Cluster), Term: state.Record.Term, Version: state.Record.Version,
-		IsVoter: isListed && state.ReplacedBy == "" && state.OutdatedBy == "",
-	}
-}
-
-// votersResponse is the record of the voters, for a node that is no member.
-type votersResponse struct {
-	recordNotice
-
-	Votes map[store.HexID]uint8 `json:"votes"`
-}
-
-func (f *Feature) handleVoters(ctx context.Context, _ levels.NodeID, _ struct{}) (votersResponse, error) {
-	seen, err := tasks.Get(ctx, f.Tasks, func() election.State { return f.Election.Machine.State() })
-	answer := votersResponse{recordNotice: noticeOf(&seen), Votes: map[store.HexID]uint8{}}
-	for _, voter := range seen.Record.Voters {
-		answer.Votes[store.HexID(voter.ID)] = uint8(voter.Votes)
-	}
-
-	return answer, err
 }
 
 func (r votersResponse) rejection(by levels.NodeID) election.Rejected {

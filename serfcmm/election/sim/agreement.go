@@ -346,14 +346,16 @@ func (w *simulation) changesLimit() time.Duration {
 }
 
 // inquiryWait returns how long a node that has known no master may wait for an absent one, with the slowest clock.
-func (w *simulation) inquiryWait() time.Duration {
+func (w *simulation) inquiryWait() (wait time.Duration) {
 	for i := range w.nodes {
 		for j := range w.nodes {
-			if n := &w.nodes[i]; w.isPresent(n) && !n.isInformed && n.knows(int8(j)) && !w.isPresent(&w.nodes[j]) {
-				return max(2*time.Second, w.longestLease) * 10 / 9
+			if n := &w.nodes[i]; w.isPresent(n) && n.knows(int8(j)) && !w.isPresent(&w.nodes[j]) {
+				if wait = max(wait, w.rejectionWait(n, &w.nodes[j])); !n.isInformed {
+					wait = max(wait, max(2*time.Second, w.longestLease)*10/9)
+				}
 			}
 		}
 	}
 
-	return 0
+	return wait
 }

@@ -91,6 +91,8 @@ const (
 	RareCalmWrite                              // a majority without a qualified node writes
 	RareInherited                              // one of two voters goes on alone after a resignation
 	RareReturnedEarly                          // fenced nodes start together
+	rareRejected                               // a listed node answers that it does not list the sender
+	rareRemovedHeir                            // a removed node answers that it has taken over
 	// RareExceptLeft and the following are the exceptions to L4 (calm.go).
 	RareExceptLeft
 	RareExceptLost
@@ -146,6 +148,7 @@ func rareNames() [rares]string {
 		"write committed", "write committed by a later master", "replicated write buried", "proposal too late", "older value refused",
 		"first write waits for an upgrade", "master without the minority", "write without a qualified node",
 		"heir of a resigned voter", "fenced nodes return early",
+		"rejected by a listed node", "removed node has taken over",
 		"no master: votes returned at a graceful leave", "no master: votes lost with their state files",
 		"no master: master lost during a change of the voters", "no master: listed voters not added yet",
 		"no master: votes of nodes that are no listed voters", "no master: no eligible node", "no master: cluster not founded",

@@ -35,7 +35,7 @@
 //     (groundtruth.go).
 //   - Release 1 is simulated by this machine without messages of version 2, and version 0.2 by this machine without
 //     the fields of the register.
-//   - No node is rejected by another one, and no master waits for a suspect. A statement on a master is always true.
+//   - All nodes have the same keys, and no master waits for a suspect. A statement on a master is always true.
 //   - What a process has read from its state file survives a power failure.
 //   - When a frozen node continues, its guard runs before its members.
 //   - Messages are lost, delayed, repeated and replayed, but not forged.

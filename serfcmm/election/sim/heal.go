@@ -27,6 +27,7 @@ func (w *simulation) heal() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		n.midway, n.unsaved, n.slowSave, n.failedTests, n.isStuck = midStepFault{}, 0, 0, 0, false
+		w.endInquiry(n)
 		if n.writing != nil && n.machine != nil {
 			w.scheduleSave(n)
 		}

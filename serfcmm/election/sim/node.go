@@ -31,6 +31,7 @@ type node struct {
 	storage
 	fencer
 	resigner
+	inquirer
 	// founding and diskFounding are the foundings of the records in mem and on disk, leads that of the
 	// newest mastership. founds reports that the current step has founded a cluster.
 	founding, diskFounding, leads int
@@ -241,6 +242,7 @@ func (w *simulation) start(n *node) {
 	n.todo, n.inbox, n.paused, n.frozen, n.held, n.midway = n.todo[:0], n.inbox[:0], false, false, nil, midStepFault{}
 	w.noteStart(n, options)
 	w.checkRestored(n)
+	w.beginInquiry(n)
 	w.applyEvents(n, election.Ticked{})
 	w.after(n, 4*w.plan.Lease, eventGossip, 0)
 	switch {

@@ -38,6 +38,7 @@ const (
 	eventAnswer                       // the answer arrives
 	eventCalm                         // check whether the majority works without the minority
 	eventPower                        // a step of a fence agent
+	eventInquire                      // a node asks those that do not hear it
 	eventFinale                       // check what follows from the last fault
 )
 

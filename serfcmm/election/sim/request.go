@@ -136,6 +136,7 @@ func (w *simulation) shareTable(founder *node, i int) bool {
 // master, unless the two do not share a table.
 func (w *simulation) found(n *node, word bool) {
 	careless := word && !w.careful
+	w.checkNoHeir(n, word)
 	for i := range w.nodes {
 		other, serves := w.nodes[i].state(), w.nodes[i].serving || w.isMaster(&w.nodes[i]) // even if the agent has lost its state
 		remembers := other != nil && (other.Term > 0 || len(other.Record.Voters) > 0)

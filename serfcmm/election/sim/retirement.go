@@ -43,7 +43,7 @@ func (g *generator) addBrokenNodes() {
 }
 
 func (n *node) readiness() election.ReadinessChanged {
-	return election.ReadinessChanged{Readiness: n.standing, CannotSave: n.failedTests > 0, CannotStop: n.isStuck && n.told}
+	return election.ReadinessChanged{Readiness: n.standing, Yielding: n.isHeld, CannotSave: n.failedTests > 0, CannotStop: n.isStuck && n.told}
 }
 
 // failDiskTest lets a master give up its pause and its role, as the agent does when its disk fails a test.

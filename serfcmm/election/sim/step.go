@@ -117,7 +117,9 @@ func (w *simulation) trackRecord(n *node, event election.Event) {
 	evidence := n.machine.Retirement(election.Identity{Node: ended.Attempt.Node}, state.Record.Term) // the oldest one that covers the term
 	isHeir := alone && len(before.Record.Voters) == 2 && state.Record.Term > before.Record.Term && state.Master.Node == "" &&
 		(n.question == nil || n.question.message.Record != state.Record.RecordNumber)
-	switch {
+	switch rejected, isRejection := event.(election.Rejected); {
+	case isRejection && rejected.Record == state.Record.RecordNumber:
+		n.founding = n.toldBy.founding
 	case isHeir && isAttempt && (evidence == election.EvidencePowerOff || evidence == election.EvidenceRelease && ended.IsConfirmed):
 		w.tookOver(n, ended)
 	case alone && (fenced || reset || forgot || len(before.Record.Voters) == 0):

@@ -204,7 +204,8 @@ func (w *simulation) handle(m timedEvent) {
 		w.loadTiming(&w.nodes[m.node], int(m.arg))
 	case eventTable:
 		w.installTable(&w.nodes[m.node], uint8(m.arg))
-	case eventTick, eventDemote, eventRested, eventRelease, eventResume, eventLeave, eventGossip, eventViceStopped, eventSaved, eventFetched:
+	case eventTick, eventDemote, eventRested, eventRelease, eventResume, eventLeave, eventGossip, eventViceStopped, eventSaved, eventFetched,
+		eventInquire:
 		if n := &w.nodes[m.node]; n.machine != nil {
 			w.handleTimer(n, m)
 		}
@@ -218,6 +219,8 @@ func (w *simulation) handleTimer(n *node, m timedEvent) {
 		w.tick(n)
 	case m.what == eventSaved && m.gen == n.saveGen:
 		w.endSave(n)
+	case m.what == eventInquire && m.gen == uint32(n.startedAt) && !w.healed:
+		w.inquire(n)
 	case m.what == eventFetched:
 		w.applyEvents(n, w.fetches[m.arg])
 	case m.what == eventDemote && m.gen == n.demoteGen:

@@ -36,9 +36,9 @@ func ParseKnown(text string, rows []Row) (Known, error) {
 	return known, nil
 }
 
-// New returns the losses that are no known failure.
+// New returns the losses that break the promise, and are no known failure.
 func (k Known) New(row Row, losses []Loss) []Loss {
-	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool { return l.Value <= k[row.String()][l.Measure] })
+	return slices.DeleteFunc(row.failures(losses), func(l Loss) bool { return l.Value <= k[row.String()][l.Measure] })
 }
 
 // MayBeNoise reports whether the load of the machine could explain all the losses. It never explains lost data or two holders.

@@ -38,12 +38,15 @@ type Scenario struct {
 	needsPacemaker bool
 	hasWeights     bool
 	// spared is set in an active-active pair: the node whose address must miss no request, or "none".
-	spared   string
-	without  []string
-	limits   map[string]float64
-	tradeoff *tradeoff
-	steps    []step
-	files    map[string]string
+	spared  string
+	without []string
+	limits  map[string]float64
+	// tradeoffs has the marks by the kind of cluster.
+	tradeoffs map[string]tradeoff
+	// faults are set if several are present at once, so that no service is promised.
+	faults []string
+	steps  []step
+	files  map[string]string
 }
 
 // Row is a scenario on one kind of cluster.
@@ -87,7 +90,7 @@ func Load(files fs.FS) (rows []Row, err error) {
 
 func parse(name string, text []byte) (*Scenario, error) {
 	archive := txtar.Parse(text)
-	s := &Scenario{Name: name, networks: "one", limits: map[string]float64{}, files: map[string]string{}}
+	s := &Scenario{Name: name, networks: "one", limits: map[string]float64{}, tradeoffs: map[string]tradeoff{}, files: map[string]string{}}
 	for _, file := range archive.Files {
 		if !path.IsAbs(file.Name) && file.Name != "setup" && file.Name != "cssc.toml" {
 			return nil, fmt.Errorf("file %q is neither an absolute path, setup nor cssc.toml", file.Name)
@@ -147,10 +150,11 @@ func (s *Scenario) parseLine(line string) error {
 
 		return err
 	case "tradeoff":
-		var err error
-		s.tradeoff, err = parseTradeoff(rest, s.clusters)
-
-		return err
+		return s.addTradeoff(rest)
+	case "beyond":
+		if s.faults = strings.Split(rest, "; "); len(s.faults) < 2 {
+			return errors.New("one fault is within the promise; want the faults that are present at once, as FAULT; FAULT")
+		}
 	case "active-active":
 		s.spared, s.without = strings.TrimPrefix(rest, "spares "), []string{Third, Fourth}
 

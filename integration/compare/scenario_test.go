@@ -63,6 +63,8 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 		head + "expect outage=nan\n+1s end":             "no number",
 		head + "tradeoff fence guarantee: one place":    "with a KIND from",
 		head + "tradeoff opposite power-cut":            "SCENARIO: CURE",
+		head + "tradeoff guarantee lost=1: why":         `"lost" is not one of`,
+		head + "beyond a power cut":                     "one fault is within",
 		head + "+1s heal":                               "must be end",
 		head + "+1s end\n+1s end":                       "must be end",
 		head + "1s end":                                 "line 3",

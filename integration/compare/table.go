@@ -81,7 +81,7 @@ func (t Table) Print(w io.Writer, rows []Row, known Known) {
 	_, _ = fmt.Fprintln(table, "ROW\tCSSC\t0.3\t0.4\tKEEPALIVED\tPACEMAKER\tVERDICT")
 	for _, row := range rows {
 		cells := []string{row.String()}
-		if row.hasTradeoff() {
+		if row.isMarked() {
 			cells[0] += " *"
 		}
 		for _, system := range []string{Current, Third, Fourth, Keepalived, Pacemaker} {
@@ -109,9 +109,14 @@ func (o Outcome) of(system string) (Result, bool) {
 // Verdict says whether cssc has lost the row, and how.
 func (t Table) Verdict(row Row, known Known) string {
 	losses := Losses(row, t[row.String()])
-	word := "known failure: "
-	if fresh := known.New(row, losses); len(fresh) > 0 {
+	word := "as guaranteed: "
+	switch fresh, failures := known.New(row, losses), row.failures(losses); {
+	case len(fresh) > 0:
 		word, losses = "NEW FAILURE: ", fresh
+	case len(failures) > 0:
+		word, losses = "known failure: ", failures
+	case row.isBeyond():
+		word = "beyond the promise: "
 	}
 	var texts []string
 	for _, loss := range losses {

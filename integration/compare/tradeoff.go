@@ -1,9 +1,11 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -12,50 +14,57 @@ import (
 // or may serve alone.
 const tolerance = 1.0
 
-// tradeoff says why cssc is worse in a scenario on purpose. It excuses no loss: that takes a known failure.
+// tradeoff says why cssc is worse in a row on purpose.
 type tradeoff struct {
-	// cluster is empty if it applies to all rows.
-	cluster string
-	// opposite is the scenario that would lose if this one won. Without it, a guarantee forbids a better result.
+	// opposite is the scenario that would lose if this one won. That excuses no loss.
 	opposite string
-	text     string
+	// bounds are what a guarantee may cost, by measure.
+	bounds map[string]float64
+	text   string
 }
 
-// parseTradeoff reads "[KIND] guarantee: TEXT" or "[KIND] opposite SCENARIO: CURE".
-func parseTradeoff(line string, clusters []string) (*tradeoff, error) {
+// addTradeoff reads "[KIND] guarantee [MEASURE=BOUND…]: TEXT" or "[KIND] opposite SCENARIO: CURE".
+func (s *Scenario) addTradeoff(line string) (err error) {
 	head, text, _ := strings.Cut(line, ": ")
-	t := &tradeoff{text: text}
-	if kind, rest := cutWord(head); slices.Contains(clusters, kind) {
-		t.cluster, head = kind, rest
+	t, kinds := tradeoff{}, s.clusters
+	if kind, rest := cutWord(head); slices.Contains(kinds, kind) {
+		kinds, head = []string{kind}, rest
 	}
-	switch word, name := cutWord(head); {
-	case text != "" && head == "guarantee":
-		t.text = "guarantee: " + text
-	case text != "" && word == "opposite" && name != "":
-		t.opposite, t.text = name, "opposite of "+name+"; cure: "+text
+	switch word, rest := cutWord(head); {
+	case text != "" && word == "guarantee":
+		t.text = head + ": " + text
+		t.bounds, err = parseFigures(strings.Fields(rest))
+	case text != "" && word == "opposite" && rest != "":
+		t.opposite, t.text = rest, "opposite of "+rest+"; cure: "+text
 	default:
-		return nil, errors.New("want [KIND] guarantee: TEXT, or [KIND] opposite SCENARIO: CURE, with a KIND from the line cluster above")
+		return errors.New("want [KIND] guarantee [MEASURE=BOUND…]: TEXT, or [KIND] opposite SCENARIO: CURE, " +
+			"with a KIND from the line cluster above")
+	}
+	for _, kind := range kinds {
+		s.tradeoffs[kind] = t
 	}
 
-	return t, nil
+	return cmp.Or(err, oneOf(slices.Sorted(maps.Keys(t.bounds)), serviceMeasures()...))
 }
 
 func checkOpposites(rows []Row) (err error) {
 	for _, row := range rows {
-		if !row.hasTradeoff() || row.tradeoff.opposite == "" {
+		if row.tradeoff().opposite == "" {
 			continue
 		}
-		if !slices.ContainsFunc(rows, func(r Row) bool { return r.Name == row.tradeoff.opposite && r.Name != row.Name }) {
-			err = errors.Join(err, fmt.Errorf("row %s: its opposite %q is no other scenario", row, row.tradeoff.opposite))
+		if !slices.ContainsFunc(rows, func(r Row) bool { return r.Name == row.tradeoff().opposite && r.Name != row.Name }) {
+			err = errors.Join(err, fmt.Errorf("row %s: its opposite %q is no other scenario", row, row.tradeoff().opposite))
 		}
 	}
 
 	return err
 }
 
-func (r Row) hasTradeoff() bool {
-	return r.tradeoff != nil && (r.tradeoff.cluster == "" || r.tradeoff.cluster == r.Cluster)
-}
+func (r Row) tradeoff() tradeoff { return r.tradeoffs[r.Cluster] }
+
+func (r Row) isBeyond() bool { return len(r.faults) > 0 }
+
+func (r Row) isMarked() bool { return r.tradeoff().text != "" || r.isBeyond() }
 
 // hasThreeVoters reports whether the row of this name is on three nodes or has a witness.
 func hasThreeVoters(row string) bool {
@@ -81,8 +90,10 @@ func (t Table) printTradeoffs(w io.Writer, rows []Row) {
 	for _, row := range rows {
 		outcome := t[row.String()]
 		own, _ := outcome.of(Current)
-		if row.hasTradeoff() {
-			marked = append(marked, fmt.Sprintf("  %s: %s\n", row, row.tradeoff.text))
+		if row.isBeyond() {
+			marked = append(marked, fmt.Sprintf("  %s: beyond the promise: %s\n", row, strings.Join(row.faults, "; ")))
+		} else if row.isMarked() {
+			marked = append(marked, fmt.Sprintf("  %s: %s\n", row, row.tradeoff().text))
 		} else if faster := row.fasterSystems(outcome); len(faster) > 0 && (hasThreeVoters(row.String()) || row.Cluster == available) {
 			unexplained = append(unexplained, fmt.Sprintf("  %s: cssc %.1fs, %s\n", row, own.Outage, strings.Join(faster, ", ")))
 		}

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -89,6 +90,9 @@ func (r Row) limit(name string) (limit float64, exists bool) {
 	if limit, exists = r.limits[name]; exists {
 		return limit, true
 	}
+	if limit, exists = r.tradeoff().bounds[name]; exists {
+		return limit, true
+	}
 
 	return 0, name == "lost" || name == "two" && r.Cluster != available
 }
@@ -126,4 +130,14 @@ func Losses(row Row, outcome Outcome) (losses []Loss) {
 	}
 
 	return losses
+}
+
+// serviceMeasures are promised only under one fault. The other measures hold under any number.
+func serviceMeasures() []string { return []string{"outage", "broken", "moves"} }
+
+// failures returns the losses that break the promise of cssc-safety(7). The others are only scored.
+func (r Row) failures(losses []Loss) []Loss {
+	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool {
+		return r.isBeyond() && slices.Contains(serviceMeasures(), l.Measure) || l.Value <= r.tradeoff().bounds[l.Measure]
+	})
 }

@@ -37,6 +37,30 @@ func TestLosses(t *testing.T) {
 	}
 }
 
+func TestVerdictFollowsThePromise(t *testing.T) {
+	const beyond, bound = "beyond a typo; a power cut", "tradeoff guarantee outage=20s: the unit's stop time"
+	for _, c := range []struct {
+		mark       string
+		own, rival Result
+		want       string
+	}{
+		{beyond, Result{Outage: 30}, Result{}, "beyond the promise: outage 30, keepalived 0"},
+		{beyond, Result{Outage: 30, Lost: 1}, Result{}, "NEW FAILURE: lost 1, limit 0"},
+		{beyond, Result{TwoHolders: 1}, Result{}, "NEW FAILURE: two 1, limit 0"},
+		{beyond, Result{Status: statusWrong}, Result{}, "NEW FAILURE: status 1"},
+		{bound, Result{Outage: 20}, Result{}, "as guaranteed: outage 20, keepalived 0"},
+		{bound, Result{Outage: 21}, Result{Outage: 21}, "NEW FAILURE: outage 21, limit 20"},
+		{bound, Result{Outage: 20, Broken: 9}, Result{}, "NEW FAILURE: broken 9, keepalived 0"},
+		{"tradeoff guarantee: no bound", Result{Outage: 20}, Result{}, "NEW FAILURE: outage 20, keepalived 0"},
+	} {
+		row := load(t, "cluster three\nservice nginx\n"+c.mark+"\n+1s end")
+		c.own.System, c.rival.System = Current, Keepalived
+		if got := (Table{row.String(): {c.own, c.rival}}).Verdict(row, nil); got != c.want {
+			t.Errorf("%s, with %v: got %q, want %q", c.mark, c.own, got, c.want)
+		}
+	}
+}
+
 func TestKnownFailureExcusesOnlyItsFigures(t *testing.T) {
 	row := load(t, "cluster three\nservice redis-server\nexpect outage=1s\n+1s end")
 	known, err := ParseKnown("# comment\ncase/three outage=10 it is slow\n", []Row{row})

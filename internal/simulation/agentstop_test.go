@@ -51,11 +51,13 @@ func TestStoppedAgentLetsServicesSave(t *testing.T) {
 		later            = "\n+5s stop-agent n1 for=70s"
 	)
 	for text, want := range map[string]string{
-		available + slow + stopVice + later:                                       "saves",
-		available + slow + stopVice + stop:                                        "saves",
-		available + slow + stop + stopVice:                                        "saves",
-		available + slow + "\n+0s lock n2 on=n2" + later:                          "saves",
-		available + slow + stopVice + "\n+5s stop-agent n1 for=9500ms":            "runs",
+		available + slow + stopVice + later:                                                                 "saves",
+		available + slow + stopVice + stop:                                                                  "saves",
+		available + slow + stop + stopVice:                                                                  "saves",
+		available + slow + "\n+0s lock n2 on=n2" + later:                                                    "saves",
+		available + slow + stopVice + "\n+5s stop-agent n1 for=9500ms":                                      "runs",
+		three + quick + "\n+0s stop-agent n2 for=6s\n+0s stop-agent n3 for=6s\n+300ms stop-agent n1 for=6s": "runs",
+
 		three + quick + stop:                                                      "saves",
 		three + " group=web" + quick + stop:                                       "saves",
 		three + slow + "\n+0s switchover n1" + later:                              "saves",

@@ -86,6 +86,8 @@ func (r *Restart) RequestGrant() bool {
 		r.await(awaitsShutdown, r.Config().Shutdown.Emergency)
 	case !r.IsForReload() && (r.mayHandOver() || r.isDemoting()):
 		r.beginHandover()
+	case !r.IsForReload() && r.mayBeAsked():
+		r.await(awaitsMaster, min(r.Config().Mastership.RestartGrace/lingerShare, stepTimeout))
 	default:
 		r.askVoters()
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // A stopped agent stays and renews its lease while the master's services stop, because the guard would kill them in their last save.
@@ -20,7 +21,19 @@ const (
 	awaitsHandover
 	// awaitsShutdown: systemd stops them. The long promise covers the rest, in which it kills all processes and unmounts the file systems.
 	awaitsShutdown
+	// awaitsMaster: a voter still answers, because a master whose agent is stopped at the same moment needs its long promise.
+	awaitsMaster
 )
+
+// lingerShare divides restart_grace into the time of awaitsMaster. That is short, because another group of this agent may be using its grace.
+const lingerShare = 20
+
+// mayBeAsked reports whether another node is master, and may need this one for a quorum. The master of a pair has its own.
+func (r *Restart) mayBeAsked() bool {
+	view := r.Election.Machine.View()
+
+	return view.Phase == election.PhaseFollowing && view.Master != "" && !view.MayLeave && len(view.Record.Voters) > 2
+}
 
 // await sets the time limit of the next step, and keeps systemd's own limit for the stop beyond it.
 func (r *Restart) await(what awaited, limit time.Duration) {
@@ -34,7 +47,7 @@ func (r *Restart) followWait(now levels.Instant) {
 	switch r.awaits {
 	case awaitsNothing:
 		return
-	case awaitsJob:
+	case awaitsJob, awaitsMaster:
 	case awaitsHandover:
 		isAtWork, isOver = r.isDemoting(), r.hasHandoverEnded()
 	case awaitsShutdown:

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/callback/hooks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/async"
 	"github.com/cssc-ha/cssc/internal/ifaddr"
 	"github.com/cssc-ha/cssc/internal/lists"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -54,6 +55,7 @@ func runHooks(ctx context.Context, a *cli.App) error {
 	repeat := make(chan os.Signal, 1)
 	signal.Notify(repeat, syscall.SIGUSR1)
 	results := newHookResults(a)
+	awaitOldTool(ctx)
 	for {
 		if len(repeat) > 0 && ctx.Err() == nil {
 			<-repeat
@@ -75,6 +77,17 @@ func runHooks(ctx context.Context, a *cli.App) error {
 			events = awaitEvents(ctx, events)
 			results.collect(&tracker)
 		}
+	}
+}
+
+// awaitOldTool waits until a move has stopped the old tool on this node. That stop runs the same scripts, so an earlier command would have
+// to be repeated. The wait is limited, because the move may have been interrupted.
+func awaitOldTool(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, hooks.Patience)
+	defer cancel()
+	moving, retired := filepath.Join(names.RunDir, names.MovingName), filepath.Join(names.StateDir, names.RetiredName)
+	for ctx.Err() == nil && cli.Exists(moving) && !cli.Exists(retired) {
+		async.Sleep(ctx, hookInterval/10)
 	}
 }
 

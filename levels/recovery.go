@@ -214,8 +214,14 @@ func (m *Machine) recoveryView() RecoveryView {
 		return view
 	}
 	for _, fault := range faults {
-		if node := m.followsFrom(&fault); node != "" && fault.handicap.AffectsClients() && m.isSharedWhileServing(&fault) {
+		if !m.isMaster() || !fault.handicap.AffectsClients() || !m.isSharedWhileServing(&fault) {
+			continue
+		}
+		if node := m.followsFrom(&fault); node != "" {
 			view.SharedFault, view.SharedWith = fault.Fault, node
+		}
+		if fault.isAtWork() && fault.check.Failure != CheckBusy && m.isRestartable(&fault) {
+			view.SparedUnit = fault.unit
 		}
 	}
 	if next := m.planMove(faults); next.isDamped {

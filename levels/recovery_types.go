@@ -98,6 +98,8 @@ type RecoveryView struct {
 	// SharedWith is set while the role stays because SharedFault has followed it from that node.
 	SharedFault Fault
 	SharedWith  NodeID
+	// SparedUnit is a unit of this master that answers with errors, and is not restarted because its fault is shared.
+	SparedUnit string
 	// LetsGo is set while this node gives up the master role for a peer that MayClaim it.
 	LetsGo bool
 }

@@ -249,6 +249,7 @@ const (
 	InitWaits           = "[locked] this node is locked and there is no master: init waits; to unlock: {cssc unlock}"
 	MoveDamped          = "[flapping] %s is fitter, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); to move now: {cssc switchover --to %[1]s}"
 	MasterIsDeaf        = "[node-silent] %s does not hear %s; check its firewall and the network; if clients get no answer, switch it off, then on %[2]s: {cssc failover --fenced %[1]s}"
+	UnitSpared          = "[no-successor] %s is not restarted, because it still answers and another node has had the same fault; if that outlasts its cause, run: {cssc service restart %[2]s}"
 	SharedFault         = "[no-successor] the role stays, because a fault has followed it from %s and so is shared: %v; if it is not, repair %[1]s and run there: {cssc sequence retry promote}"
 	PeerFailedToo       = "[no-successor] %s could not run all services either, so this node keeps those that work; after a repair there, run there: {cssc sequence retry promote}"
 	SetStalled          = "[insync-stalled] the in-sync sets cannot be changed, so writes may wait; a majority of the voters must be up and able to save, see: {cssc doctor}"

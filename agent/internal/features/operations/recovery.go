@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -128,6 +129,9 @@ func (r *recoveryPart) describe(report *host.Report) {
 		r.describeFailedPeer(report)
 		r.describeOnlyCopy(report)
 		r.describeSilentPeer(report)
+	}
+	if unit := report.Recovery.SparedUnit; unit != "" {
+		report.Found.Put("spared unit", problems.Of(advice.UnitSpared, unit, shell.Quote(unit)).WithUnit(unit))
 	}
 	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
 	if until == 0 {

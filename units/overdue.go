@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,12 +22,17 @@ func (s *session) isOverdue(ctx context.Context, p *part, st *state) bool {
 	case isResource(resource):
 		return strings.HasPrefix(value[string](s.typeProperties(ctx, resource, "StatusText"), "StatusText"), names.StopFailed)
 	case p.terminatedAt != 0: // systemd has left these processes alone
-		limit := limitOf(value[uint64](s.typeProperties(ctx, p.unit, "TimeoutStopUSec"), "TimeoutStopUSec"))
+		limit := s.stopLimit(ctx, p.unit)
 
 		return limit != 0 && monotonicNow().since(p.terminatedAt) >= limit
 	default:
 		return s.survivesKill(ctx, st)
 	}
+}
+
+// stopLimit returns the TimeoutStopSec= of a unit, or 0 for infinity.
+func (s *session) stopLimit(ctx context.Context, unit string) time.Duration {
+	return limitOf(value[uint64](s.typeProperties(ctx, unit, "TimeoutStopUSec"), "TimeoutStopUSec"))
 }
 
 // killOverdue implements StopUnits.Overdue, also for the units that stop with the named ones.
@@ -44,7 +50,11 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 		if err != nil {
 			return nil, fmt.Errorf("kill %s: %w", unit, err)
 		}
-		member := levels.Member{Unit: unit, Outcome: s.killIfOverdue(ctx, unit, own, overdue)}
+		limit := overdue
+		if own.down() { // the processes that it has left get no more time than it asks for
+			limit = min(limit, cmp.Or(s.stopLimit(ctx, unit), limit))
+		}
+		member := levels.Member{Unit: unit, Outcome: s.killIfOverdue(ctx, unit, own, limit)}
 		if s.survivesKill(ctx, own) {
 			member.Outcome, member.IsStuck = levels.OutcomeFailed, true
 		}

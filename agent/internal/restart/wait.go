@@ -25,7 +25,7 @@ const (
 	awaitsMaster
 )
 
-// lingerShare divides restart_grace into the time of awaitsMaster. That is short, because another group of this agent may be using its grace.
+// lingerShare divides restart_grace into the time of awaitsMaster. That is short, because another group may be using its grace.
 const lingerShare = 20
 
 // mayBeAsked reports whether another node is master, and may need this one for a quorum. The master of a pair has its own.

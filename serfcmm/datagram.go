@@ -179,6 +179,10 @@ func (n *Node) receiveDatagram(datagram []byte, source netip.AddrPort) {
 
 		return
 	}
+	if n.nameOwners.isCloned(from, message.Serial, time.Now()) {
+		n.problems.setTransient("impostor "+string(from),
+			fmt.Sprintf("two machines run as %s, such as a clone beside its original, so there may be two masters; switch the clone off", from))
+	}
 	n.counters.received.Add(1)
 	n.heard.received(&message, time.Now())
 	push(n.received, message, &n.counters.dropped)

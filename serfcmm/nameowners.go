@@ -44,6 +44,9 @@ type nameOwner struct {
 	isContested bool
 	// former are the machines that have lost the name at that address. They are no successors, so two running machines cannot alternate.
 	former []wire.Origin
+	// serial is that of the last election message. olderSerial is the first one, at olderAt, of an agent that has sent after a later agent.
+	serial, olderSerial uint64
+	olderAt             time.Time
 }
 
 func (n *nameOwners) of(name levels.NodeID) *nameOwner {
@@ -93,6 +96,22 @@ func (n *nameOwners) claim(name levels.NodeID, origin wire.Origin, now time.Time
 	}
 
 	return claimGranted
+}
+
+// isCloned takes the serial of an election message, and reports whether two agents keep sending in turn. A clone has the machine ID of its
+// original, but each agent counts from the time of its start in nanoseconds. The late messages of an agent that has ended arrive together.
+func (n *nameOwners) isCloned(name levels.NodeID, serial uint64, now time.Time) bool {
+	const apart = uint64(time.Second)
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	owner := n.of(name)
+	isOlderAgent := serial+apart < owner.serial
+	owner.serial = serial
+	if isOlderAgent && max(serial, owner.olderSerial)-min(serial, owner.olderSerial) > apart {
+		owner.olderSerial, owner.olderAt = serial, now
+	}
+
+	return isOlderAgent && now.Sub(owner.olderAt) >= successorTimeout
 }
 
 // lastSeen returns when a machine has last used the name, or zero.

@@ -68,3 +68,29 @@ func TestSuccessorNeedsTheAddressAndSilence(t *testing.T) {
 		}
 	}
 }
+
+// Goal: two agents that keep sending under one name are reported, and no restart is.
+// Method: each letter is a message of an agent, each dot half a second. The agents have started in the order of their letters.
+func TestCloneIsToldFromARestart(t *testing.T) {
+	t.Parallel()
+	for messages, want := range map[string]bool{
+		"a.ba.ba.ba":       true,
+		"b.ab.ab.ab":       true,
+		"a.a.b.b.b":        false,
+		"a.baba.b...cbc.c": false, // late messages after two restarts
+		"c.c.b.b.b.a.a.a":  false, // the clock is set back twice
+	} {
+		var owners nameOwners
+		now, got := time.Now(), false
+		for i, agent := range messages {
+			if agent == '.' {
+				now = now.Add(time.Second / 2)
+			} else if owners.isCloned("n1", uint64(agent)*uint64(time.Minute)+uint64(i), now) {
+				got = true
+			}
+		}
+		if got != want {
+			t.Errorf("%s: reported is %t, want %t", messages, got, want)
+		}
+	}
+}

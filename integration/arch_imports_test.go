@@ -125,6 +125,7 @@ func rules() map[string]rule {
 		"internal/takeover":    {std: pure, imports: []string{"levels", "serfcmm/election", "internal/mastership"}},
 		"internal/process":     {imports: []string{}},
 		"internal/ifaddr":      {imports: []string{}},
+		"internal/fileid":      {imports: []string{"x/sys"}},
 		"internal/freespace":   {imports: []string{"x/sys"}},
 		"internal/packagelock": {imports: []string{"levels", "x/sys"}},
 		"internal/holder":      {std: pure, imports: []string{"serfcmm/election"}},
@@ -175,7 +176,7 @@ func rules() map[string]rule {
 
 		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership", "internal/standby", "internal/takeover"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "internal/freespace", "x/sys"}},
+		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "internal/fileid", "internal/freespace", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 

@@ -74,7 +74,7 @@ const (
 	ProblemCannotVote         ProblemKind = "cannot-vote"          // a voter cannot save a vote
 	ProblemDiskSlow           ProblemKind = "disk-slow"            // a voter takes too long to save a vote
 	ProblemStateUnwritable    ProblemKind = "state-unwritable"     // a file in /run/cssc or /var/lib/cssc cannot be written
-	ProblemStateDamaged       ProblemKind = "state-damaged"        // a state file was damaged and is not used
+	ProblemStateDamaged       ProblemKind = "state-damaged"        // a state file was damaged and is not used, or was restored
 	ProblemSystemdFailed      ProblemKind = "systemd-failed"       // the agent cannot communicate with systemd
 	ProblemLogindFailed       ProblemKind = "logind-failed"        // logind does not answer or grants no inhibitor
 	ProblemLogindDelayShort   ProblemKind = "logind-delay-short"   // InhibitDelayMaxSec= is too short for a shutdown

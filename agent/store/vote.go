@@ -36,6 +36,12 @@ type (
 		Hold         time.Duration   `json:"hold"`
 		ViceBound    time.Duration   `json:"vice_bound,omitempty"`
 
+		// Releases up to 0.5 drop these fields.
+		File   dataFile            `json:"file_identity,omitzero"`
+		IsCopy bool                `json:"copy,omitempty"`
+		Saves  uint64              `json:"saves,omitempty"`
+		Seen   []election.SeenMark `json:"seen,omitempty"`
+
 		// Format 2.
 		Cluster    HexID           `json:"cluster,omitempty"`
 		Record     *votersFile     `json:"record,omitempty"`
@@ -102,6 +108,7 @@ func (s *Store) LoadVote() (*election.State, error) {
 		return nil, quarantineIfDamaged(s.votePath(), err)
 	}
 	state := record.state(value)
+	state.IsCopy = state.IsCopy || s.vote.identify().isCopyOf(record.File)
 	if isMoved {
 		_ = s.SaveVote(state) // for the next boot; ProbeVote reports a disk that cannot be written
 	}
@@ -136,6 +143,9 @@ func (s *Store) DescribeVote() ([]byte, error) {
 // SaveVote replaces the saved vote state, synced to disk.
 func (s *Store) SaveVote(state *election.State) error {
 	record := recordOf(state, s.machine)
+	if record.Value != nil {
+		record.File = s.vote.identify()
+	}
 	body, err := json.Marshal(record)
 	switch {
 	case err != nil:
@@ -158,6 +168,7 @@ func recordOf(state *election.State, machine string) voteRecord {
 		Vote: state.Vote.Node, VoteID: HexID(state.Vote.Voter), Master: state.Master.Node, MasterID: HexID(state.Master.Voter),
 		Promised: state.Promised.Node, PromisedID: HexID(state.Promised.Voter), PromisedTerm: state.PromisedTerm, Hold: state.PromiseLength,
 		ViceBound: state.ViceBound, ReplacedBy: state.ReplacedBy, OutdatedBy: state.OutdatedBy,
+		IsCopy: state.IsCopy, Saves: state.Saves, Seen: state.Seen,
 	}
 	if state.Record.Version == 0 {
 		record.Format, record.MasterTerm = 1, state.Record.Term
@@ -190,6 +201,7 @@ func (r *voteRecord) state(data string) *election.State {
 		Voter: election.VoterID(r.Voter), Cluster: election.ClusterID(r.Cluster), Term: r.Term, Vote: identity(r.Vote, r.VoteID),
 		Master: identity(r.Master, r.MasterID), Promised: identity(r.Promised, r.PromisedID), PromisedTerm: r.PromisedTerm, PromiseLength: r.Hold,
 		ViceBound: r.ViceBound, ReplacedBy: r.ReplacedBy, OutdatedBy: r.OutdatedBy,
+		IsCopy: r.IsCopy, Saves: r.Saves, Seen: r.Seen,
 	}
 	if v := r.Value; v != nil {
 		state.Value = election.Value{Stamp: election.Stamp{Term: v.Term, Serial: v.Serial, Digest: election.DigestOf(data)}, Data: data}

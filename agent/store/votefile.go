@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/fileid"
 )
 
 // Earlier releases treat a vote.json with anything but one record as damaged. So in format 3 it is a constant record, which
@@ -51,6 +52,24 @@ type voteFiles struct {
 }
 
 func (f *voteFiles) path(name string) string { return filepath.Join(f.dir, name) }
+
+// dataFile identifies one vote.data. A copy has the same ID and another birth time; one that create has replaced has another ID.
+type dataFile struct {
+	ID    HexID  `json:"id"`
+	Birth string `json:"birth"`
+}
+
+// isCopyOf is false without birth times. The witness then compares inodes, but a master must not lose its vote by a mount.
+func (d dataFile) isCopyOf(original dataFile) bool {
+	return d.ID == original.ID && d.Birth != original.Birth && d.Birth != "" && original.Birth != ""
+}
+
+func (f *voteFiles) identify() dataFile {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return dataFile{ID: HexID(f.id), Birth: fileid.Birth(f.path(voteDataName))}
+}
 
 // load returns the body of vote.json, or the content of the newest slot. Both are on disk when it returns.
 func (f *voteFiles) load() (content []byte, isSlot bool, err error) {

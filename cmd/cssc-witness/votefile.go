@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/fileid"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
@@ -34,19 +35,6 @@ type voteRecord struct {
 	File string `json:"file"`
 }
 
-// identify returns the time at which the file was created, or its inode where the file system keeps no such time.
-func identify(file *os.File) (string, error) {
-	var extended unix.Statx_t
-	if unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &extended) == nil && extended.Mask&unix.STATX_BTIME != 0 &&
-		extended.Btime.Sec != 0 {
-		return fmt.Sprintf("born %d.%09d", extended.Btime.Sec, extended.Btime.Nsec), nil
-	}
-	var info unix.Stat_t
-	err := unix.Fstat(int(file.Fd()), &info)
-
-	return fmt.Sprintf("inode %d", info.Ino), err
-}
-
 func checksum(body []byte) []byte { return fmt.Appendf(nil, "%08x", crc32.ChecksumIEEE(body)) }
 
 // loadVote returns nil without a file.
@@ -59,7 +47,7 @@ func (d stateDir) loadVote(id, group string) (*witness.Saved, error) {
 	}
 	defer func() { _ = file.Close() }()
 	data, readErr := io.ReadAll(file)
-	identity, err := identify(file)
+	identity, err := fileid.Of(file)
 	var record voteRecord
 	switch sum, body, _ := bytes.Cut(data, []byte{'\n'}); {
 	case readErr != nil || err != nil:
@@ -94,7 +82,7 @@ func (d stateDir) saveVote(id, group string, saved *witness.Saved) error {
 }
 
 func writeVote(file *os.File, saved *witness.Saved) error {
-	identity, err := identify(file)
+	identity, err := fileid.Of(file)
 	if err != nil {
 		return err
 	}

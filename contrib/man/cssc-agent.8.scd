@@ -183,7 +183,7 @@ _packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an instal
 
 /var/lib/cssc
 	The votes and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and cluster-wide operations (_state.json_), the history,
-	the log and the marker _standalone_. A damaged file is renamed, reported and never used. Never restore this directory from a backup, see
+	the log and the marker _standalone_. A damaged file is renamed, reported and never used. For a restore from a backup, see
 	*cssc-safety*(7).
 
 /usr/lib/systemd/logind.conf.d/zz-cssc.conf

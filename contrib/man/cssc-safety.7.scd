@@ -320,9 +320,16 @@ second *su*. Nothing keeps a user from running a program directly, calling *moun
 is started by hand can run for two minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes.
 _Do:_ put everything that must end with the role into its targets or its slice, see *cssc-units*(7), and leave it to *cssc*.
 
-*An outdated or cloned state file.* A voter that is restored from a backup or a snapshot, or whose disk loses confirmed writes, has forgotten
-promises. A clone with the same name, key, state file and machine ID can give two. Either can produce two masters. _Do:_ after a restore,
-remove /var/lib/cssc/. Give a clone its own name and *machine-id*(5) before its first start; see *cssc-agent*(8).
+*A restore that no node notices.* A node that is restored from a backup or a snapshot, or whose disk loses confirmed writes, has forgotten
+promises and data. It discards its vote, and so leaves the in-sync sets, when it hears a node that remembers a later save. Until then it can
+become master with its old data, even beside another master. It then reports the loss when such a node returns. A witness and nodes up to
+0.5 remember nothing, and nodes that are not master hear each other only in elections. Nobody notices a snapshot from the last two leases
+before the nodes last heard each other (four if the other node has booted too), a backup from before the upgrade from 0.5, a restore of all
+nodes, or one of a service's data alone. _Do:_ follow "Restore a node" in _operations.md_.
+
+*A clone beside its original.* A machine with the same name, key, state file and machine ID can give a second promise, or release the term
+of its original. Either can produce two masters. A node that hears both reports _peer-rejected_. _Do:_ test backups on a separate network.
+Give a clone its own name and *machine-id*(5) before its first start; see *cssc-agent*(8).
 
 *A second cluster.* An agent without a configuration is a cluster of one, and starts the units of the master. *cssc init* on a reinstalled
 first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time.

@@ -616,7 +616,7 @@ service-stopped     warning  a service is stopped on all nodes by "cssc service 
 shutdown-canceled   error    the operating system canceled its shutdown after the node had left
 stand-in-stopped    error    a script or an operator has stopped the stand-in for keepalived
 start-blocked       error    a start waits until a resource has stopped on another node
-state-damaged       warning  a state file was damaged and is not used
+state-damaged       warning  a state file was damaged and is not used, or was restored
 state-lags          warning  the cluster state of the node stays behind the master's
 state-unwritable    error    a file in /run/cssc or /var/lib/cssc cannot be written
 status-shortened    warning  the status of another node was too long for a response

@@ -60,10 +60,7 @@ type Hello struct {
 }
 
 // Mark counts the saves of a voter. A witness that is told of a higher count than it has was restored from a backup.
-type Mark struct {
-	Voter election.VoterID `json:"voter"`
-	Saves uint64           `json:"saves"`
-}
+type Mark = election.Mark
 
 // Status is what the witness says about itself. It has no text, which a node would have to show unchecked.
 type Status struct {

@@ -36,7 +36,7 @@ type Gate struct {
 // Outgoing returns the frame for a message, without what tells of the services and the configuration.
 func (g *Gate) Outgoing(m election.Message) Frame {
 	m.Summary, m.SummaryCause, m.Hash, m.Progress, m.MasterChanges = "", "", "", election.Progress{}, nil
-	m.Readiness = election.Readiness{Qualified: m.Readiness.Qualified}
+	m.Readiness, m.Marks = election.Readiness{Qualified: m.Readiness.Qualified}, election.Marks{}
 	proofs := Proofs{Number: g.prove(numberClaim(&m)), Stamp: g.prove(stampClaim(m.Cluster, m.Stamp))}
 	if len(m.Votes) > 0 {
 		proofs.Votes = g.prove(votesClaim(&m))

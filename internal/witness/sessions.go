@@ -50,7 +50,7 @@ func (v *Voter) greet(id Session, hello *Hello) (isAccepted bool) {
 		v.sessions = append(v.sessions, s)
 	}
 	s.hello, v.config = *hello, config
-	if hello.Seen.Voter == v.savedVoter && hello.Seen.Saves > v.saves {
+	if hello.Seen.IsAfter(Mark{Voter: v.savedVoter, Saves: v.saves}) {
 		v.forget(hello.Node)
 	}
 	if v.machine == nil {

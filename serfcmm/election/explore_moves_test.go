@@ -268,7 +268,7 @@ func TestForkCopiesEveryReference(t *testing.T) {
 		for field := range at.Fields() {
 			switch kind := field.Type.Kind(); {
 			case field.Name == "config" || field.Name == "result" || field.Name == "decoded":
-			case field.Name == "absence": // it never changes a list in place
+			case field.Name == "absence" || field.Name == "Seen": // these lists never change in place
 			case kind == reflect.Map || kind == reflect.Slice || kind == reflect.Pointer || kind == reflect.Interface:
 				found = append(found, prefix+field.Name)
 			case kind == reflect.Struct:

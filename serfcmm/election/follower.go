@@ -86,7 +86,7 @@ func (m *Machine) receive(message Message) {
 
 		return
 	}
-	if !m.updateSender(sender, message) {
+	if !m.checkMarks(&message, sender) || !m.updateSender(sender, message) {
 		m.stale++
 
 		return
@@ -112,7 +112,7 @@ func (m *Machine) receive(message Message) {
 // false for a message of an earlier state file, which must not count as an answer of the current voter.
 func (m *Machine) updateSender(sender *peer, message Message) bool {
 	replaced := message.Voter != 0 && message.Voter != sender.voter
-	if message.Serial > sender.serial || m.now.Sub(sender.newestAt) > m.config.Lease {
+	if m.isNewestOf(sender, &message) {
 		if message.Leaving != sender.leaving {
 			m.renewNow() // it waits for the permission to leave
 		}
@@ -134,6 +134,10 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 	m.absence.Hear(absence.Instant(m.now))
 
 	return true
+}
+
+func (m *Machine) isNewestOf(sender *peer, message *Message) bool {
+	return message.Serial > sender.serial || m.now.Sub(sender.newestAt) > m.config.Lease
 }
 
 func (p *peer) updateRegister(message Message) {
@@ -173,6 +177,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 	case KindRelease:
 		m.handleRelease(message)
 	case KindProbe:
+		m.leaveSharedTerm(message)
 		m.requestTerms(message.From)
 		if m.hasRecord() || !m.serving { // otherwise a cluster could be founded while the old mastership's services run
 			m.answerProbe(message)

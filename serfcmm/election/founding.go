@@ -86,17 +86,22 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 		return requestError(operation, ErrNotNeeded, "it follows %s", m.masterID)
 	}
 	m.absence.Forget()
-	m.abandonBallot("this node forgets its cluster")
+	m.becomeNewVoter(voter, cluster, "this node has forgotten its cluster")
+	m.note(TopicVoters, "this node has forgotten its cluster and waits for a master of the node table")
+
+	return nil
+}
+
+// becomeNewVoter discards the state of a node that is not master.
+func (m *Machine) becomeNewVoter(voter VoterID, cluster ClusterID, why string) {
+	m.abandonBallot(why)
 	m.state = State{Voter: voter}
 	m.promise, m.newCluster, m.released, m.held = promise{}, cluster, 0, nil
 	m.forgetRegister()
 	m.forgetRetirements()
 	m.repeatReports()
 	m.dirty = true
-	m.forgetMaster("this node has forgotten its cluster")
-	m.note(TopicVoters, "this node has forgotten its cluster and waits for a master of the node table")
-
-	return nil
+	m.forgetMaster(why)
 }
 
 // hasReported reports whether the node has recently answered a probe of this process.

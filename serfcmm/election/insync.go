@@ -40,8 +40,8 @@ type dataLoss struct {
 // IsInSync reports whether this node is in every in-sync set of its newest value.
 func (m *Machine) IsInSync() bool { return m.clauses().InSync.Admits(m.me()) }
 
-// HasAcceptedLoss reports whether this node owes its present term to an accepted loss of data. Before it starts anything of the role,
-// the owner must make it the only member of every in-sync set.
+// HasAcceptedLoss reports whether this node owes its present term to an accepted loss of data, or to a [Restore]. Before it starts
+// anything of the role, the owner must make it the only member of every in-sync set.
 func (m *Machine) HasAcceptedLoss() bool {
 	return m.loss.usedIn != 0 && m.loss.usedIn == m.Lease().Term
 }

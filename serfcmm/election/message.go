@@ -165,6 +165,8 @@ type Message struct {
 	SummaryCause string
 	// MasterChanges, in a renewal, are the ages of the unplanned changes of master, the newest first.
 	MasterChanges []time.Duration
+	// Marks show whether the sender or the receiver was restored. Version 1 omits them.
+	Marks Marks
 }
 
 // MaxChanges limits Message.MasterChanges.

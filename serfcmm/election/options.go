@@ -38,6 +38,8 @@ type Options struct {
 	// later, with Persisted or PersistFailed. Agent and witness set it. Without it, the owner saves before it performs the actions, and
 	// reports only a failure, with its next step.
 	SavesInBackground bool
+	// CountsSaves lets the nodes notice a restored state. The owner must save all of State, and FirstSerial must be the time of day.
+	CountsSaves bool
 	// Boot identifies the boot to which Now belongs, or is 0 if that is unknown.
 	Boot uint64
 	// Decode returns the clauses of Value.Data. It must depend on nothing else. Without it no value has any.

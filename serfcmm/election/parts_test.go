@@ -15,6 +15,7 @@ import (
 func partOwners() map[string]string {
 	return map[string]string{
 		"powerOff": "poweroff", "pausing": "pause", "register": "register", "vacancy": "vacancy", "retirements": "retirement",
+		"marking": "restore",
 	}
 }
 

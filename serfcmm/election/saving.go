@@ -52,6 +52,7 @@ func (m *Machine) startSave() *State {
 		return nil
 	}
 	m.dirty = false
+	m.countSave()
 	next := m.withDraft()
 	m.writing, m.writingSince = new(next.clone()), m.now
 

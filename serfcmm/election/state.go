@@ -30,6 +30,11 @@ type State struct {
 	ReplacedBy NodeID
 	// OutdatedBy is a node with other keys that has stated a newer record, or empty.
 	OutdatedBy NodeID
+	// Saves is the count of this voter's Mark, or 0 without one. Seen has the marks of other nodes, and must not be modified.
+	Saves uint64     `json:",omitempty"`
+	Seen  []SeenMark `json:",omitempty"`
+	// IsCopy reports that the owner has read the state from a copy of its file, and that this node has known no master since.
+	IsCopy bool `json:",omitempty"`
 }
 
 // State returns the state in memory, which may be ahead of the disk. The caller must not change its voters.

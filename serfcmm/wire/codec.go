@@ -85,8 +85,11 @@ func Append(dst []byte, envelope *Envelope) ([]byte, error) {
 	if m.Wire >= election.Wire2 {
 		dst = appendFields(dst, m)
 		size := len(appendLaterFields(dst, m)) - begin
-		dst = appendLaterFields(appendSummary(dst, tagSummary, m.Summary, MaxSize-size), m)
-		dst = appendSummary(dst, tagCause, m.SummaryCause, MaxSize-(len(dst)-begin))
+		var buffer [maxMarks]byte
+		marks := appendMarks(buffer[:0], m.Marks, MaxSize-size)
+		room := MaxSize - len(marks)
+		dst = appendLaterFields(appendSummary(dst, tagSummary, m.Summary, room-size), m)
+		dst = append(appendSummary(dst, tagCause, m.SummaryCause, room-(len(dst)-begin)), marks...)
 	}
 
 	return dst, nil

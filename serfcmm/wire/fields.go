@@ -39,8 +39,12 @@ const (
 	tagBackoff   = 23 // empty
 	tagStale     = 24 // empty
 	tagCause     = 25 // bytes
+	tagSaves     = 26 // a count, as varint
+	tagSeenVoter = 27 // an ID, as varint
+	tagSeenSaves = 28 // a count, as varint
+	tagCopy      = 29 // empty
 
-	newestTag = tagCause
+	newestTag = tagCopy
 	voteSize  = 9
 )
 
@@ -236,6 +240,8 @@ func readLaterField(r *reader, tag byte, m *election.Message) {
 		m.Readiness.IsStale = true
 	case tagCause:
 		m.SummaryCause = r.bytes(uint64(len(r.rest)))
+	default:
+		readMarksField(r, tag, &m.Marks)
 	}
 }
 

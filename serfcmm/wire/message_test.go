@@ -29,8 +29,8 @@ func full() Envelope {
 			Votes: []election.VoteShare{{ID: 0x11, Votes: 2}, {ID: 0x33, Votes: 1}}, Leaving: true, MayLeave: true,
 			Received: 300, HasViceLease: true, ViceBound: 10 * time.Second, Echo: 7,
 			Features: 1, Stamp: election.Stamp{Term: 7, Serial: 300, Digest: 0x44}, Committed: true, Caretaker: true, Summary: "\x01text",
-			SummaryCause: "check n1 web",
-			PauseLeft:    time.Hour, MasterIsOff: true, Window: time.Minute, Extends: 299, Right: election.RightHeld,
+			SummaryCause: "check n1 web", Marks: election.Marks{Saves: 3, Seen: election.Mark{Voter: 4, Saves: 5}, IsCopy: true},
+			PauseLeft: time.Hour, MasterIsOff: true, Window: time.Minute, Extends: 299, Right: election.RightHeld,
 			Resignation: election.ResignsStuck,
 		},
 	}
@@ -44,6 +44,7 @@ func release1(envelope Envelope) Envelope {
 	m.Features, m.Stamp, m.Committed, m.Caretaker, m.Readiness.Faults = 0, election.Stamp{}, false, false, 0
 	m.PauseLeft, m.MasterIsOff, m.Window, m.Extends, m.Right = 0, false, 0, 0, 0
 	m.Resignation, m.Readiness.InBackoff, m.Readiness.IsStale, m.SummaryCause = 0, false, false, ""
+	m.Marks = election.Marks{}
 
 	return envelope
 }
@@ -387,6 +388,19 @@ func BenchmarkDecode(b *testing.B) {
 	for b.Loop() {
 		if _, err := Decode(datagram); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// Goal: the marks arrive, also beside a summary that would fill the datagram.
+func TestMarksGoBeforeTheSummary(t *testing.T) {
+	t.Parallel()
+	envelope := full()
+	envelope.Message.Marks = election.Marks{Saves: 1 << 41, Seen: election.Mark{Voter: 1<<64 - 1, Saves: 7}, IsCopy: true}
+	for length := range MaxSize {
+		envelope.Message.Summary = strings.Repeat("s", length)
+		if got, err := Decode(encode(t, envelope)); err != nil || got.Message.Marks != envelope.Message.Marks {
+			t.Fatalf("with a summary of %d bytes: %+v, %v", length, got.Message.Marks, err)
 		}
 	}
 }

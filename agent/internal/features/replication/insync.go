@@ -200,7 +200,7 @@ func (p *inSyncPart) addOwnWrite() {
 		p.add(term, nil, func(_ agreed.State, err error) {
 			if err == nil {
 				p.resetTerm = term
-				p.log("an operator has accepted a loss of data: this node is the only member of every set")
+				p.log(p.lossCause() + ": this node is the only member of every set")
 			}
 		}).Edit = func(state *agreed.State) error {
 			state.InSync.Reset(p.self())
@@ -218,6 +218,14 @@ func (p *inSyncPart) addOwnWrite() {
 			return nil
 		}
 	}
+}
+
+func (p *inSyncPart) lossCause() string {
+	if p.Election.Machine.Restore().HasLed {
+		return "the master was restored from a backup"
+	}
+
+	return "an operator has accepted a loss of data"
 }
 
 // attempt reports whether the write has ended.

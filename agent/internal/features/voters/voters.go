@@ -28,6 +28,7 @@ func New(h *host.Host) *Feature {
 	access := peer.Needs(levels.OperationShutdown.String(), levels.OperationStart.String()).WithAdvice(advice.JoinFromOther)
 	f.merge = peer.Register(h.Peers, peer.Spec{Name: "merge", Access: access, Timeout: peer.RequestTimeout}, f.handleMerge)
 	h.Add(host.Hooks{Gossip: func(state *levels.GossipState) { state.Membership = f.membership(f.View) }})
+	h.Add(host.Hooks{Hold: f.restoreHold, Describe: f.describeRestore})
 
 	return f
 }

@@ -1,0 +1,33 @@
+package voters
+
+import (
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// restoreHold blocks nothing. It tells the other nodes that the cluster has continued with a restored state.
+func (f *Feature) restoreHold() (hold mastership.Hold) {
+	if f.Election.Machine.Restore().HasLed {
+		hold.Problem = levels.NewProblem(levels.ProblemStateDamaged, "became master with the old data of a backup")
+	}
+
+	return hold
+}
+
+// describeRestore shows that loss on every node. A node that has discarded its vote in time says so until it has a master.
+func (f *Feature) describeRestore(report *host.Report) {
+	switch found := f.Election.Machine.Restore(); {
+	case found.HasLed:
+		report.Found.Put("restored", problems.Of(advice.RestoredMaster, f.Self(), found.By))
+	case found.By != "" && f.Election.Machine.Value().Serial == 0:
+		report.Found.Put("restored", problems.Of(advice.RestoredNode, f.Self()))
+	}
+	for i := range report.Nodes {
+		if node := &report.Nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStateDamaged {
+			report.Found.Put("restored "+string(node.Node), problems.Of(advice.RestoredPeer, node.Node, node.Trouble).WithNode(node.Node))
+		}
+	}
+}

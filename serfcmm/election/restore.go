@@ -1,0 +1,184 @@
+package election
+
+import (
+	"slices"
+	"time"
+)
+
+// A restored state file has forgotten promises and values, and the data beside it are as old. A lost one is safe, because its node is then
+// a new voter. So a node turns each restore that it notices into a loss. docs/internals/voters.md has the rules.
+
+// Mark counts the saves of a voter.
+type Mark struct {
+	Voter VoterID `json:"voter"`
+	Saves uint64  `json:"saves"`
+}
+
+// IsAfter reports whether the mark is of a later save of the same voter. A voter that is told of such a save was restored.
+func (m Mark) IsAfter(other Mark) bool { return m.Voter == other.Voter && m.Saves > other.Saves }
+
+// SeenMark is the newest mark that another node has announced.
+type SeenMark struct {
+	Mark
+
+	Node NodeID `json:"node"`
+}
+
+// Marks is the part of a message by which a restore is noticed. It is zero if the sender does not count its saves.
+type Marks struct {
+	// Saves is the count on the sender's disk. Seen is what it remembers of the receiver.
+	Saves uint64
+	Seen  Mark
+	// IsCopy reports that the sender's process has started with a copy of its state file.
+	IsCopy bool
+}
+
+// Restore is the finding that this node has started with an outdated state.
+type Restore struct {
+	// By is the node that has shown it. It is empty without a finding.
+	By NodeID
+	// HasLed reports that this node had become master before that, so that the cluster continues with its state.
+	HasLed bool
+}
+
+// marking is what this process knows about the age of its state.
+type marking struct {
+	// firstCount begins the count of a state that has none. It is 0 without Options.CountsSaves.
+	firstCount uint64
+	// isVouched reports that this node's master, or a follower, knows of no later save. Until then the count stands still, or a restored node
+	// would catch up with it alone.
+	isVouched bool
+	wasCopy   bool
+	finding   Restore
+}
+
+// Restore returns the newest finding of this process.
+func (m *Machine) Restore() Restore { return m.marking.finding }
+
+// startMarks takes the first count from the time of day, so that it is above one that an earlier release has dropped from the file.
+func (m *Machine) startMarks(options Options) {
+	if options.CountsSaves {
+		m.marking = marking{firstCount: 1 + options.FirstSerial/uint64(time.Millisecond), wasCopy: m.state.IsCopy}
+		m.dirty = m.dirty || m.state.Saves == 0
+	}
+}
+
+// countSave precedes each save.
+func (m *Machine) countSave() {
+	if m.state.Saves == 0 {
+		m.state.Saves = m.marking.firstCount
+	} else if m.marking.isVouched {
+		m.state.Saves++
+	}
+	m.state.IsCopy = m.state.IsCopy && !m.knowsMaster()
+}
+
+// marksFor announces only a count that is on the disk, so that neither a power cut nor a failed save looks like a restore.
+func (m *Machine) marksFor(to NodeID) Marks {
+	if m.saved.Saves == 0 || m.saved.Voter != m.state.Voter {
+		return Marks{}
+	}
+
+	return Marks{Saves: m.saved.Saves, Seen: m.seenOf(to), IsCopy: m.marking.wasCopy}
+}
+
+func (m *Machine) seenOf(id NodeID) Mark {
+	if at := slices.IndexFunc(m.state.Seen, func(seen SeenMark) bool { return seen.Node == id }); at >= 0 {
+		return m.state.Seen[at].Mark
+	}
+
+	return Mark{}
+}
+
+// checkMarks applies the marks of a message before anything else of it, and reports whether the rest counts. A restored sender is as good
+// as silent until a probe or a renewal has told it.
+func (m *Machine) checkMarks(message *Message, sender *peer) (counts bool) {
+	if m.marking.firstCount == 0 || message.Marks.Saves == 0 || message.Cluster != m.state.Cluster {
+		return true
+	}
+	if m.isShownRestored(message.Marks) {
+		m.admitRestore(message)
+	}
+	mark := Mark{message.Voter, message.Marks.Saves}
+	if m.seenOf(message.From).IsAfter(mark) {
+		return !m.isNewestOf(sender, message) // a message that was overtaken has a lower count, too
+	}
+	m.rememberMark(SeenMark{mark, message.From})
+	if message.Kind == KindRenew || message.Kind == KindPromise {
+		if !m.marking.isVouched && message.Marks.Seen.Voter == m.state.Voter {
+			m.marking.isVouched, m.dirty = true, m.dirty || m.writingSince != 0 // that counts the saves since the start
+		}
+		m.dirty = m.dirty || m.isMarkDue()
+	}
+
+	return true
+}
+
+// isShownRestored applies both rules. A copy with the newest count can lack only the last writes of a replicated service. If the sender
+// has a copy too, the cluster was moved as a whole.
+func (m *Machine) isShownRestored(marks Marks) bool {
+	if m.state.Saves != 0 && marks.Seen.IsAfter(Mark{m.state.Voter, m.state.Saves}) {
+		return true
+	}
+
+	return m.state.IsCopy && !marks.IsCopy && !m.knowsMaster() && m.hasReplica(m.me())
+}
+
+func (m *Machine) hasReplica(id Identity) bool {
+	return slices.Contains(m.clauses().InSync.Members, id)
+}
+
+// isMarkDue lets a node with replicated data save about once a lease, because those change without a save of the state.
+func (m *Machine) isMarkDue() bool {
+	isOld := m.now >= m.writingSince.Add(m.saveTime+max(m.config.Lease, time.Second))
+
+	return isOld && m.writing == nil && m.hasReplica(m.me())
+}
+
+// rememberMark keeps one mark for each node, which goes to the disk with the next save. That of a former voter stays while it has a vote or
+// is in sync, because the next restore may bring it back.
+func (m *Machine) rememberMark(next SeenMark) {
+	matters := func(voter VoterID) bool {
+		id := Identity{next.Node, voter}
+
+		return voter != 0 && (m.state.Record.find(id) >= 0 || m.hasReplica(id))
+	}
+	if last := m.seenOf(next.Node); next.IsAfter(last) || matters(next.Voter) && !matters(last.Voter) {
+		kept := slices.DeleteFunc(slices.Clone(m.state.Seen), func(seen SeenMark) bool { return seen.Node == next.Node })
+		m.state.Seen = append(kept[max(0, len(kept)-2*MaxVoters):], next)
+	}
+}
+
+// admitRestore makes this node a new voter. The master of a later term than the sender's has acknowledged writes of its own, so either
+// choice would lose some. It continues as after an accepted loss, which makes the other nodes keep their data.
+func (m *Machine) admitRestore(proof *Message) {
+	const why = "this node was restored from a backup or a snapshot"
+	m.marking.finding = Restore{By: proof.From, HasLed: m.Lease().Term > proof.Record.Term}
+	if m.marking.finding.HasLed {
+		m.note(TopicVoters, "%s, and has become master without the later changes that %s has", why, proof.From)
+		m.state.Saves, m.dirty = proof.Marks.Seen.Saves+1, true
+		if m.clauses().InSync.IsSet {
+			m.loss = dataLoss{usedIn: m.lease.Term}
+		}
+
+		return
+	}
+	m.note(TopicVoters, "%s, as a message of %s shows; it discards its vote, and waits for a master to add it", why, proof.From)
+	if m.isMaster() {
+		m.loseMastership(why)
+	}
+	m.endRight(why)
+	m.endFallback()
+	term := m.state.Term
+	m.becomeNewVoter(VoterID((uint64(m.state.Voter)+m.serial)*0x9e3779b97f4a7c15|1), m.newCluster, why)
+	m.state.Term, m.loss, m.viceLease = term, dataLoss{}, viceLease{} // with a term, it founds no second cluster
+}
+
+// leaveSharedTerm ends a mastership whose term a restored voter has granted twice. The nodes that know its first master would never follow
+// this one, and their values may have the same stamps. The next election settles both.
+func (m *Machine) leaveSharedTerm(probe Message) {
+	isShared := m.isMaster() && probe.MasterTerm == m.lease.Term && probe.Master != "" && probe.Master != m.config.Self
+	if node, _ := m.config.node(probe.From); isShared && node.Eligible && m.state.Record.find(probe.sender()) >= 0 {
+		m.loseMastership(string(probe.Master) + " was master of the same term")
+	}
+}

@@ -57,6 +57,8 @@ type machine struct {
 	decodedOf election.Value
 	// writes is the number of acknowledged writes in the copy of the database.
 	writes int
+	// backup is nil before the first step "back-up".
+	backup *diskImage
 	// absence is nil unless the node was declared off, and has not been in contact with a member since.
 	absence *absence
 

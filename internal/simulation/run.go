@@ -92,6 +92,10 @@ func (w *world) perform(step history.Step) {
 		w.settleAll()
 	case step.Kind == "heal":
 		w.heal()
+	case step.Kind == "back-up":
+		for _, m := range w.resolve(step.Node) {
+			m.backUp()
+		}
 	case command != nil:
 		for _, m := range w.worldOf(step).resolve(step.Node) {
 			w.operator.begin(m, step)

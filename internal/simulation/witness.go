@@ -228,16 +228,7 @@ func (s *site) renewToken() {
 	}
 }
 
-// restore reboots the witness with the votes of some time ago, from a copy of the files or from a snapshot of the disk.
-func (m *machine) restore(step history.Step) {
-	m.powerOff()
-	for _, own := range m.views {
-		own.restoreVotes(step)
-	}
-	m.noteWipe()
-	m.powerOn()
-}
-
+// restoreVotes gives the witness the votes of some time ago.
 func (m *machine) restoreVotes(step history.Step) {
 	w := m.world
 	for id, files := range m.state.witnessFiles {

@@ -41,6 +41,10 @@ func withEpisodes(h History, seed uint64) History {
 	if d.chance(3) {
 		h.Steps = slices.Insert(h.Steps, 0, d.step(kind{name: "slow-start", pattern: "all SERVICE takes=130s"}, h.Settings))
 	}
+	if d.chance(4) {
+		h = d.insertEpisode(h, episode{"", "0s settle; 0s back-up all; 1s apply|-|- master dns=master|dns=all|hook=yes;" +
+			"3s switchover|os-reboot|-|- master; 1s|25s|25s restore master|master|master|vice|all -|snapshot; 10s settle"})
+	}
 
 	return h
 }

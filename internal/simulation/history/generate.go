@@ -160,7 +160,7 @@ func Remedies() []string {
 
 // Kinds returns the names of all kinds of steps that seeds draw.
 func Kinds() []string {
-	names := []string{"settle", "restore", "migrate", "no-adapter", "stop-unit", "upgrade-unit", "slow-save", "stop-keepalived"}
+	names := []string{"settle", "back-up", "restore", "migrate", "no-adapter", "stop-unit", "upgrade-unit", "slow-save", "stop-keepalived"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds()) {
 		if !slices.Contains(names, k.name) {
 			names = append(names, k.name)

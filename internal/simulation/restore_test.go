@@ -1,0 +1,102 @@
+package simulation
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// restoreCase begins with a backup of all nodes, while n1 is master. A boot with "upgraded" follows a time with release 0.5.
+type restoreCase struct {
+	name, settings, steps string
+	// discarded are the nodes that end as new voters, in each group. says is in the status of n1, and under a master in that of n2.
+	discarded, says string
+	isHeadless      bool
+}
+
+func TestRestoresAreToldFromOtherEvents(t *testing.T) {
+	const (
+		pair, three = "nodes=n1,n2 db=master", "nodes=n1,n2,n3 db=master"
+		restored    = "n1 was restored from a backup"
+		move        = "+9s power-cut all;+0s back-up all;+0s restore "
+		alone       = "+0s shutdown n2 poweroff;+9s back-up n1;"
+	)
+	for _, c := range []restoreCase{
+		{"snapshot", pair, "+3s restore n1 snapshot", "n1", restored, true},
+		{"copy of the last moment", pair, "+0s restore n1", "n1", restored, true},
+		{"twice", pair, "+9s restore n1 snapshot;+15s restore n1 snapshot", "n1", restored, true},
+		{"blackout", pair, "+9s power-cut n2 for=20s;+0s restore n1 snapshot;+9s power-cut n1 for=1s", "n1", restored, true},
+		{"way out", pair, "+9s restore n1 snapshot;+15s failover n2 fenced=n1 accept-data-loss", "n1", "", false},
+		{"changed configuration", "nodes=n1,n2", "+0s apply n1 dns=master;+9s restore n1 snapshot", "n1", restored, true},
+		{"vice", pair, "+9s restore n2 snapshot", "n2", "", false},
+		{"three", three, "+9s restore n1 snapshot", "n1", "", false},
+		{"witness", pair + " cssc_witness=1 keyring=yes", "+9s restore n1 snapshot", "n1", "", false},
+		{"available", "nodes=n1,n2 available=yes address=yes", "+0s apply n1 dns=master;+9s restore n1", "n1", "", false},
+		{"groups", three + " app=master group=app", "+0s power-cut all for=1s;+20s restore n1 snapshot", "n1", "", false},
+		{
+			"sole voter", pair, alone + "+0s boot n2;+20s power-cut n2;+0s restore n1 snapshot;+90s restart-agent n1;+9s boot n2",
+			"", "n1 became master with the old data of a backup", false,
+		},
+
+		{"nothing has changed", "nodes=n1,n2", "+9s restore n1", "", "", false},
+		{"power cuts", pair, "+1s power-cut n1 for=1s;+20s power-cut all for=1s", "", "", false},
+		{"unsynced save", pair, "+0s disk-slow n1 takes=9s for=9s;+7s power-cut n1 for=1s", "", "", false},
+		{"failed save", pair, "+0s disk-readonly n1 for=9s;+7s power-cut n1 for=1s", "", "", false},
+		{"agent restarts", pair, "+1s kill-agent all;+5s restart-agent all", "", "", false},
+		{"downgrade", three, "+9s boot n1 upgraded;+20s boot n2 upgraded", "", "", false},
+		{"restore after a downgrade", pair, "+0s boot n2 upgraded;+20s back-up n2;+9s restore n2 snapshot", "n2", "", false},
+		{"cluster of one", "nodes=n1 db=master", "+9s restore n1", "", "", false},
+		{"all restored", three, "+9s restore all snapshot", "", "", false},
+		{"all moved", three + " app=master group=app", move + "all;+20s power-cut n1 for=1s", "", "", false},
+		{"all moved in turn", pair, move + "n1;+9s power-cut n1 for=1s;+9s restore n2", "", "", false},
+		{"sole voter moved", pair, alone + "+0s restore n1;+60s boot n2", "", "", false},
+	} {
+		t.Run(c.name, func(t *testing.T) { synctest.Test(t, c.play) })
+	}
+}
+
+func (c restoreCase) play(t *testing.T) {
+	h := parse(t, "settings "+c.settings+"\n+5s back-up all\n"+strings.ReplaceAll(c.steps, ";", "\n"))
+	time.Sleep(calendarAge)
+	w := newWorld(h, nil)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	defer w.end()
+	w.install(h.Settings.Installed())
+	for _, step := range h.Steps {
+		if w.pass(step.After + time.Microsecond); !step.Has("upgraded") {
+			w.perform(step)
+
+			continue
+		}
+		m := w.machine(step.Node)
+		m.reset("an upgrade")
+		m.state.vote.Saves, m.state.vote.Seen = 0, nil
+	}
+	w.pass(40 * time.Second)
+	for _, group := range w.worlds {
+		for _, name := range h.Settings.Nodes() {
+			c.check(t, group.machine(name))
+		}
+	}
+}
+
+func (c restoreCase) check(t *testing.T, m *machine) {
+	t.Helper()
+	status := m.freshStatus(context.Background())
+	shown, _ := statusTexts(status)
+	if isNew := m.state.vote.Voter != m.backup.state.vote.Voter; isNew != strings.Contains(c.discarded, m.name) {
+		t.Errorf("%s is a new voter in the group %q: %t", m.name, m.world.group, isNew)
+	}
+	if c.isHeadless && m.name == "n2" {
+		c.says = "--fenced n1"
+	}
+	if (status.Master == "") != c.isHeadless || !strings.Contains(shown, c.says) || c.says == "" && strings.Contains(shown, "restored") {
+		t.Errorf("%s knows the master %q; want %q in:\n%s", m.name, status.Master, c.says, shown)
+	}
+	if hasLed := c.says != "" && !c.isHeadless; hasLed && m.savedState().InSync[database].Losses != 1 {
+		t.Errorf("%s knows of no loss, so a standby would not keep its data", m.name)
+	}
+}

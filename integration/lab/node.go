@@ -53,6 +53,7 @@ type Node struct {
 	lab     *Lab
 	machine string // unique on the machine; names the network link
 	folder  string
+	layers  string // the options of the root's overlay
 	group   string
 	disk    *stateDisk // or nil
 	volume  *stateDisk // with the file behind the block device, or nil
@@ -154,8 +155,8 @@ func (n *Node) build(base string) error {
 			return err
 		}
 	}
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", base, upper, work)
-	if err := syscall.Mount("overlay", n.Root(), "overlay", 0, options); err != nil {
+	n.layers = fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", base, upper, work)
+	if err := syscall.Mount("overlay", n.Root(), "overlay", 0, n.layers); err != nil {
 		return fmt.Errorf("mount overlay on %s: %w", n.Root(), err)
 	}
 

@@ -1,0 +1,109 @@
+//go:build integration && trials
+
+package postgresql_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/database"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// TestTrialPostgreSQLRestoredMaster restores the whole disk of the master. No vote and no setting has changed since the backup.
+func TestTrialPostgreSQLRestoredMaster(t *testing.T) {
+	t.Parallel()
+	playDatabaseCases(t, database.Config{HasWitness: true},
+		databaseCase{"files-with-a-witness", restoreFiles},
+		databaseCase{"snapshot-in-a-pair", restoreSnapshotInPair},
+		databaseCase{"sole-voter", restoreSoleVoter},
+	)
+}
+
+const voteData = "var/lib/cssc/vote.data"
+
+// restoreFiles leaves the standby no time to take over before the master is back.
+func restoreFiles(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	backup := master.BackUp(t)
+	d.Settle("after the backup")
+	d.CutPower(t, master, vice)
+	master.Restore(t, backup)
+	vice.PowerOn(t)
+	master.Boot(t)
+	awaitOutput(t, master, "was restored from a backup", "journalctl", "-b", "-u", harness.AgentUnit)
+}
+
+func restoreSnapshotInPair(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	master.Run(t, "cssc", "witness", "remove", "--yes")
+	d.Settle("without the witness")
+	backup := master.BackUp(t)
+	awaitLaterMark(t, master, vice)
+	d.Settle("after the snapshot")
+	d.CutPower(t, master, vice)
+	master.Restore(t, backup, voteData)
+	master.Boot(t)
+	vice.Boot(t)
+	awaitOutput(t, master, master.Name+" was restored from a backup", "cssc", "status")
+	awaitOutput(t, vice, "cssc failover --accept-data-loss --fenced "+master.Name, "cssc", "status")
+	vice.Run(t, "cssc", "failover", "--accept-data-loss", "--fenced", master.Name, "--yes")
+}
+
+// restoreSoleVoter lets the old data serve, because no node is there to know better.
+func restoreSoleVoter(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	vice.Background(t, "systemctl", "poweroff")
+	vice.WaitExit(t)
+	d.AwaitWrites("alone")
+	backup := master.BackUp(t)
+	vice.Boot(t)
+	d.Settle("after the snapshot")
+	d.Query(master, "create table only_here as select 'precious'")
+	d.CutPower(t, master, vice)
+	d.Writers.Forget()
+	master.Restore(t, backup, voteData)
+	master.Boot(t)
+	d.AwaitWrites("with the old data")
+	vice.Boot(t)
+	for _, node := range d.Servers {
+		awaitOutput(t, node, "became master with the old data", "sh", "-c", "! cssc status --check >/dev/null && cssc status")
+	}
+	d.AwaitInSync(master, vice, true)
+	vice.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
+	master.Run(t, "systemctl", "restart", harness.AgentUnit)
+}
+
+// awaitLaterMark waits until the other node has saved that the node has saved again.
+func awaitLaterMark(t *testing.T, node, other *lab.Node) {
+	t.Helper()
+	var saves uint64
+	lab.Eventually(t, harness.SettleLimit, "a later mark of "+node.Name, func() error {
+		own, ownErr := harness.LoadVote(t, node)
+		others, err := harness.LoadVote(t, other)
+		if err = errors.Join(ownErr, err); err != nil {
+			return err
+		}
+		if saves == 0 {
+			saves = own.Saves
+		}
+		for _, seen := range others.Seen {
+			if seen.Voter == own.Voter && seen.Saves > saves {
+				return nil
+			}
+		}
+
+		return errors.New("none yet")
+	})
+}
+
+func awaitOutput(t *testing.T, node *lab.Node, want string, command ...string) {
+	t.Helper()
+	lab.Eventually(t, harness.SettleLimit, want+" on "+node.Name, func() error {
+		output, _, err := node.Exec(command...)
+		if !strings.Contains(strings.Join(strings.Fields(output), " "), want) {
+			return errors.Join(errors.New(output), err)
+		}
+
+		return nil
+	})
+}

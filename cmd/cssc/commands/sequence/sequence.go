@@ -3,7 +3,9 @@ package sequence
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -76,13 +78,42 @@ func resolveCommand(
 					}
 				}
 				if err := act(agent, ctx, sequence); err != nil {
-					return cli.Prefixed(verb+" "+sequence.String(), err)
+					return cli.Prefixed(verb+" "+sequence.String(), withMarkedGroups(ctx, a, agent, verb, sequence, err))
 				}
 
 				return a.PrintResult(cli.ActionDocument{Action: verb, Sequence: sequence.String()}, "%s %s; progress: cssc status\n", sequence, effect)
 			})
 		},
 	}
+}
+
+// withMarkedGroups adds to a refusal the command for each other group in which the sequence is held, or has failed.
+func withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Agent, verb string, sequence levels.Sequence, refusal error) error {
+	if !errors.Is(refusal, levels.ErrNotHeld) {
+		return refusal
+	}
+	status, err := agent.Status(ctx)
+	if err != nil {
+		return refusal
+	}
+	var hints []string
+	for _, group := range cli.GroupStatuses(ctx, a, a.OtherGroups(status)) {
+		if group.Err == nil && isMarked(group.Value, verb, sequence) {
+			hints = append(hints, fmt.Sprintf("it has failed in the group %s: cssc sequence %s %v --group %[1]s", group.Group, verb, sequence))
+		}
+	}
+	if len(hints) == 0 {
+		return refusal
+	}
+
+	return cli.Fail(cli.Refused, refusal, hints...)
+}
+
+func isMarked(status *levels.Status, verb string, sequence levels.Sequence) bool {
+	isOfPromote := func(f levels.Fault) bool { return f.Kind == levels.FaultStart || f.Kind == levels.FaultPromote }
+	hasFailed := status.Barred != nil || status.Recovery.Standing.Lacked != 0 || slices.ContainsFunc(status.Faults, isOfPromote)
+
+	return diagnose.IsHeld(status) && status.Run.Sequence == sequence || verb == "retry" && sequence == levels.Promote && hasFailed
 }
 
 // heldSequence returns the sequence that is held now.

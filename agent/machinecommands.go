@@ -167,6 +167,9 @@ func (a *Agent) Resume(ctx context.Context, by string) (bool, error) {
 
 // Failover records an operator's statement that nodes are off and stay off. An accepted loss of data applies only to this group.
 func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
+	if request.IsLastResort {
+		return a.lastResort(ctx, request)
+	}
 	if isHandled, err := a.loop.features.inquiring.ConfirmFormerOff(ctx, request); isHandled || err != nil {
 		return err
 	}

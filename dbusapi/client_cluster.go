@@ -33,7 +33,9 @@ func (c *Client) ResetVoter(ctx context.Context) error {
 // Failover passes on an operator's statement that a node is off. The field By of the request is not
 // sent.
 func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) error {
-	options := givenOptions(map[string]any{"reason": request.Reason, optionAcceptLoss: request.AcceptsDataLoss, optionForce: request.Force})
+	options := givenOptions(map[string]any{
+		"reason": request.Reason, optionAcceptLoss: request.AcceptsDataLoss, optionForce: request.Force, optionLastResort: request.IsLastResort,
+	})
 	err := c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
 	if request.Force && isUnknownOption(err, optionForce) {
 		request.Force = false // an agent of version 0.3 asks no fence device

@@ -67,18 +67,23 @@ func prepareVoter(operation string, do func(ctx context.Context, by string) erro
 // Options of Failover.
 const (
 	optionAcceptLoss = "accept-data-loss"
+	optionLastResort = "last-resort"
 	optionForce      = "force"
 )
 
 func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 	fenced := c.body[0].(string)
-	values, reason, err := decodeRequest(c.body[2], []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}})
+	known := []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}, {optionLastResort, "b"}}
+	values, reason, err := decodeRequest(c.body[2], known)
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("failover: %w", err)
 	}
 	request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason}
 	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
 	request.Force, _ = values[optionForce].(bool)
+	if request.IsLastResort, _ = values[optionLastResort].(bool); request.IsLastResort && fenced != "" {
+		return preparedCall{}, fmt.Errorf("failover: %w: the last resort stands for all silent nodes, so name none", levels.ErrInvalid)
+	}
 	now, err := s.status()
 	if err != nil {
 		return preparedCall{}, err
@@ -87,7 +92,7 @@ func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 		isNamed := func(n *levels.NodeView) bool { return string(n.Node) == strings.TrimSpace(name) }
 		isHolder := now.Holder != nil && name != "" && string(now.Holder.Node) == strings.TrimSpace(name) // which may have been removed
 		isKnown := find(now.Nodes, isNamed) != nil || isHolder || name != "" && name == string(now.TakenOverBy)
-		if !isKnown && (fenced != "" || !request.AcceptsDataLoss) {
+		if !isKnown && !request.IsLastResort && (fenced != "" || !request.AcceptsDataLoss) {
 			return preparedCall{}, fmt.Errorf("failover: %w: %s", levels.ErrNoSuchNode, quote(name))
 		}
 	}

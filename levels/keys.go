@@ -54,4 +54,7 @@ type FailoverRequest struct {
 	AcceptsDataLoss bool
 	// Force upholds the confirmation although a fence device reports that a named node has power.
 	Force bool
+	// IsLastResort confirms that every node which does not answer is off, accepts a loss of data, and ends a pause and this node's lock.
+	// Fenced must be empty.
+	IsLastResort bool
 }

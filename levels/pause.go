@@ -33,6 +33,8 @@ type PauseView struct {
 	Reason string    `json:"reason,omitempty"`
 	Since  time.Time `json:"since"`
 	Until  time.Time `json:"until"`
+	// Obstacle says why the master would refuse a resume, and what to do instead. It is usually empty.
+	Obstacle string `json:"obstacle,omitempty"`
 }
 
 // PauseObserved reports whether the cluster is paused. In a pause the machine reports faults without acting on them, and refuses to

@@ -14,7 +14,7 @@ import (
 // knows only that its renewals have ended, or that it has lost its state.
 func (b *builder) whyPaused(nodes []levels.NodeView) string {
 	i := slices.IndexFunc(nodes, func(node levels.NodeView) bool { return node.Node == b.PausedMaster && node.Alive && !node.Self })
-	if i < 0 || b.Election.Cause != election.CauseNoMaster || b.peer(b.PausedMaster).IsReplaced {
+	if i < 0 || b.Election.Cause != election.CauseNoMaster || b.peer(b.PausedMaster).IsReplaced || !b.Election.CanElect {
 		return ""
 	}
 	switch node := &nodes[i]; {
@@ -30,7 +30,7 @@ func (b *builder) whyPaused(nodes []levels.NodeView) string {
 // pauseEffect ends the reason why the master of a pause does not serve. A resume needs a majority.
 func (b *builder) pauseEffect() string {
 	const effect = "; the cluster is paused, so no other node takes over"
-	if !b.Election.Quorate {
+	if !b.Election.CanElect {
 		return effect
 	}
 

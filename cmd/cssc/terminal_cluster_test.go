@@ -84,7 +84,6 @@ w     none    up     last   yes   now    differs  1.2.3    192.0.2.4:7946
                  for Ns), n3 (192.0.2.3:7946, no messages for Ns), w (192.0.2.4:7946, not seen
                  since the agent started)
                  → start cssc-agent on the missing nodes, or repair the network to them
-                 → only if n1, n3, w are off and stay off: cssc failover --fenced n1,n3,w
 ✓ history        the last failed run is run 7, init, 2026-11-23 01:00:00: aborted by an operator
                  → cssc history 7; cssc plot 7
 `},

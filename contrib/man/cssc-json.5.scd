@@ -294,6 +294,7 @@ pause.by                                       string
 pause.reason                                   string, optional
 pause.since                                    string
 pause.until                                    string
+pause.obstacle                                 string, optional
 holder                                         object, optional
 holder.node                                    string, optional
 holder.term                                    number, optional

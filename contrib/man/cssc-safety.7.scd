@@ -158,6 +158,9 @@ master's units. The setting takes effect when the running master has recorded it
 *cssc failover --fenced* and *cssc voter reset* state that voters are off and stay off until they can reach the cluster, or have been
 reinstalled. That cannot be verified, and *a wrong statement can produce two masters*.
 
+*cssc failover --last-resort* states the same of every node that does not answer, and accepts a loss of data. No pause, lock, vote or in-sync
+set refuses it, only another master that answers.
+
 Do not let a script power-cycle the peer and make that statement. Behind a cut link, each node does so in turn, and both end as masters or
 both off. Add a witness, or set *two_node* to _fence_ or _available_.
 

@@ -658,6 +658,20 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	unless it is the only voter or has the right to fence of _two\_node = "fence"_. So does a node that has no cluster state, and
 	gets none from the nodes that answer.
 
+*cssc failover* *--last-resort* [*--force*]
+	Make this node master if nothing else helps. You confirm that every node which does not answer it is off and stays off; no fence
+	device is asked. *If one of them is still running, there may be two masters.* You also accept the loss of the acknowledged writes, and of
+	the changes to the cluster, that this node lacks. The command lists these costs.
+
+	It needs neither a majority nor a saved state. It ends a pause, the wait for a silent holder, and this node's lock, back-off or
+	completed shutdown. The node becomes the only voter and the only node in sync, and the others get their votes back when they answer.
+	The command returns when the role begins, one lease after the election. It applies to every group without another master, or with
+	*--group* to that named group. On a master, it only ends the waits for silent nodes.
+
+	An eligible node refuses it only while another master answers, or a former one whose services have not stopped. Switch that node off
+	first. Without *--force*, a node that answers that it does not list this one counts as a master. The command fails on a node that
+	cannot hold the role, for example with a read-only disk.
+
 *cssc merge* [*--dry-run*] [*--force*] [*--yes*]
 	Make one cluster of listed nodes that form several, as they do if each has run alone before it got the configuration. This node's cluster
 	keeps its master, services and configuration. Each other node stops its services and joins it. Their data are not merged.

@@ -186,7 +186,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Does what *cssc voter reset* does, with the same risk of two masters.
 
 *Failover(s fenced\_node, t flags, a{sv} options)*
-	Does what *cssc failover* does, with the same risk of two masters. Commas separate the fenced nodes. Options: reason (s), force (b), and accept-data-loss (b), which allows an empty list.
+	Does what *cssc failover* does, with the same risk of two masters. Commas separate the fenced nodes. Options: reason (s), force (b), accept-data-loss (b), which allows an empty list, and last-resort (b), which requires one. The last resort returns when the role begins, which can take 16 s plus three leases.
 
 *Pause(t usec, t flags, a{sv} options, out t until\_usec, out as missed)*
 	Does what *cssc pause* does, for at least one second. Returns the end in microseconds since the epoch, and the voters and eligible nodes that have not confirmed the pause. Options: reason (s).

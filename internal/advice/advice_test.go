@@ -26,9 +26,9 @@ func TestProblemHasKindTextAndCommands(t *testing.T) {
 func TestFactIsAMessageWithoutItsAdvice(t *testing.T) {
 	t.Parallel()
 	for message, want := range map[string]string{
-		"":                                      "",
-		"it has failed: exit status 1":          "it has failed: exit status 1",
-		fmt.Sprintf(CannotHandOver, "n2", "n1"): "this node cannot hand over, because it does not hear n2",
+		"":                                "",
+		"it has failed: exit status 1":    "it has failed: exit status 1",
+		fmt.Sprintf(CannotHandOver, "n2"): "this node cannot hand over, because it does not hear n2",
 	} {
 		if got := Fact(message); got != want {
 			t.Errorf("%q: got %q, want %q", message, got, want)

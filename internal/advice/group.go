@@ -27,7 +27,7 @@ func InGroup(group, text string, more ...string) string {
 			rest, isMatch := strings.CutPrefix(part, command)
 			switch {
 			case !isMatch, rest != "" && rest[0] >= 'a' && rest[0] <= 'z', strings.Contains(clause, "--group"):
-			case command != "failover" || strings.Contains(clause, "--accept-data-loss"):
+			case command != "failover" || strings.Contains(clause, "--accept-data-loss") || strings.Contains(clause, "--last-resort"):
 				parts[i+1] = command + " --group " + group + rest
 			}
 		}

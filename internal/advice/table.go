@@ -5,6 +5,9 @@ const (
 	failoverFenced = "cssc failover --fenced %s"
 	failoverLoss   = "cssc failover --accept-data-loss"
 	failoverBoth   = "cssc failover --accept-data-loss --fenced %s"
+	ResetVoter     = "cssc voter reset"
+	FailoverLast   = "cssc failover --last-resort"
+	NothingElse    = "nothing else helps"
 	WayOut         = "only if %s, run%s: %s"
 	IsOff          = "%s is off and stays off"
 	AreOff         = "%s are off and stay off"
@@ -15,20 +18,16 @@ const (
 // Messages that name a statement.
 const (
 	SilentSuccessor          = "%[1]s is silent and may take over for another %[2]v; wait, or only if %[1]s is off, run on the master: cssc failover --fenced %[1]s"
-	soleVoter                = "this node is the only voter and waits up to %v for an answer from %s, in case another node has taken over; only if they are off and stay off"
-	SoleVoter                = soleVoter + ", run: " + failoverFenced
-	SoleVoterWithoutData     = soleVoter + " and have no newer data, run: " + failoverBoth
 	InSyncNodesWiped         = "it is not in sync, and the nodes that were have lost their state files; run on the node with the best copy of the data: %s"
 	InSyncNodeAnswers        = "it is not in sync: acknowledged writes may be only on %s; %s answers, so first see what keeps it from the role: cssc explain %[2]s; only if that data is gone for good, run: %s"
 	InSyncNodesSilent        = "it is not in sync: acknowledged writes may be only on %s; if that data is gone for good, run: %s"
 	FoundingLosesData        = "%s; bring the other nodes back, or, to continue with the data of this node, run: %s"
-	LossInPause              = "the cluster is paused; first run: cssc resume; or, only if %s is off, run: cssc failover --accept-data-loss --fenced %s"
 	TableLacksMaster         = "%[1]s has another configuration, and its last master %[2]s is not listed here; give both nodes the same cssc.toml, and repeat the command"
 	ResetElsewhere           = "%s has a record of the voters and can give this node a vote as master; if it has no quorum, run there: cssc voter reset%s"
 	ForgetElsewhere          = "%s has a record of the voters, but cannot be the master itself; if all eligible nodes have lost theirs, run there: cssc voter forget"
 	LongPromise              = "%s may not vote for another %v: it promised that to %s for a planned restart or a longer lease; only if %[3]s is off and stays off, run on %[1]s: cssc failover --fenced %[3]s"
-	VoteStateLost            = "this node has lost its vote state and waits for a master to add it; if no other node is left, run: cssc voter reset"
-	FoundersMissing          = "a new cluster is founded when all nodes have answered with the same node table; missing: %s; if they are off and stay off, run: cssc voter reset"
+	ResetIfLast              = "; if no other node is left, run: " + ResetVoter
+	ResetIfOff               = "; if they are off and stay off, run: " + ResetVoter
 	OnlyOperatorProvesStop   = `if %[1]s fails as master, no node takes over until it returns, or until you run "cssc failover --fenced %[1]s"; for an automatic takeover, add a [[fence]] entry for it or set watchdog`
 	ApplyWithoutPausedMaster = "%w: the cluster is paused, and its master %s does not answer; bring it back, or only if it is off and stays off, run: cssc failover --fenced %[2]s"
 	PausedMasterSilent       = "%w: the master %s does not answer; start its agent or repair the network; only if it is off and stays off, run: cssc failover --fenced %[2]s"
@@ -36,14 +35,7 @@ const (
 	WaitsForOthers           = "%w: the master waits for %s; only if that is off, run: %s"
 	ReturnNeedsVoters        = "%s%s cannot become master after this while there is no answer from %s; only if that is off and stays off, run %s on %[2]s: cssc failover --fenced %[5]s"
 	JoinFromOther            = "cssc shutdown --noboot && cssc voter forget && cssc start" // the shutdown comes first, because a master does not forget its cluster
-	VotesLost                = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset"
-	OthersKnowWhy            = "this node has no vote; to see why the others elect no master, run on %s: cssc status"
-	OrOnlyCopy               = "; if it has the only good copy of replicated data, run here instead: cssc failover --accept-data-loss"
-	FormAgain                = "form the cluster again with the remaining votes: cssc voter reset"
-	ConfirmOneOff            = "only if %s is off and stays off: cssc failover --fenced %[1]s"
-	ConfirmAllOff            = "only if %s are off and stay off: cssc failover --fenced %s"
 	OperatorConfirms         = "an operator must confirm that it is off: cssc failover --fenced %s"
-	ResetAfterWait           = "if one of them never returns: wait longer than the lease and restart_grace, then run: cssc voter reset"
 	SalvageAfterLoss         = "the cluster waits for the copy on %s; if that is gone for good, first run: cssc failover --accept-data-loss"
 	DamagedStateFile         = "check the disk, then remove the file; if this node does not vote: cssc voter reset"
 	WhenSureOff              = "when you are sure that it is off: cssc failover --fenced %s"
@@ -51,7 +43,7 @@ const (
 	onlyCopy                 = "no other node can run the services with all data, so repair this one; only if that is impossible, give up its last writes: "
 	OnlyCopyLock             = onlyCopy + "%s, then on %s: " + failoverLoss
 	OnlyCopySwitchOff        = onlyCopy + "switch it off, then on %s: " + failoverBoth
-	CannotHandOver           = "this node cannot hand over, because it does not hear %[1]s; repair the network, or switch this node off, then on %[1]s: cssc failover --fenced %[2]s"
+	CannotHandOver           = "this node cannot hand over, because it does not hear %[1]s; repair the network, or switch this node off, then on %[1]s: cssc status"
 )
 
 // The other reasons and refusals of the election.
@@ -71,6 +63,9 @@ const (
 	UnlockFirst           = "this node cannot be the master: %s; if it is locked, first run: cssc unlock; for any other cause, run: cssc status"
 	ProbeUntested         = "no probe has found an address of the master yet; to see why, run on %s: cssc status"
 	AddressOccupied       = "%s is silent, but the master's address answers, so this node waits; check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force"
+	AskThere              = "to see what to do, run on %s: cssc status"
+	InSyncNodeStands      = "it is not in sync: acknowledged writes may be only on %s; %s answers, so first see what keeps it from the role: cssc explain %[2]s"
+	LastResortFailed      = "this node has not started the master role: %s; to find the cause: cssc explain"
 	StatusThere           = "; run there: cssc status"
 )
 
@@ -193,7 +188,7 @@ const (
 	ReadLog          = "find out why masters are lost: cssc log"
 	StartOrJoin      = "start it, or if it has never joined, on %s: cssc join %s"
 	ClearFailedStart = "after a repair, run there: cssc sequence retry promote"
-	RetryPromote     = "fix the cause, then run: cssc sequence retry promote"
+	RetryPromote     = "fix the cause, then run%s: cssc sequence retry promote"
 	AddWitness       = "start the missing voters, or add a witness: cssc witness add NAME=ADDRESS"
 	ReplaceNode      = "cssc node remove %[1]s; then: cssc node add %[1]s=ADDRESS; on the new machine, run the join that it prints; if name and address stay, it only needs the join from: cssc token"
 	RetryRun         = "retry after fixing the cause:  cssc sequence retry %s"
@@ -251,8 +246,8 @@ const (
 	MigrationOpen       = "[migration-open] a migration is unfinished; to end it: {cssc migrate %[1]s}"
 	InitWaits           = "[locked] this node is locked and there is no master: init waits; to unlock: {cssc unlock}"
 	MoveDamped          = "[flapping] %s is fitter, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); to move now: {cssc switchover --to %[1]s}"
-	MasterIsDeaf        = "[node-silent] %s does not hear %s; check its firewall and the network; if clients get no answer, switch it off, then on %[2]s: {cssc failover --fenced %[1]s}"
 	UnitSpared          = "[no-successor] %s is not restarted, because it still answers and another node has had the same fault; if that outlasts its cause, run: {cssc service restart %[2]s}"
+	MasterIsDeaf        = "[node-silent] %s does not hear %s; check its firewall and the network; if clients get no answer, switch it off, then on %[2]s: {%[3]s}"
 	SharedFault         = "[no-successor] the role stays, because a fault has followed it from %s and so is shared: %v; if it is not, repair %[1]s and run there: {cssc sequence retry promote}"
 	PeerFailedToo       = "[no-successor] %s could not run all services either, so this node keeps those that work; after a repair there, run there: {cssc sequence retry promote}"
 	SetStalled          = "[insync-stalled] the in-sync sets cannot be changed, so writes may wait; a majority of the voters must be up and able to save, see: {cssc doctor}"

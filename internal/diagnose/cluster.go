@@ -12,6 +12,9 @@ import (
 
 // clusterProblems describes the problems of the cluster as a whole.
 func clusterProblems(status *levels.Status) []levels.Problem {
+	if status.Election == ElectionAway && status.State == levels.StateLeaving {
+		return []levels.Problem{levels.NewProblem(levels.ProblemNodeLeft, "this node has left the cluster, and shuts down").WithNode(status.Node)}
+	}
 	if status.Election == ElectionAway {
 		return []levels.Problem{advise(advice.Left).WithNode(status.Node)}
 	}
@@ -72,7 +75,7 @@ func masterProblems(status *levels.Status) []levels.Problem {
 // unlockCommand unlocks this node, or else another one, if locks leave no candidate. A joining node reports its own lock.
 func unlockCommand(status *levels.Status) string {
 	servers := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible })
-	locked := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && problemKind(n) == levels.ProblemLocked })
+	locked := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && isLocked(n) })
 	switch {
 	case len(locked) == 0 || len(locked) < len(servers) || !HasSeveralVoters(status):
 		return ""
@@ -81,6 +84,11 @@ func unlockCommand(status *levels.Status) string {
 	default:
 		return fmt.Sprintf(advice.Unlock, locked[0])
 	}
+}
+
+// isLocked also knows the lock of a node that reports a fault instead.
+func isLocked(n levels.NodeView) bool {
+	return problemKind(n) == levels.ProblemLocked || !n.Qualified && n.State == levels.StateUp && n.Version != ""
 }
 
 // quorumProblems describes a missing quorum. namesVoters means that it names the missing voters.
@@ -94,7 +102,7 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	} else if unseen := NodeNames(status.Nodes, IsUnseen); enough && status.WhyKind == levels.ProblemNoVote && len(unseen) > 0 {
 		text = "this node has no vote yet, and has not heard from " + JoinNodes(unseen, ", ")
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
-		text = noVoteAdvice(status)
+		text = "this node has no vote"
 	} else if enough {
 		text = fmt.Sprintf(advice.VotersUnresponsive, status.VotersHeard, status.Voters)
 	} else if missing := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Vote && !n.Alive }); len(missing) > 0 {
@@ -182,20 +190,4 @@ func deadDiskAdvice(status *levels.Status) string {
 	}
 
 	return "; if a disk cannot be repaired, switch that node off"
-}
-
-// noVoteAdvice is for a node that has lost its cluster state, and so knows of no pause and no in-sync set. It guesses only if too few
-// other nodes have that state to name the way out.
-func noVoteAdvice(status *levels.Status) string {
-	informed := NodeNames(Agents(status), func(n levels.NodeView) bool { return n.Alive && n.Vote && !n.Self && n.State == levels.StateUp })
-	switch {
-	case status.TakenOverBy != "": // the problem of that takeover names the way out
-		return "this node has no vote"
-	case 2*len(informed) > status.Voters:
-		return fmt.Sprintf(advice.OthersKnowWhy, informed[0])
-	case !FindNode(status.Nodes, status.Node).Eligible:
-		return advice.VotesLost
-	default:
-		return advice.VotesLost + advice.OrOnlyCopy
-	}
 }

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -61,21 +60,6 @@ func TestOutageOfOneServiceAmongSeveral(t *testing.T) {
 		want := c.want + " is down: n1: web.service has failed; details: cssc explain"
 		if got := levels.ProblemTexts(Attention(status)); !slices.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", name, got, want)
-		}
-	}
-}
-
-func TestWipedNodeLeavesTheAdviceToAMajorityThatHasTheState(t *testing.T) {
-	t.Parallel()
-	for third, want := range map[levels.NodeState]string{
-		levels.StateUp:      "to see why the others elect no master, run on n1: cssc status",
-		levels.StateJoining: "run here instead: cssc failover --accept-data-loss",
-	} {
-		status := healthy()
-		status.Quorate, status.Master, status.Election, status.WhyKind = false, "", electionForming, levels.ProblemNoVote
-		status.Nodes[2].State = third
-		if got, _ := quorumProblems(status); len(got) != 1 || !strings.HasSuffix(got[0].Text, want) {
-			t.Errorf("beside a node that is %v: got %+v, want %q", third, got, want)
 		}
 	}
 }

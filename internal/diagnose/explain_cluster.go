@@ -65,19 +65,11 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 	if status.Quorate {
 		return good("quorum", text)
 	}
-	r := bad("quorum", levels.ProblemNoQuorum, text, "start cssc-agent on the missing nodes, or repair the network to them")
-	silent := NodeNames(status.Nodes, func(n levels.NodeView) bool { return (n.Vote || n.VotePending || n.Eligible) && !n.Alive })
-	switch {
-	case status.Master != "" || enough:
-	case len(silent) == 0:
-		r.Do = []string{advice.FormAgain}
-	case len(silent) == 1:
-		r.Do = append(r.Do, fmt.Sprintf(advice.ConfirmOneOff, silent[0]))
-	default:
-		r.Do = append(r.Do, fmt.Sprintf(advice.ConfirmAllOff, JoinNodes(silent, ", "), JoinNodes(silent, ",")))
+	if len(NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Alive })) == 0 && !enough { // masterReason has the way out
+		return bad("quorum", levels.ProblemNoQuorum, text)
 	}
 
-	return r
+	return bad("quorum", levels.ProblemNoQuorum, text, "start cssc-agent on the missing nodes, or repair the network to them")
 }
 
 // configurationReasons reports differences between the configurations.

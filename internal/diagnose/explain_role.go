@@ -24,11 +24,16 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return good("role", name+" never holds a role (eligible = false) and has no vote (vote = false)")
 	case !node.Alive:
 		return bad("role", levels.ProblemNodeSilent, name+" cannot hold a role while it is unreachable")
+	case !node.Qualified && (node.State == levels.StateShuttingDown || node.State.HasLeft()): // it would refuse an unlock
+		return bad("role", levels.ProblemLocked, fmt.Sprintf("%s is %s and cannot hold a role", name, node.State))
+	case !node.Qualified && node.Self && status.Run != nil && status.Run.Sequence == levels.Demote:
+		return bad("role", levels.ProblemLocked, name+" is being locked, and stops its services")
 	case !node.Qualified:
 		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", fmt.Sprintf(advice.Unlock, name))
 	case InBackoff(node):
 		return bad("role", levels.ProblemPromoteFailed, name+" cannot hold a role: "+node.Problem.Text,
-			advice.RetryPromote, advice.InGroup(status.Group, fmt.Sprintf(advice.Unlock, name), "unlock"))
+			fmt.Sprintf(advice.RetryPromote, map[bool]string{false: " on " + name}[node.Self]),
+			advice.InGroup(status.Group, fmt.Sprintf(advice.Unlock, name), "unlock"))
 	case hold.Kind != "" && (hold.Kind != levels.ProblemHeld || node.State == levels.StateUp): // a held init ends before the node is up
 		return holdReason(node, hold)
 	case node.Self && masterDrift(status) != nil:
@@ -40,7 +45,7 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	case node.Self && status.Election == electionForming:
 		return noVoteReason(status, name)
 	case node.Self && status.Election == ElectionAway:
-		return bad("role", levels.ProblemNodeLeft, name+" is not in the cluster: it does not vote and cannot become master", advice.Start)
+		return bad("role", levels.ProblemNodeLeft, name+" is not in the cluster: it does not vote and cannot become master", startCommand(status))
 	case node.Self && status.Election == electionRestoring:
 		return bad("role", levels.ProblemMastershipLost,
 			name+" lost the master role and is stopping its services; it can be elected again when they have stopped")
@@ -112,15 +117,21 @@ func (e Explainer) masterOwnReason(status *levels.Status, node levels.NodeView) 
 	return good("role", text)
 }
 
-// noVoteReason is for a node without a record of the voters. If no node is missing, the election's reason names the way out.
+// noVoteReason is for a node without a record of the voters. The election's reason names the way out.
 func noVoteReason(status *levels.Status, name string) Reason {
 	r := bad("role", levels.ProblemNoVote, name+" does not vote and cannot become master: "+orDash(status.Why))
 	if len(NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Alive })) > 0 {
-		r.Do = []string{
-			"start the missing nodes; this node then votes again automatically",
-			advice.ResetAfterWait,
-		}
+		r.Do = []string{"start the missing nodes; this node then votes again automatically"}
 	}
 
 	return r
+}
+
+// startCommand is empty while the machine shuts down, because only a node that is down can be started.
+func startCommand(status *levels.Status) string {
+	if status.State == levels.StateLeaving {
+		return ""
+	}
+
+	return advice.Start
 }

@@ -13,8 +13,8 @@ func pauseProblems(status *levels.Status) []levels.Problem {
 	if status.Pause == nil {
 		return nil
 	}
-	text := pauseText(status.Pause) + ": no node takes over, and faults are only reported"
-	if lacksMaster(status) { // the reason for that names the command that works
+	text := pauseText(status.Pause) + ": no node takes over, and faults are only reported" + resumeObstacle(status.Pause)
+	if lacksMaster(status) || status.Pause.Obstacle != "" { // the reason for that names the command that works
 		return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text)}
 	}
 
@@ -26,11 +26,19 @@ func pauseReasons(status *levels.Status) []Reason {
 		return nil
 	}
 	text := fmt.Sprintf("%s: only %s can be master, and faults are only reported", pauseText(status.Pause), status.Pause.Master)
-	if lacksMaster(status) {
-		return []Reason{bad("pause", levels.ProblemPaused, text)}
+	if lacksMaster(status) || status.Pause.Obstacle != "" {
+		return []Reason{bad("pause", levels.ProblemPaused, text+resumeObstacle(status.Pause))}
 	}
 
 	return []Reason{bad("pause", levels.ProblemPaused, text, advice.EndPause, advice.ExtendPause)}
+}
+
+func resumeObstacle(pause *levels.PauseView) string {
+	if pause.Obstacle == "" {
+		return ""
+	}
+
+	return "; it cannot be ended while " + pause.Obstacle
 }
 
 func pauseText(pause *levels.PauseView) string {

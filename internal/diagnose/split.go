@@ -29,11 +29,16 @@ func SplitOf(status *levels.Status) (split Split, exists bool) {
 	parts := lists.Map(status.Clusters, clusterText)
 	kept, moved := Leader(status.Clusters[0]), NodesToMerge(status.Clusters[1:])
 	if !HasOtherKeys(status) {
-		return Split{
+		split = Split{
 			Text:   fmt.Sprintf("the nodes form %d separate clusters: %s", len(parts), strings.Join(parts, "; ")),
 			Advice: fmt.Sprintf(advice.KeepCluster, kept, JoinNodes(moved, ", ")),
 			Node:   kept, Command: advice.Merge,
-		}, true
+		}
+		if status.Clusters[0].Master == "" {
+			split.Advice, split.Command = "the one to keep first needs a master; "+fmt.Sprintf(advice.AskThere, kept), advice.Status
+		}
+
+		return split, true
 	}
 	address := cmp.Or(FindNode(status.Nodes, kept).Address, "ADDRESS")
 	join := fmt.Sprintf(advice.JoinByForce, shell.Quote(address))

@@ -92,6 +92,9 @@ type (
 		Time  time.Time
 		// AcceptsDataLoss lets this node win one election although it may not be in sync. Nodes may then be empty.
 		AcceptsDataLoss bool
+		// IsLastResort stands for all nodes that do not answer and for an accepted loss, and makes this node the only voter whatever
+		// the others could elect. The owner must start the role no earlier than a lease after the election.
+		IsLastResort bool
 	}
 	// ForgetRequested makes this node a new voter with the given random identities.
 	ForgetRequested struct {

@@ -236,9 +236,6 @@ func (m *Machine) inquiryText() string {
 			m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "))
 	}
 
-	if !m.mayFoundWithData() {
-		return fmt.Sprintf(advice.SoleVoterWithoutData, m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "), joinNodes(awaited, ","))
-	}
-
-	return fmt.Sprintf(advice.SoleVoter, m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "), joinNodes(awaited, ","))
+	return fmt.Sprintf("this node is the only voter and waits up to %v for an answer from %s, in case another node has taken over%s",
+		m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "), m.wayOutText())
 }

@@ -95,6 +95,9 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 	if len(others) == 0 {
 		return fmt.Sprintf(advice.InSyncNodesWiped, command)
 	}
+	if member := m.presentMember(); member != "" { // acceptLoss would refuse
+		return fmt.Sprintf(advice.InSyncNodeStands, joinNodes(others, ", "), member)
+	}
 	if i := slices.IndexFunc(others, m.isPresent); i >= 0 {
 		return fmt.Sprintf(advice.InSyncNodeAnswers, joinNodes(others, ", "), others[i], command)
 	}
@@ -155,20 +158,6 @@ func (m *Machine) lacksValue() bool {
 	return !m.isVoter() || othersMayHaveOne
 }
 
-// mustAcceptLoss reports whether a statement on this node needs an accepted loss, and no node that answers is a better choice.
-func (m *Machine) mustAcceptLoss() bool {
-	switch {
-	case m.isMaster():
-		return false
-	case !m.IsInSync():
-		return m.presentMember() == ""
-	}
-
-	isValueLost := m.lacksValue() && m.keeperOfRecord() == ""
-
-	return !m.hasVotes() && (!m.mayFoundWithData() || isValueLost)
-}
-
 // acceptLoss gives this node the permission of a statement, if it needs that. It refuses a statement that would bring no master, or
 // lose data without need.
 func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
@@ -189,13 +178,17 @@ func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 	case hasVotes && m.ownObstacle() != "":
 		return requestError(takingOver, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
 	case m.isPausedAgainst(m.me()) && !slices.ContainsFunc(gone, paused.is):
-		return requestError(takingOver, ErrNotNeeded, advice.LossInPause, paused.Node, joinVoters(append(gone, paused), ","))
+		return requestError(takingOver, ErrNotNeeded, "%s", m.pauseText())
 	case hasVotes && m.mayHaveElectedOther():
 		return requestError(takingOver, ErrPending, "this node has voted for %s, and does not know the result yet", m.promise.to.Node)
 	}
-	m.loss = dataLoss{acceptedUntil: m.now.Add(max(minLossTimeout, lossLeases*m.config.Lease))}
+	m.permitLoss()
 
 	return nil
+}
+
+func (m *Machine) permitLoss() {
+	m.loss = dataLoss{acceptedUntil: m.now.Add(max(minLossTimeout, lossLeases*m.config.Lease))}
 }
 
 // foundsWithoutValue reports whether the statement would found the cluster on a node that lacks its state, and so discard that.

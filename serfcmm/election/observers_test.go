@@ -227,7 +227,7 @@ func TestObserverAsksOnlyPossibleVotersForNames(t *testing.T) {
 func TestReasonNamesSomeMissingNodes(t *testing.T) {
 	t.Parallel()
 	master, now := masterWithObservers(300)
-	why := NewFast(Options{Config: master.config, State: &State{}, Now: now}).View().Why
+	why := NewFast(Options{Config: master.config, State: &State{}, Now: now, Readiness: Readiness{Qualified: true}}).View().Why
 	if !strings.Contains(why, "missing: m1, m2, m3, m4, m5, m6, m7, m8, m9, m10 and 292 more; if") {
 		t.Errorf("the reason is %q, want ten names and the number of the others", why)
 	}

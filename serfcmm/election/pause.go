@@ -281,6 +281,8 @@ func (m *Machine) pauseText() string {
 		return fmt.Sprintf("the cluster is paused, and %s does not answer; no other node takes over%s%s", master, until, m.wayOutText())
 	case m.IsReplaced(master):
 		return fmt.Sprintf("the cluster is paused, and %s has lost its state; no other node takes over%s%s", master, until, m.wayOutText())
+	case !m.hasVotes() || m.deafVoters() != nil: // a resume needs an election
+		return fmt.Sprintf("the cluster is paused, and too few voters answer to elect %s or to end the pause%s", master, m.wayOutText())
 	}
 
 	return fmt.Sprintf(advice.PausedMasterIdle, master)

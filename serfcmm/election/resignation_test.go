@@ -212,7 +212,7 @@ func TestStuckMasterIsPoweredOffAfterItsWaiver(t *testing.T) {
 	}
 }
 
-// Goal: a voter that has resigned counts as missing, although none of its saves has failed yet, and the status names the way out.
+// Goal: a voter that has resigned counts as missing, although none of its saves has failed yet.
 func TestResignedVoterIsMissing(t *testing.T) {
 	t.Parallel()
 	p := newSavingCluster(t, false, "n2", "n3")
@@ -220,7 +220,10 @@ func TestResignedVoterIsMissing(t *testing.T) {
 	p.lock("n2")
 	p.mustStep("n3", election.ReadinessChanged{CannotSave: true})
 	p.requireMaster("", 3*pairLease)
-	if way := p.machines["n2"].WayOut(); !strings.HasSuffix(way, "--fenced n1,n3") {
-		t.Errorf("the way out is %q, want a statement about n1 and n3", way)
+	if way := p.machines["n2"].WayOut(); way != "" {
+		t.Errorf("a locked node names %q, which it would refuse", way)
+	}
+	if why := p.machines["n2"].View().Why; !strings.Contains(why, "waiting for n1, n3") {
+		t.Errorf("the reason is %q, want the votes of n1 and n3 to be missing", why)
 	}
 }

@@ -1,9 +1,7 @@
 package election
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/advice"
@@ -53,7 +51,7 @@ func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
 	for _, id := range names {
 		isKnown := m.peers[id] != nil || slices.ContainsFunc(m.suspects, func(s Suspect) bool { return s.Node == id })
 		switch former := m.formerVoter(id); {
-		case id == m.Twin() && !m.isPresent(id) && m.isTwinServing():
+		case id == m.Twin() && !m.isPresent(id) && m.isTwinServing() && !m.isDryRun: // advice has the condition that it is off
 			return nil, requestError(takingOver, ErrNotNeeded, "%s still answers for the master's address, so it is not off; "+
 				"switch it off first", id)
 		case id == m.state.OutdatedBy && m.isRejectedBy(id):
@@ -132,6 +130,9 @@ func (m *Machine) isReplacedInPair() bool {
 
 // failOver applies an operator's statement that nodes are off, or that data may be lost, or both.
 func (m *Machine) failOver(ev FencingConfirmed) error {
+	if ev.IsLastResort {
+		return m.lastResort(leap{ev.Time, ev.Leap})
+	}
 	if m.hasOtherMaster() || m.isMaster() && len(ev.Nodes) == 0 {
 		return m.masterRefusal(ev)
 	}
@@ -148,7 +149,7 @@ func (m *Machine) failOver(ev FencingConfirmed) error {
 	before := m.loss
 	if err = m.acceptLoss(ev, gone); err == nil && !m.hasVotes() {
 		err = m.foundAnew(takingOver, gone, leap{ev.Time, ev.Leap})
-	} else if err == nil {
+	} else if err == nil && !m.isDryRun {
 		m.retireAll(gone)
 		m.resetBackoff()
 	}
@@ -181,11 +182,11 @@ func (m *Machine) catchUp(operation string, acceptsLoss bool) error {
 		return isMember && p.features >= featureResignation && m.knowsMore(node)
 	})
 	switch {
-	case i < 0 || m.isMaster():
+	case i < 0 || m.isMaster() || m.isDryRun:
 		return nil
 	case m.now >= m.catchUpUntil:
 		m.catchUpUntil, m.probeAt = m.now.Add(catchUpTimeout), m.now
-	case m.now >= m.catchUpUntil.Add(-catchUpTimeout/2):
+	case m.hasFetchFailed():
 		ahead := m.config.Nodes[i].ID
 
 		return requestError(operation, ErrPending, advice.StateUnfetched, ahead, advice.Failover(string(ahead), acceptsLoss))
@@ -193,6 +194,8 @@ func (m *Machine) catchUp(operation string, acceptsLoss bool) error {
 
 	return requestError(operation, ErrPending, "this node fetches the cluster state from the nodes that answer")
 }
+
+func (m *Machine) hasFetchFailed() bool { return m.now >= m.catchUpUntil.Add(-catchUpTimeout/2) }
 
 // knowsMore reports whether another node has reported a newer record or register.
 func (m *Machine) knowsMore(node Node) bool {
@@ -273,8 +276,7 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 	case m.ownObstacle() != "":
 		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
 	case m.stoppingNode() != "":
-		return requestError(operation, ErrServing, "services of the last master %s have not stopped; stop them, or switch that node off",
-			m.stoppingNode())
+		return m.stoppingError(operation)
 	}
 	if err := m.requireListedMaster(operation); err != nil {
 		return err
@@ -285,13 +287,26 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 	if !m.mayFoundWithData() {
 		return m.foundingLossError(operation, gone)
 	}
+	m.foundAlone(gone, by)
+
+	return nil
+}
+
+func (m *Machine) stoppingError(operation string) error {
+	return requestError(operation, ErrServing, "services of the last master %s have not stopped; stop them, or switch that node off",
+		m.stoppingNode())
+}
+
+// foundAlone is foundAnew without its conditions.
+func (m *Machine) foundAlone(gone []Identity, by leap) {
+	if m.isDryRun {
+		return
+	}
 	m.abandonBallot("an operator founds the cluster again")
 	m.endPause("an operator founds the cluster again")
 	m.becomeSoleVoter("an operator has confirmed that no other node is master; off: "+joinVoters(gone, ", "), m.leapTerm(by))
 	m.retireAll(gone)
 	m.masterChanges = nil
-
-	return nil
 }
 
 // deadDiskText says how the cluster gets a master without this node. Switching it off helps only another one that answers.
@@ -303,52 +318,6 @@ func (m *Machine) deadDiskText() string {
 	return "bring another node back"
 }
 
-// WayOut names the statement that brings a master or a quorum back, with its condition. It is empty if there is none.
-func (m *Machine) WayOut() string {
-	var gone, off []NodeID
-	var conditions []string
-	hasVotes, paused := m.hasVotes(), m.clauses().Pause.Master
-	for _, node := range m.config.Nodes {
-		switch isPauser := m.isPausedAgainst(m.me()) && node.ID == paused.Node; {
-		case hasVotes && !isPauser, !m.votesOrEligible(node) && node.ID != m.state.OutdatedBy:
-			continue
-		case !m.isPresent(node.ID):
-			off = append(off, node.ID)
-		case m.IsReplaced(node.ID):
-			conditions = append(conditions, fmt.Sprintf(advice.WasReplaced, node.ID))
-		case m.resignationOf(node.ID) == ResignsUnsaved:
-			conditions = append(conditions, string(node.ID)+" stays connected")
-		default:
-			continue
-		}
-		gone = append(gone, node.ID)
-	}
-	switch {
-	case len(gone) == 0:
-		return ""
-	case len(off) == 1:
-		conditions = slices.Insert(conditions, 0, fmt.Sprintf(advice.IsOff, off[0]))
-	case len(off) > 1:
-		conditions = slices.Insert(conditions, 0, fmt.Sprintf(advice.AreOff, joinNodes(off, ", ")))
-	}
-	where := ""
-	if at := slices.IndexFunc(m.config.Nodes, m.couldFound); !hasVotes && !m.self().Eligible {
-		if at < 0 {
-			return ""
-		}
-		where = " on " + string(m.config.Nodes[at].ID)
-	}
-	if needsDisk := !hasVotes && m.Twin() == ""; where == "" && needsDisk && m.isUnsaved() {
-		conditions = append(conditions, "/var/lib/cssc is writable again")
-	}
-	acceptsLoss := where == "" && m.mustAcceptLoss()
-	if acceptsLoss {
-		conditions = append(conditions, advice.AcceptsLoss)
-	}
-
-	return fmt.Sprintf(advice.WayOut, strings.Join(conditions, " and "), where, advice.Failover(joinNodes(gone, ","), acceptsLoss))
-}
-
 func joinVoters(voters []Identity, separator string) string {
 	names := make([]NodeID, len(voters))
 	for i, voter := range voters {
@@ -356,15 +325,4 @@ func joinVoters(voters []Identity, separator string) string {
 	}
 
 	return joinNodes(names, separator)
-}
-
-// wayOutText is WayOut as the end of a sentence.
-func (m *Machine) wayOutText() string {
-	needsStatement := !m.knowsMaster() || m.isMaster() && m.IsPaused()
-	isFencing := m.isAttempting() && !m.powerOff.attempt.OnlyIfOff && m.powerOff.failedAttempts == 0 // it needs no operator yet
-	if way := m.WayOut(); way != "" && needsStatement && !isFencing {
-		return "; " + way
-	}
-
-	return ""
 }

@@ -82,6 +82,8 @@ type View struct {
 	Progress     Progress
 	// Quorate reports that a master with a quorum is known, or that messages of a quorum have recently arrived.
 	Quorate bool
+	// CanElect reports that no master is known, and that the voters which answer could elect one.
+	CanElect bool
 	// Lease is set while this node is master.
 	Lease Lease
 	// MayVote reports that this node has a vote.
@@ -136,7 +138,7 @@ func (m *Machine) View() View {
 		Phase: m.phase(), Role: m.lastRole.Role, Term: m.state.Record.Term, Master: m.masterID, Vice: m.vice,
 		Progress: m.masterProgress, Quorate: m.quorate(), Lease: m.Lease(), MayVote: m.isVoter(),
 		Dropped: m.dropped, Stale: m.stale, Record: m.state.Record.clone(), Voter: m.state.Voter, Cluster: m.state.Cluster,
-		MayLeave: m.isDispensable(),
+		MayLeave: m.isDispensable(), CanElect: !m.knowsMaster() && m.hasVotes() && m.deafVoters() == nil,
 	}
 	v.Cause, v.Why = m.why()
 	if m.followsTable() && m.isMaster() {
@@ -224,8 +226,12 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNoMaster, m.missingVotesText() + m.wayOutText()
 	case m.inquiryEnd() != 0 && m.hasOtherVoters():
 		return CauseNoMaster, m.inquiryText()
+	case m.ownObstacle() == "" && m.deafVoters() != nil:
+		return CauseNoMaster, "no majority: this node gets no answer from " + joinNodes(m.deafVoters(), ", ") + m.wayOutText()
 	case m.longPromiseText() != "":
 		return CauseNoMaster, m.longPromiseText()
+	case m.ownObstacle() == "" && !m.isPromotable() && m.presentMember() != "":
+		return CauseNoMaster, "this node is no candidate: " + m.outOfSyncText(nil) + asClause(m.lastResortText())
 	case m.candidacyObstacle() != "":
 		cause := CauseNoMaster
 		if m.self().Eligible && !m.readiness.Qualified {
@@ -294,8 +300,9 @@ func (m *Machine) formingText() string {
 	case missing == "" && founder != m.config.Self:
 		return "this node waits for " + string(founder) + " to found the cluster"
 	case missing == "":
-		return advice.VoteStateLost
+		return "this node has lost its vote state and waits for a master to add it" + m.resetText(advice.ResetIfLast)
 	default:
-		return fmt.Sprintf(advice.FoundersMissing, missing)
+		return "a new cluster is founded when all nodes have answered with the same node table; missing: " + missing +
+			m.resetText(advice.ResetIfOff)
 	}
 }

@@ -17,8 +17,8 @@ import (
 const patience = 3 * time.Second
 
 // advised matches the commands that an operator copies from a message, with the node that it names for them.
-var advised = regexp.MustCompile(`(?:on (n\d): )?(cssc (?:failover(?: --fenced n\d(?:,n\d)*| --accept-data-loss)+|resume|start|sync|merge|` +
-	`voter reset|unlock(?: n\d)?|lock --force n\d|sequence retry (?:promote|init)|switchover(?: --to n\d)?))`)
+var advised = regexp.MustCompile(`(?:on (n\d): )?(cssc (?:failover(?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort)+|` +
+	`resume|start|sync|merge|voter reset|unlock(?: n\d)?|lock --force n\d|sequence retry (?:promote|init)|switchover(?: --to n\d)?))`)
 
 var (
 	nodeName = regexp.MustCompile(`n\d`)
@@ -120,6 +120,11 @@ func (s *site) makeTrue(m *machine, line string) bool {
 		return false // the advice there holds only if another node never returns, or if most nodes are wiped
 	case strings.HasPrefix(line, "cssc voter reset"):
 		return m.isBest() && !s.isCut && !s.has(func(other *machine) bool { return !other.Running() || other.isAgentStopped })
+	case strings.HasSuffix(line, "--last-resort"): // nothing else helps if no other node has all data
+		return m.isBest() && !s.isCut &&
+			!s.has(func(other *machine) bool {
+				return other != m && (!other.Running() || other.isAgentStopped || other.isBest())
+			})
 	case strings.HasPrefix(line, "cssc lock"):
 		return !s.named(nodeName.FindString(line)).isSound()
 	case !strings.HasPrefix(line, "cssc failover"):

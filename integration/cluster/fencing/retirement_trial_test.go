@@ -41,6 +41,7 @@ func TestTrialRetirement(t *testing.T) {
 		{"pause with a dead disk", three, pauseWithDeadDisk},
 		{"pause with reinstalled standbys", three, pauseWithReinstalledStandbys},
 		{"pause without standbys", three, pauseWithoutStandbys},
+		{"last resort", siteConfig{size: 3, requiresStopped: true}, lastResort},
 		{"only member of two is wiped", siteConfig{size: 2, hasTally: true}, onlyMemberIsWiped},
 		{"only member of three is wiped", siteConfig{size: 3, hasTally: true}, onlyMemberIsWiped},
 	} {
@@ -175,6 +176,29 @@ func pauseLosesOnlyMember(s *site, master, vice *machine) {
 	s.awaitServer(vice)
 }
 
+// One command overcomes a lock, an in-sync set, a pause, a lost majority and the wait for the holder, but no master that answers.
+func lastResort(s *site, master, vice *machine) {
+	const command = "cssc failover --last-resort --yes"
+	master.must(". /run/cssc/role.env; export CSSC_TERM; cssc insync add db")
+	vice.must("cssc lock --yes")
+	master.must("cssc pause --for 2h")
+	if output, err := vice.run(command); err == nil || !strings.Contains(output, "answers as the master") {
+		s.T.Fatalf("got %q and %v beside a master, want a refusal", output, err)
+	}
+	vice.awaitStatus("cssc unlock " + vice.Name)
+	for _, m := range s.others(vice) {
+		m.cutPower()
+	}
+	vice.awaitStatus("no master")
+	vice.must(command)
+	s.awaitServer(vice)
+	for _, m := range s.others(vice) {
+		m.switchOn()
+	}
+	vice.awaitStatus("voters=3 voters_heard=3")
+	s.awaitServer(vice)
+}
+
 // requireOneCommand requires that the service returns by at most one of the commands that the status names, and that none is refused.
 func (s *site) requireOneCommand() {
 	s.T.Helper()
@@ -243,7 +267,7 @@ func onlyMemberIsWiped(s *site, master, _ *machine) {
 	for _, m := range s.others(master) {
 		m.must("ip rule del table 7")
 	}
-	master.awaitStatus(fmt.Sprint("voters_heard=", s.size, "|--accept-data-loss"))
+	master.awaitStatus(fmt.Sprint("voters_heard=", s.size, "|--last-resort"))
 	master.must("cssc failover --yes --accept-data-loss")
 	s.awaitServer(master)
 	s.requireData()

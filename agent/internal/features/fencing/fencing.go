@@ -38,12 +38,13 @@ type Ports struct {
 type Feature struct {
 	*host.Host
 
-	ports     Ports
-	holder    holderPart
-	watchdog  watchdogPart
-	fence     fencePart
-	successor successorPart
-	attempts  attemptPart
+	ports      Ports
+	holder     holderPart
+	watchdog   watchdogPart
+	fence      fencePart
+	successor  successorPart
+	attempts   attemptPart
+	lastResort lastResortPart
 
 	boot         peer.Method[struct{}, bootResponse]
 	history      peer.Method[peer.ListRequest, fenceHistoryResponse]
@@ -62,6 +63,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.fence = fencePart{Feature: f, running: map[*fenceAttempt]bool{}}
 	f.successor = successorPart{Feature: f, writer: h.Register.NewKeeper("successor", successorInterval)}
 	f.attempts = attemptPart{Feature: f}
+	f.lastResort = lastResortPart{Feature: f}
 	f.registerMethods()
 	h.Add(host.Hooks{
 		Follow: f.holder.follow, Deadline: f.holder.deadline, Hold: f.holder.hold, Elected: f.holder.noteEvent, Describe: f.holder.describe,
@@ -72,6 +74,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	})
 	h.Add(host.Hooks{Follow: f.successor.follow, Deadline: f.successor.deadline, Describe: f.successor.describe})
 	h.Add(host.Hooks{Follow: f.attempts.follow, Deadline: f.attempts.deadline, Elected: f.attempts.noteEvent})
+	h.Add(host.Hooks{Follow: f.lastResort.follow, Deadline: f.lastResort.deadline, Hold: f.lastResort.hold})
 
 	return f
 }

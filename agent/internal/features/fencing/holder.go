@@ -200,7 +200,7 @@ func (p *holderPart) schedule(now levels.Instant) {
 		p.Publisher.NoteChange(true)
 	}
 	for _, wait := range p.plan.Waits {
-		for _, way := range p.routesTo(levels.NodeID(wait.Node)) {
+		for _, way := range p.routesTo(levels.NodeID(wait.Node), s.Voters) {
 			if now >= p.askAt[way] {
 				p.ask(wait, way)
 			}
@@ -213,12 +213,12 @@ func (p *holderPart) schedule(now levels.Instant) {
 }
 
 // routesTo adds the other voters for a suspect that this node does not hear, because only the link between the two may be cut.
-func (p *holderPart) routesTo(node levels.NodeID) []route {
+func (p *holderPart) routesTo(node levels.NodeID, voters []election.Voter) []route {
 	if node == p.Self() {
 		return nil
 	}
 	routes := []route{{to: node}}
-	for _, voter := range p.situation.Voters {
+	for _, voter := range voters {
 		if via := levels.NodeID(voter.Node); !p.Roster.IsHeard(node) && p.Roster.IsHeard(via) {
 			routes = append(routes, route{node, via})
 		}
@@ -232,13 +232,7 @@ func (p *holderPart) ask(wait holder.Wait, way route) {
 	askAt[way] = timers.Never
 
 	p.Tasks.Run(holderAskTimeout, func(ctx context.Context) tasks.Result {
-		var answer holder.Answer
-		var err error
-		if way.via == "" {
-			answer, err = p.hasStopped.Call(ctx, way.to, struct{}{})
-		} else {
-			answer, err = p.askHolder.Call(ctx, way.via, askHolderRequest{Node: way.to})
-		}
+		answer, err := p.askOn(ctx, way)
 
 		return func() {
 			if askAt[way] = p.Clock().Add(holderAskInterval); err != nil {
@@ -249,6 +243,14 @@ func (p *holderPart) ask(wait holder.Wait, way route) {
 			}
 		}
 	})
+}
+
+func (f *Feature) askOn(ctx context.Context, way route) (holder.Answer, error) {
+	if way.via == "" {
+		return f.hasStopped.Call(ctx, way.to, struct{}{})
+	}
+
+	return f.askHolder.Call(ctx, way.via, askHolderRequest{Node: way.to})
 }
 
 // isRelayed reports whether a suspect answers only through other nodes, so that the election takes it for silent.

@@ -168,10 +168,13 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	if report.Role != levels.RoleMaster || !hasFailed && !failsCheck(report, config.CheckLink) && !failsCheck(report, config.CheckPort) {
 		return
 	}
+	// The witness does not say which candidate it hears, so one that answers here explains its report.
+	mayRunUnheard := r.Facts.WitnessHasCandidate &&
+		!slices.ContainsFunc(report.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && n.Qualified && !n.Self })
 	locks, heir := []string{fmt.Sprintf(advice.LockByForce, report.Node)}, levels.NodeID("")
 	for i := range report.Nodes {
 		switch node := &report.Nodes[i]; {
-		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp && !r.Facts.WitnessHasCandidate:
+		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp && !mayRunUnheard:
 		case len(node.OutOfSync) > 0:
 			heir = cmp.Or(heir, node.Node)
 		case !node.Qualified:
@@ -182,7 +185,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 			return
 		}
 	}
-	if heir == "" {
+	if heir == "" || r.Election.Machine.IsPaused() { // a pause refuses the lock, and names its own end
 		return
 	}
 	text := fmt.Sprintf(advice.OnlyCopyLock, strings.Join(locks, ", "), heir)
@@ -213,5 +216,5 @@ func (r *recoveryPart) describeSilentPeer(report *host.Report) {
 	if !isStuck || len(others) != 1 || others[0].Alive {
 		return
 	}
-	report.Found.Set("silent peer", levels.ProblemNoSuccessor, fmt.Sprintf(advice.CannotHandOver, others[0].Node, report.Node))
+	report.Found.Set("silent peer", levels.ProblemNoSuccessor, fmt.Sprintf(advice.CannotHandOver, others[0].Node))
 }

@@ -87,7 +87,7 @@ func (p *deafMasterPart) describe(report *host.Report) {
 		return
 	}
 	if p.shown = p.Election.Machine.DeafMaster(); p.shown != "" {
-		master := levels.NodeID(p.shown)
-		report.Found.Put("deaf master", problems.Of(advice.MasterIsDeaf, master, report.Node).WithNode(master))
+		master, command := levels.NodeID(p.shown), p.Election.Machine.StatementWithout(p.shown)
+		report.Found.Put("deaf master", problems.Of(advice.MasterIsDeaf, master, report.Node, command).WithNode(master))
 	}
 }

@@ -3,6 +3,8 @@
 package pausing
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -11,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -97,5 +100,12 @@ func (f *Feature) describe(report *host.Report) {
 	}
 	report.Pause = &levels.PauseView{
 		Master: pause.Master, By: peer.Clean(pause.By), Reason: peer.Clean(pause.Reason), Since: pause.Since.Local(), Until: until.Local(),
+	}
+	machine := f.Election.Machine
+	switch reachable, all := levels.CountVotes(report.Nodes); {
+	case f.Election.HasLease() && !machine.IsAnswered():
+		report.Pause.Obstacle = "no majority of the voters answers; " + cmp.Or(machine.WayOut(), "start the other agents or repair the network")
+	case !f.Election.HasLease() && report.Master != "" && 2*reachable <= max(all, report.Votes): // only the master knows who answers it
+		report.Pause.Obstacle = "no majority of the voters is reachable; " + fmt.Sprintf(advice.AskThere, report.Master)
 	}
 }

@@ -21,7 +21,7 @@ func Commands(a *cli.App) []*cobra.Command {
 }
 
 func failoverCommand(a *cli.App) *cobra.Command {
-	var yes, acceptsLoss, force bool
+	var yes, acceptsLoss, force, isLastResort bool
 	var fenced, reason string
 	cmd := &cobra.Command{
 		Use:   "failover --fenced NODE[,NODE …]",
@@ -33,17 +33,23 @@ func failoverCommand(a *cli.App) *cobra.Command {
 			"On the master, it takes the votes of those nodes and ends every wait for them. " +
 			"With require_stopped, the command also ends the wait of a new master for the last one.\n\n" +
 			"A node that may lack acknowledged writes of a replicated service needs --accept-data-loss. " +
-			"With a majority, that flag needs no --fenced.",
+			"With a majority, that flag needs no --fenced.\n\n" +
+			"If nothing else helps, --last-resort makes this node master unless another master answers. " +
+			"It counts every silent node as off, accepts a loss of data, and ends a pause and this node's lock.",
 		Example: "  cssc failover --fenced n1 --reason 'power supply removed'\n  cssc failover --fenced n2,n3",
 
 		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if fenced == "" && !acceptsLoss {
+			if isLastResort && fenced != "" {
+				return cli.Misuse(cmd, "--last-resort stands for all silent nodes", "leave out --fenced")
+			}
+			if fenced == "" && !acceptsLoss && !isLastResort {
 				return cli.Misuse(cmd, "--fenced NODE is missing",
 					"to move the master role while the master runs: cssc switchover",
 					"only for a node that is off and stays off: "+cmd.UseLine())
 			}
 			request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss, Force: force}
+			request.IsLastResort = isLastResort
 
 			return a.WithStatus(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
 				return statement{a, agent, status, request, yes}.failover(ctx)
@@ -53,6 +59,7 @@ func failoverCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&fenced, "fenced", "", "the `NODE` that is off; separate several with commas")
 	cmd.Flags().BoolVar(&acceptsLoss, "accept-data-loss", false, "promote this node once, although it may not be in sync")
 	cmd.Flags().BoolVar(&force, "force", false, "go on although a fence device or a rejection shows that the node has power")
+	cmd.Flags().BoolVar(&isLastResort, "last-resort", false, "make this node master at any cost, unless another master answers")
 	cli.AddReasonFlag(cmd, &reason)
 	cli.AddYesFlag(cmd, &yes)
 	cli.SetCompletion(cmd, "fenced", cli.CompleteNodes(a, silentVoter))
@@ -117,6 +124,9 @@ func (s statement) groupPlan(ctx context.Context) (plan []string) {
 }
 
 func (s statement) failover(ctx context.Context) error {
+	if s.request.IsLastResort {
+		return s.lastResort(ctx)
+	}
 	if s.request.Fenced == "" {
 		return s.acceptDataLoss(ctx)
 	}

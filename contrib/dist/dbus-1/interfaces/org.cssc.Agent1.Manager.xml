@@ -339,7 +339,8 @@
          two masters. Refused when a named node is heard and was not reinstalled, when the fence device
          of a silent one reports that it has power, and when this node may not be in sync.
          Options: reason (s); force (b) overrides the fence device; accept-data-loss (b) promotes this
-         node although it may not be in sync, once, and allows an empty list of nodes.
+         node although it may not be in sync, once, and allows an empty list of nodes; last-resort (b)
+         needs an empty list, and makes this node master at any cost unless another master answers.
          No flags are defined. Action: failover. -->
     <method name="Failover">
       <arg name="fenced_node" type="s" direction="in"/>

@@ -35,7 +35,7 @@ func (m *machine) savedRecord() election.RecordNumber {
 }
 
 // mustAcceptStatement reports whether the named node is the other one of a pair without data and has been off for a lease and a probe,
-// while this one could be master and is not.
+// while this one could be master and is not. Without a cluster state it cannot know that there are no data.
 func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 	j, s, other := &o.world.judge, m.settings(), o.world.machine(string(named))
 	if other == nil || other.system != nil || len(s.Nodes()) != 2 || !s.Lists(other.name) || s.Has("cssc_witness") || m.agent() == nil {
@@ -45,7 +45,8 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 		!m.isKeptOut() && o.world.now() > j.node(m).keptOutAt+3*time.Second // its check must have passed again
 
 	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
-		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() && !j.knowsOfHeir(m) &&
+		m.savedRecord().Version > 0 && m.state.vote.Value.Serial > 0 &&
+		(m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() && !j.knowsOfHeir(m) &&
 		o.world.now() > other.offAt+2*j.longestLease+time.Second
 }
 

@@ -278,6 +278,8 @@ func importError(folder, imported string) string {
 		return ""
 	case matches("integration/...", name):
 		return "only tests and tools of integration may"
+	case folder == "internal/simulation" && name == families+"doctor/checks": // its operator reads the advice of cssc doctor
+		return ""
 	case program(name) != "" && program(name) != program(folder):
 		return "a package below a command serves that command alone"
 	case memberOf(features, name) != "" && folder != "agent" && memberOf(features, name) != memberOf(features, folder):

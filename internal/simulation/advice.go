@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	wording "github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/lists"
@@ -21,10 +22,10 @@ import (
 const maxAdvice = 16
 
 // commandPattern finds the commands in a text that change something, each with the words that say where to run it.
-var commandPattern = regexp.MustCompile(`(?:(on n\d|there|on one that has not|with the best copy of the data): )?` +
+var commandPattern = regexp.MustCompile(`(?:(on n\d|there|with the best copy of the data): )?` +
 	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|` +
 	`fence on|join|merge)` +
-	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --to n\d| n\d)*)`)
+	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort| --to n\d| n\d)*)`)
 
 var nodePattern = regexp.MustCompile(`\bn\d\b`)
 
@@ -34,6 +35,8 @@ type advice struct {
 	step    history.Step
 	// switchOff is the machine that the text says to switch off first, or nil.
 	switchOff *machine
+	// source is the text, if that names the command for this machine and for now, and not as a later step.
+	source string
 }
 
 func (a advice) String() string { return a.machine.name + "# " + a.step.String() }
@@ -52,8 +55,6 @@ func (a advice) inGroup(hasFlag bool) advice {
 	return a
 }
 
-func (m *machine) hasState() bool { return m.agent() != nil && m.world.judge.node(m).blankAt == 0 }
-
 // adviceIn returns the commands in a text that the operator has read on a machine. A failover belongs on a healthy node, and one that
 // accepts a loss on that with the best copy of the data, as docs/replication.md says.
 func (s *session) adviceIn(text string, m *machine) (list []advice) {
@@ -71,16 +72,17 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 			machine: cmp.Or(s.world.machine(strings.TrimPrefix(match[1], "on ")), m.in(s.world)),
 			step:    history.Step{Kind: fields[0], Words: fields[1:]},
 		}
+		if !strings.Contains(text, "then "+match[0]) && !strings.Contains(text, "&& "+match[0]) {
+			next.source = text
+		}
 		if strings.Contains(text, "switch it off, then "+match[0]) {
 			next.switchOff = s.world.machine(next.step.Option("fenced"))
 		}
 		switch {
 		case match[1] == "there":
 			next.machine = cmp.Or(s.world.machine(nodePattern.FindString(text)), next.machine)
-		case match[1] == "on one that has not":
-			next.machine = cmp.Or(s.world.find((*machine).hasState), next.machine)
 		case (next.step.Has("accept-data-loss") || strings.HasPrefix(match[1], "with")) && !slices.Contains(candidates, next.machine):
-			next.machine = append(slices.Clone(candidates), next.machine)[0]
+			next.machine, next.source = append(slices.Clone(candidates), next.machine)[0], ""
 		}
 		if next.step.Kind == "unlock" && len(fields) == 1 {
 			next.step.Words = []string{"on=" + next.machine.name}
@@ -94,7 +96,8 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 	return list
 }
 
-// readStatus returns the commands that "cssc status" and "cssc explain" name on a listed machine.
+// readStatus returns the commands that "cssc status", "cssc explain" and "cssc doctor" name on a listed machine. The first one that helps
+// ends the session, so the time decides which of the three the operator reads first.
 func (s *session) readStatus(m *machine) (list []advice) {
 	status := m.freshStatus(context.Background())
 	if status == nil || !s.world.judge.reference().Lists(m.name) {
@@ -105,16 +108,42 @@ func (s *session) readStatus(m *machine) (list []advice) {
 		where := cmp.Or(s.world.machine(string(problem.Node)), m)
 		list = slices.Concat(list, s.adviceIn(problem.Text, m), s.adviceIn(strings.Join(problem.Commands, "\n"), where))
 	}
+	var explained []advice
 	explainer := diagnose.Explainer{Now: levels.Instant(m.system.uptime()), Duration: time.Duration.String}
 	for _, node := range status.Nodes {
 		for _, reason := range explainer.Node(status, node) {
 			if reason.Bad {
-				list = append(list, s.adviceIn(reason.Text+"\n"+strings.Join(reason.Do, "\n"), m)...)
+				explained = append(explained, s.adviceIn(reason.Text+"\n"+strings.Join(reason.Do, "\n"), m)...)
 			}
 		}
 	}
 
+	all := [][]advice{list, explained, s.readDoctor(m, status)}
+	first := int(s.world.judge.lastFault/time.Second) % len(all)
+
+	return slices.Concat(slices.Concat(all[first:], all[:first])...)
+}
+
+// readDoctor runs the checks that need only the status. What they advise for a future loss is not for now.
+func (s *session) readDoctor(m *machine, status *levels.Status) (list []advice) {
+	var facts checks.Facts
+	facts.Agent.Value, facts.Config.Why = checks.Agent{Status: *status, Attention: diagnose.Local(status)}, "it is simulated"
+	for _, result := range checks.Examine(facts) {
+		if result.Verdict != checks.Pass && !strings.Contains(result.Text, " is lost: ") {
+			list = append(list, s.adviceIn(result.Text+"\n"+strings.Join(result.Do, "\n"), m)...)
+		}
+	}
+
 	return list
+}
+
+// readAll returns the commands that any machine names.
+func (s *session) readAll() (list []advice) {
+	for _, m := range slices.Concat(s.candidates, s.world.machines) {
+		list = append(list, s.readStatus(m)...)
+	}
+
+	return append(list, s.readClusterStatus()...)
 }
 
 // readClusterStatus returns the commands that the default group names, if the session is for another group.
@@ -149,11 +178,9 @@ func (s *session) tryCommands() {
 	var fromRefusals []advice
 	var refused []string
 	for range maxAdvice {
-		list := slices.Clone(fromRefusals)
-		for _, m := range slices.Concat(s.candidates, s.world.machines) {
-			list = append(list, s.readStatus(m)...)
-		}
-		list = append(list, s.readClusterStatus()...)
+		list := slices.Concat(fromRefusals, s.readAll())
+		isLast := func(a advice) bool { return a.step.Has("last-resort") } // its condition is that nothing else helps
+		list = append(slices.DeleteFunc(slices.Clone(list), isLast), lists.Filter(list, isLast)...)
 		i := slices.IndexFunc(list, func(a advice) bool {
 			term, isDone := s.done[a.String()]
 
@@ -194,6 +221,11 @@ func (s *session) tryCommands() {
 // follow gives the command. The lock of a master is in force while its command still waits for a successor.
 func (s *session) follow(a advice) error {
 	err := s.run(a.machine, a.step)
+	if isRefusal(err) && s.isNamedSteadily(a) {
+		if err = s.run(a.machine, a.step); isRefusal(err) && s.isNamedSteadily(a) {
+			s.world.judge.fail(InvariantAdvice, "refused:named", a.machine, "refuses %v: %v; the advice was: %q", a.step, err, a.source)
+		}
+	}
 	if err != nil && strings.Contains(err.Error(), "has taken effect") { // a person reads the status after the election
 		s.world.pass(time.Second)
 	}
@@ -202,6 +234,26 @@ func (s *session) follow(a advice) error {
 	}
 
 	return err
+}
+
+// isRefusal leaves out the wait for another operation, during which a cluster is not steady.
+func isRefusal(err error) bool {
+	return hadNoEffect(err) && !errors.Is(err, levels.ErrOperationInProgress) || errors.Is(err, levels.ErrNotHeld)
+}
+
+// isNamedSteadily lets the cluster come to rest, and reports whether the command is still named, with nothing under way and no fault that
+// keeps a running node from knowing what another one would accept.
+func (s *session) isNamedSteadily(a advice) bool {
+	w, term := s.world, a.machine.savedRecord().Term
+	isUnsteady := func(m *machine) bool {
+		return m.system != nil && (!m.worksWith(a.machine.in(w)) || m.has(faultPortClosed) || m.isErratic() || m.system.isStopping)
+	}
+	if a.source == "" || w.find(isUnsteady) != nil || w.await(w.judge.calmTime(), s.isDone) {
+		return false
+	}
+	isSame := func(other advice) bool { return other.source != "" && other.String() == a.String() }
+
+	return term == a.machine.savedRecord().Term && !s.isBusy() && !w.hasUnit((*unit).takesItsTime) && slices.ContainsFunc(s.readAll(), isSame)
 }
 
 // undoesLock reports an unlock of a node that the operator has just locked, as one of several steps that a status has named.

@@ -174,6 +174,9 @@ func (s shell) start(ctx context.Context) error {
 
 // failover pulls the plugs of the silent nodes first, unless the step has the flag unchecked.
 func (s shell) failover(ctx context.Context) error {
+	if s.step.Has("last-resort") {
+		return s.lastResort(ctx)
+	}
 	m, j := s.process.machine, &s.world.judge
 	request := levels.FailoverRequest{
 		Fenced: s.named("fenced"), By: requester, AcceptsDataLoss: s.step.Has("accept-data-loss"), Force: s.step.Has("force"),
@@ -204,6 +207,22 @@ func (s shell) failover(ctx context.Context) error {
 	}
 
 	return err
+}
+
+// lastResort returns after the role has begun, so the judge learns first what the operator accepts in each group without another master.
+func (s shell) lastResort(ctx context.Context) error {
+	s.pullPlugs(s.process.machine)
+	for _, own := range s.concerned() {
+		m, l := own.process.machine, &own.world.judge.ledger
+		if own.world.find(func(other *machine) bool { return other != m && other.isMaster() }) == nil {
+			own.declareOff(m, func(other *machine) bool { return other != m && !other.talksTo(m) })
+			l.acceptedOn, l.members, l.isSetLost = m, nil, l.isSetLost || m.knowsNoSet()
+		}
+	}
+
+	return s.call(func() error {
+		return s.process.agent.Failover(ctx, levels.FailoverRequest{IsLastResort: true, By: requester})
+	})
 }
 
 func (s shell) noteStatement(fenced string) {

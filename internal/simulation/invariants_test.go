@@ -84,7 +84,7 @@ func TestServiceIsJudgedUnderOneFault(t *testing.T) {
 		"+1s break spare unit=web\n+1s power-cut master":             false,
 	} {
 		found := simulate(t, parse(t, "settings nodes=n1,n2,n3\n"+steps), nil, plantLostVotes).Violations
-		if len(found) == 0 || (found[0].At < 90*time.Second) != isJudged {
+		if (len(found) > 0 && found[0].At < 90*time.Second) != isJudged {
 			t.Errorf("%q: got %v, want a violation before the repair: %t", steps, found, isJudged)
 		}
 	}

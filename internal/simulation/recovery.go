@@ -156,7 +156,8 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 }
 
 // followAdvice switches off the nodes with a dead disk, and gives the commands that the status and its refusals name. If the service is
-// not back within the stated time, it reads the status once more. While a machine with power has a fault, it need not name a command.
+// not back within the stated time, it reads the status once more. While a machine with power has a fault, the status may leave it at
+// naming that, and then the last resort must help.
 func (o *operator) followAdvice() {
 	w, j, service := o.world, &o.world.judge, o.world.judge.helpless()
 	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }, done: map[string]election.Term{}}
@@ -172,14 +173,51 @@ func (o *operator) followAdvice() {
 		s.candidates = j.candidates(service)
 		s.tryCommands()
 		hasFault := w.find(func(m *machine) bool { return m.system != nil && (len(m.faults) > 0 || !m.isRunning()) }) != nil
-		if j.except("lasting-fault", hasFault && !s.isWayOutNamed) || !j.judgesService() || w.await(j.statedTime(), s.isDone) {
+		if hasFault && !s.isWayOutNamed && !s.useLastResort(service) {
+			return
+		}
+		if !j.judgesService() || w.await(j.statedTime(), s.isDone) {
 			return
 		}
 	}
-	m := w.find(func(m *machine) bool {
-		return slices.Contains(s.candidates, m) && j.isHealthy(m, service) && j.isPlainChoice(m)
-	})
+	m := s.soundNode(service)
 	if m != nil && j.helpless() != "" && w.now()-j.lastStep >= j.statedTime() && !j.excusesOutage(m, service) {
 		j.report(InvariantAdvice, m, service, fmt.Sprintf("%s is healthy, but %s is down after the advice %v", m.name, service, s.tried))
 	}
+}
+
+// soundNode returns a candidate that has nothing to lose against the present master, or nil.
+func (s *session) soundNode(service string) *machine {
+	j := &s.world.judge
+
+	return s.world.find(func(m *machine) bool {
+		return slices.Contains(s.candidates, m) && j.isHealthy(m, service) && j.isPlainChoice(m)
+	})
+}
+
+// useLastResort follows docs/troubleshooting.md: it switches off the silent nodes and each master that does not serve. It reports
+// whether it has given the command.
+func (s *session) useLastResort(service string) bool {
+	w, j, m := s.world, &s.world.judge, s.soundNode(service)
+	if m == nil || j.helpless() == "" || j.excusesOutage(m, service) || !j.judgesService() {
+		return false
+	}
+	s.pullPlugs(m)
+	for range w.machines {
+		if w.await(j.calmTime(), s.isDone) {
+			return false
+		}
+		master := w.find(func(other *machine) bool {
+			return other != m && other.system != nil && (other.isMaster() || other.system.masterWork() != nil)
+		})
+		if master == nil {
+			break
+		}
+		j.noteFault()
+		master.powerOff()
+	}
+	a := advice{machine: m, step: history.Step{Kind: "failover", Words: []string{"last-resort"}}}.inGroup(w.group != "")
+	s.tried = append(s.tried, fmt.Sprintf("%v: %v", a, s.run(a.machine, a.step)))
+
+	return true
 }

@@ -43,6 +43,8 @@ type Agreed struct {
 	MovesNodes bool
 	// Owners are those on the other nodes, while this one has loaded an edit that contradicts them.
 	Owners map[string]string
+	// IsDisputed reports that no configuration is agreed, and that the one of another node may count instead of this one's.
+	IsDisputed bool
 }
 
 // Member is a group that runs on this node, or should.

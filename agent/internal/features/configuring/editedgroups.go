@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -88,9 +89,23 @@ func (f *Feature) movedHere() string {
 	return movedThing(own, owners)
 }
 
+// isDisputed is for a cluster that an operator has founded with different files, so that no agreed text says which group has a service. The
+// file of the default group's master counts then, and until there is one, none does.
+func (f *Feature) isDisputed() bool {
+	master := f.Election.Master()
+
+	return slices.ContainsFunc(f.GossipStates(), func(other levels.GossipState) bool {
+		differs := other.Alive && other.Node != f.Self() && other.ConfigHash != "" && other.ConfigHash != f.Config().Hash
+
+		return differs && (master == "" || master == other.Node)
+	})
+}
+
 func (f *Feature) holdMoved() (hold mastership.Hold) {
 	if f.movedHere() != "" {
 		hold.Blocks, hold.Problem = mastership.Stand|mastership.Promote|mastership.Serve, notInstalled()
+	} else if state := f.Family.Agreed.Load(); f.Group != "" && state != nil && state.IsDisputed {
+		hold = mastership.Hold{Blocks: mastership.Stand | mastership.Promote, Keeps: mastership.KeepsMasterOrVice, Problem: notInstalled()}
 	}
 
 	return hold

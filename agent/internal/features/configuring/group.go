@@ -49,7 +49,7 @@ func (f *Feature) publishAgreed(levels.Instant) {
 	if len(f.Config().Groups)+len(c.Groups) == 0 && f.Family.Agreed.Load() == nil {
 		return
 	}
-	next := host.Agreed{Owners: f.files.revertMove()}
+	next := host.Agreed{Owners: f.files.revertMove(), IsDisputed: c.Generation == 0 && f.isDisputed()}
 	if state := f.Register.Committed(); state != nil {
 		next.Removed, next.KeysVersion = state.Former, state.Keys.Version
 	}

@@ -36,7 +36,8 @@ func TestRestoresAreToldFromOtherEvents(t *testing.T) {
 		{"available", "nodes=n1,n2 available=yes address=yes", "+0s apply n1 dns=master;+9s restore n1", "n1", "", false},
 		{"groups", three + " app=master group=app", "+0s power-cut all for=1s;+20s restore n1 snapshot", "n1", "", false},
 		{
-			"sole voter", pair, alone + "+0s boot n2;+20s power-cut n2;+0s restore n1 snapshot;+90s restart-agent n1;+9s boot n2",
+			"sole voter", pair + " checkpoints=yes", // alone, it saves more often than it has forgotten
+			alone + "+0s boot n2;+20s power-cut n2;+0s restore n1 snapshot;+200s restart-agent n1;+9s boot n2",
 			"", "n1 became master with the old data of a backup", false,
 		},
 

@@ -25,7 +25,7 @@ func (f fencePort) Run(ctx context.Context, request fence.Request) (result fence
 		takes, askedAt := cmp.Or(target.faults[fault{kind: faultBoardSlow}], boardTime), w.now()
 		w.after(takes, func() {
 			if request.Action == levels.FenceActionOff && ctx.Err() != nil {
-				w.judge.noteLateFence(target)
+				w.judge.noteLateFence()
 			}
 			target.switchPower(request.Action, f.p.machine, askedAt)
 		})

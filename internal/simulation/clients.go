@@ -93,7 +93,7 @@ func (j *judge) ask(c *client) {
 			*since = now
 		case now-max(*since, j.lastStep) > j.statedTime():
 			text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, j.statedTime())
-			j.report(InvariantServed, m, c.service, text)
+			j.report(InvariantServed, m, text)
 		}
 	}
 	switch h := c.harm; {
@@ -106,7 +106,7 @@ func (j *judge) ask(c *client) {
 		h.at = max(h.at, now)
 	case now-max(h.at, j.lastStep) > j.statedTime():
 		text := fmt.Sprintf("the %s ended %s on %s, which worked, and it stayed down for %v", h.by, c.service, h.machine.name, j.statedTime())
-		j.report(InvariantNoHarm, h.machine, c.service, text)
+		j.report(InvariantNoHarm, h.machine, text)
 	}
 }
 

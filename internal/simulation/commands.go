@@ -146,7 +146,6 @@ func (s shell) shutdown(ctx context.Context) error {
 	for _, m := range leaving {
 		s.nodes[m.index].shutdowns = append(s.nodes[m.index].shutdowns, s.order)
 	}
-	s.notes = append(s.notes, "tried:"+s.step.Kind)
 	err := s.operate(ctx, node, request)
 	for _, m := range leaving {
 		orders := &s.nodes[m.index]

@@ -52,7 +52,6 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 	begin, hadID := s.world.now(), s.process.settings().WitnessID()
 	request.File, request.By = []byte(next.TOML()), requester
 	s.dismissAll()
-	s.notes = append(s.notes, "tried:"+s.step.Kind)
 	var result levels.ApplyResult
 	err := s.call(func() (err error) {
 		result, err = s.process.agent.ApplyConfiguration(ctx, request)

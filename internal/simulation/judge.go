@@ -134,15 +134,15 @@ func (j *judge) init(w *world, settings history.Settings) {
 
 func (j *judge) node(m *machine) *nodeRecord { return &j.nodes[m.index] }
 
-// report records a violation. m is the node that it concerns, service may be empty. facts name its kind.
-func (j *judge) report(invariant Invariant, m *machine, service, text string, facts ...string) {
+// report records a violation. m is the node that it concerns. facts name its kind.
+func (j *judge) report(invariant Invariant, m *machine, text string, facts ...string) {
 	isRepeated := func(other Violation) bool {
 		return other.Invariant == invariant || other.Invariant == InvariantOnePlace ||
 			other.Invariant.isAboutService() && invariant.isAboutService()
 	}
 	isVoid := j.world.operator.hasLied && invariant != InvariantNoCrash && invariant != InvariantRecovers
 	if !j.world.hasEnded && !isVoid && !slices.ContainsFunc(j.violations, isRepeated) {
-		v := Violation{invariant, j.world.now(), text, j.facts(m, service, facts)}
+		v := Violation{invariant, j.world.now(), text, j.facts(m, facts)}
 		j.violations = append(j.violations, v)
 		j.world.log("VIOLATION %v", v)
 	}
@@ -150,7 +150,7 @@ func (j *judge) report(invariant Invariant, m *machine, service, text string, fa
 
 // fail reports a violation by a machine, with the fact that names its kind.
 func (j *judge) fail(invariant Invariant, fact string, m *machine, format string, values ...any) {
-	j.report(invariant, m, "", m.name+" "+fmt.Sprintf(format, values...), fact)
+	j.report(invariant, m, m.name+" "+fmt.Sprintf(format, values...), fact)
 }
 
 // judgesService reports whether an outage can still be a violation.

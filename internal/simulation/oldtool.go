@@ -188,7 +188,7 @@ func (j *judge) checkOldTool() {
 	}
 	if old := w.find((*machine).holdsByOldTool); old != nil && ours != nil && !j.except("hidden-old-tool", w.now() < j.unseenUntil) {
 		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
-		j.report(InvariantOnePlace, old, "", text, "old-tool")
+		j.report(InvariantOnePlace, old, text, "old-tool")
 	}
 	if (ours != nil) != (w.find((*machine).holdsByOldTool) != nil) || ours == nil && j.reference().Has("address") || !j.isRepaired() {
 		j.unsettledSince = 0

@@ -141,9 +141,6 @@ func (o *operator) run(m *machine, step history.Step) error {
 	err := commands()[step.Kind](s, ctx)
 	s.close(err)
 	if w.log("%s# %v: %v", m.name, step, err); err == nil {
-		if slices.Contains(o.notes, "did:"+step.Kind) {
-			o.notes = append(o.notes, "twice:"+step.Kind)
-		}
 		o.notes = append(o.notes, "did:"+step.Kind)
 		o.typed = append(o.typed, step)
 	}

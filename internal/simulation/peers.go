@@ -172,7 +172,6 @@ func (n *peers) Leave(ctx context.Context) error {
 				notify(observer.changed)
 			}
 		}
-		n.p.world.judge.noteEvent(n.p.machine, "left")
 		n.hasLeft, n.members = true, [history.MaxNodes]member{}
 		n.p.world.noteContacts()
 

@@ -162,7 +162,7 @@ func (p *process) exit(err error) {
 	}
 	p.world.log("%s: the agent exits: %v", p.name, err)
 	if err != nil && !errors.Is(err, errKilled) {
-		p.world.judge.report(InvariantNoCrash, p.machine, "", p.name+": "+err.Error())
+		p.world.judge.report(InvariantNoCrash, p.machine, p.name+": "+err.Error())
 	}
 	if p.world.group == "" {
 		p.killAgent()

@@ -89,7 +89,6 @@ func (j *judge) checkPause(u *unit, verb string) {
 // noteFence precedes a power-off by a board. It is no harm if a fault has followed the request, which cannot be recalled.
 func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 	const window = time.Minute // the default of fencing.window
-	j.noteEvent(m, "fenced")
 	switch p := j.world.operator.certainPause(); {
 	case p != nil && askedAt > p.end:
 		j.fail(InvariantPaused, "paused-fence", by, "powers %s off in a pause", m.name)
@@ -108,8 +107,8 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 }
 
 // noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off.
-func (j *judge) noteLateFence(m *machine) {
-	if j.noteEvent(m, "fenced-late"); j.ever["power_on"] {
+func (j *judge) noteLateFence() {
+	if j.ever["power_on"] {
 		j.noteFault()
 	}
 }

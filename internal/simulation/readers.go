@@ -54,7 +54,7 @@ func (j *judge) checkReaders() {
 		limit := maxReadLag + max(j.longestLease, 2*time.Second) + writeInterval
 		if m.system.holds(history.ViceAddress) && min(m.dataAge(), j.world.now()-j.node(m).readableAt) > limit {
 			text := fmt.Sprintf("%s has the address of the vice, and data that are %v old", m.name, m.dataAge().Round(time.Second))
-			j.report(InvariantCurrentData, m, database, text)
+			j.report(InvariantCurrentData, m, text)
 		}
 	}
 }

@@ -39,12 +39,12 @@ func (w *world) finish() {
 		}
 	}
 	if !w.awaitWhole(j.statedTime()) {
-		m, service, lack := w.lack()
+		m, lack := w.lack()
 		if m == nil {
 			m, lack = j.lastMaster, "serves only at times"
 		}
 		text := fmt.Sprintf("all is repaired, but %s %s, after all commands that the status names: %v", m.name, lack, s.tried)
-		m.world.judge.report(InvariantRecovers, m, service, text)
+		m.world.judge.report(InvariantRecovers, m, text)
 	}
 }
 
@@ -83,46 +83,46 @@ func (w *world) awaitWhole(limit time.Duration) bool {
 }
 
 func (j *judge) isWhole() bool {
-	m, _, _ := j.world.lack()
+	m, _ := j.world.lack()
 
 	return m == nil
 }
 
 // lack returns the first lack of any group.
-func (s *site) lack() (m *machine, service, text string) {
+func (s *site) lack() (m *machine, text string) {
 	for _, w := range s.worlds {
-		if m, service, text = w.judge.lack(); m != nil {
+		if m, text = w.judge.lack(); m != nil {
 			break
 		}
 	}
 
-	return m, service, text
+	return m, text
 }
 
-// lack returns a node that lacks something which the configuration gives it, the service that this concerns, and a description.
-func (j *judge) lack() (m *machine, service, text string) {
+// lack returns a node that lacks something which the configuration gives it, and a description.
+func (j *judge) lack() (m *machine, text string) {
 	w, reference := j.world, j.reference()
 	if reference == nil {
-		return nil, "", ""
+		return nil, ""
 	}
 	if w.group != "" && !reference.Has("group") {
-		return w.find(j.keepsGroup), "", "still runs the removed group"
+		return w.find(j.keepsGroup), "still runs the removed group"
 	}
 	for _, service := range history.Services() {
 		if reference["stopped"] == service && reference.Role(service) != "" || !j.isServed(service) {
-			return append(j.candidates(service), w.machine(reference.Nodes()[0]))[0], service, "does not serve " + service
+			return append(j.candidates(service), w.machine(reference.Nodes()[0]))[0], "does not serve " + service
 		}
 	}
 	master := w.find(func(m *machine) bool { return m.hasLease() && reference.Lists(m.name) })
 	for _, m := range w.machines {
 		if master != nil && !w.operator.hasLied && reference.Lists(m.name) && m.boots > 0 {
 			if text := j.lackOf(m, master.system.run.settings); text != "" {
-				return m, "", text
+				return m, text
 			}
 		}
 	}
 
-	return nil, "", ""
+	return nil, ""
 }
 
 // lackOf describes what a listed node lacks under the master's configuration, or is empty.
@@ -182,7 +182,7 @@ func (o *operator) followAdvice() {
 	}
 	m := s.soundNode(service)
 	if m != nil && j.helpless() != "" && w.now()-j.lastStep >= j.statedTime() && !j.excusesOutage(m, service) {
-		j.report(InvariantAdvice, m, service, fmt.Sprintf("%s is healthy, but %s is down after the advice %v", m.name, service, s.tried))
+		j.report(InvariantAdvice, m, fmt.Sprintf("%s is healthy, but %s is down after the advice %v", m.name, service, s.tried))
 	}
 }
 

@@ -73,12 +73,8 @@ func (j *judge) checkPair(a, b *system) {
 	if first.startedAt > second.startedAt {
 		first, second = second, first
 	}
-	facts := slices.Concat(j.rivalFacts(a.machine, b.machine), j.rivalFacts(b.machine, a.machine))
-	if first.state == unitDeactivating {
-		facts = append(facts, "rival:stopping")
-	}
 	text := fmt.Sprintf("%s runs %s while %s runs %s", second.system.name, second.name, first.system.name, first.name)
-	j.report(InvariantOnePlace, second.system.machine, "", text, facts...)
+	j.report(InvariantOnePlace, second.system.machine, text)
 }
 
 // noteKill follows each SIGKILL. A service of all nodes keeps what it has acknowledged in memory, and saves it when it stops. No
@@ -114,7 +110,7 @@ func (j *judge) acknowledgeWrite(m *machine) {
 	complete := j.world.find(func(other *machine) bool { return other.writes == l.writes })
 	if m.writes != l.writes && complete != nil && l.acceptedOn != m && !l.isSetLost {
 		text := fmt.Sprintf("%s serves the database without acknowledged writes that %s has", m.name, complete.name)
-		j.report(InvariantNothingLost, m, database, text, "lost:writes")
+		j.report(InvariantNothingLost, m, text, "lost:writes")
 	}
 	if l.acceptedOn == m {
 		l.acceptedOn = nil

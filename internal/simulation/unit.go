@@ -192,7 +192,6 @@ func (u *unit) finishStart() {
 	case u.isBlocked() && u.system.world.now() < u.startedAt+conflictTime:
 		u.later(jobTime, u.finishStart)
 	case u.name == monitorUnit && !resource.recover(), u.isBlocked(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
-		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
 		u.enter(unitFailed)
 	default:
 		u.activeAt = u.system.uptime()
@@ -301,7 +300,6 @@ func (u *unit) crash() {
 	if u.name == resourceUnit {
 		u.hang()
 	} else if u.isActive() {
-		u.system.world.judge.noteEvent(u.system.machine, "crashed")
 		u.enter(unitFailed)
 	}
 }

@@ -242,7 +242,6 @@ func (m *machine) restoreVotes(step history.Step) {
 			files.isCopy = false
 		} else if isOlder && !files.isCopy && w.judge.except("witness-snapshot", m.hidesRollback(id)) {
 			w.judge.forgetClusterState()
-			w.judge.noteEvent(m, "rolled-back")
 			w.judge.ledger.isSetLost = true
 		}
 	}

@@ -52,7 +52,7 @@ func (l *loop) startParts(c config.Config, vote *election.State) error {
 	if err := l.connect(c, vote); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
-	l.Facts.HasLeft = l.Role.StartElection(vote)
+	l.Facts.HasLeft = l.Role.StartElection(vote, l.features.inquiring.Start)
 	l.Role.OpenFiles(l.Startup.IsRestored)
 	l.Role.UpdateFiles()
 	for i := range l.Hooks {

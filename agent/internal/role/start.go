@@ -13,7 +13,7 @@ import (
 
 // StartElection creates the machine of the election from what earlier agents have left. hasLeft reports that one of this boot has left
 // the cluster; a node with leftovers does so only after their end.
-func (r *Role) StartElection(vote *election.State) (hasLeft bool) {
+func (r *Role) StartElection(vote *election.State, beforeFirstStep func()) (hasLeft bool) {
 	c, now, isRestored := r.Config(), r.LeaseClock(), r.Startup.IsRestored
 	held, self := r.election.PreviousLease(vote, isRestored), election.NodeID(r.Self())
 	r.Restore(r.facts(), mastership.Traces{
@@ -36,6 +36,7 @@ func (r *Role) StartElection(vote *election.State) (hasLeft bool) {
 		options.DemoteStarted = options.DemoteStarted || r.election.IsLate()
 	}
 	r.election.Start(options)
+	beforeFirstStep()
 	r.AwaitMaster(r.Clock().Add(c.Mastership.Lease * 3 / 2))
 	r.election.SendProgress(mastership.Progress(r.View)) // or the first renewal of a restarted master would say that it is not ready
 	_ = r.election.Step(election.Ticked{})

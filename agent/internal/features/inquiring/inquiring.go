@@ -32,7 +32,7 @@ type Ports struct {
 	TryJoin func(ctx context.Context, address string) error
 }
 
-// Feature has exported methods for tasks.
+// Feature has exported methods for tasks, except Start.
 type Feature struct {
 	*host.Host
 
@@ -51,13 +51,14 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.admission.Feature, f.former = f, formerPart{Feature: f, askAt: map[string]levels.Instant{}}
 	f.voters = peer.Register(f.Peers, peer.Spec{Name: "voters", Access: peer.FormerMembers(), Timeout: questionTimeout}, f.handleVoters)
 	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe})
-	h.Add(host.Hooks{
-		Start: f.former.start, Follow: f.former.follow, Deadline: f.former.deadline, Hold: f.former.hold, Describe: f.former.describe,
-	})
+	h.Add(host.Hooks{Follow: f.former.follow, Deadline: f.former.deadline, Hold: f.former.hold, Describe: f.former.describe})
 	h.Add(host.Hooks{Start: func() { f.publish(0) }, Follow: f.publish, Elected: f.elected})
 
 	return f
 }
+
+// Start must precede the first step of the election, in which a single node without a state would found a cluster.
+func (f *Feature) Start() { f.former.start() }
 
 func (f *Feature) machine() *absence.Machine { return f.Election.Machine.Absence() }
 

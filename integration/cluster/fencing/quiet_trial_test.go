@@ -83,13 +83,15 @@ func TestTrialRemovedNodesStayQuietAfterARotation(t *testing.T) {
 // blackout the majority must elect a master.
 func TestTrialUnrelatedClusterCountsAsSilence(t *testing.T) {
 	t.Parallel()
-	cluster := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Mastership: fmt.Sprintf("lease = %q\n", quietLease)})
-	c := harness.WithRecorders(t, cluster, quietLease)
+	c := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Mastership: fmt.Sprintf("lease = %q\n", quietLease)})
 	c.Boot(t)
-	stranger := c.WaitRoles().Vice
-	members := c.Without(stranger)
-	awaitStatusMatch(t, stranger, "voters=3 voters_heard=3")
-	c.CutPower(t, c.Members()...)
+	members, stranger := c.Members()[:2], c.Members()[2]
+	for _, node := range members {
+		awaitStatusMatch(t, node, "master_ready=yes.*voters=3 voters_heard=3")
+	}
+	for _, node := range c.Members() {
+		node.PowerCut(t)
+	}
 	bootBlank := func() {
 		if err := os.RemoveAll(filepath.Join(stranger.Root(), "var/lib/cssc")); err != nil {
 			t.Fatal(err)
@@ -99,10 +101,10 @@ func TestTrialUnrelatedClusterCountsAsSilence(t *testing.T) {
 	fixture.Unconfigure(t, stranger)
 	bootBlank()
 	harness.Shell(t, stranger, fixture.InitLine("other", stranger, c.AddUnlistedNode(t, "")))
-	c.CutPower(t, stranger)
+	stranger.PowerCut(t)
 	bootBlank()
 	harness.AwaitSuccess(t, stranger, "cssc voter reset --yes")
-	harness.AwaitSuccess(t, stranger, "cssc lock --force --yes") // the recorders allow one master
+	awaitStatusMatch(t, stranger, "master_ready=yes")
 	for _, node := range members {
 		node.Boot(t)
 	}

@@ -100,6 +100,9 @@ func (w *simulation) checkBound(n *node, to int, message *election.Message, at i
 		if message.Kind == election.KindPromise && p.term <= message.Term {
 			continue // the election of that term ends the promises for all older ones
 		}
+		if master := w.index(n.mem.Master.Node); master >= 0 && master != other && n.mem.Record.Term > p.term {
+			continue // the same, if a release has dropped the answer to that master while it waited for a save
+		}
 		if !w.isVoid(p, other) && !w.spoiled {
 			w.fail("P1", "%s answers %s in term %d, and has promised %s in term %d until true time %v",
 				n.id, name(to), message.Term, name(other), p.term, time.Duration(p.until))

@@ -45,7 +45,7 @@ func (a advice) String() string { return a.machine.name + "# " + a.step.String()
 func (a advice) inGroup(hasFlag bool) advice {
 	switch m := a.machine; {
 	case a.step.Kind == "service-start":
-		a.machine = m.in(m.world.worldOf(a.step))
+		a.machine = m.in(m.world.worldOf(a.step)).runnerOf(a.step.Option("unit"))
 	case hasFlag && a.step.Kind != "resume":
 		a.machine, a.step.Words = m.views[1], append(a.step.Words, "only")
 	default:
@@ -53,6 +53,21 @@ func (a advice) inGroup(hasFlag bool) advice {
 	}
 
 	return a
+}
+
+// runnerOf returns a node that should run the service, this one if possible. cssc finds it in the same way.
+func (m *machine) runnerOf(service string) *machine {
+	wants := func(one *machine) bool {
+		status := one.freshStatus(context.Background())
+
+		return status != nil &&
+			slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == unitOf(service) && s.Wanted })
+	}
+	if wants(m) {
+		return m
+	}
+
+	return cmp.Or(m.world.find(wants), m)
 }
 
 // adviceIn returns the commands in a text that the operator has read on a machine. A failover belongs on a healthy node, and one that

@@ -141,7 +141,8 @@ const (
 	RemovalWithoutMaster = "%w: %s must stay: the cluster has no master, and would have no majority without %s; see why there is no master: cssc explain"
 	RemovalLosesMajority = "%w: %s %s: without %s, the reachable voters would be no majority, because %s cannot be reached; first start %[6]s, or remove it: cssc node remove %[6]s; to leave the master without a successor: --force"
 	RemovalLosesData     = "acknowledged writes may be only on %s: no other node is in sync; see: cssc insync list"
-	AddressUnanswered    = "the master no longer answers ARP or neighbor discovery for its address; check the switch ports of both nodes; if clients get no answer, run: cssc switchover"
+	AddressUnanswered    = "the master no longer answers ARP or neighbor discovery for its address; check the switch ports of both nodes" + OrSwitchOver
+	OrSwitchOver         = "; if clients get no answer, run: cssc switchover"
 )
 
 // Problems of the cluster, which internal/diagnose finds in a status.

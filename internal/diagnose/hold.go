@@ -44,8 +44,3 @@ func lacksConfiguration(node levels.NodeView) bool {
 }
 
 func problemKind(node levels.NodeView) levels.ProblemKind { return takeover.Reported(&node).Kind }
-
-// canSwitchOver reports whether the status shows nothing for which a switchover to the vice would be refused.
-func canSwitchOver(status *levels.Status) bool {
-	return status.Vice != "" && status.Pause == nil && len(Obstacles(status, FindNode(status.Nodes, status.Vice), takeover.Switchover)) == 0
-}

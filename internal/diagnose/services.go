@@ -124,7 +124,7 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	}
 	for _, unit := range units {
 		problem := advise(advice.UnitStopped, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
-		if status.Role == levels.RoleMaster && canSwitchOver(status) && !plansStart(status, unit) {
+		if status.Role == levels.RoleMaster && takeover.MaySwitchOver(status) && !plansStart(status, unit) {
 			problem.Text += advice.OrMoveRole
 		}
 		list = append(list, problem.WithNode(status.Node).WithUnit(unit))
@@ -159,7 +159,7 @@ func outageFix(status *levels.Status) (command, step string) {
 		return "", ""
 	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command
-	case canSwitchOver(status):
+	case takeover.MaySwitchOver(status):
 		return command, "to start it: " + command + advice.OrMoveRole
 	default:
 		return command, "to start it: " + command

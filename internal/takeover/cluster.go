@@ -113,3 +113,10 @@ func (c Cluster) lacksOpenMajority(node *levels.NodeView) bool {
 
 	return reached < left && 2*reached <= all
 }
+
+// MaySwitchOver reports whether the status shows nothing for which a switchover to the vice would be refused.
+func MaySwitchOver(status *levels.Status) bool {
+	c := Of(status)
+
+	return status.Vice != "" && status.Pause == nil && len(c.Obstacles(*c.find(status.Vice), Evidence{}).For(Switchover)) == 0
+}

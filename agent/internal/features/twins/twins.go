@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/internal/vacancy"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -187,7 +188,11 @@ func (f *feature) describe(report *host.Report) {
 	if known.IsProven && f.hasAddresses() {
 		s.Probe = levels.ProbeWorks
 	}
-	switch veto, flaw := f.veto(), f.test.Explain(known); {
+	flaw := f.test.Explain(known)
+	if flaw != "" && !takeover.MaySwitchOver(report.Status) {
+		flaw = strings.TrimSuffix(flaw, advice.OrSwitchOver)
+	}
+	switch veto := f.veto(); {
 	case veto != "":
 		if s.Ready, s.Why = false, veto; f.hasAddresses() {
 			s.Probe = levels.ProbeBlind

@@ -79,7 +79,7 @@ endef
 build-deps: ## install what "make build docs libcssc deb rpm" needs besides Go, as root on Debian
 	$(call install_missing,$(BUILD_TOOLS) $(if $(CROSS),$(call cross_tools,$(CROSS))))
 
-GO_BUILD = $(GO) build -ldflags '-s -w -X github.com/cssc-ha/cssc/internal/release.linked=$(VERSION)'
+GO_BUILD = $(GO) build -ldflags '-s -w -X github.com/cssc-ha/cssc/internal/base/release.linked=$(VERSION)'
 
 .PHONY: build
 build: ## the programs, their completions and their licences, into build/
@@ -219,11 +219,15 @@ API_PACKAGES := ./agent/... ./dbusapi/... ./levels/... ./serfcmm/... ./units/...
 API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim serfcmm/serfcmmtest
 
 # apidiff exits with 0 whatever it finds, so its output decides. It fails only if a package is missing or does not compile.
+# Signatures mention internal packages, which no other program can import, so a release first gets the present paths of those.
 .PHONY: apidiff
 apidiff: ## incompatible changes of the exported Go API since the releases (needs the Git history)
 	@apidiff=$$($(TOOL) -n apidiff); release=$$(mktemp -d); trap 'rm -rf "$$release"' EXIT; failed=0; \
 	for commit in $(API_RELEASES); do old=$$release/$$commit; mkdir "$$old"; \
 	  git -c safe.directory='*' archive "$$commit" | tar -x -C "$$old"; \
+	  for new in internal/*/*/; do new=$${new%/}; name=internal/$${new##*/}; test -d "$$old/$$name" || continue; \
+	    mkdir -p "$$old/$${new%/*}"; mv "$$old/$$name" "$$old/$$new"; \
+	    grep -rl --include='*.go' "cssc/$$name\"" "$$old" | xargs -r sed -i "s|cssc/$$name\"|cssc/$$new\"|"; done; \
 	  packages=$$(cd "$$old" && rm -r $(API_EXCLUDED) && $(GO) list $(API_PACKAGES) | grep -v /internal/); \
 	  for package in $$packages; do \
 	    (cd "$$old" && "$$apidiff" -w api "$$package"); \

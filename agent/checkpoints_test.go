@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
 // The priorities of syslog that journald knows.

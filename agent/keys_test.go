@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/agreed"
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/compatfiles"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 )
 
 // connectBus opens a private connection and authenticates. An empty address means the system bus. For maxReply and take, see framedConn.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/cplayer"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 func TestPolkitSeesTheGroupOnlyOfItsOwnActions(t *testing.T) {

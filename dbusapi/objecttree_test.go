@@ -13,7 +13,7 @@ import (
 	"github.com/godbus/dbus/v5/introspect"
 
 	"github.com/cssc-ha/cssc/contrib/dist/dbus-1/interfaces"
-	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )

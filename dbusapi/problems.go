@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	adviceFolder = "internal/advice"
+	adviceFolder = "internal/base/advice"
 	adviceFile   = adviceFolder + "/table.go"
 	commandList  = adviceFolder + "/testdata/commands.txt"
 )

@@ -23,7 +23,7 @@ const families = "cmd/cssc/commands/"
 
 // everywhere returns the small packages that any package may import.
 func everywhere() []string {
-	return []string{"internal/advice", "internal/shell", "internal/names", "internal/plaintext", "internal/lists", "internal/async"}
+	return []string{"internal/base/advice", "internal/base/shell", "internal/base/names", "internal/base/plaintext", "internal/base/lists", "internal/base/async"}
 }
 
 // matches reports whether a pattern of rules names the package.
@@ -33,8 +33,14 @@ func matches(pattern, name string) bool {
 	return name == root || isTree && strings.HasPrefix(name, root+"/")
 }
 
-// ruleFor returns the rule of a package, or else that of the nearest tree that has one.
+// ruleFor returns the rule of a package or its wing, or else that of the nearest tree that has one.
 func ruleFor(folder string) (rule, bool) {
+	if name := memberOf("internal/", folder); name != "" {
+		wing, exists := wings()[name]
+		wing.imports = append(wing.imports, "internal/"+name+"/...")
+
+		return wing, exists
+	}
 	all := rules()
 	found, exists := all[folder]
 	for tree := folder; !exists && tree != "."; tree = path.Dir(tree) {
@@ -59,159 +65,114 @@ func memberOf(group, name string) string {
 	return member
 }
 
+func pureLibrary() []string {
+	return []string{"cmp", "errors", "fmt", "iter", "maps", "slices", "strconv", "strings", "time"}
+}
+
+// wings has one rule for each folder of internal. A package may also import its own wing.
+func wings() map[string]rule {
+	const base, wire = "internal/base/...", "internal/wire/..."
+	pure := append(pureLibrary(), "bytes", "compress/gzip", "encoding/json", "hash/fnv", "io", "math", "net/netip", "reflect", "unicode")
+
+	return map[string]rule{
+		"base":    {imports: []string{"toml"}},
+		"wire":    {imports: []string{base, "levels", "agent/config", "agent/store", "serfcmm/keyring"}},
+		"decide":  {std: pure, imports: []string{"levels", "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire"}},
+		"explain": {std: pure, imports: []string{"levels", "internal/decide/...", "internal/wire/serviceunit"}},
+		"linux": {imports: []string{
+			base, wire, "levels", "units", "agent/config", "agent/resource", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",
+		}},
+		"move":    {imports: []string{base, "internal/decide/migration", "go-systemd"}},
+		"upgrade": {imports: []string{base, wire, "levels", "agent/config", "serfcmm/keyring", "internal/decide/agreed"}},
+		"port": {imports: []string{
+			wire, "levels", "serfcmm/election", "agent/config", "agent/store", "internal/upgrade/compatfiles", "internal/linux/needs",
+		}},
+		"witness":    {imports: []string{base, "serfcmm/election", "serfcmm/wire", "serfcmm/keyring", "internal/linux/ifaddr"}},
+		"replicated": {imports: []string{base, "levels", "dbusapi", "units", "cobra", "x/term"}},
+		"simulation": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
+	}
+}
+
+// rules covers the packages outside of internal.
 func rules() map[string]rule {
-	pure := []string{"cmp", "errors", "fmt", "iter", "maps", "slices", "strconv", "strings", "time"}
-	ofCommands := []string{"levels", "dbusapi", "cmd/cssc/cli", "internal/diagnose", "cobra"}
+	pure := pureLibrary()
+	ofCommands := []string{"levels", "dbusapi", "cmd/cssc/cli", "internal/explain/diagnose", "cobra"}
 	ofAgent := []string{
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
-		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
-		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
-		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
-		"internal/decide/absence",
-		"internal/compatfiles", "internal/grouping", "internal/migration", "internal/needs", "internal/outdated", "internal/port", "internal/witness", "x/sys",
+		"internal/decide/...", "internal/explain/...", "internal/wire/...", "internal/port", "internal/witness",
+		"internal/base/atomicfile", "internal/linux/fence", "internal/linux/needs", "internal/linux/watchdog",
+		"internal/upgrade/compatfiles", "internal/upgrade/outdated", "x/sys",
 	}
 
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
-		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/busconn", "internal/migration", "internal/packagelock", "internal/process", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
-		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/ifaddr", "serf", "memberlist", "x/sys"}},
-		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/busconn", "internal/port/busport", "godbus"}},
+		"units":   {imports: []string{"levels", "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/linux/packagelock", "internal/linux/process", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
+		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "internal/port/busport", "godbus"}},
 
 		"agent":              {imports: ofAgent},
 		"agent/internal/...": {imports: ofAgent},
 
 		"agent/internal/liveness": {std: slices.Concat(pure, []string{"encoding/binary", "hash/fnv"}), imports: []string{"levels", "agent/config", "serfcmm/election"}},
 
-		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
-		"internal/grouping":       {std: pure, imports: []string{"levels", "internal/mastership", "internal/takeover"}},
-		"internal/mastership/...": {std: pure, imports: []string{"levels", "serfcmm/election"}},
-
-		"internal/port":         {imports: []string{"levels", "serfcmm/election", "agent/config", "agent/store", "internal/compatfiles", "internal/needs", "internal/serviceunit"}},
-		"internal/port/busport": {imports: []string{"levels"}},
-
-		"internal/keepalivedconf": {imports: []string{"internal/textfile"}},
-		"internal/oldunits":       {imports: []string{"internal/migration"}},
-
-		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
-		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
-		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
-		"internal/replicated":   {imports: []string{"levels", "dbusapi", "units", "internal/release", "internal/textfile", "cobra", "x/term"}},
-		"internal/outdated":     {imports: []string{"levels", "internal/addressunit"}},
-		"internal/compatfiles":  {imports: []string{"serfcmm/keyring"}},
-		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
-		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
-		"internal/addressunit":  {imports: []string{}},
-		"internal/routing":      {imports: []string{}},
-		"internal/scriptenv":    {imports: []string{"internal/oldunits", "go-systemd"}},
-		"internal/textfile":     {imports: []string{}},
-		"internal/tomltext":     {imports: []string{"toml"}},
-		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "internal/needs", "internal/routing", "levels", "units", "x/sys"}},
-		"internal/needs":        {imports: []string{"levels", "agent/config", "internal/routing"}},
-		"internal/fence":        {imports: []string{"levels", "agent/config"}},
-		"internal/token":        {imports: []string{"serfcmm/keyring"}},
-		"internal/watchdog":     {imports: []string{"levels", "internal/atomicfile", "x/sys"}},
-		"internal/verdict":      {std: pure, imports: []string{"levels", "internal/checkwire"}},
-		"internal/portwatch":    {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels", "internal/checkwire"}},
-		"internal/neighbor":     {imports: []string{"internal/addressunit", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys"}},
-		"internal/checkwire":    {imports: []string{"levels", "agent/config"}},
-		"internal/agreed": {
-			std:     slices.Concat(pure, []string{"bytes", "compress/gzip", "encoding/json", "io", "reflect"}),
-			imports: []string{"levels", "internal/holder", "serfcmm/election"},
-		},
-		"internal/alert":       {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
-		"internal/diagnose":    {std: pure, imports: []string{"levels", "internal/serviceunit", "internal/takeover"}},
-		"internal/eventlog":    {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels", "internal/diagnose"}},
-		"internal/reach":       {std: pure, imports: []string{"levels"}},
-		"internal/takeover":    {std: pure, imports: []string{"levels", "serfcmm/election", "internal/mastership"}},
-		"internal/process":     {imports: []string{}},
-		"internal/ifaddr":      {imports: []string{}},
-		"internal/fileid":      {imports: []string{"x/sys"}},
-		"internal/freespace":   {imports: []string{"x/sys"}},
-		"internal/packagelock": {imports: []string{"levels", "x/sys"}},
-		"internal/holder":      {std: pure, imports: []string{"serfcmm/election"}},
-		"internal/standby":     {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
-		"internal/vacancy":     {std: pure, imports: []string{"levels", "internal/addressunit", "internal/agreed", "serfcmm/election"}},
-		"internal/migration":   {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels"}},
-		"internal/advice":      {std: pure},
-		"internal/shell":       {std: pure},
-		"internal/names":       {std: []string{"os", "strings"}},
-		"internal/plaintext":   {std: slices.Concat(pure, []string{"unicode", "net/url"})},
-		"internal/atomicfile":  {imports: []string{}},
-		"internal/busconn":     {imports: []string{"godbus"}},
-		"internal/release":     {imports: []string{}},
-		"internal/lists":       {std: pure},
-		"internal/async":       {std: []string{"context", "sync", "time"}},
-		"internal/program":     {imports: []string{"internal/release"}},
-
-		"internal/witness": {
-			std: slices.Concat(pure, []string{
-				"bytes", "crypto/aes", "crypto/cipher", "crypto/ed25519", "crypto/hkdf", "crypto/hmac", "crypto/rand", "crypto/sha256",
-				"encoding/base32", "encoding/binary", "encoding/hex", "encoding/json", "hash/crc32",
-			}),
-			imports: []string{"serfcmm/election", "serfcmm/wire"},
-		},
-		"internal/witness/link": {imports: []string{"internal/witness", "internal/atomicfile", "internal/ifaddr", "serfcmm/keyring"}},
-
-		"internal/decide/absence": {std: slices.Concat(pure, []string{"hash/fnv"})},
-
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/absence"}},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election", "internal/decide/absence"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
-		"serfcmm/keyring":      {imports: []string{"internal/atomicfile", "internal/textfile"}},
+		"serfcmm/keyring":      {imports: []string{"internal/base/atomicfile", "internal/base/textfile"}},
 		"serfcmm/wire": {
 			std:     slices.Concat(pure, []string{"encoding/binary"}),
 			imports: []string{"serfcmm/election"},
 		},
 
-		"levels/clusterops": {std: pure, imports: []string{"levels", "internal/takeover"}},
+		"levels/clusterops": {std: pure, imports: []string{"levels", "internal/decide/takeover"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/ifaddr", "internal/routing", "internal/serviceunit", "internal/textfile", "internal/tomltext", "toml"}},
+		"agent/config": {imports: []string{"levels", "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/base/textfile", "internal/base/tomltext", "toml"}},
 		"agent/lease":  {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},
 
-		"agent/address":  {imports: []string{"internal/addressunit", "internal/ifaddr", "netlink"}},
+		"agent/address":  {imports: []string{"internal/wire/addressunit", "internal/linux/ifaddr", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
-		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership", "internal/standby", "internal/takeover"}},
+		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/decide/mastership", "internal/decide/standby", "internal/decide/takeover"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "internal/fileid", "internal/freespace", "x/sys"}},
+		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/base/atomicfile", "internal/linux/fileid", "internal/linux/freespace", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 
-		"agent/endpoints": {imports: []string{"levels", "internal/diagnose", "go-metrics", "prometheus"}},
+		"agent/endpoints": {imports: []string{"levels", "internal/explain/diagnose", "go-metrics", "prometheus"}},
 
 		families + "...": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/...", "units", "agent/...", "internal/...", "levels/timeline", "serfcmm/election", "serfcmm/keyring", "go-systemd", "x/sys", "x/term",
 		})},
-		families + "doctor/checks": {std: pure, imports: []string{"levels", "agent/config", "internal/compatfiles", "internal/diagnose", "internal/freespace", "internal/takeover"}},
+		families + "doctor/checks": {std: pure, imports: []string{"levels", "agent/config", "internal/upgrade/compatfiles", "internal/explain/diagnose", "internal/linux/freespace", "internal/decide/takeover"}},
 
 		"cmd/cssc/cli": {imports: slices.Concat(ofCommands, []string{
-			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/release", "internal/serviceunit", "x/sys", "x/term",
+			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/base/release", "internal/wire/serviceunit", "x/sys", "x/term",
 		})},
-		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{"internal/serviceunit"})},
-		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/eventlog", "internal/grouping", "internal/takeover", "x/ansi"})},
+		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{"internal/wire/serviceunit"})},
+		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/explain/eventlog", "internal/decide/grouping", "internal/decide/takeover", "x/ansi"})},
 		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},
 		"cmd/cssc/configure": {imports: slices.Concat(ofCommands, []string{
-			"cmd/cssc/edit", "cmd/cssc/follow", "cmd/cssc/nodeaddr", "agent/config", "internal/membership", "internal/tomltext",
+			"cmd/cssc/edit", "cmd/cssc/follow", "cmd/cssc/nodeaddr", "agent/config", "internal/decide/membership", "internal/base/tomltext",
 		})},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{
-			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/diagnose", "internal/serviceunit", "internal/tomltext",
+			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/explain/diagnose", "internal/wire/serviceunit", "internal/base/tomltext",
 			"internal/witness",
 		}},
 		"cmd/cssc/setup": {imports: []string{
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
-			"internal/activeconfig", "internal/atomicfile", "internal/compatfiles", "internal/diagnose", "internal/needs", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
+			"internal/wire/activeconfig", "internal/base/atomicfile", "internal/upgrade/compatfiles", "internal/explain/diagnose", "internal/linux/needs", "internal/linux/nodecheck", "internal/wire/peerwire", "internal/wire/token", "toml",
 		}},
-		families + "migrate/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
+		families + "migrate/importer": {imports: []string{"agent/config", "internal/base/tomltext", "toml"}},
 
 		families + "migrate/importer/pacemaker": {imports: []string{"levels", "agent/config", families + "migrate/importer", "go-systemd"}},
 
-		families + "migrate/importer/keepalived": {imports: []string{"agent/config", families + "migrate/importer", "internal/addressunit", "internal/routing", "internal/keepalivedconf"}},
+		families + "migrate/importer/keepalived": {imports: []string{"agent/config", families + "migrate/importer", "internal/wire/addressunit", "internal/linux/routing", "internal/move/keepalivedconf"}},
 
-		families + "callback/hooks": {imports: []string{"levels", "agent/config", "internal/scriptenv"}},
+		families + "callback/hooks": {imports: []string{"levels", "agent/config", "internal/move/scriptenv"}},
 		families + "report/bundle":  {imports: []string{}},
 		"cmd/cssc/screen":           {imports: []string{"bubbletea", "x/ansi"}},
 
@@ -336,7 +297,7 @@ func TestImportRulesForTrees(t *testing.T) {
 		{"agent/internal/host", features + "keys", false},
 		{"internal/simulation/world", "agent", true},
 		{"internal/simulation/world", "integration/lab", false},
-		{"internal/mastership", "agent/store", false},
+		{"internal/decide/mastership", "agent/store", false},
 		{"cmd/cssc-agent", "cmd/cssc/cli", false},
 		{"cmd/cssc", families + "keys", true},
 		{families + "doctor", families + "doctor/checks", true},
@@ -362,7 +323,7 @@ func TestRestrictedCalls(t *testing.T) {
 		execs := slices.Contains(s.imports(), "os/exec")
 		starts := slices.Contains([]string{"callback/exec.go", "callback/hooks/run.go", "report/journal.go", "migrate/import_pacemaker.go"},
 			strings.TrimPrefix(s.folder, families)+"/"+s.name) ||
-			s.folder == "agent/resource" || s.folder == "internal/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
+			s.folder == "agent/resource" || s.folder == "internal/linux/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
 			s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-drbd" ||
 			(s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go" ||
 			s.folder == "cmd/cssc-agent" && s.name == "outdated.go"
@@ -391,7 +352,7 @@ func TestRestrictedCalls(t *testing.T) {
 }
 
 func isMachine(folder string) bool {
-	return matches("levels/...", folder) || matches("internal/mastership/...", folder)
+	return matches("levels/...", folder) || matches("internal/decide/...", folder) || matches("internal/explain/...", folder)
 }
 
 func checkSelector(t *testing.T, s source, selector *ast.SelectorExpr) {

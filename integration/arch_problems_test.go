@@ -53,15 +53,15 @@ func textSearches() map[string]string {
 	)
 
 	return map[string]string{
-		"internal/advice Fact":               "a semicolon separates fact and advice in every message",
-		"cmd/cssc/commands/operate lockPlan": "takes the name of a sequence from the plain output of a plan, which is stable",
-		"internal/eventlog OfConfiguration":  "takes the name of a command, which is stable, from a command line",
-		"internal/advice InGroup":            "finds the names of commands, which are stable",
-		"cmd/cssc/cli Why":                   doubled,
-		"cmd/cssc/configure Refusal":         doubled,
-		"agent probeCause":                   program,
-		"agent replicaWarnings":              program,
-		"internal/fence effectOf":            program,
+		"internal/base/advice Fact":                 "a semicolon separates fact and advice in every message",
+		"cmd/cssc/commands/operate lockPlan":        "takes the name of a sequence from the plain output of a plan, which is stable",
+		"internal/explain/eventlog OfConfiguration": "takes the name of a command, which is stable, from a command line",
+		"internal/base/advice InGroup":              "finds the names of commands, which are stable",
+		"cmd/cssc/cli Why":                          doubled,
+		"cmd/cssc/configure Refusal":                doubled,
+		"agent probeCause":                          program,
+		"agent replicaWarnings":                     program,
+		"internal/linux/fence effectOf":             program,
 	}
 }
 

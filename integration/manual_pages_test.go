@@ -91,7 +91,7 @@ func TestManualsNameTheEnvironment(t *testing.T) {
 	t.Parallel()
 	used := regexp.MustCompile(`(?i:getenv|LookupEnv)\("([A-Z_]+)"\)|"(CSSC_[A-Z]+)="|Variable = "(CSSC_[A-Z_]+)"`)
 	known := map[string]bool{}
-	for _, dir := range []string{"agent", "cmd", "dbusapi", "internal/addressunit", "internal/names", "levels", "serfcmm", "units"} {
+	for _, dir := range []string{"agent", "cmd", "dbusapi", "internal/wire/addressunit", "internal/base/names", "levels", "serfcmm", "units"} {
 		walk(t, filepath.Join(top, dir), func(path string) {
 			if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return
@@ -124,7 +124,7 @@ func TestManualsNameTheFlagsOfThePrograms(t *testing.T) {
 	declared := regexp.MustCompile(`flags\.\w+\((?:&[sc]\.\w+, )?"([a-z-]+)",`)
 	for _, program := range []string{"cssc-agent", "cssc-guard", "cssc-address", "cssc-resource"} {
 		flags := map[string]bool{}
-		for _, file := range append(glob(t, "cmd/"+program+"/*.go"), glob(t, "internal/program/*.go")...) {
+		for _, file := range append(glob(t, "cmd/"+program+"/*.go"), glob(t, "internal/base/program/*.go")...) {
 			for _, match := range declared.FindAllStringSubmatch(readFile(t, file), -1) {
 				flags[match[1]] = true
 			}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
 // tick handles all deadlines that have passed.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // Handicap ranks a node by what it could not serve as master; the lower one serves better. From the highest bits down, it counts the ways

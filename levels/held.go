@@ -3,7 +3,7 @@ package levels
 import (
 	"fmt"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // heldRun returns the held run of the sequence, or an error that names the operator's command.

@@ -3,7 +3,7 @@ package levels
 import (
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // The limits of PauseRequest.Length.

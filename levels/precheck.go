@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // ClusterSummary describes the cluster at the time of a request for an operation. The request

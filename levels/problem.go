@@ -3,7 +3,7 @@ package levels
 import (
 	"errors"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // Severity says how urgent a problem is.

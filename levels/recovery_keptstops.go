@@ -3,7 +3,7 @@ package levels
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // The machine's own starts must not undo a stop: not the one that the stop has interrupted, not that of a unit which wants the stopped one,

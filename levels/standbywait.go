@@ -3,7 +3,7 @@ package levels
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // In a shutdown of all nodes with replicas, each node stops in two parts. First the standbys stop the clients of the master, whose last

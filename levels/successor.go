@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // SuccessorWait is the wait of an operation until another node has taken over the released role. It

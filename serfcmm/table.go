@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/ifaddr"
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/process"
+	"github.com/cssc-ha/cssc/internal/linux/process"
 )
 
 // Activity is the state of a unit in systemd's words.

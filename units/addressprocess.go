@@ -9,8 +9,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // processDropIn sorts before the drop-ins of administrators, so that theirs override it.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // AgentService enables, starts and stops cssc-agent.service, for the commands that set up a node. Each call opens its own bus

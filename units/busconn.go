@@ -10,7 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 )
 
 // connectBus opens a connection that ends with ctx. It accepts no file descriptors, which godbus would never close.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 )
 
 // TestBusStreamDropsBadSignals checks that undecodable and oversized signals vanish between other messages, in both byte orders.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 )
 
 // roleEnvironment is outside of roleFolder, where any file satisfies the condition of a unit of two roles.

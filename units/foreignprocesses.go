@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/decide/migration"
 )
 
 // Processes returns the processes of a program in a unit; "-.slice" has all, also those in containers. It asks systemd, because the

@@ -1,6 +1,6 @@
 package units
 
-import "github.com/cssc-ha/cssc/internal/names"
+import "github.com/cssc-ha/cssc/internal/base/names"
 
 // checkDropIn sorts after the drop-ins of administrators, so that the wait follows their start commands.
 const checkDropIn = "zz-cssc-check.conf"

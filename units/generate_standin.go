@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 const standInHeader = "# Made by cssc-generator from " + names.ConfigFile + ": a stand-in replaces keepalived, see cssc-check(8).\n"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // generatedFile lists the members that other generators have added, such as Podman's for Quadlet. All generators run at

@@ -10,7 +10,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // A Wants= in a file of a level target counts like a link (unlisted.go). systemd cannot take a dependency back, so a copy of the file

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
 
 // InspectServices describes the units as they would be with the list. The names need not be listed.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 	"github.com/cssc-ha/cssc/levels"
 )
 

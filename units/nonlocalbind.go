@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // SetNonlocalBind lets programs bind addresses of the family, "ipv4" or "ipv6", that the node does not have, or ends that. It leaves

@@ -7,7 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 )
 
 // nextUsedMessage also drops the signals that a [PrivateConn] does not use, without decoding them. On its private socket PID 1 sends the

@@ -9,7 +9,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/busconn"
+	"github.com/cssc-ha/cssc/internal/linux/busconn"
 )
 
 func TestPrivateStreamDropsUnusedSignals(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
 )
 
 // Restart restarts a unit as "systemctl try-restart" does, together with the units that depend on it, and returns when it is active

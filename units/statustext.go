@@ -9,8 +9,8 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
 
 const serviceInterface = systemdName + ".Service"

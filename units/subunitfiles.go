@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // subunitsOf returns the units whose files make them subunits of a member, members included. A template stands for all its instances.

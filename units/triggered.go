@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
 // failedJobs returns a text for each of the timers and paths whose service has failed in its last run. A run from before the start of

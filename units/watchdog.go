@@ -3,7 +3,7 @@ package units
 import (
 	"context"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // GuardDeviceDropIn is the path of the drop-in of [GenerateGuardDevice], as in [Generated].

@@ -12,8 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // forever is the lifetime of an address that does not end. netlink stores it in an int, where it is -1 on a 32-bit machine.

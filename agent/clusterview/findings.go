@@ -3,7 +3,7 @@ package clusterview
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/standby"
+	"github.com/cssc-ha/cssc/internal/decide/standby"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -3,7 +3,7 @@ package clusterview
 import (
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/internal/base/tomltext"
 )
 
 // agentTable reads the table of values for a resource agent or a fence agent, in which every key is known.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/explain/alert"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/explain/alert"
 	"github.com/cssc-ha/cssc/levels"
 )
 

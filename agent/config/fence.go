@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 

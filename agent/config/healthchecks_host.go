@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
 // CheckPath is the search path for the commands of checks.

@@ -3,7 +3,7 @@ package config
 import (
 	"fmt"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // checkRequireStopped warns if nothing but an operator can prove that this node has stopped. Each node checks itself, because

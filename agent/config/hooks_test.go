@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 func TestInvalidHooks(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 func TestRoutingIsAServiceOfTheMaster(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/internal/base/tomltext"
 )
 
 // SharedDigest identifies the text of a cssc.toml without [local]. Empty lines and the kind of the line ends do not count,

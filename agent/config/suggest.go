@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
 // Closest returns the candidate that is most similar to a mistyped name, or "".

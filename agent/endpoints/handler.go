@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 

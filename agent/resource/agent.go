@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Root is the directory of OCF on all distributions.

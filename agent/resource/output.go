@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"os"
 	"strconv"
 
-	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 )
 
 // A record is one line: the checksum of the body in eight hexadecimal digits, the length of the body, and the body,

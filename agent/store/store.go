@@ -13,7 +13,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/cssc-ha/cssc/internal/freespace"
+	"github.com/cssc-ha/cssc/internal/linux/freespace"
 	"github.com/cssc-ha/cssc/levels"
 )
 

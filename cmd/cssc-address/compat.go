@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/ifaddr"
-	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // downgradeWindow is how long the addresses stay without their prefixes, so that an abandoned downgrade leaves no wrong source.

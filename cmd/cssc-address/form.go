@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // The kernel reads the prefix of an IPv4 address when it chooses a source, masquerades, or filters ARP. So an address has its prefix,

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 )
 
 const testLink = 2

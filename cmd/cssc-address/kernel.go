@@ -17,8 +17,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/ifaddr"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // routeMetric lets the node's own routes to a network take precedence.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/internal/neighbor"
+	"github.com/cssc-ha/cssc/internal/linux/neighbor"
 )
 
 // targetEndAt is the offset of the last word of the target of an advertisement.

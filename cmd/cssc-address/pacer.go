@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 
-	"github.com/cssc-ha/cssc/internal/neighbor"
+	"github.com/cssc-ha/cssc/internal/linux/neighbor"
 )
 
 // precedenceTime is the time for which a refused packet holds back less urgent ones. Its sender tries again earlier.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/neighbor"
+	"github.com/cssc-ha/cssc/internal/linux/neighbor"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // pacedNode is one of several addresses on an interface, in the time of a synctest bubble.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // pingInterval is the interval of the pings for systemd's watchdog, each with the status.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // heldAddress is one call of server.hold, which the test controls.

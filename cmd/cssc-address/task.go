@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // task serves the request of one unit, with a worker for each address.

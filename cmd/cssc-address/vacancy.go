@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // probeAll answers the agent's question whether the master's addresses are vacant. It has sockets of its own, because this process may

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 func TestVacancyNeedsALinkAndNoAnswer(t *testing.T) {

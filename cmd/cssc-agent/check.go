@@ -11,8 +11,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/agreed"
-	older "github.com/cssc-ha/cssc/internal/downgrade"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	older "github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 	"github.com/cssc-ha/cssc/levels"
 )
 

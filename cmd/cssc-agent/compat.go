@@ -13,9 +13,9 @@ import (
 	"syscall"
 
 	"github.com/cssc-ha/cssc/agent/store"
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // downgradeMarker, in the run directory, makes the running agent convert its state when it exits. The package's restart

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	older "github.com/cssc-ha/cssc/internal/downgrade"
+	older "github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 )
 
 // lockState locks the state directory until the returned file is closed. Agents share the lock; a conversion needs it alone.

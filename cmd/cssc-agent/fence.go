@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/fence"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/linux/fence"
 	"github.com/cssc-ha/cssc/units"
 )
 

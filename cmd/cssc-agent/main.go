@@ -8,8 +8,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/cssc-ha/cssc/internal/program"
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/base/program"
+	"github.com/cssc-ha/cssc/internal/base/release"
 )
 
 var version = release.Version()

@@ -7,8 +7,8 @@ import (
 	"io"
 	"slices"
 
-	older "github.com/cssc-ha/cssc/internal/downgrade"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	older "github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 )
 
 // settings holds the command-line flags.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/textfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
 // maxAuthorityFile bounds the bytes that are read of a file with certificates.

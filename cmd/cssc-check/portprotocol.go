@@ -13,8 +13,8 @@ import (
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/internal/neighbor"
-	"github.com/cssc-ha/cssc/internal/portwatch"
+	"github.com/cssc-ha/cssc/internal/decide/portwatch"
+	"github.com/cssc-ha/cssc/internal/linux/neighbor"
 )
 
 const (

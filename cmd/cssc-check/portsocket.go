@@ -15,8 +15,8 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
-	"github.com/cssc-ha/cssc/internal/neighbor"
-	"github.com/cssc-ha/cssc/internal/portwatch"
+	"github.com/cssc-ha/cssc/internal/decide/portwatch"
+	"github.com/cssc-ha/cssc/internal/linux/neighbor"
 )
 
 const (

@@ -13,14 +13,14 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/internal/activeconfig"
-	"github.com/cssc-ha/cssc/internal/async"
-	"github.com/cssc-ha/cssc/internal/checkwire"
-	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/oldunits"
-	"github.com/cssc-ha/cssc/internal/packagelock"
-	"github.com/cssc-ha/cssc/internal/shell"
-	"github.com/cssc-ha/cssc/internal/verdict"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/decide/verdict"
+	"github.com/cssc-ha/cssc/internal/linux/packagelock"
+	"github.com/cssc-ha/cssc/internal/move/oldunits"
+	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
 

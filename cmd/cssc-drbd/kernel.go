@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
-	"github.com/cssc-ha/cssc/internal/async"
-	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 const statePath = "/proc/drbd"

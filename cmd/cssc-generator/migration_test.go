@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 func TestOnlyTheToolOfTheMoveIsRetired(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/address"
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/async"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // removeAddresses passes the work to runRemovals, because another program may hold the kernel's lock of the network.

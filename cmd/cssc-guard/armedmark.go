@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 )
 
 // armedMark keeps the mark on disk by which the next boot counts a reset. It is safe for concurrent use.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/sdnotify"
-	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/units"
 )
 

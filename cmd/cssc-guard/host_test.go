@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/units"
 )
 

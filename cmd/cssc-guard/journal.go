@@ -8,7 +8,7 @@ import (
 
 	sd "github.com/coreos/go-systemd/v22/journal"
 
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
 )
 
 // queueSize bounds the messages that wait for the journal.

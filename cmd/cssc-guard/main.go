@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"github.com/cssc-ha/cssc/agent/lease"
-	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/program"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/program"
 )
 
 // gcPercent makes the garbage collector start at a fifth of the default heap size of 4 MiB, so that

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 

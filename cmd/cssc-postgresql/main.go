@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cssc-ha/cssc/internal/program"
+	"github.com/cssc-ha/cssc/internal/base/program"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 

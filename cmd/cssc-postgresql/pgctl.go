@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // restarters returns the processes that run pg_ctl restart. The server gets the same signal from them as from pg_ctl stop.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const tablespacesQuery = `select pg_tablespace_location(oid) from pg_tablespace where starts_with(pg_tablespace_location(oid), '/')`

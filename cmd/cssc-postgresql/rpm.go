@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // rpmServer is a unit of an RPM package: postgresql.service of the distribution, or postgresql-VERSION.service of the PostgreSQL

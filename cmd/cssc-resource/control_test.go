@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/resource"
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/base/release"
 )
 
 // agentText is a resource agent that writes its calls to the file of the parameter log, and whose answers are in files

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/linux/fence"
 )
 
 // runFenceAgent runs one fence agent for cssc-agent, which sends the request and reads the result. The end of the input kills

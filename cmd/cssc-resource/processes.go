@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/resource"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 const (

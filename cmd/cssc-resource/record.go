@@ -13,7 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
-	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 )
 
 // record is what was started. It exists until the resource is stopped.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/routing"
+	"github.com/cssc-ha/cssc/internal/linux/routing"
 )
 
 const (

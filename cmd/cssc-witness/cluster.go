@@ -7,7 +7,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )

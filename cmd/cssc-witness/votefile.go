@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/fileid"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/linux/fileid"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 

@@ -45,7 +45,7 @@ func TestDocumentsNameRealCommands(t *testing.T) {
 func TestAdviceNamesRealCommands(t *testing.T) {
 	t.Parallel()
 	root := rootCommand(cli.New())
-	lines := regexp.MustCompile(`(?m)^cssc ((?:[a-z-]+ ?)+)`).FindAllStringSubmatch(readText(t, "../../internal/advice/testdata/commands.txt"), -1)
+	lines := regexp.MustCompile(`(?m)^cssc ((?:[a-z-]+ ?)+)`).FindAllStringSubmatch(readText(t, "../../internal/base/advice/testdata/commands.txt"), -1)
 	if len(lines) == 0 {
 		t.Fatal("the list has no commands")
 	}

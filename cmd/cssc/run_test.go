@@ -21,7 +21,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/report"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/status"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
-	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )

@@ -17,8 +17,8 @@ archive() {
 
 # set_version TREE VERSION makes every build of a copy of the sources report the version.
 set_version() {
-	echo "$2" >"$1/internal/release/VERSION"
-	: >"$1/internal/release/COMMIT"
+	echo "$2" >"$1/internal/base/release/VERSION"
+	: >"$1/internal/base/release/COMMIT"
 }
 
 # copy_sources FROM TO copies the files that a commit of the work tree would have.

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Prints the version of these sources. internal/release describes its forms, and derives the same without make.
+# Prints the version of these sources. internal/base/release describes its forms, and derives the same without make.
 set -eu
 cd "$(dirname "$0")/../.."
-version=$(cat internal/release/VERSION)
-commit=$(cat internal/release/COMMIT)
+version=$(cat internal/base/release/VERSION)
+commit=$(cat internal/base/release/COMMIT)
 dirty=
 
 # The checkout may belong to another user, whose index must stay writable.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/internal/token"
+	"github.com/cssc-ha/cssc/internal/wire/token"
 )
 
 // site is a copy of contrib/ansible, and the nodes that it reaches by SSH.

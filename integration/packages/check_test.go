@@ -16,7 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/integration/internal/settings"
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/internal/downgrade"
+	"github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 )
 
 func TestLastReleaseRefusesWhatTheCheckNames(t *testing.T) {
@@ -57,7 +57,7 @@ func compareWithCheck(t *testing.T, releases map[string]downgrade.Release) {
 			isMissed := func(line string) bool { return !slices.Contains(named, line) }
 			isUnparsed := len(refused) == 0 && release < downgrade.V04 // each file has a key of 0.4
 			if isUnparsed || slices.ContainsFunc(refused, isMissed) || release >= downgrade.V03 && !slices.Equal(refused, named) {
-				t.Fatalf("version %s refuses %q, the check names %q; complete additions in internal/downgrade\n%s", release, refused, named, output)
+				t.Fatalf("version %s refuses %q, the check names %q; complete additions in internal/upgrade/downgrade\n%s", release, refused, named, output)
 			}
 		}
 		if tried < 100 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/internal/downgrade"
+	"github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 )
 
 func TestTrialEarlierReleasesRefuseWhatTheCheckNames(t *testing.T) {

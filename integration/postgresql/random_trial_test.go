@@ -18,7 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/database"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
 )
 
 // databaseSequence is one random sequence of faults and operations.

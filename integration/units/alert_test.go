@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/explain/alert"
 	"github.com/cssc-ha/cssc/units"
 )
 

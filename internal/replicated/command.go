@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/levels"
 )
 

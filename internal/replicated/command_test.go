@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cssc-ha/cssc/internal/release"
+	"github.com/cssc-ha/cssc/internal/base/release"
 )
 
 func TestExecuteTellsAWrongLineFromAFailure(t *testing.T) {

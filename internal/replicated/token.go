@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/cssc-ha/cssc/internal/textfile"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
 // EncodeToken returns what another node needs to join, as one word with a checksum.

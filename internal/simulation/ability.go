@@ -3,7 +3,7 @@ package simulation
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )

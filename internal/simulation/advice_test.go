@@ -12,7 +12,7 @@ import (
 // checkAdviceWasTyped requires a step for each command of the table of advice, unless its list says that it changes nothing.
 func checkAdviceWasTyped(t *testing.T, steps []history.Step) {
 	t.Helper()
-	list, err := os.ReadFile("../advice/testdata/commands.txt")
+	list, err := os.ReadFile("../base/advice/testdata/commands.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/linux/fence"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/decide/verdict"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
-	"github.com/cssc-ha/cssc/internal/verdict"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -3,7 +3,7 @@ package simulation
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 )
 
 // facts describes the cluster by words, to which a known failure refers. WHO is "self" for the node of the violation, "master" for

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/compatfiles"
-	"github.com/cssc-ha/cssc/internal/names"
-	nodeneeds "github.com/cssc-ha/cssc/internal/needs"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	nodeneeds "github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/levels"
 )
 

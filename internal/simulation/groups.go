@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 )

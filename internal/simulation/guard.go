@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
-	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/diagnose"
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/migration"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 )

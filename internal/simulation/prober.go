@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // probeTime is the duration of a probe for an address.

@@ -2,7 +2,7 @@ package simulation
 
 import (
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 )
 
 // faultWebClosed is a firewall that drops the connections of other machines to the web server. The judge's clients pass it, so the

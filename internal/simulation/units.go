@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	texts "github.com/cssc-ha/cssc/internal/advice"
-	"github.com/cssc-ha/cssc/internal/serviceunit"
+	texts "github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -3,7 +3,7 @@ package simulation
 import (
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 )
 
 func TestNodeWithoutAVoteCountsThatOfTheWitness(t *testing.T) {

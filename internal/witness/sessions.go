@@ -3,7 +3,7 @@ package witness
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // spanText formats a duration with at most three significant digits, such as 480µs, 3.2ms, 12.3s, 3m05s or

@@ -3,7 +3,7 @@ package timeline
 import (
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
 // The font of the viewer is unknown. The widths below are those of the widest common sans-serif fonts, so

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/decide/absence"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // A replicated service keeps in the value which nodes have all of its acknowledged writes, and removes a node before it acknowledges

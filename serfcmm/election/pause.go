@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // A pause is a long promise to one node. It is a clause of the value, so it is saved, ordered and inherited with that:

@@ -3,7 +3,7 @@ package election
 import (
 	"slices"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 const resetting = "reset the voter"

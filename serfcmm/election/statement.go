@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // An operator's statement has one meaning: the voters that it names are gone. They are retired, and if the others are then no electorate,

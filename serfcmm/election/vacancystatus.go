@@ -3,7 +3,7 @@ package election
 import (
 	"fmt"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // vacancyObstacle says why one of two nodes would not take over by a probe, or is empty.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // Phase is the state of this node in the election. The zero value is unknown.

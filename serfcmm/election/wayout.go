@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // Advice has no rules of its own about what is accepted. It gives the statements to a copy of the machine, from the mildest one to the last

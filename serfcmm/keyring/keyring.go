@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/textfile"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
 // Key is a secret key of 16, 24 or 32 bytes (AES-128, AES-192 or AES-256). String returns only its

@@ -2,7 +2,7 @@ package core
 
 import (
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // ProbeRequest asks who answers for the master's addresses.

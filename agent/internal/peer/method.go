@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 

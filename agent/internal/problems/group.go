@@ -1,6 +1,6 @@
 package problems
 
-import "github.com/cssc-ha/cssc/internal/advice"
+import "github.com/cssc-ha/cssc/internal/base/advice"
 
 type groupError struct {
 	group string

@@ -3,7 +3,7 @@ package problems
 import (
 	"fmt"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Wrap puts a prefix before the text of err. It returns nil if err is nil.

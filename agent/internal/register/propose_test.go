@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/agent/internal/register"
-	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )

@@ -17,10 +17,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
-	"github.com/cssc-ha/cssc/internal/advice"
-	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/decide/mastership"
+	"github.com/cssc-ha/cssc/internal/decide/vacancy"
 	"github.com/cssc-ha/cssc/internal/port"
-	"github.com/cssc-ha/cssc/internal/vacancy"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )

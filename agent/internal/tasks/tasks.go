@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
-	"github.com/cssc-ha/cssc/internal/async"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 

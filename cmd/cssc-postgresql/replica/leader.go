@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (

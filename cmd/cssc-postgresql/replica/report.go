@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/advice"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // Recovering is part of a Problem that may end by itself, however long it has lasted.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // SplitList splits the addresses of NODE=ADDRESS,ADDRESS. more is nil only if the text has no comma.

@@ -9,11 +9,11 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
-	"github.com/cssc-ha/cssc/internal/activeconfig"
-	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/shell"
-	"github.com/cssc-ha/cssc/internal/token"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
+	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 

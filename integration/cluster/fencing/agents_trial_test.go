@@ -24,11 +24,11 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialFenceAgentsOfEachSuite runs the tests of internal/fence that need real agents with the packages of each suite.
+// TestTrialFenceAgentsOfEachSuite runs the tests of internal/linux/fence that need real agents with the packages of each suite.
 func TestTrialFenceAgentsOfEachSuite(t *testing.T) {
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "fence.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "integration", "-o", program, harness.SourcePath(t, "internal/fence"))
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "integration", "-o", program, harness.SourcePath(t, "internal/linux/fence"))
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // The goals for ten groups: their takeover in relation to that of one, and the cost of each.

@@ -4,7 +4,7 @@ import "slices"
 
 const (
 	featuresDir = "../../agent/internal/features/"
-	agreedDir   = "../../internal/agreed/"
+	agreedDir   = "../../internal/decide/agreed/"
 	levelsDir   = "../../levels/"
 )
 

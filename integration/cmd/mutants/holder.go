@@ -63,6 +63,6 @@ func holders() []mutant {
 
 // Packages holder and role, relative to the election.
 const (
-	holderDir = "../../internal/holder/"
+	holderDir = "../../internal/decide/holder/"
 	roleDir   = "../../agent/internal/role/"
 )

@@ -1,7 +1,7 @@
 package main
 
 const (
-	watchdogDir = "../../internal/watchdog/"
+	watchdogDir = "../../internal/linux/watchdog/"
 	guardDir    = "../../cmd/cssc-guard/"
 )
 

@@ -114,7 +114,7 @@ func compilation() []stage {
 
 // virtualTime returns the packages whose tests do not depend on real time, the longest first.
 func virtualTime() []string {
-	return []string{"./internal/simulation/...", eventLoop, "./serfcmm/election/...", "./levels/...", "./internal/agreed"}
+	return []string{"./internal/simulation/...", eventLoop, "./serfcmm/election/...", "./levels/...", "./internal/decide/agreed"}
 }
 
 const (

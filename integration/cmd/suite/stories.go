@@ -47,7 +47,7 @@ func storyTests() (packages, names []string) {
 // smallConcurrent are the daemons and the small libraries in which goroutines share state. The race detector sees all their tests.
 func smallConcurrent() []string {
 	return strings.Fields(`./cmd/cssc-agent ./cmd/cssc-check ./cmd/cssc-guard ./cmd/cssc-witness ./cmd/cssc-address ./cmd/cssc-drbd
-		./cmd/cssc-postgresql ./internal/fence ./internal/witness/... ./agent/endpoints ./agent/lease ./agent/resource ./agent/internal/...`)
+		./cmd/cssc-postgresql ./internal/linux/fence ./internal/witness/... ./agent/endpoints ./agent/lease ./agent/resource ./agent/internal/...`)
 }
 
 // largeConcurrent are the large ones, of whose tests it sees a sample. So it does of those of the event loop, which need no real time.

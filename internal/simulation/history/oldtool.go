@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Move returns the changes that "cssc migrate" applies to a cluster with the setting old_tool.

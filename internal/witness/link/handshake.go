@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/ifaddr"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
-	"github.com/cssc-ha/cssc/internal/eventlog"
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
+	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )

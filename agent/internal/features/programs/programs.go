@@ -10,7 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
-	"github.com/cssc-ha/cssc/internal/outdated"
+	"github.com/cssc-ha/cssc/internal/upgrade/outdated"
 	"github.com/cssc-ha/cssc/levels"
 )
 

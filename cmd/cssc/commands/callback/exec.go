@@ -16,7 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // pipeDrainTime limits the reading of the output pipes after the command has exited, because a

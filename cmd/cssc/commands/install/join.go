@@ -14,8 +14,8 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/diagnose"
-	"github.com/cssc-ha/cssc/internal/token"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
+	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/cssc-ha/cssc/internal/token"
+	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 

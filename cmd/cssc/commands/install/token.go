@@ -12,8 +12,8 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
-	"github.com/cssc-ha/cssc/internal/textfile"
-	"github.com/cssc-ha/cssc/internal/token"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
+	"github.com/cssc-ha/cssc/internal/wire/token"
 )
 
 // maxTokenInput limits the text that is searched for a token, in bytes.

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/async"
-	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/decide/migration"
 )
 
 // TestClientMeasuresTheGap runs for 5 s. The requests of an outage hang for 2 s, which must not widen the gap.

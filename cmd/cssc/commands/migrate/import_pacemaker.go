@@ -18,10 +18,10 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/pacemaker"
-	"github.com/cssc-ha/cssc/internal/atomicfile"
-	"github.com/cssc-ha/cssc/internal/fence"
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/linux/fence"
 )
 
 // storedCIB is Pacemaker's copy on disk.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
-	"github.com/cssc-ha/cssc/internal/fence"
-	"github.com/cssc-ha/cssc/internal/migration"
-	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
+	"github.com/cssc-ha/cssc/internal/decide/migration"
+	"github.com/cssc-ha/cssc/internal/linux/fence"
 )
 
 // redactedPart is the content of a file after redact.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 var notGroupPattern = regexp.MustCompile(`[^a-z0-9_-]+`)

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
 // Kind says how a part of the old configuration fares.

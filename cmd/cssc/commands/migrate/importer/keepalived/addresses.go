@@ -11,9 +11,9 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/internal/lists"
-	"github.com/cssc-ha/cssc/internal/routing"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/linux/routing"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // movedAtOnce is the number of addresses that the default limits.arp_rate does not delay.

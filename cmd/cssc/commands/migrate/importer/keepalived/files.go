@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
 
 // line is a line without comments, includes, conditions, variables and loops.

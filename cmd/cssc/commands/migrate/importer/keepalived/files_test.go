@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
 
 // supplied is the answer of a node's agent. script is its /bin/chk.

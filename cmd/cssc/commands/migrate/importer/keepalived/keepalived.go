@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/keepalivedconf"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
 
 // DefaultFile is where keepalived looks for its configuration.

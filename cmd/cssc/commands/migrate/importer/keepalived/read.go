@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
 
 // reader turns statements into a machine, and notes what keepalived ignores in them.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // router is a virtual router: the instances of the nodes that compete for the same addresses.

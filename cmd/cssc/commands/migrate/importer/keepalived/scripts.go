@@ -12,7 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
 
 // passwordPattern matches the usual ways to give a password on a command line.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/keepalivedconf"
+	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
 
 var (

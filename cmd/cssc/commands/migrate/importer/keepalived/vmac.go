@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
-	"github.com/cssc-ha/cssc/internal/lists"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 func (i *instance) isIPv6() bool { return len(i.addresses) > 0 && i.addresses[0].ip.Addr().Is6() }

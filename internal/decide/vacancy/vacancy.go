@@ -1,0 +1,169 @@
+// Package vacancy judges the probes of two nodes with two_node = "available": what one result means to the election, and whether the
+// results of healthy nodes show that the probe works in their network.
+package vacancy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// failuresForFlaw is the number of wrong results in a row that make a flaw. One lost packet must not delay a takeover.
+	failuresForFlaw = 5
+	// RetryInterval follows a result that has not counted yet, flawInterval a known flaw, and testInterval any other.
+	RetryInterval = time.Second
+	flawInterval  = 5 * time.Second
+	testInterval  = time.Minute
+
+	// After a fault of the network, an attempt of the port check fails within portNoticeTime, and one of a ping with the default times
+	// within pingNoticeTime. The verdict follows within verdictTime.
+	portNoticeTime = time.Second
+	pingNoticeTime = 2 * time.Second
+	verdictTime    = 5 * time.Second
+)
+
+// Test follows one node's probes while the master serves and both nodes are in touch. The master must find nobody, and the other node
+// must find somebody. The zero value is ready.
+type Test struct {
+	failures int
+	// flaw says why this node has not found the master lately. twin is the hardware address with which it last has.
+	flaw, twin string
+	// received is the count of packets in the last result for IsQuiet.
+	received uint64
+}
+
+// Restart begins the count of wrong results anew, for another master.
+func (t *Test) Restart() { t.failures = 0 }
+
+// Note takes a result. It returns what the cluster state should say, and the time until the next probe.
+func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeResult) (agreed.Probe, time.Duration) {
+	if !result.HasLink && result.Doubt == "" {
+		t.failures = 0
+
+		return known, flawInterval
+	}
+	isRight := isMaster == (result.User == "")
+	if t.failures++; isRight {
+		t.failures = 0
+	} else if t.failures < failuresForFlaw {
+		return known, RetryInterval
+	}
+	next := known
+	switch t.flaw = ""; {
+	case isMaster:
+		next.Stranger = result.User
+	case !isRight:
+		t.flaw = cmp.Or(result.Doubt, unansweredText(known))
+	case result.User != known.Stranger:
+		next.IsProven, t.twin = true, result.User
+	}
+	switch {
+	case next != known:
+		return next, RetryInterval
+	case !isRight:
+		return known, flawInterval
+	default:
+		return known, testInterval
+	}
+}
+
+// IsNewUser reports whether a machine has answered that this node takes neither for the master nor for a stranger.
+func (t *Test) IsNewUser(known agreed.Probe, result addressunit.ProbeResult) bool {
+	return result.User != "" && result.User != t.twin && result.User != known.Stranger
+}
+
+// unansweredText explains a probe that misses a serving master. Only a network in which it has never worked may be unfit for it.
+func unansweredText(known agreed.Probe) string {
+	if known.IsProven {
+		return advice.AddressUnanswered
+	}
+
+	return "the master has its address, but has never answered ARP or neighbor discovery for it; check the switch ports of both nodes; " +
+		"if the network does not pass these requests, use a witness or fence devices"
+}
+
+// Judge returns what the result of a probe for a silent node means, and whether that node itself has answered. An answer counts as a
+// passed test, because no other test runs while the nodes are out of touch.
+func (t *Test) Judge(known agreed.Probe, checks []levels.CheckView, result addressunit.ProbeResult) (_ election.Finding, isTwin bool) {
+	switch {
+	case result.User != "" && result.User != known.Stranger:
+		t.flaw = ""
+
+		return election.FoundOccupied, result.User == t.twin
+	case result.User != "", result.Doubt != "":
+		return election.FoundDoubtful, false
+	case !result.HasLink:
+		return election.FoundNoLink, false
+	case t.flaw != "", HasDoubt(checks):
+		return election.FoundDoubtful, false
+	default:
+		return election.FoundVacant, false
+	}
+}
+
+// IsQuiet reports whether the interfaces of the addresses are known to have received no packet since the last call.
+func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
+	before := t.received
+	t.received = result.Received
+
+	return result.IsCounted && result.Received == before
+}
+
+// HasDoubt reports whether the checks show that this node might not hear an answer.
+func HasDoubt(checks []levels.CheckView) bool { return slices.ContainsFunc(checks, castsDoubt) }
+
+// VerdictDelay returns how much longer than the lease those checks need to show that the master's silence is a fault of this node: until
+// their verdict if they have none or an attempt has failed, and otherwise until one would have.
+func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration {
+	var notice time.Duration
+	for _, check := range checks {
+		switch {
+		case !isOfNetwork(&check) || check.State == levels.CheckFailing:
+		case check.State != levels.CheckPassing, castsDoubt(check):
+			return verdictTime
+		case check.Kind == "ping":
+			notice = cmp.Or(notice, pingNoticeTime)
+		case !check.Untested:
+			notice = portNoticeTime
+		}
+	}
+
+	return max(0, notice-lease*3/4) // the lease has begun up to a renewal before the fault
+}
+
+func isOfNetwork(check *levels.CheckView) bool {
+	return check.Unit == "" && (check.Kind == "ping" || check.Kind == "port") && check.Weight != levels.CheckMinor
+}
+
+// castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it
+// can. After a boot or a new carrier, a switch may not forward for half a minute.
+func castsDoubt(check levels.CheckView) bool {
+	isPassing := check.State == levels.CheckPassing && check.Failures == 0
+
+	return isOfNetwork(&check) && !isPassing && !check.NeverPassed && check.State != levels.CheckIdle
+}
+
+// Explain says what the tests have found wrong, or is empty.
+func (t *Test) Explain(known agreed.Probe) string {
+	effect := "a probe proves nothing here"
+	if known.IsProven {
+		effect = fmt.Sprintf("a takeover would wait %v", election.DoubtDelay)
+	}
+	switch {
+	case t.flaw != "":
+		return effect + ": " + t.flaw
+	case known.Stranger != "":
+		return effect + ": another machine, " + known.Stranger + ", answers for the master's address; " +
+			"remove the address there, or turn off its proxy ARP"
+	default:
+		return ""
+	}
+}

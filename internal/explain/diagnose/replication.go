@@ -1,0 +1,43 @@
+package diagnose
+
+import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// replicationProblems names the reachable nodes that lack a service's data, and those on which a service reports an obstacle. A spare
+// on which the service does not report may have no copy by design.
+func replicationProblems(status *levels.Status) []levels.Problem {
+	var list []levels.Problem
+	for _, view := range status.Replication {
+		for _, replica := range view.Replicas {
+			node := FindNode(status.Nodes, replica.Node)
+			hasCopy := node.Node == status.Vice || replica.IsReported() && !replica.IsExcluded || status.Master == ""
+			switch {
+			case !node.Alive || !node.Qualified:
+			case view.HasSet && !replica.InSync && hasCopy:
+				list = append(list, advise(advice.NotInSync, outOfSyncText(status, &view, replica)).WithNode(node.Node))
+			case replica.Obstacle != "" && node.Node == status.Master:
+				list = append(list, advise(advice.PrimaryUnfit, view.Component, node.Node, replica.Obstacle).WithNode(node.Node))
+			case replica.Obstacle != "" && !replica.IsExcluded:
+				list = append(list, advise(advice.ReplicaUnfit, view.Component, node.Node, replica.Obstacle).WithNode(node.Node))
+			case replica.Freshness == levels.FreshnessStale && replica.IsReported() && status.IsServing() && node.Node != status.Master:
+				list = append(list, advise(advice.ReplicaStale, view.Component, node.Node).WithNode(node.Node))
+			}
+		}
+	}
+
+	return list
+}
+
+// outOfSyncText says what it means that a node is outside an in-sync set. It has no lag, so that it seldom changes.
+func outOfSyncText(status *levels.Status, view *levels.ReplicationView, replica levels.ReplicaView) string {
+	text := fmt.Sprintf("%s is not in sync for %s, so it is not promoted", replica.Node, view.Component)
+	if members := view.Members(); status.Master == "" && len(members) > 0 {
+		text += "; the data is on " + JoinNodes(members, ", ")
+	}
+
+	return text
+}

@@ -15,9 +15,9 @@ var top = os.DirFS("../../..")
 func declaredTests(t *testing.T) map[string][]string {
 	t.Helper()
 	folders := map[string][]string{}
-	err := fs.WalkDir(top, ".", func(file string, _ fs.DirEntry, err error) error {
+	err := fs.WalkDir(top, ".", func(file string, entry fs.DirEntry, err error) error {
 		switch {
-		case err == nil && (file == "build" || file == ".git"):
+		case err == nil && entry.IsDir() && (file == "build" || file == ".git"):
 			return fs.SkipDir
 		case err != nil || !strings.HasSuffix(file, "_test.go") || strings.HasSuffix(file, "_trial_test.go"):
 			return err
@@ -88,8 +88,8 @@ func TestNoTestIsLost(t *testing.T) {
 	t.Parallel()
 	short, long := mustChoose(t, choice{}), mustChoose(t, choice{all: true})
 	seen := 0
-	err := fs.WalkDir(top, ".", func(file string, _ fs.DirEntry, err error) error {
-		if err == nil && (file == "build" || file == ".git") {
+	err := fs.WalkDir(top, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && (file == "build" || file == ".git") {
 			return fs.SkipDir
 		}
 		if err != nil || !strings.HasSuffix(file, "_test.go") {

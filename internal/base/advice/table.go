@@ -35,7 +35,6 @@ const (
 	WaitsForOthers           = "%w: the master waits for %s; only if that is off, run: %s"
 	ReturnNeedsVoters        = "%s%s cannot become master after this while there is no answer from %s; only if that is off and stays off, run %s on %[2]s: cssc failover --fenced %[5]s"
 	JoinFromOther            = "cssc shutdown --noboot && cssc voter forget && cssc start" // the shutdown comes first, because a master does not forget its cluster
-	OperatorConfirms         = "an operator must confirm that it is off: cssc failover --fenced %s"
 	SalvageAfterLoss         = "the cluster waits for the copy on %s; if that is gone for good, first run: cssc failover --accept-data-loss"
 	DamagedStateFile         = "check the disk, then remove the file; if this node does not vote: cssc voter reset"
 	WhenSureOff              = "when you are sure that it is off: cssc failover --fenced %s"

@@ -20,7 +20,7 @@ func (e Explainer) holderReasons(status *levels.Status) []Reason {
 	wait := e.Duration(time.Duration(h.WatchdogWait) * time.Microsecond)
 	switch {
 	case h.NeedsOperator():
-		text += fmt.Sprintf(advice.OperatorConfirms, h.Node)
+		text += "an operator must confirm that it is off, with the command that the status names then"
 	case h.WatchdogWait == 0:
 		text += "the next master powers it off"
 	case h.HasFenceDevice:

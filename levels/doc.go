@@ -34,7 +34,7 @@
 //
 // The machine also performs the recovery. The faults of a node, such as failed units and checks,
 // give it a [Handicap] (fitness.go). A master with a fault hands over to a node with a lower one.
-// Otherwise a node restarts the unit in place, or only reports it (recovery.go). docs/services.md has
+// Otherwise a node restarts the unit in place, or only reports it (recovery.go). cssc-recovery(7) has
 // these rules.
 //
 // # Guarantees

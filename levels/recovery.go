@@ -21,7 +21,7 @@ const (
 	maxMoveWait = time.Second
 )
 
-// situation is a row of the table in docs/services.md, which has the same names.
+// situation is a row of the table in cssc-recovery(7), which has the same names.
 type situation struct {
 	name    string
 	applies func(*Machine, *localFault) bool

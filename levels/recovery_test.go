@@ -95,12 +95,13 @@ func TestUnitKeepsFailingFromItsThirdRestart(t *testing.T) {
 
 func TestManualHasTheTableOfTheRecovery(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/services.md")
+	page, err := os.ReadFile("../contrib/man/cssc-recovery.7.scd")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got, want []string
-	for _, row := range regexp.MustCompile(`(?m)^\| \*\*([a-z ]+)\*\*[^|]*\| (stays)?[^|]*\| (left alone)?`).FindAllStringSubmatch(string(page), -1) {
+	heading := regexp.MustCompile(`(?m)^\*([a-z ]+)\*: (the role stays)?.* the unit is (left alone)?`)
+	for _, row := range heading.FindAllStringSubmatch(string(page), -1) {
 		got = append(got, fmt.Sprint(row[1], row[2] != "", row[3] != ""))
 	}
 	isNever := func(at func(*Machine, *localFault) Instant) bool {

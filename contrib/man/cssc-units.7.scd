@@ -120,8 +120,7 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 
 - *Restart=* starts the unit again, unless it is in a restart loop
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
-- the unit was stopped on request, for example with *systemctl stop*; it stays stopped, see _services.md_ in
-  /usr/share/doc/cssc/docs
+- the unit was stopped on request, for example with *systemctl stop*; it stays stopped, see *cssc-recovery*(7)
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 
@@ -137,7 +136,19 @@ unit. For a service that exits regularly, use a timer, or *on_failure = "continu
 
 A _subunit_ has *PartOf=* a service or target of a level, and belongs to no level itself. The level waits for its start and stop, and
 its failure is that of the service. A subunit need not run if it has an unmet condition, and one that the service does not want counts
-only when it fails. _services.md_ has further exceptions.
+only when it fails. If you stop a subunit that the service wants, the service counts as stopped.
+
+A subunit does not affect the service if it has never run, starts on demand, is a oneshot without *RemainAfterExit=*, or is itself a
+service of the cluster. *PartOf=* starts nothing, so also add a subunit that is only enabled for the boot. One that you start by hand may go
+unwatched for two minutes.
+
+# LIMITS OF LISTED SERVICES
+
+- D-Bus activation can start a service before its level, though not on the wrong node. *cssc service add* shows how to disable it.
+- A node that is away during a change runs the unit as before, also after a boot, until it has fetched the configuration.
+- On a new node, a running service of _spare_ or _offline_ is not stopped. Stop it yourself, or reboot.
+- A unit that also joins a level by *WantedBy=* or *cssc attach* belongs to both, and keeps running there after a removal. To convert
+  such a unit without a restart, add the service, and then run *cssc detach UNIT* on each node.
 
 # A STOP THAT FAILS
 

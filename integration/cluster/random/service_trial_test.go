@@ -15,7 +15,7 @@ import (
 // switchovers. CSSC_TRIALS multiplies the sequences.
 func TestTrialRandomServiceFaults(t *testing.T) {
 	t.Parallel()
-	s := newServiceTrial(t, time.Minute+serviceRecovery) // see "Faults that all nodes share" in docs/services.md
+	s := newServiceTrial(t, time.Minute+serviceRecovery) // see "down everywhere" in cssc-recovery(7)
 	onNode := func(name string, strike func(*lab.Node)) func() {
 		return func() {
 			if node := s.bootedTarget(); node != nil {

@@ -1,0 +1,191 @@
+cssc-recovery(7)
+
+# NAME
+
+cssc-recovery - what cssc does about a fault, and why
+
+# DESCRIPTION
+
+This page lists the rules by which a node fails over, restarts a unit, or only reports a fault. _failover.md_ under /usr/share/doc/cssc/docs
+teaches them by example. *cssc-safety*(7) covers the loss of a whole node.
+
+*If the failing service or check also runs on a standby, its result there decides.* If it works there now, cssc fails over at once, whatever
+has failed there before. If it works on no other node, the master stays.
+
+*A service of the master alone gets one failover attempt*, because no standby can show whether it would work. If the fault appears on the
+new master too, it is _shared_. A process that still answers gets no further attempt within *flap_window* (10 minutes), because each attempt
+interrupts its other clients. A crash or a hang counts as a new fault if the service had worked for 30 s. After a repair,
+*cssc sequence retry promote* on the repaired node ends the wait.
+
+The limit of one attempt also applies where the result on a standby misleads:
+
+- The service is too busy to accept connections, or too busy to answer within 10 s of a failover. A standby has no clients, and the load
+  would follow the address.
+- A *ping* check fails. A path that loses some packets passes on each node at times.
+- The master has reached *flap_limit*, so the results have misled before.
+
+# WHAT A NODE DOES
+
+For each fault, the first situation that applies counts. A node does nothing in a pause or while it is locked, because an operator is
+working on it.
+
+*report only*: the role stays, and the unit is left alone
+	*on_member_failure* says so, or a check that only the master runs is *minor* or has never passed. A check that has never passed is more
+	likely to have a typo than to have found a fault.
+
+*shared*: the role stays, and the unit is restarted unless it answers or works
+	The fault has followed the role, or all nodes have it, and some clients are still served. Another failover would only interrupt them.
+	If the errors outlast their cause, the status suggests *cssc service restart*, since no check can tell them from a maintenance page.
+
+*interrupted*: the role stays, and the unit is restarted
+	A service of the master alone is stopped, or it fails while another service is stopped, or up to 15 s later. It may need that service,
+	and would then fail on any node. A unit that somebody has stopped is not restarted; see *STOPS*.
+
+*restart only*: the role stays, and the unit is restarted
+	*on_member_failure* says so.
+
+*forced*: the role returns after 30 s if the fault is certain, and the unit is restarted
+	An operator has switched over to this node despite the fault, and may know that a check is wrong. Only a lost carrier, a dead switch
+	port and a dead unit are certain.
+
+*down everywhere*: each node gets an attempt within 40 s, and the unit is restarted
+	The fault is shared, and no client is served. An attempt then costs nothing, and only an attempt finds a node that has been repaired.
+
+*damped*: the role moves only if clients suffer and a restart fails, and the unit is restarted
+	The node has handed over *flap_limit* times (3) within *flap_window*, so failovers do not seem to help.
+
+*own fault*: the role moves to the healthiest node, and otherwise the unit is restarted
+	That node must be healthier than the master. While no client is served, an equal or unreachable node will do, as nothing can get worse.
+
+A service of the master alone may be too busy to answer its check, as Redis is during SAVE. Its stop would have to wait for the same work.
+So while it computes or waits for a disk without pause, it is only reported, for up to the *TimeoutStopSec=* that its unit sets.
+
+A lost carrier and a unit that does not start are tried on every node, because neither load nor a backend causes them. A dead unit is started
+again within 5 s, however often, so that a repair needs no command. From the third failure in a row, also on different masters, the status
+reports that, until the unit has worked twice as long as the last time.
+
+A new service that does not start is a fault like any other. If a running service has a higher level, the new one is only restarted:
+the same typo on the next master would keep both from starting.
+
+# STEPPING DOWN
+
+A master with a lost carrier, a dead switch port or a unit that does not start steps down even if it cannot reach a standby, because that
+standby may still be working. If no node takes over within three leases, it becomes master again. It repeats that every 40 s while some
+clients get nothing. Where the network check cannot work, a failing ping counts too. A standby that was last seen locked or shut down also
+counts, since it may have returned.
+
+The master does not step down where that cannot help:
+
+- In a pair with _hold_ or _fence_, the other node would need its vote.
+- With a third voter, that voter cannot reach the other node either.
+- In a pair, the network check on another interface shows that the other node has stopped answering.
+
+In an _available_ pair, a master whose ports are all dead does not repeat the attempt, because the other node finds the addresses vacant anyway.
+
+# RANKS
+
+The healthiest node becomes the vice and is elected first, and a switchover to a less healthy node needs *--force*. Faults rank by what
+clients lose, and no number of lesser faults outweighs a greater one:
+
+. *Clients do not reach the node*: a link, ping or network check fails. A link counts twice, because it cannot be the gateway's fault.
+. *Services do not work*: a unit has failed or is missing, its check fails, a component is unhealthy, or _promote_ has just failed. A
+  resource, mount or address counts as all services, since they depend on it.
+. *Clients notice nothing now*: another check fails, a unit fails that a master does not need, or a start has failed earlier.
+
+*minor* in a check sets its rank. A unit is _optional_, and causes no fault, if its _[[component]]_ or its level has
+*on_failure = "continue"*. The same setting for a whole sequence only lets the run go on, because it would otherwise hide every dead service.
+
+A start has also failed if the service exits with an error within a second, or dies before its check has passed. Such a failure, and even a
+dead optional unit, keeps the vice of a pair from powering off the master, where the unit may be working.
+
+# STOPS
+
+A unit that somebody has stopped stays stopped, because that person may be restoring its files. This includes a server that announces its stop
+to systemd and exits without an error, as MariaDB does after *mariadb-admin shutdown*. While a service of the master alone is stopped, the
+role stays even if other services fail, because the next master would start the stopped one.
+
+The stop belongs to one node. It ends when that node boots, is switched over or locked, or when other nodes have all roles that run the service.
+
+systemd does not show a stop of a unit that has failed, waits for its level, or is already being stopped for a restart. So the agent starts
+such a unit. If you stop a unit while it starts, the later levels wait for it, but an address needs only one service of that level.
+As under plain systemd, a unit also returns when another one that wants it is started.
+
+The agent undoes a stop only if it was a side effect:
+
+*An upgrade of its package*
+	If dpkg was changing a package that contains the unit or names it in a script, the agent starts the unit when the package manager has
+	finished, or after a pause. rpm does not show which packages it is changing, so every stop during its run counts as its work.
+
+*The stop of a required unit*
+	systemd passes a stop on to units with *Requires=*, *BindsTo=* or *PartOf=*, but not the next start, so the agent starts them. It cannot
+	tell *systemctl stop app db* from a stop of db alone; to keep app stopped, stop it first. A unit has failed if it is bound to one that
+	has crashed, or if its device has vanished.
+
+It does not start an optional unit, or any unit on a locked node or with *on_member_failure = "report"*. An interrupted service has failed if
+it does not start again, or if it survives SIGKILL.
+
+*cssc service* neither stops nor restarts a mount while a service of its level or a later one runs, which would write below the mount point.
+Likewise, a service must be stopped before one that it requires, and started after it.
+
+# TIME TO START AND STOP
+
+A unit gets the time that it asks for, because a database may load or save for an hour. The agent ends it sooner only in these cases:
+
+- The master loses its lease. The unit is killed, because another node is about to start it.
+- cssc.toml has a *timeout* for the unit, its level, its sequence or the shutdown.
+- *cssc shutdown --force* ends it after 90 s, since a battery may be running out.
+- Its check gets no answer, it neither uses CPU time nor waits for a disk, and it asks for no time to stop. It is killed at once, because it
+  would ignore SIGTERM. A unit asks for no time if it has no *TimeoutStopSec=*, or one below 10 s.
+
+A service with *Type=oneshot* has no limit for its start unless it sets one. A handover always waits for *ExecStop=*, which may undo more than
+a process.
+
+After each start, a check has the *timeout* of the unit's level (90 s) to pass, so that a slow start is no fault. A check that has never passed
+on any node fails after 10 s, which shows a typo early. *start_period* replaces both times. A unit with a longer *TimeoutStartSec=* has that
+time while it computes or waits for a disk without pause, as in a crash recovery.
+
+# CHECK STATES
+
+*passing*
+	The first attempt has passed, or *rise* attempts in a row after a failure.
+
+*failing*
+	*fall* attempts in a row have failed. With *fall = 1*, cssc may fail over once before the standby notices the same fault.
+
+*idle*
+	The unit need not run here, or an operator has stopped it or is restarting it.
+
+*unknown*
+	There is no result yet, the unit is reloading, or cssc-check.service does not answer. That proves no fault, so it causes no failover.
+	After a failed attempt, or without that service, the node does not count as ready.
+
+# TCP PORT TESTS
+
+A check on localhost also passes behind a closed firewall. So every 5 s, another node connects to each checked port on the master's
+addresses. If it fails, up to two more nodes try. When no node connects three times in a row, the cluster reports _port-unreached_. If the
+address answers a ping and the port has worked before, the check _client:ADDRESS:PORT_ also fails, and cssc fails over once.
+
+A port is not tested if it listens only on 127.0.0.1, or if no other node has a working interface and an address in that network. Port 3306 is
+never tested, because MySQL bans hosts that connect without logging in. If only one other node is on that network, a firewall rule against its
+outgoing connections looks like a fault of the master.
+
+Each standby also looks for a stray process on the checked port, because the unit would then fail in a takeover. cssc reports _stray-units_ and
+refuses a switchover to that node, but does not stop a process that it has not started. *probe = false* turns both tests off.
+
+# LIMITS
+
+- A failover attempt interrupts all services, and can uncover a typo in their files.
+- A service that starts but never works keeps the role for its start period.
+- The address waits for a start or a stop that hangs.
+- A restart that must first stop a working process runs alone, and a restart of a later level follows the others.
+- Components, and units of no level, are not restarted.
+
+# EXAMPLES
+
+A service has failed on both nodes of a pair, and you have repaired it on n2. To let n2 try at once, run there:
+
+	$ *cssc sequence retry promote*
+
+# SEE ALSO
+
+*cssc*(1), *cssc.toml*(5), *cssc-check*(8), *cssc-safety*(7), *cssc-units*(7)

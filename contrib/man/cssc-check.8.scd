@@ -18,7 +18,7 @@ cssc-check.service, cssc-scripts.service, cssc-keepalived.service
 
 cssc-check.service runs each _[[check]]_ of *cssc.toml*(5), watches the interface of each _[[address]]_, and reports to *cssc-agent*(8),
 which starts it while the node has checks. If it exits or sends nothing for 4 seconds, the checks are _unknown_ and the node reports
-_checker-failed_; no role moves. systemd kills it after 9 seconds.
+_checker-failed_. That causes no failover, because it says nothing about the services. systemd kills the checker after 9 seconds.
 
 A command runs as its _user_ in /, with nice value 5, an empty standard input, and its own control group of at most 256 tasks. All of them
 are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2 or before Linux 5.14, only its process group
@@ -36,32 +36,36 @@ that unit stops. Without cgroup v2 or before Linux 5.14, they end with cssc-chec
   that catches the signal counts.
 - All such commands share the _TasksMax=_ of the unit. While 128 runs of one check have processes left, it fails without a run.
 
-# THE STAND-IN
+# THE DUMMY PROCESS
+
+Some keepalived scripts force a failover by stopping keepalived. A dummy process takes its place, so that those scripts still work.
 
 While a check has _stand_in_, *cssc-generator*(8) keeps keepalived.service from running, and passes its start, stop and restart to
 cssc-keepalived.service. The same holds for a unit of another name from which *cssc migrate* has moved the node.
 The process of cssc-keepalived.service is named keepalived and has /run/keepalived.pid. cssc-check.service holds /run/vrrp.pid, so
 the real program exits if a script runs it without a PID file of its own.
 
-The check starts the stand-in once in a boot: after keepalived has stopped, and after multi-user.target or 30 seconds. Until then it is
-_unknown_. It fails when the stand-in has ended or restarted, and the node then takes no role (_stand-in-stopped_). If it has ended while
-dpkg or rpm ran, and /usr/sbin/keepalived then disappears, the check starts it again. Commands with _keepalived = true_ run only while the
-stand-in does.
+The check starts the dummy process once per boot: after keepalived has stopped, and after multi-user.target or 30 seconds. Until then the
+check is _unknown_. The check fails when the dummy process has ended or restarted, and the node then takes no role (_stand-in-stopped_). If
+the process has ended while dpkg or rpm ran, and /usr/sbin/keepalived then disappears, the check starts it again. Commands with _keepalived
+= true_ run only while the dummy process runs.
 
-# THE PORT CHECK
+# THE NETWORK CHECK
 
-The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier and passes nothing. It asks two machines by ARP
-or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits.
+The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier but passes no traffic. It asks two machines by
+ARP or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits.
 _limits.port_check_ = false turns it off. Its state is:
 
 *passing*
-	A machine answers, or the loss of one ordinary machine or of other nodes explains the silence. It is _untested_ unless a machine
-	outside the cluster answers, and always on an interface without ARP or without an address of the node. _peer_lost_ adds that the only
-	other node in that network has stopped answering.
+	A machine answers, or the loss of one ordinary machine or of other nodes explains the missing answers. The check is _untested_ unless a
+	machine outside the cluster answers, and always on an interface without ARP or without an address of the node. _peer_lost_ adds that the
+	only other node in that network has stopped answering.
 
 *failing*
-	The gateway, or two machines, no longer answer. Four answers in a row end it, or one where only the gateway was ever heard.
-	The role moves only to a node whose check passes and is not untested, and so not to one of version 0.4.
+	The gateway, or two machines, no longer answer. The check passes again after four answers in a row. One answer is enough if the gateway
+	is the only machine that was ever seen.
+	cssc fails over only to a node whose check passes and is not _untested_, because any other node may have the same fault. That excludes
+	nodes of version 0.4.
 
 *unknown*
 	Nobody has answered yet since the start or the new carrier.
@@ -125,10 +129,10 @@ A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 	The socket for the agent. Only root can connect.
 
 /run/cssc-stand-in
-	Exists once the stand-in has run in this boot, and is locked while it runs.
+	Exists once the dummy process has run in this boot, and is locked while it runs.
 
 /var/lib/cssc/ports
-	The machines that each port check asks, for its next start.
+	The machines that each network check asks, for its next start.
 
 # DIAGNOSTICS
 

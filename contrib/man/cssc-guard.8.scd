@@ -34,8 +34,8 @@ systemd restarts a guard that is stopped or hangs; WatchdogSec= and TimeoutAbort
 With a lease below 1.6 s, the new guard may be too late if the agent was stopped at the same moment.
 
 A unit _survives_ if a killed process stays blocked, if its stop makes no progress for about a lease, or if systemd does not answer or keeps
-starting it. The next master does not wait for that verdict, even with *self_fence*. The guard logs the reason for a forced reboot after the
-next boot.
+starting it. The next master does not wait until the guard has detected that, even with *self_fence*. The guard logs the reason for a forced
+reboot after the next boot.
 
 # HARDWARE WATCHDOG
 

@@ -115,7 +115,7 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 *cssc_reload_needed*
 	Whether the configuration files differ from the loaded configuration.
 
-# SERVICE AND FITNESS GAUGES
+# SERVICE AND HEALTH GAUGES
 
 *cssc_service_down*
 	Whether a service of the master has failed or was stopped by hand, or a check of the master fails.

@@ -173,8 +173,8 @@ While *config_file* has an error, the generated file holds the settings that wer
 It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the IP addresses of the eligible nodes, and
 postgres on the local socket. For a host name, these lines and the replication use its last known address.
 The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
-cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres;
-with archive_timeout, only while a standby or the disk is in doubt.
+cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
+With archive_timeout, it writes the message only while it suspects a fault of a standby or of the disk.
 
 # EXIT STATUS
 

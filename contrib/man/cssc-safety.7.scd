@@ -21,7 +21,8 @@ Beyond that, cssc does what it can. Under several faults at once, a service may 
 The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happens without each.
 
 - Clocks run at the right rate, and disks keep what they have confirmed.
-- A node that is restored from a backup meets a node that has heard it since, before it votes or leads. No clone runs beside its original.
+- A node that is restored from a backup does not vote or lead until it reaches a node that was in contact with it after the backup. No clone
+  runs beside its original.
 - What an operator or a fence device states about a machine is true.
 - The master's work runs in its units, and ends when they are killed. For mounts and other work that may not, set *require_stopped*.
 - A service with data acknowledges only what its standbys have, and a service that can hang has a check.
@@ -51,7 +52,7 @@ An in-sync set belongs to one group, so keep the services and the address of rep
 
 # THE LEASE
 
-A lease is the time for which a master may act without hearing from a majority of the voters again. Each voter that answers *promises* to
+A lease is the time for which a master may act without a new answer from a majority of the voters. Each voter that answers *promises* to
 support no other node for that long. Only the master changes who votes, one vote at a time. A late, lost, duplicated or reordered message
 can cost a master its role, but never produces two masters. The clocks need not show the same time; each only has to run at the
 right *rate*.
@@ -105,7 +106,7 @@ The times are in milliseconds since the last request that a majority has answere
 :  252.5
 :  10100
 
-Every value is safe. A shorter lease speeds up a takeover, but a network that is silent until _demote after_ costs a healthy master its
+Every value is safe. A shorter lease speeds up a takeover, but a network outage that lasts until _demote after_ costs a healthy master its
 role. A master that was paused itself first asks the voters, for at most half of the time that is left until the kill. So it keeps its role
 through a pause of 0.65 leases, or half a lease with _floor_: 1.3 s by default.
 _floor_ is meant for dedicated machines, and _wide_ for networks with long pauses.
@@ -131,59 +132,61 @@ nodes without contact, if two of them are further apart than the difference of t
 
 # RETIREMENT
 
-Four things do not end with a lease: the mastership of two nodes, a pause, the vice's right to fence, and a service that does not stop.
+Four things do not end with a lease: the mastership of two nodes, a pause, the vice's permission to fence, and a service that does not stop.
 They end when their voter is *retired*: it is known to act in no term up to the present one. The node may return and be elected again.
-Silence is no evidence. A voter is retired by its own report that it has stopped, by a confirmed power-off, by an operator, or, for
-*require_stopped*, by its watchdog. With _two_node = "available"_, a vacant address also counts.
+Being unreachable does not retire a voter, because it may still run behind a broken link. A voter is retired by its own report that it has
+stopped, by a confirmed power-off, by an operator, or, for *require_stopped*, by its watchdog. With _two_node = "available"_, a vacant
+address also counts.
 
 ## Who is powered off
 
 Only a node that could be master uses a _[[fence]]_ entry, and never in a pause. Its target is one of these:
 
-- *A silent master of two*, with *two_node = "fence"*. Only the vice has the right to do that, until it reboots or _window_ has passed since
-  their last contact.
-- *The other node of two*, if it falls silent during a handover. The last master of the two waits until that node can no longer do the same,
-  at most twice _window_, unless a device reports that it is off already.
+- *An unreachable master of two*, with *two_node = "fence"*. Only the vice has the permission to fence. The permission ends when the vice
+  reboots, or when _window_ has passed since their last contact.
+- *The other node of two*, if it becomes unreachable during a handover. The last master of the two waits until that node can no longer do
+  the same, at most twice _window_, unless a device reports that it is off already.
 - *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
 - *The last master*, with *require_stopped*, one lease after the next election.
 
 ## Waiting for the last master
 
-With *require_stopped = true*, a new master starts nothing until the *holder* is retired: the last machine that was allowed to start the
-master's units. The setting takes effect when the running master has recorded itself as the holder, and not beside nodes of 0.1 or 0.2.
+With *require_stopped = true*, a new master starts nothing until the *last active node* is retired. That is the last machine that was
+allowed to start the master's units. The setting takes effect when the running master has recorded itself as the last active node. It has no
+effect beside nodes of 0.1 or 0.2.
 *cssc status* reports that, and each wait with the command that ends it.
 
-## The operator's statement
+## The operator's confirmation
 
-*cssc failover --fenced* and *cssc voter reset* state that voters are off and stay off until they can reach the cluster, or have been
-reinstalled. That cannot be verified, and *a wrong statement can produce two masters*.
+*cssc failover --fenced* and *cssc voter reset* confirm that voters are off and stay off until they can reach the cluster, or have been
+reinstalled. cssc cannot verify that, and *a wrong confirmation can produce two masters*.
 
-*cssc failover --last-resort* states the same of every node that does not answer, and accepts a loss of data. No pause, lock, vote or in-sync
-set refuses it, only another master that answers.
+*cssc failover --last-resort* confirms the same for every node that does not answer, and accepts a loss of data. No pause, lock, vote or
+in-sync set refuses it, only another master that answers.
 
-Do not let a script power-cycle the peer and make that statement. Behind a cut link, each node does so in turn, and both end as masters or
-both off. Add a witness, or set *two_node* to _fence_ or _available_.
+Do not let a script power-cycle the peer and then confirm that it is off. Behind a cut link, each node does so in turn, and both end as
+masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.
 
 ## A node that returns
 
-After a boot, a node asks the listed nodes whether it was retired or removed, before it votes or stands. A silent node delays that by 2 s,
-or one lease if that is longer. A sole voter waits 35 s, or three leases. A node that rejects this one prolongs the wait,
-which *cssc explain* shows.
+After a boot, a node asks the listed nodes whether it was retired or removed, before it votes or stands. An unreachable node delays that by
+2 s, or one lease if that is longer. A sole voter waits 35 s, or three leases. A node that rejects this one prolongs the wait, which *cssc
+explain* shows.
 
-It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and gives up its role
-for an answer within 35 s, unless its agent has restarted. It remembers such a takeover, and its status says what to do. That takes
-version 0.5 at the removal and on both nodes. Their addresses are also in /etc/cssc/.removed-nodes, if that can be written, so that members
-which have all lost /var/lib/cssc still ask them.
+It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and steps down if an
+answer arrives within 35 s, unless its agent has restarted. It remembers such a takeover, and its status says what to do. That takes version
+0.5 at the removal and on both nodes. Their addresses are also in /etc/cssc/.removed-nodes, if that can be written, so that members which
+have all lost /var/lib/cssc still ask them.
 
 # CHANGES OF THE CLUSTER
 
 The *cluster state* consists of the configuration, the locks, the fingerprints of the keys, the operation in progress, a pause, the in-sync
-sets, the checkpoints, the holder and the vice that may fence. A change succeeds only when a majority of the votes has saved it, and every
-later master has it before it starts anything. Of two concurrent changes, one sees the result of the other. A change whose outcome is
-unknown takes effect on all nodes or on none.
+sets, the checkpoints, the last active node and the vice that may fence. A change succeeds only when a majority of the votes has saved it,
+and every later master has it before it starts anything. Of two concurrent changes, one sees the result of the other. A change whose outcome
+is unknown takes effect on all nodes or on none.
 
 - Of two voters, the master alone is a majority. With *two_node = "fence"*, a change also needs the vice while that may take over.
-  With _available_, a change of the configuration and a pause need both nodes, or the operator's statement.
+  With _available_, a change of the configuration and a pause need both nodes, or the operator's confirmation.
 - A cssc.toml that was edited by hand and loaded stays active on its node until the next apply.
 - While a file is pending on a node, its guard knows the units of the previous one. If that master's agent hangs, a service that the
   file moves from all nodes to the master keeps running there.
@@ -243,15 +246,15 @@ boots while the other is off does not become master, even if it was before, unle
 
 _two-nodes.md_ has the cases. The limits:
 
-- Both nodes are master while the clients' network separates them and they do not hear each other. A network that no longer passes the
+- Both nodes are master while the clients' network separates them and they cannot reach each other. A network that no longer passes the
   probe has that effect after 35 s.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
-  services too, until one of them gives up.
-- A master without a running agent cannot give up. Its addresses end after _restart_grace_, one lease later if the agent has crashed or
-  hangs, or with a pause. The vice waits as long only if it has heard of a stop. If the other node was silent at that stop, the services
-  may still be stopping when it takes over.
-- The node that is listed second gives up for any machine that begins to answer while the first is silent, even for a wrongly
-  configured third one.
+  services too, until one of them steps down.
+- A master without a running agent cannot step down. Its addresses end after _restart_grace_, one lease later if the agent has crashed or
+  hangs, or with a pause. The vice waits as long only if it was told that the agent stops. If the other node was unreachable at that stop,
+  the services may still be stopping when it takes over.
+- The node that is listed second steps down if any machine begins to answer for the address while the first node is unreachable. That
+  includes a wrongly configured third machine.
 - At most three addresses are probed, beginning with the first of each network.
 - A lock or a resume that only one node has saved can be undone when a split heals.
 - A node that was declared off, and later serves alone, lacks the changes since then. The other node restores its configuration when it
@@ -259,8 +262,8 @@ _two-nodes.md_ has the cases. The limits:
 
 # HOW SERVICES ARE STOPPED
 
-Until all of the master's units have stopped, see *cssc-units*(7), the node retries the stop, and no node that hears it takes over before it
-is powered off. Neither *--force* nor *cssc failover* overrides that.
+Until all of the master's units have stopped, see *cssc-units*(7), the node retries the stop. The nodes that can reach it do not take over
+in the meantime, unless it is powered off. Neither *--force* nor *cssc failover* overrides that.
 
 An _[[address]]_ ends with the lease even if agent and guard fail, because the kernel removes it. With a lease under 1.8 s, *cssc-address*(8) or
 the guard must do so. An address of the vice is on at most one node, too.
@@ -273,9 +276,9 @@ resigns when a listed node answers with a later term. Beside a removed node that
 Nodes of 0.4 do not wait for a node with other keys, and nodes
 of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works, or empty their /var/lib/cssc.
 
-*The newest state after a statement.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A fenced node
-that returns reports the lost change, and keeps a copy of its cssc.toml. A node whose state is from before a service's first in-sync set does not know of that set,
-and is promoted without *--accept-data-loss*. _Do:_ check the data first.
+*The newest state after a manual failover.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A
+fenced node that returns reports the lost change, and keeps a copy of its cssc.toml. A node whose state is from before a service's first
+in-sync set does not know of that set, and is promoted without *--accept-data-loss*. _Do:_ check the data first.
 
 *A machine that is paused.* A machine that is suspended, migrated or swapped out for longer than the lease continues beside the next master.
 It kills its services at once, but one may complete a write. If the hypervisor also stops the clocks, the node notices only when it receives
@@ -286,9 +289,9 @@ a watchdog.
 that a hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
 
 *A service that does not stop.* A process that waits in the kernel for a disk survives SIGKILL, and may later finish its write.
-By default, another node takes over once that node has been silent for a lease, and keeps the role when contact returns. A node that shuts
-down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. Nodes of 0.1 and 0.2 do not wait after a lost lease, and no node
-waits for units of the vice. _Do:_ set require_stopped = true, or let the storage check the term.
+By default, another node takes over once that node has been unreachable for a lease, and keeps the role when contact returns. A node that
+shuts down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. Nodes of 0.1 and 0.2 do not wait after a lost lease, and no
+node waits for units of the vice. _Do:_ set require_stopped = true, or let the storage check the term.
 
 *A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin late and never
 finish. If the node is unreachable, the next master may mount the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
@@ -324,14 +327,15 @@ is started by hand can run for two minutes before a probe finds it, and the mast
 _Do:_ put everything that must end with the role into its targets or its slice, see *cssc-units*(7), and leave it to *cssc*.
 
 *A restore that no node notices.* A node that is restored from a backup or a snapshot, or whose disk loses confirmed writes, has forgotten
-promises and data. It discards its vote, and so leaves the in-sync sets, when it hears a node that remembers a later save. Until then it can
-become master with its old data, even beside another master. It then reports the loss when such a node returns. A witness and nodes up to
-0.5 remember nothing, and nodes that are not master hear each other only in elections. Nobody notices a snapshot from the last two leases
-before the nodes last heard each other (four if the other node has booted too), a backup from before the upgrade from 0.5, a restore of all
-nodes, or one of a service's data alone. _Do:_ follow "Restore a node" in _operations.md_.
+promises and data. It discards its vote, and so leaves the in-sync sets, when it reaches a node that remembers a later save. Until then it
+can become master with its old data, even beside another master. It then reports the loss when such a node returns. A witness and nodes up
+to 0.5 remember nothing, and nodes that are not master exchange this information only in elections. Nobody notices a snapshot from the last
+two leases before the last such exchange (four if the other node has booted too), a backup from before the upgrade from 0.5, a restore of
+all nodes, or one of a service's data alone. _Do:_ follow "Restore a node" in _operations.md_.
 
 *A clone beside its original.* A machine with the same name, key, state file and machine ID can give a second promise, or release the term
-of its original. Either can produce two masters. A node that hears both reports _peer-rejected_. _Do:_ test backups on a separate network.
+of its original. Either can produce two masters. A node that can reach both reports _peer-rejected_. _Do:_ test backups on a separate
+network.
 Give a clone its own name and *machine-id*(5) before its first start; see *cssc-agent*(8).
 
 *A second cluster.* An agent without a configuration is a cluster of one, and starts the units of the master. *cssc init* on a reinstalled
@@ -342,9 +346,9 @@ _Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one 
 on any node, eligible or not, and with *insecure = true* every host. See _operations.md_.
 
 *A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed or removed
-address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never heard
-that node. A node of an unrelated cluster with other keys counts as silent, unless it runs 0.5 or earlier.
-_Do:_ run the *cssc failover* that the status names.
+address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never been in
+contact with that node. A node of an unrelated cluster with other keys counts as unreachable, unless it runs 0.5 or earlier.
+_Do:_ run the *cssc failover* that the status suggests.
 
 *A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
 
@@ -373,10 +377,10 @@ otherwise: start those, or make sure that they are off and run *cssc failover --
 
 ## No evidence for a retirement
 
-- With *require_stopped*, the last master is silent and has neither a working fence device nor a watchdog. That includes one that stays off
-  after a shutdown of all nodes, and one that was removed or reinstalled first.
+- With *require_stopped*, the last master is unreachable and has neither a working fence device nor a watchdog. That includes a master that
+  stays off after a shutdown of all nodes, and a master that was removed or reinstalled first.
 - With *two_node = "fence"*, no device confirms in time, or the lost node may have served alone: the other one has booted, or has not
-  received its right.
+  received the permission to fence.
 - The master of a pause is lost or reinstalled.
 
 _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover --fenced*.
@@ -402,9 +406,9 @@ seconds, and _disk-slow_ after three slow ones in a row. A master that cannot sa
 
 - Act in the role only between _promote_ (or _init_ in the role) and its answer to _demote_.
 - Belong to the master's targets, and survive SIGKILL.
-- Send the term with every request, and refuse requests with an older one. Asking for the master before a write is no substitute.
+- Send the term with every request, and refuse requests with an older one. Asking for the master before a write is not enough.
 - Tolerate a second call for the same term, sequence and level.
-- Acknowledge only writes that its standbys have, and keep an in-sync set: *cssc* moves the role, not the data.
+- Acknowledge only writes that its standbys have, and keep an in-sync set: a failover does not copy any data.
 
 *contrib/examples/tally* in the source is a service that does all of this, with a checker.
 

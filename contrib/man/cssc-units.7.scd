@@ -215,7 +215,7 @@ _promote_, and the old one until its units have stopped. Without a master or a v
 value. A node without a cluster file has no address. A process that keeps running under a new master must read the file again, or register
 for _master-change_, see *org.cssc.Agent1*(5).
 
-While the agent is stopped, the file keeps its last values, so it is no proof of the role. It does not exist before the agent's first start
+While the agent is stopped, the file keeps its last values, so it does not prove the role. It does not exist before the agent's first start
 in a boot, or if the agent cannot write it, which *cssc status* shows. *EnvironmentFile=-/run/cssc/role.env* tolerates that.
 
 # CONTAINERS, VIRTUAL MACHINES AND OTHER UNITS

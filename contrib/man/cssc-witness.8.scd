@@ -2,7 +2,7 @@ cssc-witness(8)
 
 # NAME
 
-cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this machine is no node
+cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this machine is not a node
 
 # SYNOPSIS
 

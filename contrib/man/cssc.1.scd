@@ -127,7 +127,7 @@ print "nothing to change" and exit with 0.
 	from translating. _FILE_ needs no agent: give one for each node, or one with conditional lines. Its includes are read from this machine.
 
 	On a node of a cluster, the output is its cssc.toml with the translation added. Elsewhere it has the nodes that the files reveal,
-	placeholders for the rest, and the first node in _[local]_. Standard error has a verdict, with the file and line of each finding:
+	placeholders for the rest, and the first node in _[local]_. Standard error has a report, with the file and line of each finding:
 
 	- _same_: translated with the same effect, or not needed.
 	- _differs_: you may notice a difference.
@@ -176,7 +176,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure ends the
-	command. If the unit does not start again, the role moves. Other services that fail move no role until 15 s after the restart.
+	command. If the unit does not start again, cssc fails over. The restart may disturb other services, so their failures cause no failover
+	until 15 s after it.
 	A warning names unreachable nodes.
 
 	*--node* _NODE_
@@ -326,11 +327,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	nest, and that the units of the levels can be started and stopped in order and only with their role.
 
 *cssc import pacemaker* [_FILE_]
-	Translate a CIB in XML, with the verdict of *cssc import keepalived*; see _from-pacemaker.md_. The default is the configuration section
-	from *cibadmin*(8), or else /var/lib/pacemaker/cib/cib.xml. A file may have 8 MiB and 400 primitives.
+	Translate a CIB in XML, with the same report as *cssc import keepalived*; see _from-pacemaker.md_. The default is the configuration
+	section from *cibadmin*(8), or else /var/lib/pacemaker/cib/cib.xml. A file may have 8 MiB and 400 primitives.
 
 	*--all*
-		Print the whole verdict.
+		Print the whole report.
 
 	*--secrets* _DIR_
 		Write the passwords of each resource and fence device to a file with mode 0600 in _DIR_, which you copy to every eligible node. Otherwise
@@ -364,16 +365,17 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	answer, show what this node knows, and exit with 3.
 
 	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if
-	only a ping or port check fails. A node is _silent_ within one lease
-	after its last answer, and _unknown_ if it was never seen.
+	only a ping or a network check fails. An unreachable node is shown as _silent_ within one lease after its last answer. A node that was
+	never seen is _unknown_.
 
 	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. A check is
 	_passing_, _failing_, _idle_ or _unknown_. The command asks up to eight other nodes, and waits a second for them.
 
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
-		of this node that was stopped outside the agent, no quorum, an unreachable or unfit node, a configuration that differs or is not loaded,
-		a failed hook or route of the master, or any other problem of this node except an outdated program and the hook of a standby.
+		of this node that was stopped outside the agent, no quorum, an unreachable or unhealthy node, a configuration that differs or is not
+		loaded, a failed hook or route of the master, or any other problem of this node except an outdated program and the hook of a
+		standby.
 		A cluster that should take over by itself also fails while it would not
 		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count, nor does a split that is over.
 
@@ -425,7 +427,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	  the keys of _[compat]_ in force, as a pass
 	  that is always shown; the keyring's permissions
 	- *nodes*, *voters*, *quorum*: unreachable nodes; the number of voters; the effect of losing each node now
-	- *fitness*: services that are down; unfit nodes, and what their recovery does next
+	- *fitness*: services that are down; unhealthy nodes, and what their recovery does next
 	- *clock*: the system clocks, and the rates of the lease clocks
 	- *logind*, *limits*, *units*: time limits and unit dependencies, as in *cssc verify*
 	- *resources*: agents, parameters and secrets files; unprotected shared disks
@@ -560,7 +562,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Check the devices now, without switching them. The exit status is 1 unless every eligible node has answered and all devices are usable.
 
 *cssc fence test* _NODE_
-	Prove the wiring: switch _NODE_ off and on with each of its methods, and check that it boots within 15 minutes and no other node does.
+	Test the wiring: switch _NODE_ off and on with each of its methods, and check that it boots within 15 minutes and no other node does.
 	*A miswired device cuts the power of another machine*, see _fencing.md_. _NODE_ must be locked and running, and the cluster must keep its
 	quorum without it. The test continues if the command is interrupted.
 
@@ -638,7 +640,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*If one of them is still running, there will be two masters* (split brain), see *cssc-safety*(7). For a planned change of master, use
 	*cssc switchover*.
 
-	The command ends their pause, their right to fence, and every wait for them. If the remaining nodes have no majority, name every
+	The command ends their pause, their permission to fence, and every wait for them. If the remaining nodes have no majority, name every
 	unreachable node. This node then becomes master as the only voter, until the others return. On the master, the command takes their
 	votes until they return, so that the master survives the loss of a further voter. With _two\_node = "available"_ it also permits changes
 	without the other node, see _two-nodes.md_.
@@ -654,19 +656,20 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	in-sync set. The permission is valid for one election and is not saved. The command is refused while there is a master, or
 	if a node that is in sync can be elected.
 
-	Without a majority, *--fenced* is needed, too. A node then needs this flag even if it was in sync when it last heard a master,
-	unless it is the only voter or has the right to fence of _two\_node = "fence"_. So does a node that has no cluster state, and
-	gets none from the nodes that answer.
+	Without a majority, *--fenced* is needed, too. A node then needs this flag even if it was in sync at its last contact with a master,
+	unless it is the only voter or has the permission to fence (_two\_node = "fence"_). A node also needs the flag if it has no cluster
+	state, and gets none from the nodes that answer.
 
 *cssc failover* *--last-resort* [*--force*]
 	Make this node master if nothing else helps. You confirm that every node which does not answer it is off and stays off; no fence
 	device is asked. *If one of them is still running, there may be two masters.* You also accept the loss of the acknowledged writes, and of
 	the changes to the cluster, that this node lacks. The command lists these costs.
 
-	It needs neither a majority nor a saved state. It ends a pause, the wait for a silent holder, and this node's lock, back-off or
-	completed shutdown. The node becomes the only voter and the only node in sync, and the others get their votes back when they answer.
+	It needs neither a majority nor a saved state. It ends a pause, the wait for an unreachable last active node, and this node's lock,
+	back-off or completed shutdown. The node becomes the only voter and the only node in sync, and the others get their votes back when they
+	answer.
 	The command returns when the role begins, one lease after the election. It applies to every group without another master, or with
-	*--group* to that named group. On a master, it only ends the waits for silent nodes.
+	*--group* to that named group. On a master, it only ends the waits for unreachable nodes.
 
 	An eligible node refuses it only while another master answers, or a former one whose services have not stopped. Switch that node off
 	first. Without *--force*, a node that answers that it does not list this one counts as a master. The command fails on a node that

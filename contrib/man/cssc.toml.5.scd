@@ -80,7 +80,7 @@ as _node.name_ or _node.address_.
 	As for a node. The default port is 7948, for TCP.
 
 *id*
-	16 random hexadecimal digits that name this cluster at the witness. They are no secret. Another *id* or *name* needs another token.
+	16 random hexadecimal digits that name this cluster at the witness. They are not secret. Another *id* or *name* needs another token.
 
 # [[group]]
 
@@ -300,10 +300,11 @@ further changed one. Those failures are only warnings; read them first with *css
 # [[check]]
 
 A health check of a service or of the node, run by *cssc-check*(8). A failing check is a fault of its node. The interface of each
-_[[address]]_ has two implicit checks on every eligible node: of its port, and of its link, unless a check of the node has that *link*.
+_[[address]]_ has two implicit checks on every eligible node: a network check and a link check. The link check is left out if a check of the
+node already has that *link*.
 
 *cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
-without a fault. After about a minute without a verdict, it counts as not tried. A dry run spares a check with _keepalived = true_.
+without a fault. A check that has no result after about a minute counts as not tried. A dry run spares a check with _keepalived = true_.
 
 Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *command* and *stand_in*.
 
@@ -366,13 +367,13 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	level's *timeout* and the unit's _TimeoutStartSec=_. Default: false.
 
 *probe*
-	The port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses,
+	The TCP port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses,
 	and each standby reports a process outside *unit* that answers the check. False turns both off. Default: true.
 
 *minor*
-	If true, a failure counts less than any service: it moves the role only to a node that is otherwise as fit, and not beyond
-	*flap_limit*. It restarts nothing, and no port is tested. If only the master runs *unit*, it is only reported. False makes a check
-	without *unit* count as a service. Default: true for *http*, *tcp* and *command* without *unit*, and otherwise false.
+	If true, a failure counts less than any service. It causes a failover only to a node that is otherwise as healthy, and only within
+	*flap_limit*. It restarts nothing, and the check gets no TCP port test. If only the master runs *unit*, it is only reported. False makes
+	a check without *unit* count as a service. Default: true for *http*, *tcp* and *command* without *unit*, and otherwise false.
 
 *one_node*
 	If true, the check is meant to pass on one node only, such as the primary of a database. While it does not fail on the master, its
@@ -527,17 +528,19 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 	some service works. That wait does not apply if the failing check or service works on that node now. Default: "10m".
 
 *failback*
-	The master hands over to a node that precedes it in the node table when that node has been fit for this long. That
-	excludes a node from which an operator has moved the role with *cssc switchover*, and one that has reached flap_limit or
-	whose promote has failed within flap_window; *cssc sequence retry promote* on it, or a boot, ends that. Default: "0s", never.
+	The master hands over to a node that precedes it in the node table when that node has been healthy for this long. That
+	excludes a node from which an operator has moved the role with *cssc switchover*, and a node that has reached flap_limit or whose
+	promote has failed within flap_window. To allow such a node again, boot it or run *cssc sequence retry promote* on it. Default: "0s",
+	never.
 
 *two_node*
 	What happens if exactly two nodes have a vote, see _two-nodes.md_. With every value, the master continues alone if it loses the other node.
 
-	With _hold_, the default, a takeover from a silent master needs *cssc failover --fenced*. With _fence_, the vice powers a lost master off
-	and takes over. Both nodes then need a _[[fence]]_ entry.
+	With _hold_, the default, a takeover from an unreachable master needs *cssc failover --fenced*. With _fence_, the vice powers a lost
+	master off and takes over. Both nodes then need a _[[fence]]_ entry.
 
-	With _available_, a node takes over when the other one is silent and nobody answers ARP or neighbor discovery for the master's addresses.
+	With _available_, a node takes over when the other node is unreachable and nobody answers ARP or neighbor discovery for the master's
+	addresses.
 	*Both nodes are master while the clients' network separates them* (split brain). The value needs an _[[address]]_ of the
 	master before any service, and is refused with a third node, a witness, or data that cssc knows of.
 
@@ -622,8 +625,8 @@ NAME is master or vice. Nodes may have different values.
 *on_member_failure*
 	What the node does when a unit of a level fails or is stopped after its start, its check fails, or a component reports that it is
 	unhealthy. The failure is always reported. A unit does not count if its _[[component]]_ or its level has
-	*on_failure = "continue"*. The value of the vice applies to every node but the master. A failing check of the node
-	moves the role with any value.
+	*on_failure = "continue"*. The value of the vice applies to every node but the master. A failing check of the node can cause a failover
+	whatever the value is.
 
 	_switchover_
 		The master hands over to a node that serves better. If there is none, it acts as for _restart_. Only for the master,
@@ -685,7 +688,7 @@ and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 	The maximum number of callbacks of one connection. Default: 1024.
 
 *arp_rate*
-	The maximum number of ARP packets per second that the addresses and the port check send on one interface, from 4 to 1000. Neighbor
+	The maximum number of ARP packets per second that the addresses and the network check send on one interface, from 4 to 1000. Neighbor
 	discovery has the same limit. A change applies to each address from its next start. Default: 12.
 
 *port_check*

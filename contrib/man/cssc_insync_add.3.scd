@@ -24,7 +24,7 @@ Only the service on the master changes the set. _term_ is that in which it was p
 	The node is in the set.
 
 *CSSC_EAGAIN*
-	The agent does not run or does not hear the node, or the outcome is not known yet. Repeat the call.
+	The agent does not run or cannot reach the node, or the outcome is not known yet. Repeat the call.
 
 *CSSC_EINVAL*
 	The component name is missing or invalid, or the node is unknown or not eligible.

@@ -14,7 +14,7 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 
 # DESCRIPTION
 
-*cssc_insync_remove*() removes a node from the in-sync set of a component. Only after it has succeeded may the service acknowledge writes without that node. It is no error if the node is not in the set.
+*cssc_insync_remove*() removes a node from the in-sync set of a component. Only after it has succeeded may the service acknowledge writes without that node. It is not an error if the node is not in the set.
 
 *cssc_insync_add*(3) says who may change the set, what _term_ and a _node_ of NULL mean, and how long the call may take.
 

@@ -34,6 +34,8 @@ ends with the lease.
 
 ## Lists
 
+*cssc address add* writes _ips_ if you give it several addresses. An address that you add later joins a list that has the same settings.
+
 All _ips_ of one role and level share a unit, such as cssc-addresses@master.service, cssc-addresses@master-0.service or
 cssc-addresses@vice-fallback.service. It starts when all its addresses are there, and fails with the first one that fails, which it names.
 Drop-ins of cssc-address@.service do not apply to it, and it cannot have a process of its own.
@@ -43,8 +45,38 @@ failed, and the program tries again after 10 s. An address that changes only its
 
 ## The lease
 
+An address has a lifetime of 1 s, which the program renews every 250 ms while the lease lasts. So the kernel removes the address even if all
+processes are frozen. In a pair without a witness, no node takes over merely because time has passed. The lifetime there is 5 s, and is
+renewed every 4 s.
+
+- The kernel counts lifetimes in whole seconds, so it cannot enforce a lease under 1.8 s, as in the profiles _fast_ and _floor_. The program
+  then removes the address itself. If all processes are frozen, the next master waits up to 1.25 s until the old master stops answering.
+- The kernel checks lifetimes at most once a second. If another program changes any address of the node at the wrong moment, the address
+  expires after 1.9 s. This matters only while neither this program nor the guard runs.
+- An address can expire while its virtual machine is paused for a second. It returns when the lease is renewed, and its connections
+  continue.
+
+## The address of the vice
+
+Two nodes may briefly both be vice after a network cut, so the vice's address has its own lease. That lease is as long as the master's, but
+at least 2 s. The master grants it, so no node has the address while there is no master. For the same reason, the address can be missing for
+about a second after the virtual machine of either node was paused.
+
 The start of a vice's address waits up to 10 s for the vice's lease, except with _fallback_. After that, the address is added as soon as the
 lease is granted.
+
+With _fallback_, the master has the address while the vice cannot serve. Each move waits for the previous lease to end, so that the address
+is never on two nodes:
+
+- If the vice is lost, the address moves to the master after two leases.
+- If the vice becomes less healthy than the master, the address moves after one lease. All addresses of the vice share that lease, so this
+  happens only if all of them have _fallback_.
+- If the vice's data are too old for readers, the address leaves the vice at once, and reaches the master after one lease.
+- When a vice can serve again, the address moves there after one lease, and is on no node for about a second.
+- If the vice becomes master, it keeps the address until another node is vice.
+
+Because of the shared lease, one address with _fallback_ makes all addresses of the vice wait for a whole lease in a switchover. Addresses
+without _fallback_ then come after the vice's _init_, and delay it by 10 s for each level that has such an address.
 
 ## The service
 
@@ -55,6 +87,17 @@ the stop.
 No address is lost if the service restarts within 0.75 s. If it is not back after 5 s, or if the unit's request file is removed, the agent
 counts the unit as failed, although systemd shows it as active. An address that is deleted is added again at once. If that fails for 5 s
 outside a pause, the unit fails. Loss of carrier does not fail it.
+
+If the service hangs, systemd restarts it after 2 s. The addresses may expire meanwhile, and then return.
+
+## Connections
+
+When an address is stopped, the program resets its TCP connections. Clients can then reconnect at once, and a server that stops gracefully
+does not wait for connections that can never end. This needs a kernel with CONFIG_INET_DIAG_DESTROY, such as Debian's. To let requests
+finish instead, give the address a lower _level_ than the service.
+
+If the node also has the address on lo, as for direct routing, its connections to the address outlast its role. Its checks of the address
+then reach only the node itself.
 
 ## Conflicts and announcements
 
@@ -67,6 +110,20 @@ arp_ignore 1 or 2.
 
 Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and announcements. For IPv6 the interface needs no link-local
 address, and announcements have the router flag if it forwards packets.
+
+A switch that suppresses ARP, as in EVPN, answers from its cache even if the last master is dead. The program therefore verifies an answer
+by unicast. If the named machine does not answer, the cache is stale, and the address is added after 0.1 s. If the switch answers every
+request, conflicts cannot be detected. The address is then added after 2 s, when it has expired on the previous master.
+
+The master tests for a conflict before a switchover too. While another machine answers, the next master could not add the address. So the
+master keeps its role, unless clients cannot reach it.
+
+Announcements are repeated every 2 s. That also brings back clients which a resumed virtual machine has misdirected by answering queued ARP
+requests.
+
+Tests and announcements stay within _limits.arp_rate_, because a switch may disable a port that sends more. The kernel's own packets are not
+counted. The default is enough to move five addresses at once, and ten within a second. Further addresses are added after 2 s without a test
+for conflicts, and about ten are announced each second.
 
 ## Prefix and source
 
@@ -89,6 +146,32 @@ the other IPv6 addresses are deprecated. The agent still reaches the other nodes
 
 An address with _mac_ is on a macvlan, such as cssc2.000133. While it has an IPv4 address, the program sets arp_ignore=1 and arp_announce=2
 on the parent interface, so /proc/sys/net must be writable.
+
+The parent then answers ARP only for its own addresses, and no longer for addresses on lo. Packets arrive on the macvlan, so a routing rule
+with _iif_ and the name of the parent does not match them.
+
+## Programs that bind or follow addresses
+
+The plan of a change and *cssc verify* warn about Postfix, and about a service that binds the address where cssc does not enable
+ip_nonlocal_bind for it. They search only the unit file and the service's usual files in /etc, and do not resolve host names.
+
+Each renewal is a netlink notification. A program that follows addresses and stalls for seconds can miss some notifications; BIND then stops
+scanning for new addresses. With 20 addresses or more, raise net.core.rmem_default, or route a network to one address.
+
+ntpd listens on a new address only after a few seconds in which no address has changed, and each renewal counts as a change. In a pair
+without a witness, renewals are rare enough, and ntpd answers within about 5 s. It never answers with three voters, or if the node also has
+an address of the vice or an address with its own process. This hook restarts ntpd when the address arrives:
+
+```
+[[hook]]
+name = "ntpd"
+address = "192.0.2.100"
+user = "root"
+master = "systemctl try-restart ntpsec.service"
+```
+
+ntpd must then synchronize again before clients accept its time, so give its servers _iburst_. *cssc address add*, *cssc migrate* and
+*cssc doctor* print the command that adds this hook, if ntpd is enabled on the node where they run.
 
 # DROP-INS
 

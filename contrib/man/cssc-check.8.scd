@@ -73,6 +73,19 @@ _limits.port_check_ = false turns it off. Its state is:
 *idle*
 	The interface has no carrier.
 
+The check asks the default gateway or else a client, and another node. It keeps a third machine in reserve, because the gateway and the
+master may fail together. The nodes tell each other which machines they ask. The check sends a request every 0.6 s, and at most five a
+second while nobody answers, so it finds a dead port within 2.8 s.
+
+- A port that loses some packets still serves clients, so the check fails only if more than three quarters are lost.
+- If more than a third is lost, the node could miss the answer of a master. Its network then counts as unreliable, also for up to 15 s
+  afterwards. That delays a takeover between two nodes, see *cssc-safety*(7).
+- A node that can reach only the gateway, as behind an isolated port, asks half as often, because the gateway may limit its answers. It
+  finds a dead port within about 5 s.
+- Without a gateway, the check must know a client and a second machine, because a single machine may simply have been switched off.
+- If all known machines disappear at once, that looks like a dead port. The check then fails until any machine answers.
+- If the check fails on all nodes, a failover would not help. The master stays, and the status says that it may be unreachable.
+
 # COMMANDS
 
 systemd calls these.

@@ -44,8 +44,49 @@ no unit of the master runs or can start.
 *Stopping agent and guard on a master therefore resets the node*, but a restart of the guard does not. The set-up is in
 /usr/share/doc/cssc/docs/fencing.md.
 
-The guard refuses a device that systemd would use, as it does by default for a reboot, or that may not reset the machine in time. That page
-lists these faults.
+The guard refuses a device that systemd would use, as it does by default for a reboot, or that may not reset the machine in time.
+*cssc status* on the node and *cssc doctor* report such a device. The node can still become master, but the next master then needs another
+proof that this node has stopped.
+
+## Faults of the device
+
+*The device does not exist, or is not a watchdog.*
+	Load the driver, or correct *watchdog*. ipmi_watchdog provides only /dev/watchdog, and only if you blacklist the other drivers in
+	/etc/modprobe.d.
+
+*systemd or another program uses the device.*
+	Turn off systemd's use of the watchdog, or set WatchdogDevice= to a second watchdog. Stop a program such as *watchdog* or *sbd*.
+
+*The driver refuses or changes the timeout, or keeps a pretimeout.*
+	Set *watchdog_timeout* as the message says.
+
+*ipmi_watchdog has action=none.*
+	Load the driver with action=reset.
+
+*The driver stops when its device is closed, or only raises an alarm.*
+	Use another device, because this device may never reset the machine.
+
+*The device cannot be stopped (nowayout).*
+	No fix is needed. The guard feeds the device on every node, and leaves a standby up to 10 minutes to shut down.
+
+## Resets
+
+After a lost lease, the machine is reset if a unit of the master still runs or is mounted. It is also reset if systemd does not answer,
+because the guard then cannot tell. The next master calculates its wait from the timeout that the driver reports. The wait ends early if the
+old master reports that it has stopped.
+
+The guard clears a pretimeout, such as that of hpwdt, because the pretimeout would panic the kernel early. A reset therefore leaves no crash
+dump. If the pretimeout cannot be cleared, the units have that much less time to stop.
+
+A dead shared disk would reset one master after the other. So after two resets in a row, a node counts as unhealthy for 10 minutes, and is
+elected only if no other node is better. That time doubles with each further reset, up to 24 hours. A master's loss of power looks the same,
+and counts as a reset. *cssc unlock* or an hour as master clears the count.
+
+A shutdown that bypasses the agent, such as *systemctl start reboot.target*, can leave the watchdog armed. The shutdown then has one timeout
+to finish, and the next boot counts a reset.
+
+A watchdog does not count while the machine is suspended. It resets nothing if the firmware has disabled it, or if it is softdog with
+soft_noboot=1. The guard cannot detect these cases.
 
 # WHAT IS NOT GUARANTEED
 

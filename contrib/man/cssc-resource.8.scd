@@ -28,6 +28,77 @@ state is unknown, every node shows a problem, and cssc-evict@_NAME_.service stop
 node that reaches this one starts the resource. Mask cssc-probe@_NAME_.service to exempt a resource on one node. A resource
 with the role _all_ is probed only at its start.
 
+## Results of the monitor
+
+The resource has failed as soon as the monitor reports "not running" or a failure. A monitor that times out, is killed, or returns an
+undefined status says less about the resource, so that must happen twice in a row. If the monitor reports "degraded" or cannot be executed,
+the resource keeps running, and *cssc status* on that node shows why.
+
+## Results of a probe
+
+- If the resource is not running or not usable on this node, or its agent is not installed, nothing happens.
+- An error or a timeout counts like "running", because the resource may run. A start on another node waits for the stop, within the timeout
+  of its level.
+- If the agent rejects the probe or cannot be executed, the node reports that, and the previous result counts.
+- If a probe takes over 5 s, the previous result counts too, so that a slow node does not hold up a takeover.
+
+With _stray = "report"_, the node leaves the resource running. A start on another node still waits, because the resource would run twice. To
+end the wait, run *systemctl start cssc-evict@*_NAME_ on the node that runs the resource.
+
+## Resources of all nodes
+
+A resource with the role _all_ starts in _init_, before the master's resources of its level. While it is down, later levels and addresses do
+not start on that node, because they may need it. To let them start, give cssc-resource@_NAME_.service and cssc-monitor@_NAME_.service each
+a _[[component]]_ with _on_failure = "continue"_. Unlike other units, the resource is then still restarted. The role _all_ is refused while
+a node runs version 0.4.
+
+## Resources with two_node = "available"
+
+Such a pair can have two masters, so a resource of a role must keep no data. It may use ocf:pacemaker:Dummy, and these agents of the
+provider heartbeat: apache, nginx, haproxy, pound, varnish, Squid, ldirectord, mysql-proxy, MailTo, Delay, Dummy, IPaddr, IPaddr2, IPv6addr,
+IPsrcaddr, Route, SendArp, portblock, iface-bridge, iface-macvlan and iface-vlan. A resource of all nodes runs twice anyway, and may use any
+agent. No resource is allowed while a node runs version 0.4.
+
+## Limits
+
+The actions promote and notify are never called. The end of a lease kills the processes in the resource's unit, including those started by
+*su -* and *runuser -*. *cssc-safety*(7) lists the processes that it does not kill.
+
+# FENCE AGENTS
+
+This program also runs the agent of each _[[fence]]_ entry. *cssc apply* refuses wrong options, and warns if the agent may leave the node
+running.
+
+## Options and time limits
+
+An option that is false is left out, because most agents take any value as true. If the option is true by default, the agent gets 0, which
+only some agents obey. With ssl_insecure = false, the certificate is verified. With verbose = true, the agent logs more.
+
+The entry's _timeout_ replaces the agent's own time limits, unless you set one of those limits or retry_on. fence_ldom and fence_raritan_px3
+keep their own limits. The _timeout_ includes a request for the agent's metadata before each action. An agent that is not built on the
+library of the fence-agents project is also asked for the status before a power-off.
+
+## Checks of the devices
+
+Each eligible node checks the devices of the other nodes at its start, after a change, and hourly. A device that fails is first checked
+again after 30 s. It is still tried when it is needed, because it may have recovered.
+
+- The check finds a wrong password or address, a dead or slow BMC, and a *virsh* that sudo refuses or that answers in another language.
+  fence_ipmilan reports a wrong password as a wrong plug.
+- Only *cssc fence test* finds an outlet that is missing in the entries, or a device that switches another machine. Until then, such a
+  method *confirms a power-off that has not happened*. If the test switches a third node off, it switches that node on again.
+- A method also counts as _miswired_ if its devices report "off" while their node runs, because they would confirm any power-off.
+- If *virsh* shows a machine as "in shutdown" or "pmsuspended", *fence_virsh confirms although it has stopped nothing*. No check finds that.
+
+## Passwords
+
+The agent gets the _secrets_ on standard input. They are removed from its output, and the agent has no access to syslog, where it could log
+them. Passwords can still leak in three ways:
+
+- An agent writes its debug_file itself, with the passwords.
+- The output of a password_script is not removed if it changes with each run.
+- fence_ipmilan passes its password to *ipmitool* as an argument. Mount /proc with hidepid=invisible to hide it from other users.
+
 # COMMANDS
 
 systemd calls these.

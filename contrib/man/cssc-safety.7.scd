@@ -50,6 +50,17 @@ disk to another group only when no node can still have it in the former one. A m
 Links cannot give a unit to two groups, but its unlisted dependencies can run twice; see *cssc-units*(7).
 An in-sync set belongs to one group, so keep the services and the address of replicated data in the group of that data.
 
+Only a command or *cssc apply* asks all nodes before such a move, so *cssc reload* refuses it, and the next boot restores the agreed file. A
+removed group keeps its votes and checkpoints, so that adding it again does not promote old data. If a voter was removed or replaced
+meanwhile, the group would wait for that voter, and therefore needs a new name.
+
+If a group cannot stop a unit, a lock or an unforced shutdown of the node fails, and *cssc log* shows the unit. The other groups can then
+use the node again, so that one stuck unit does not take the node from all groups.
+
+A unit that is only attached or enabled for a target belongs to the group of that target. Where a link is ignored, Wants= and Requires= in a
+drop-in of the target are ignored too, and *cssc verify* shows the file. A service with EnvironmentFile=/run/cssc/role.env gets the role and
+the term of its own group.
+
 # THE LEASE
 
 A lease is the time for which a master may act without a new answer from a majority of the voters. Each voter that answers *promises* to
@@ -149,12 +160,30 @@ Only a node that could be master uses a _[[fence]]_ entry, and never in a pause.
 - *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
 - *The last master*, with *require_stopped*, one lease after the next election.
 
+A stop has timed out when a unit has survived its stop time, or when a resource still cannot stop after 90 s. That includes a stop that
+_on_failure = "retry"_ repeats, and does not depend on _two_node_. A master that still has its lease asks for the power-off only if another
+node would serve better, because clients would otherwise gain nothing.
+
+With _power_on_, the fenced node is switched on again. A canceled or unconfirmed power-off may still arrive, so a node that becomes
+unreachable within a minute of such an attempt is switched on too. If the last attempt found the machine already off, only a BMC or a power
+strip of a physical machine switches it on. A hypervisor, or a fence agent that cssc does not know, might resume a suspended master. That
+also applies if an earlier attempt has stopped the machine, because the machine may have run since.
+
 ## Waiting for the last master
 
 With *require_stopped = true*, a new master starts nothing until the *last active node* is retired. That is the last machine that was
 allowed to start the master's units. The setting takes effect when the running master has recorded itself as the last active node. It has no
 effect beside nodes of 0.1 or 0.2.
 *cssc status* reports that, and each wait with the command that ends it.
+
+- If the waiting master fails too, it has started nothing, so the next master waits for the same node. *cssc status --json* shows that node.
+- Turning the setting on restarts nothing. If the master is lost before it has recorded itself, any eligible node may have been active, so
+  the next master needs a proof for each of them.
+- A reinstalled or replaced node cannot confirm that its former installation has stopped, and is not powered off. Wait for the watchdog, or
+  run *cssc failover --fenced* with its name. The same applies to a removed node.
+- A node's report that it has stopped is not saved. If that node stays off after a shutdown of all nodes, the next master needs another
+  proof.
+- While a new master waits, it keeps running the units of its former role. If it has just booted, its _init_ waits too.
 
 ## The operator's confirmation
 
@@ -166,6 +195,9 @@ in-sync set refuses it, only another master that answers.
 
 Do not let a script power-cycle the peer and then confirm that it is off. Behind a cut link, each node does so in turn, and both end as
 masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.
+
+To catch a mistake, *cssc failover --fenced* asks the fence devices whether the node has power. If no device answers within 8 s, your
+confirmation counts.
 
 ## A node that returns
 
@@ -237,14 +269,66 @@ majority is back. *cssc doctor* shows what losing each node would do.
 The third voter may be a tiebreaker: a *cssc-witness*(8), or a voting-only node. It needs a reliable disk and clock, and must not share a
 host or a switch with another voter.
 
+## Several networks
+
+With *more_addresses*, every datagram is sent once on each network. A failed network delays single requests by up to 250 ms. Commands need
+one network that works in both directions. An agent also starts while one of its addresses is missing, and uses that address when it
+appears. Services get only the first address of other nodes.
+
+When you replace the first network, the nodes lose contact for a moment, which _restart_grace_ covers. Above 50 nodes, a fault between two
+nodes other than the master is found only when they next exchange gossip.
+
+If all eligible nodes share a network that the cluster does not use, *cssc address add*, *cssc migrate* and *cssc doctor* print the commands
+that add it.
+
 ## Two nodes
 
 The master continues indefinitely without the other node. The other node is headless until the master returns or is retired. A node that
 boots while the other is off does not become master, even if it was before, unless it is the sole voter.
 
+## Two nodes with two_node = "fence"
+
+The status shows "can fail over" while the devices work, and the vice is up, unlocked, in sync and as healthy as the master.
+
+- A vice that has no carrier for clients, has a dead port, or lacks a service would serve worse than the master. It takes over only if a
+  device reports that the master is off already. The vice notices a lost carrier only through an address or a check, and a service that
+  cannot start only when it tries to start it.
+- A master that sends but receives nothing serves nobody, although its messages arrive. If its network check fails outside a pause, the
+  vice powers it off after five leases. Otherwise the vice only reports that it cannot reach the master.
+- If the link returns before the power is cut, the vice cancels the attempt.
+- An unstable link could make the nodes power each other off in turn. So after _flap_limit_ lost masters within _flap_window_, the vice
+  waits up to 30 s before it powers off a master that has power. Restarting both agents at once clears that count.
+- For up to _window_ after it loses the vice, the master refuses *cssc apply*, *cssc pause*, locks and changes of an in-sync set, because a
+  takeover would lose them. The wait ends when a device reports that the vice is off, or with *cssc failover --fenced* on the master. A
+  hypervisor also reports a suspended vice as off, so power such a vice off instead of resuming it.
+
 ## Two nodes with two_node = "available"
 
-_two-nodes.md_ has the cases. The limits:
+A node that cannot reach the other node becomes master when its ARP probes have found nobody for one lease. That also applies to an unlocked
+node that boots alone, and to a master that has stepped down. Clients have no other server then, so neither _flap_limit_ nor a read-only
+/var/lib/cssc delays the takeover.
+
+A node whose network is unreliable may miss the master's answer, so it waits 35 s instead. Its network counts as unreliable in these cases:
+
+- Its network check loses more than a third of the packets, or a ping check does not pass. There is no wait if the master's check was
+  failing too, because the fault is then not this node's.
+- Its probes have missed the running master five times in a row. Both nodes test the probe once a minute, and report wrong results as
+  _probe-unsure_. Any later answer of the master ends this case.
+- The network answers in place of any machine, or the answer comes from a third machine that the master has found too. That machine still
+  keeps a node from adding the address.
+
+A broken master may step down and return every few seconds. While the network stays unreliable, answers within 70 s therefore do not restart
+the wait, or the vice would never take over. A node that receives nothing could serve nobody, so the wait also lasts until its interface has
+received ARP or IP packets twice within 3 s.
+
+A master without an agent could not step down for a second master. So an agent that is stopped first switches over, and waits for its
+services to stop. If it cannot switch over, the addresses and services end after _restart_grace_. If the agent crashes or hangs, they end
+one lease later, unless a new agent runs for half a lease. A restart of the agent, an upgrade and a pause keep them.
+
+After *cssc failover --fenced*, the master accepts changes alone until it can reach the other node, or until its own agent restarts. After
+a split, the warning _two-masters_ stays for an hour. It describes the past, so *cssc status --check* does not fail for it.
+
+The limits:
 
 - Both nodes are master while the clients' network separates them and they cannot reach each other. A network that no longer passes the
   probe has that effect after 35 s.

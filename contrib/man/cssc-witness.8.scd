@@ -53,6 +53,21 @@ Root runs each command as the owner of _DIR_.
 *--version*
 	Prints the version.
 
+# FAULTS
+
+The witness must save a vote before it casts it. While its disk is full or slow, it therefore keeps answering the present master, but no
+node can take over. To notice that fault early, it syncs a small file for each cluster and group once a minute, and once a lease while the
+vice cannot reach the master. A master that steps down before the fault is noticed is not elected again.
+
+While the vice is lost, the master depends on the witness. If the vice is off, *cssc failover --fenced* _VICE_ on the master ends that
+dependence until the vice returns.
+
+A vice that is shut down while the witness is off gives up its vote, so that the master can continue alone. If the master is then lost too,
+the vice may lack its changes, and waits for *cssc failover --fenced* _MASTER_.
+
+Each node reports its own connection to the witness, and all nodes report a node that has no connection. All nodes need version 0.4 or
+later.
+
 # TRUST
 
 The token has a key that can only vote, and does not reveal the cluster's key. Connections use TLS 1.3, and both sides check the other's

@@ -556,7 +556,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc fence list*
 	List each _[[fence]]_ device for every node that would use it, with its last result: _on_, _off_, _reachable_ (it cannot report the power),
-	_failed_, _miswired_ or _unknown_. _fencing.md_ says when devices are checked.
+	_failed_, _miswired_ or _unknown_. *cssc-resource*(8) says when devices are checked.
 
 *cssc fence check*
 	Check the devices now, without switching them. The exit status is 1 unless every eligible node has answered and all devices are usable.

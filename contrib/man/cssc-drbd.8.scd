@@ -93,7 +93,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	For *setup* and both runs of *adopt*: the group whose master mounts it. Default: *CSSC_GROUP*, or the default group.
 
 *--format*
-	For *setup*: make a new ext4 file system.
+	For *setup*: make a new ext4 file system. An empty device needs this option. Any other device also needs *--overwrite*
+	to be formatted.
 
 *--overwrite*
 	Destroy what the devices hold. A device counts as empty if it has no signature, and only zeros in its first and last MiB. For the
@@ -135,6 +136,63 @@ switchover. As master it keeps serving, but removes the other node from the in-s
 
 A node that lacks the kernel module, or whose files *drbdadm* rejects, tries again every 5 s. When you change the host name, also change it
 after *on* in the file of that node.
+
+# SERVICES ON THE DISK
+
+The mount is at level 0, and services start later by default. A _[[resource]]_ that uses the files needs _level = 1_, so that it starts
+after the mount.
+
+A service of another group is refused if its unit depends on the mount, as by *RequiresMountsFor=*, because it could run on the other node.
+cssc cannot see a path in a service's own configuration, or which address its clients use.
+
+# A HANDOVER
+
+Only one node may be primary. So when its services have stopped, the master keeps its role until it has made the device secondary:
+
+. Every process that still uses the file system gets SIGTERM, and SIGKILL after 5 s. That includes a container that has kept the mount. If
+  new processes keep coming, the file system is unmounted lazily, so that they no longer find it.
+. Bind mounts of the file system, and mounts below it, are unmounted in every namespace, because they keep the device open.
+. The cache is written back, however long that takes, so that no write is lost. A shutdown is limited by _shutdown.timeout_.
+
+If a user cannot be ended, such as a loop device, an overlay or a socket unit, the switchover fails after 20 to 40 s. The master then starts
+its services again.
+
+# FAULTS
+
+*The standby or the replication link is lost*
+	Writes wait until the standby has left the in-sync set, because until then it could be promoted. That takes about 1.5 leases. With
+	_two\_node = "fence"_ it takes up to _window_, unless the fence device reports that the standby is off.
+
+*The master loses only the cluster's link*
+	The standby takes over, and the former master replicates from it.
+
+*The master loses both links*
+	The master cannot remove the standby from the set, so it acknowledges no more writes. At the end of its lease, it kills every
+	process that uses the file system, and unmounts it.
+
+*A disk fails, or its backing storage is full*
+	A standby leaves the set, and tries its disk again at least once a minute. A master continues on the standby's disk, and hands over.
+	DRBD acknowledges a write that has failed on one disk, so the node marks its copy at once. The last writes can still be lost if the
+	power or the other disk fails within moments.
+
+*The master's disk hangs without an error*
+	Writes wait, and *cssc status* says so after 30 s. See *disk-timeout* below.
+
+*A node lacks the kernel module, or drbdadm rejects its files*
+	The node is unhealthy and gives up its role, unless it already serves the disk. It rejoins when the cause is gone.
+
+*Both nodes lose power*
+	The former master waits 15 s for the other copy, which DRBD may find newer, and then continues alone. DRBD does not wait until the
+	standby's disk has emptied its write cache, so the former standby is not promoted until it has met the other copy. If its disk has
+	no volatile cache ("write through" in /sys/block/\*/queue/write_cache), it too continues after 15 s.
+
+*cssc-drbd hangs or is killed*
+	Writes continue. If the link is lost meanwhile, they wait until systemd has restarted the program, which must remove the standby
+	from the set.
+
+*You accept a loss of data*
+	The other copy is *overwritten* when its node returns, because two copies cannot be merged. To save it first, boot that node with
+	the kernel parameter _cssc.standalone_.
 
 # A DISK THAT HAS FAILED
 

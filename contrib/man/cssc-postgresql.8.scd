@@ -24,7 +24,7 @@ cssc-postgresql, cssc-postgresql.service, cssc-postgresql-spare.service - run Po
 
 cssc-postgresql runs the primary of one PostgreSQL database cluster on the master, and a standby on each other eligible node. It keeps the
 in-sync set of the component _postgresql_. It needs PostgreSQL 15 or later, with the system user and
-superuser _postgres_. /usr/share/doc/cssc/docs/postgresql.md describes the set-up, the guarantees and the limits.
+superuser _postgres_. /usr/share/doc/cssc/docs/postgresql.md describes the set-up and the guarantees.
 
 # COMMANDS
 
@@ -175,6 +175,170 @@ postgres on the local socket. For a host name, these lines and the replication u
 The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
 cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
 With archive_timeout, it writes the message only while it suspects a fault of a standby or of the disk.
+
+# FAULTS
+
+In the synchronous and strict modes, no acknowledged transaction is lost by the faults below, or by one emptied data directory while all
+servers are in sync. *cssc status* shows each fault. It also shows the lag, the progress of a copy, a pending restart, and settings that
+differ.
+
+*The master is lost*
+	A standby in sync takes over, however long it needs to replay its log. It ends the transactions of readers that hold up the replay.
+
+*A standby is lost*
+	Commits wait until the standby has left the in-sync set, because until then it could be promoted. It leaves at once if its
+	connection closes, and otherwise after *standby_timeout*.
+
+*A standby is slow*
+	The standby leaves the set if commits wait for it for *standby_timeout* while another standby has them, or if its replay stalls
+	under remote_apply. A switchover to a standby whose replay is 5 s behind is refused, because clients would wait for that replay.
+
+*An asynchronous standby lags*
+	The standby leaves the set when its lag exceeds *max_lag*. A failover can lose more than that, because the lag is measured only five
+	times a second, and a master without a quorum cannot change the set.
+
+*The primary crashes*
+	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over. Each failover interrupts
+	clients, so once *flap_limit* of *cssc.toml*(5) is reached, the server is only restarted in place.
+
+*The file system is full, or a tablespace loses its files*
+	The master hands over to a healthy node. A standby that has lost files makes a new copy. A standby that lacks the directory of a new
+	tablespace stops until you create it, so create that directory on all servers first.
+
+*The server would not start again*
+	A trial start finds an error in a file, a missing library or an unreadable TLS key within 30 s. The running server keeps its last
+	valid settings, and can still take over from a lost master. A switchover to it is refused. A switchover is also refused if the
+	standby lacks the locale of a database.
+
+*config.toml cannot be read*
+	The node is unhealthy until you have repaired the file.
+
+*A former primary returns*
+	pg_rewind discards what the server has never acknowledged. If that fails for half a minute, or if the log is gone, the node makes a
+	new copy.
+
+*A returning node may have the only copy of acknowledged transactions*
+	A rewind would destroy these transactions, so the node moves its data to _DIRECTORY_.kept-_TIME_ and makes a new copy. This applies
+	to a crashed asynchronous primary, to a primary that was started by hand, and to every other server after
+	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself.
+
+*A standby returns*
+	The standby catches up from its replication slot, which keeps up to max_slot_wal_keep_size. So that it cannot fill the primary's
+	disk, the slot keeps the log only while a tenth of the file system is free (at least 128 MB, at most 2 GB). If the master has
+	changed while the standby was out of sync, only wal_keep_size applies. A standby that has missed more makes a new copy.
+
+# SLOW AND HUNG SERVERS
+
+The primary commits a record once a second. If none succeeds for *hang_timeout*, the node is unhealthy, whether the server hangs, recovers
+or waits for its disk. No timer ends a server that is still working, because a kill would only add a recovery to the wait:
+
+- If a standby in sync takes over, the primary is killed. This is a failover, so the asynchronous mode loses the lag.
+- If no standby takes over, a slow server is reported and left alone.
+- A slow shutdown may take any time. After *hang_timeout*, the status suggests the command that ends it.
+- A server that neither answers nor works for *hang_timeout* is killed and started again. A primary with a standby in sync gets twice as
+  long, so that the failover comes first.
+
+PostgreSQL stops waiting for its last standby only when its checkpointer is free. So if that standby leaves during a long checkpoint,
+commits wait until the checkpoint ends, and the status reports an outage.
+
+A lock on a system catalog, as during *vacuumdb --all --full*, is not an outage, because other sessions can still commit. If the lock holds
+up cssc-postgresql too, the status says so, and no standby can leave the set. The primary then counts as healthy until a process has waited
+for the disk or for a standby for *hang_timeout*. The program sees such a lock in the titles of the processes, so with update_process_title
+= off, the lock can count as a hang.
+
+A killed process that waits for a dead disk cannot end, but it confirms nothing more, so the standby takes over. A late write of that
+process could damage the data. The node therefore stays unhealthy and does not touch its data until the disk has answered, or until a
+reboot.
+
+# READERS
+
+A standby serves readers while its data are no older than *max_read_lag*. It also serves them while it is in sync with a synchronous primary
+that is stopped, because no newer data exist. Otherwise, and while a lock on a catalog keeps it from learning its lag, it gives up the
+vice's addresses, and /replica answers 503. Sessions to the node's own address are not ended.
+
+A standby whose replay only waits for a reader keeps the addresses, so that a long query can finish. All its readers then get older data,
+for up to max_standby_streaming_delay (30 s). hot_standby_feedback = on avoids most such waits.
+
+A stale vice can still take over while it is in sync. So it stays vice, and its addresses do not move to a third server.
+
+No commit waits for an *excluded* standby. So it does not count for the strict mode, and is promoted only if you accept a loss of data.
+
+# ARCHIVING
+
+Only a primary archives, and only its own log files. So a former primary copies its unarchived files to _DIRECTORY_.archive, and runs
+archive_command for them as a standby. *cssc insync list* shows how many files wait. While the command fails, *cssc status --check* fails,
+and a switchover to that node is refused.
+
+- A switchover gives the command up to 5 s to finish its present file, while clients are still served. A command that hangs for longer holds
+  up the shutdown, and so the clients, for 15 s.
+- The program cannot suspend an archive_library, or a command that was set with ALTER SYSTEM. A switchover then waits for all files. If a
+  library hangs for 15 s, its remaining files are not archived.
+- After *--accept-data-loss* or *adopt*, the primary begins a new timeline; take a new backup. Set restore_command, which tells the primary
+  the timelines of the archive. Otherwise it may reuse a number, and archiving fails. Each promotion runs restore_command, so that command
+  must not hang.
+- A node that sets its data aside after *--accept-data-loss* or *adopt* archives nothing more of them, because that history is abandoned.
+- A command without %p, such as pg_probackup's, looks for the file in pg_wal. So the file is linked there while the command runs.
+- After a crash, the command may get a file again. It must then succeed if the archive has the same content.
+
+A server with recovery.signal does not start without *adopt*, because its old data must not count as in sync. An interrupted recovery
+continues by itself if the unit runs; otherwise repeat *adopt*.
+
+# OPERATION
+
+*pg_ctl*
+	*pg_ctl stop* and *pg_ctlcluster stop* stop the unit too, so that no server starts on files on which you work. A smart shutdown
+	becomes a fast one. *systemctl start cssc-postgresql* brings the server back. After *pg_ctl restart*, the server restarts a second
+	time, to return to its unit. Do not use *pg_ctl start* or the single-user mode, because their commits are unprotected until a
+	standby has received them.
+
+*Settings*
+	Each change of the in-sync set reloads the server, and so also loads your edits. ALTER SYSTEM changes one node, and a rewind or a
+	copy replaces the result with the primary's settings. An error in postgresql.auto.conf blocks every reload, so commits can wait
+	until you repair it. A standby uses the primary's value of max_connections and similar limits if that is higher, because PostgreSQL
+	requires it. If the nodes differ in *mode*, the primary's value applies.
+
+*TLS*
+	A hostnossl rule in pg_hba.conf does not force replication to use TLS, because the program's own rules precede yours. Set *sslmode*.
+
+*A new copy*
+	The old data stay in _DIRECTORY_.old-_TIME_ until the copy is complete. While a rewind or a copy is unfinished, the node has no
+	usable data. To use the old data again, pause the cluster, stop the unit, move the directories back, and delete
+	/var/lib/cssc-postgresql/record.json.
+
+*Replication slots*
+	From PostgreSQL 17, a logical slot that was created with _failover_ moves with the primary. A new or returning standby has such a
+	slot only after its consumer has read from the primary. Until then a switchover is refused, because it would lose the slot. All
+	other slots are dropped when their server becomes a standby, and a stop of the primary waits only 1 s for their consumers. The
+	status and the plan of a switchover warn of these slots, and of unlogged tables.
+
+*Subscriptions*
+	A subscription in this database needs synchronous_commit = on, or it confirms rows to its publisher that a failover loses.
+	*cssc status --check* fails until you set that.
+
+*Package upgrades*
+	A server restarts when the program postgres is replaced, because the old program would fail with the new libraries. In a pause the
+	restart waits, and *cssc status --check* fails. If the new program would not start, the server keeps running, and the status shows
+	why. The upgrade of an extension causes no restart; follow its manual.
+
+*RPM distributions*
+	*init* and *join* take the data directory from the distribution's unit, and disable that unit. A standby needs no initdb. It gets
+	the primary's configuration with each copy or rewind, because those files are in the data directory. This is tested with those units
+	on Debian, and not with SELinux.
+
+# LIMITS
+
+- A failover keeps a commit only if that commit has waited for the standbys. A commit with synchronous_commit below on is not protected. The
+  status shows that setting for the server, a role or a database, but cannot see it in one session. A commit whose wait the client cancels
+  is not protected either, and gets a warning instead of an error. A switchover keeps all these commits.
+- Do not change synchronous_standby_names. The program undoes the change, but commits are unprotected until it has.
+- A standby removes all other nodes from the set before its promotion, so that no two nodes begin the same timeline. If it is lost before a
+  standby has caught up, or cannot replay its log, the cluster waits for it. That also holds in the strict mode, and with a third server.
+- cssc does not fail over if the master's disk dies during the promotion. It also does not if the disk holds up cssc-postgresql itself, as a
+  lost NFS server does, or holds up a process in its exit. The status reports the outage; power that node off.
+- The status sees unlogged tables and a missing locale only in databases to which the user postgres can connect on the local socket without
+  a password.
+- Replication uses only the first of a node's addresses.
+- The in-sync set outlasts a removal of the package, and still limits which nodes become master. EXAMPLES shows how to delete it.
 
 # EXIT STATUS
 

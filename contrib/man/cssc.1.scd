@@ -268,7 +268,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		outside its unit, or *--back* is refused.
 
 *cssc migrate pacemaker* [_FILE_]
-	The same for Pacemaker, on one of its nodes; _from-pacemaker.md_ has the steps and the refusals. Pacemaker gets 3 minutes on each node to
+	The same for Pacemaker, on one of its nodes; *MIGRATION* has the steps and the refusals. Pacemaker gets 3 minutes on each node to
 	stop its resources. Corosync, its quorum device and SBD are disabled with it. Without _FILE_, passwords count as losses.
 
 *cssc apply* _FILE_
@@ -840,6 +840,126 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	*--all*
 		List all commands, in groups by task.
+
+# MIGRATION
+
+These are the rules of *cssc import* and *cssc migrate*. _from-keepalived.md_ and _from-pacemaker.md_ have worked examples.
+
+After a move, the old tool would take the addresses a second time. So while /var/lib/cssc/old-tool-retired exists, a start of its units
+succeeds but does nothing. To use the tool for another purpose, remove that file on each node. After a move with version 0.5 or earlier,
+create the file to get this protection.
+
+## The move from keepalived
+
+. The command checks the file, the interfaces, the units and keepalived on all nodes, and notes which TCP ports answer. The standby of a
+  pair tests its ARP probe, because a takeover depends on it. With use_vmac, only step 4 can test the probe.
+. It tries the check scripts. *--dry-run* does not, because a script may change something. It makes the node with the address the master,
+  and stops and disables keepalived on the other nodes.
+. It applies the file. To keep the outage short, keepalived stops on the master only when cssc is waiting for the address. cssc waits up to
+  a minute for that stop. With use_vmac, clients wait a little over a second, because keepalived keeps the MAC until it exits. The hooks for
+  _master_ run after keepalived's last notify scripts, which could otherwise undo their work.
+. It verifies the result. The ports must answer within 15 s, also to a node without the address, and the master's checks and routes must
+  work. Within about 20 s more, a healthy node must be able to take over. A check that had already failed on a standby does not count,
+  because the move has not caused that.
+. With *--drill*, it switches over and back.
+
+If step 2, 4 or 5 fails, the move is undone. It is also undone if an address disappears that keepalived served and the files do not list. An
+interruption has these results:
+
+- After Ctrl-C or a lost ssh session, the command undoes the move before step 3, and otherwise finishes it.
+- If the command is killed or a node is lost before step 3, keepalived is started again within about 10 s.
+- If that happens after the file is agreed, the agents complete the handover, but verify nothing.
+- If a node is lost in step 4 or 5, cssc keeps serving, on another node if need be. The exit status is 6.
+
+keepalived must be the main process of one unit, whose file is not linked. If that unit is not named keepalived.service, it must be running
+on every eligible node, and cannot have a virtual_server. For any other set-up, the command prints the steps of a move by hand. A node that
+is off or runs version 0.4 cannot supply its keepalived.conf, so give *cssc import* a copy of each node's file.
+
+The move may add *one_node* to a check, see *cssc.toml*(5). If you keep your own copy of the file, add the key there too. With such a check,
+a replica takes the address from a lost master before the database has promoted it.
+
+*--back* is refused if keepalived is uninstalled, or if this node's keepalived.conf no longer has the addresses, because nothing would serve
+them. An unreachable node may still have the addresses, so keepalived then starts only if no machine answers for them. Repeat the command
+when that node is back or removed. Until then, a failover to that node restores the addresses and stops keepalived again.
+
+## Instances of keepalived
+
+Instances share a group if they always move together: they are in one sync group, or have the same preferred node, preemption, interface and
+tracks. The first instance that prefers the cluster's first node stays in the default group. Each other group gets _prefer_, and _failback_
+if it preempts. A script that several groups track runs once for each group. An address gets _source_ where keepalived makes it the source
+beside the node's own address.
+
+There are no groups beside a virtual_server, fence devices or a watchdog, because those concern a whole machine. There are also none if a
+group would have no address, if two would have routes or the same virtual MAC, or if there would be more than 16. All checks then count for
+all instances. An instance that prefers the other node gets addresses of the vice, which are gone for about 3 s when the master is lost.
+
+The move adds the empty groups in step 2, which needs this release on all nodes. It makes the node with a group's address its master, and
+verifies and drills each group. Only one keepalived may run in step 3, so all addresses visit that node. If a check keeps them away from it,
+their clients wait from step 2 to step 3. *--back* removes the groups last, when all nodes answer.
+
+## Scripts of keepalived
+
+Imported scripts get _keepalived = true_, so that they need no edit: they run as the same user, in /, and without a sandbox. *cssc-check*(8)
+has the details. A program that changes nothing, such as *curl* or *killall -0*, becomes an ordinary check.
+
+- A service that a script starts lives on in cssc-scripts.service, or in cssc-hooks.service for a notify script. A service that it has
+  started before the move keeps running on every node.
+- A script that stops keepalived stops a dummy process, whether it uses *systemctl*, *service*, the init script, *killall*, *pkill* or the
+  PID file. That includes the notify_down of a real server. The node gives up the addresses, runs its hooks for _stop_, and suspends its
+  check scripts. As under keepalived, it takes no role even if no other node is left. In a pause, it keeps the role that it has.
+- After a restart of the dummy process, the node gives up the addresses until each script has had the time for a run, which is 3 to 25 s.
+  Removing the package acts like a restart, but does not end an earlier stop.
+- An agent that has just started looks at the dummy process before it serves as master, unless cssc-check.service fails.
+- A notify script has no time limit, and delays the next one by at most 10 s.
+
+## Virtual servers of keepalived
+
+cssc-ipvs.service runs *keepalived --check* with the unchanged file. It has no VRRP instances, so lvs_sync_daemon must not name one; the
+report has the line to write.
+
+The move and the drill require that the master's IPVS table has a real server for each TCP port that had one before. A standby that could
+connect to the port must still be able to. A request from a director that has the address on lo never leaves that node. So on such
+directors, the commands only test that the master has the ports open, and *--check* reaches the node that runs the command.
+
+## The move from Pacemaker
+
+. The command translates the CIB, and refuses a loss. It needs Pacemaker to stop everything cleanly. So it also refuses maintenance mode, a
+  failed or unmanaged resource, an unclean node, and a node that only Pacemaker knows.
+. It stops Pacemaker, last on the node with the address. If a stop fails, Pacemaker fences that node as usual. If a resource has not stopped
+  after three minutes, the move is undone.
+. It stops and disables Corosync and SBD. They come last, because Pacemaker needs its quorum until it has ended.
+. cssc starts the services, and the command verifies them as for keepalived. The ports must keep answering for the longest
+  _monitor\_interval_ (10 s if unset, at most 30 s), so that a failing monitor is noticed.
+
+An interruption has these results:
+
+- If the command is killed or a node is lost in step 2 or 3, Pacemaker starts again. If the Corosync of a pair had stopped, it waits for the
+  other node as after a boot, or for *pcs quorum unblock*.
+- If the command is killed in step 4, the file is still applied. Pacemaker returns only if the file is refused.
+- If a node is lost in step 4 before the file is agreed, that node may already run the services. So clients wait until it returns, or until
+  you repeat the command.
+
+## The translation of a CIB
+
+The input is XML, as *pcs cluster cib* prints it. A script for *pcs* or *crm* is not enough.
+
+- What needs a lost resource is left out too, so that no service starts without its storage. Addresses stay.
+- A group that avoids another group runs on that group's vice, which is always a different node.
+- A clone runs on every eligible node, or on the role with which it must be colocated. A clone is lost if it is globally unique, if it must
+  avoid another resource, or if its agent is for storage, a database or node attributes.
+- Passwords are recognized by the name of the parameter, in URLs, and in forms such as "--password X". A form such as "-a X" is not
+  recognized.
+- Two nodes without fencing get _two\_node = "available"_ only if no agent may hold data, because that mode risks split brain. Fence devices
+  and shared disks set _require\_stopped_.
+- An IPaddr2 gets _source = true_ in a narrower IPv4 network, and for IPv6 without preferred_lft and lvs_ipv6_addrlabel, whose default is
+  read from the installed agent. That keeps the source address of outgoing connections.
+
+Resources that no colocation, order or common clone ties together become groups. The first one that prefers the cluster's first node, or no
+node, stays in the default group. Each other group gets _prefer_ from its locations, and _failback_ if that score exceeds its stickiness.
+
+All resources go to one master instead if the cluster has fence devices, a watchdog, a shared disk or a promotable clone. They also do if
+the groups may run on different sets of nodes, if there would be more than 16, or if a group of an _available_ pair has no address to probe.
+The report counts that as a loss.
 
 # GROUPS
 

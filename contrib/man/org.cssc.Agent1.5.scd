@@ -513,6 +513,43 @@ None of them changes.
 *OnFailure s*
 	Failure policy; inherit = as configured.
 
+# IN-SYNC SETS
+
+_replication.md_ explains how a service keeps its set. At most 32 components have one. The sets have these effects:
+
+- Only a node that is in every set can be elected. A successor that is not in sync is refused in a switchover or a lock, even a forced one,
+  because it would lose writes.
+- A node in sync is preferred as the vice, whatever its faults, because no other node could take over.
+- Each step of a rolling reboot waits up to 2 minutes for the nodes that are catching up, except for excluded copies.
+- A shutdown of all nodes stops the master's services after their clients and before the replicas, so that the sets stay as they are.
+- A node with a new /var/lib/cssc is not in sync, because it may have been reinstalled. If it has kept its data,
+  *cssc failover --accept-data-loss* can promote it.
+- *cssc status --check* fails while a running standby is not in sync, unless that node is locked.
+
+Changes take effect in the order of the calls, when a majority of the voters has saved them. Without a majority, a removal waits, and the
+service's writes must wait too. With two\_node = "fence", an unreachable standby may still have permission to fence. Its removal therefore
+waits for up to _window_, unless its device reports that it is off. Each call gives up after 10 s. A waiting call holds up its connection,
+so a service with callbacks should use a second connection.
+
+The field accepted\_losses of the status counts the uses of *cssc failover --accept-data-loss*, so that a service can keep the copy of a
+returning node instead of rewinding it. If the agent exits during that command with *--fenced*, a node whose own copy of the set lists it
+may continue without being counted.
+
+The state in ReportReplicas may have several parts, separated by "; ". The plan of a switchover repeats each part of the master's state that
+begins with "warning: ". Until the first ReportStandby in a boot, the vice has its addresses as usual. While its copy is stale, /vice and
+/replica answer 503.
+
+# CHECKPOINTS
+
+Checkpoints are part of the cluster state. At most 32 components have one, with 32 KiB in all, which always leaves room for the
+configuration. The master saves at most five a second. It waits for up to 2 s when the cluster makes another change, so that checkpoints
+cannot crowd out that change.
+
+A callback of promote has the flag _failover_ if the former master did not hand over, and so could not save a last checkpoint in demote. A
+node that becomes master in init must assume the same. Without the flag, that last write may still have failed, as on a full disk.
+
+A node of version 0.3 keeps the checkpoints, but its services can neither read nor save them. So upgrade all eligible nodes first.
+
 # STATUS DOCUMENT
 
 _GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. _reached_ is the highest init level, and valid only if _reached\_any_ is true. _syncing_ means that missing participants of reached levels are being started. _nodes[].problem_ is the problem that _why_ describes; an earlier release has no _diagnosis_. _notifications_ has the lists _registrations_ and _pending_ for reconnect and node-change, if there are any; *cssc status --json* merges them.

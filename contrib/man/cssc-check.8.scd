@@ -64,7 +64,7 @@ _limits.port_check_ = false turns it off. Its state is:
 *failing*
 	The gateway, or two machines, no longer answer. The check passes again after four answers in a row. One answer is enough if the gateway
 	is the only machine that was ever seen.
-	cssc fails over only to a node whose check passes and is not _untested_, because any other node may have the same fault. That excludes
+	A failover goes only to a node whose check passes and is not _untested_, because any other node may have the same fault. That excludes
 	nodes of version 0.4.
 
 *unknown*

@@ -24,7 +24,7 @@ func TestUnlistedNodeIsToldSo(t *testing.T) {
 		shown := fmt.Sprint(status.Why, status.Nodes, status.Diagnosis, diagnose.Explainer{}.Node(status, diagnose.FindNode(status.Nodes, "n3")))
 		for text, isWanted := range map[string]bool{
 			"not in the node table of n1, n2": true, "run on n1: cssc node add n3=n3:7946": true,
-			"silent": false, "voter reset": false, "--fenced": false,
+			"silent": false, "is unreachable": false, "voter reset": false, "--fenced": false,
 		} {
 			if strings.Contains(shown, text) != isWanted {
 				c.t.Errorf("%q is wanted: %t, in %s", text, isWanted, shown)

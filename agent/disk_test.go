@@ -296,7 +296,7 @@ func TestFullRunMakesAStandbyUnfit(t *testing.T) {
 		disks["n2"].isRunFull.Store(true)
 		c.requireDiskProblem("n2", levels.ProblemNodeUnfit, "/run is full")
 		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
-		requireRefusal(c.t, "switchover", err, "n2 cannot take over: it is less fit than the master: check space:/run fails")
+		requireRefusal(c.t, "switchover", err, "n2 cannot take over: it is less healthy than the master: check space:/run fails")
 		c.waitRole("n3", levels.RoleVice)
 		disks["n2"].isRunFull.Store(false)
 		c.waitNoDiagnosis()

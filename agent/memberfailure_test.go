@@ -67,7 +67,7 @@ func TestSwitchoverToALessFitNodeNeedsForce(t *testing.T) {
 		c.waitRole("n3", levels.RoleVice)
 		request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "uid 0"}
 		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request)
-		if err == nil || !strings.Contains(err.Error(), "less fit than the master: component log is unhealthy: full") {
+		if err == nil || !strings.Contains(err.Error(), "less healthy than the master: component log is unhealthy: full") {
 			t.Fatalf("got %v, want a refusal that names the fault", err)
 		}
 		request.Force = true

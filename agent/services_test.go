@@ -266,7 +266,7 @@ func TestServiceDoesNotRunWithoutTheOneThatItNeeds(t *testing.T) {
 		c.applyWeb(webService + app)
 		requireRefusal("app.service needs web.service; stop it first: cssc service stop app")
 		c.applyWeb(webService + app + stopped)
-		if plan, _ := c.applyWeb(webService + stopped + app + stopped); !strings.Contains(plan, "may move the master role") {
+		if plan, _ := c.applyWeb(webService + stopped + app + stopped); !strings.Contains(plan, "may cause a failover") {
 			t.Errorf("the plan does not say what the stop means for the recovery:\n%s", plan)
 		}
 		requireRefusal("start that first: cssc service start web")

@@ -137,7 +137,7 @@ func TestSuccessorTakesOverAfterItsOwnRestart(t *testing.T) {
 		p.boot("n2")
 		p.run("n2 serves", func() bool { return slices.Equal(p.servingNodes(), []levels.NodeID{"n2"}) })
 		p.pass(time.Minute)
-		if why := p.nodes["n1"].agent.Status().Why; p.off["n1"] || !strings.Contains(why, "n1 has no right to power off n2") {
+		if why := p.nodes["n1"].agent.Status().Why; p.off["n1"] || !strings.Contains(why, "n1 has no permission to fence n2") {
 			p.t.Errorf("n1 is off: %t, and says %q; want it on and waiting", p.off["n1"], why)
 		}
 		p.network.heal()
@@ -194,7 +194,7 @@ func TestChangeWaitsForLostSuccessor(t *testing.T) {
 		p.cut("n2")
 		p.pass(2 * testLease)
 		if err := change(); !errors.Is(err, levels.ErrTryAgain) || errors.Is(err, agreed.ErrUnknownOutcome) ||
-			!strings.Contains(err.Error(), "n2 is silent and may take over") {
+			!strings.Contains(err.Error(), "n2 is unreachable and may take over") {
 			p.t.Errorf("got %v, want a refusal that names n2", err)
 		}
 		if p.pass(testWindow); change() != nil || !slices.Equal(p.servingNodes(), []levels.NodeID{"n1"}) {

@@ -82,7 +82,7 @@ func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
 	request.Force, _ = values[optionForce].(bool)
 	if request.IsLastResort, _ = values[optionLastResort].(bool); request.IsLastResort && fenced != "" {
-		return preparedCall{}, fmt.Errorf("failover: %w: the last resort stands for all silent nodes, so name none", levels.ErrInvalid)
+		return preparedCall{}, fmt.Errorf("failover: %w: the last resort stands for all unreachable nodes, so name none", levels.ErrInvalid)
 	}
 	now, err := s.status()
 	if err != nil {

@@ -52,7 +52,7 @@ const (
 	ProblemNoWitness     ProblemKind = "no-witness"     // a node does not reach the witness, although another one does
 
 	ProblemUnitUnstartable ProblemKind = "unit-unstartable" // systemd cannot start a unit because of its file
-	ProblemStandInStopped  ProblemKind = "stand-in-stopped" // a script or an operator has stopped the stand-in for keepalived
+	ProblemStandInStopped  ProblemKind = "stand-in-stopped" // a script or an operator has stopped the dummy process for keepalived
 )
 
 // Problems of the units, the configuration and the host of a node.

@@ -244,7 +244,7 @@ func (m *Machine) lettingGo() *failure {
 }
 
 func (m *Machine) requestMove(move *plannedMove) {
-	by, reason := ByFailback, fmt.Sprintf("%s is preferred and has been fit for %v", move.to, m.state.Config.Recovery.Failback)
+	by, reason := ByFailback, fmt.Sprintf("%s is preferred and has been healthy for %v", move.to, m.state.Config.Recovery.Failback)
 	if move.cause != nil {
 		by, reason = ByFailedMember, move.cause.String()
 	}
@@ -260,7 +260,7 @@ func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
 		return nil
 	}
 	if next := m.planMove(m.localFaults()); next.at > m.now || ev.To != "" && ev.To != next.to {
-		return obstacle(ProblemNoChange, "the fitness of the nodes has changed since the request")
+		return obstacle(ProblemNoChange, "the health of the nodes has changed since the request")
 	}
 
 	return nil

@@ -14,7 +14,7 @@ const standInHeader = "# Made by cssc-generator from " + names.ConfigFile + ": a
 // standInUnit takes precedence over the installed file of that name, which makes way for keepalived.
 // Its argument is the list of keepalived's units.
 const standInUnit = standInHeader + `[Unit]
-Description=Stand-in for keepalived, which its scripts may stop
+Description=Dummy process for keepalived, which its scripts may stop
 Documentation=man:cssc-check(8)
 PartOf=%[1]s
 # At shutdown it stops after the agent, so that the node has no fault meanwhile.

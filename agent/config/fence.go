@@ -153,7 +153,7 @@ func readFenceAgent(t *table, agent *string) {
 		t.problem("agent", `%.80q is not a fence agent; want a name like "fence_ipmilan", or an absolute path`, *agent)
 	case slices.Contains(noPowerSwitch, filepath.Base(*agent)):
 		t.problem("agent", "%s does not switch the power off, so the node could still serve; "+
-			"use the agent of its management board, power switch or hypervisor", *agent)
+			"use the agent of its BMC, power switch or hypervisor", *agent)
 	}
 }
 

@@ -172,7 +172,7 @@ func (r *reader) checkGroups() {
 	case at >= 0:
 		c.Nodes = slices.Concat(c.Nodes[at:at+1], c.Nodes[:at], c.Nodes[at+1:])
 	case own.prefer != "":
-		r.relation(own.place, "group.prefer", "group %q prefers %q, which is no eligible [[node]]; name another node, or remove prefer",
+		r.relation(own.place, "group.prefer", "group %q prefers %q, which is not an eligible [[node]]; name another node, or remove prefer",
 			own.name, own.prefer)
 	}
 }

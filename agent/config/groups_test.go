@@ -72,7 +72,7 @@ func TestInvalidGroups(t *testing.T) {
 		"[[group]]\nname = \"db\"":                                                   `group "db" is listed twice`,
 		"[[group]]\nname = \"../x\"":                                                 "is not the name of a group",
 		"[[group]]\nname = \"default\"":                                              "stands for the entries without a group",
-		"[[group]]\nname = \"a\"\nprefer = \"n3\"":                                   "no eligible [[node]]",
+		"[[group]]\nname = \"a\"\nprefer = \"n3\"":                                   "not an eligible [[node]]",
 		"[[service]]\nunit = \"cron\"\ngroup = \"bd\"":                               `there is no group "bd"`,
 		"[[service]]\nunit = \"cron\"\ngroup = \"db\"\nrol = \"vice\"":               `did you mean "role"`,
 		"[[service]]\nunit = \"mariadb\"\nrole = \"vice\"":                           "service mariadb.service is in the default group and in group db",

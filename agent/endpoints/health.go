@@ -16,7 +16,7 @@ func exportHealth(to exporter, s *levels.Status) {
 	to.flag("cssc_service_down", "Whether a service or a check of the master has failed, until a master serves again.", s.Outage != "")
 	to.flag("cssc_failover_expected", "Whether the configuration lets the cluster survive the loss of its master.",
 		diagnose.ShouldSurviveMasterLoss(s))
-	to.flag("cssc_failover_possible", "Whether a fit node would take over if the master were lost now.", diagnose.SurvivesMasterLoss(s))
+	to.flag("cssc_failover_possible", "Whether a healthy node would take over if the master were lost now.", diagnose.SurvivesMasterLoss(s))
 	to.flag("cssc_fit", "Whether this node has no fault.", !slices.ContainsFunc(s.Faults, counts))
 	to.gauge("cssc_nodes_unfit", "Nodes that are alive and have a fault, including this one.",
 		counted(s.Nodes, func(n levels.NodeView) bool { return n.Alive && slices.ContainsFunc(n.Faults, counts) }))

@@ -33,7 +33,7 @@ func relinkCommand() *cobra.Command {
 				l.Remote = netip.AddrPortFrom(l.Remote.Addr(), r.remote.Port())
 			}
 			if !isOwnAddress(ctx, l.Local.Addr()) {
-				return fmt.Errorf("%s is no address of this node; see: ip address", l.Local.Addr())
+				return fmt.Errorf("%s is not an address of this node; see: ip address", l.Local.Addr())
 			}
 			err := relink(ctx, c, r, &l)
 			if err = errors.Join(err, execute(context.WithoutCancel(ctx), systemctl("start", c.Name.unit()))); err == nil {

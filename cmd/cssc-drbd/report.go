@@ -71,7 +71,7 @@ func (s *supervisor) obstacle(status *levels.Status, kernel state) string {
 	case found.stale != "" && kernel.Link != mirror.LinkUp:
 		return found.stale
 	case !hasPeer && len(status.Nodes) > 0 && kernel.Link != mirror.LinkUp:
-		return string(s.config.Peer) + " is no eligible node; add it, or name another: cssc-drbd relink " + s.name.String() + " --peer NODE"
+		return string(s.config.Peer) + " is not an eligible node; add it, or name another: cssc-drbd relink " + s.name.String() + " --peer NODE"
 	case s.machine.IsRefused():
 		return "DRBD keeps refusing the connection; for the reason, see: journalctl -k -g drbd"
 	case kernel.Disk == mirror.Inconsistent && isPeerLost && !status.IsServing():

@@ -71,7 +71,7 @@ func (s *session) requireMaster() error {
 		return nil
 	}
 
-	return fmt.Errorf("%s needs the ready master, which %s is not; see: cssc status; to move the role: cssc switchover --to %[2]s",
+	return fmt.Errorf("%s needs the ready master, which %s is not; see: cssc status; to switch over: cssc switchover --to %[2]s",
 		s.command.Name(), s.status.Node)
 }
 

@@ -56,7 +56,7 @@ func TestClusterScreens(t *testing.T) {
 
 needs attention
   ! a service is down: n1: check web fails; details: cssc explain
-  ! n1 is unfit: check web fails:  [2J<b>503</b> $(id) state=passing; details: cssc explain n1
+  ! n1 is unhealthy: check web fails:  [2J<b>503</b> $(id) state=passing; details: cssc explain n1
 `},
 		{"cut off", clitest.ScenarioCutOff(), cli.Attention, "status --check", `plant-7  no master · no vice · term 12 · no quorum, 1 of 4 voters
 

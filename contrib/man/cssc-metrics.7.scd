@@ -146,7 +146,7 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	eligible nodes, and three voters or two with _two_node = "fence"_ or _"available"_.
 
 *cssc_failover_possible*
-	Whether a fit node would take over if the master were lost now. It is 0 without a master, and
+	Whether a healthy node would take over if the master were lost now. It is 0 without a master, and
 	where *cssc_failover_expected* is 0.
 
 *cssc_fence_device_usable*{device,target,agent}

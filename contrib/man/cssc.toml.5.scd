@@ -155,7 +155,7 @@ Settings of one component: the name under which a service registers callbacks, o
 
 *required*
 	Positions, such as ["init:0", "shut:last"], at which the component must have
-	registered; *registration_timeout* limits the wait. If _init_ requires the component, a node that lacks it for 5 s is unfit.
+	registered; *registration_timeout* limits the wait. If _init_ requires the component, a node that lacks it for 5 s is unhealthy.
 
 *timeout*
 	Overrides the timeout of the level and of the sequence.
@@ -179,7 +179,7 @@ Settings of one component: the name under which a service registers callbacks, o
 
 An installed unit that the cluster runs, see *cssc-units*(7). Its links, such as the one in multi-user.target.wants, have no effect while it
 is listed. When a node loads a new or changed entry, the unit keeps running if the node has the role, and is stopped otherwise. *cssc apply*
-refuses a unit that is missing or masked on an eligible node. A node that lacks it later is unfit.
+refuses a unit that is missing or masked on an eligible node. A node that lacks it later is unhealthy.
 
 *unit*
 	The name of a unit of any type; ".service" may be omitted. A unit may have one entry for each role, and keeps running through a change

@@ -651,7 +651,7 @@ role-given-up       error    a node of version 0.2 has given up the master role 
 service-down        error    a service of the master does not run, or a check of the master fails
 service-stopped     warning  a service is stopped on all nodes by "cssc service stop"
 shutdown-canceled   error    the operating system canceled its shutdown after the node had left
-stand-in-stopped    error    a script or an operator has stopped the stand-in for keepalived
+stand-in-stopped    error    a script or an operator has stopped the dummy process for keepalived
 start-blocked       error    a start waits until a resource has stopped on another node
 state-damaged       warning  a state file was damaged and is not used, or was restored
 state-lags          warning  the cluster state of the node stays behind the master's

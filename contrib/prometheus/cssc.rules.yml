@@ -64,7 +64,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "No fit node would take over from the master {{ $labels.instance }}. Run: cssc explain{{ with $labels.group }} --group {{ . }}{{ end }}"
+          summary: "No healthy node would take over from the master {{ $labels.instance }}. Run: cssc explain{{ with $labels.group }} --group {{ . }}{{ end }}"
 
       - alert: CsscCheckFailing
         expr: cssc_check_state{state="failing"} == 1 unless ignoring (state) cssc_check_failure_expected == 1

@@ -92,7 +92,7 @@ func TestTrialMasterWithoutItsServiceGivesTheRoleUp(t *testing.T) {
 		waitStatus(t, broken, "tally")
 		p.Boot(t, sound)
 		p.WaitEntries("beside a master of which "+c.cause, sound, witness)
-		waitStatus(t, sound, "master="+sound.Name, broken.Name+" is unfit", c.cause)
+		waitStatus(t, sound, "master="+sound.Name, broken.Name+" is unhealthy", c.cause)
 
 		broken.WriteFile(t, dropIn, "")
 		broken.PowerCut(t)

@@ -86,7 +86,7 @@ func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 		admin.see(t, "#headline", "master %s ready", leader.Name)
 		master.WriteFile(t, "/etc/fault", output)
 		guest.see(t, "#checks tr", "^fault.*failing.*%s", regexp.QuoteMeta(output))
-		guest.see(t, "#attention li", "%s is unfit", master.Name)
+		guest.see(t, "#attention li", "%s is unhealthy", master.Name)
 		guest.shoot(t, "checks", 1000, "light")
 		master.Run(t, "rm", "/etc/fault")
 		guest.run(t, `await app.locator("#attention").waitFor({state: "hidden"})`)

@@ -69,7 +69,7 @@ func TestTrialActiveActivePair(t *testing.T) {
 
 	c.Expect(n2, 1, "echo typo >/etc/nginx/conf.d/typo.conf; systemctl restart nginx")
 	harness.AwaitSuccess(t, n1, "ip address | grep 192.0.2.101")
-	c.Expect(n2, 6, "cssc status --group second --check", "n2 is unfit.*nginx")
+	c.Expect(n2, 6, "cssc status --group second --check", "n2 is unhealthy.*nginx")
 	c.Expect(n2, 0, "rm /etc/nginx/conf.d/typo.conf")
 	harness.AwaitSuccess(t, n1, "cssc status --check")
 	c.Expect(n1, 0, "cssc switchover 192.0.2.101 --yes", "n2")

@@ -221,7 +221,7 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 		awaitPage(t, l)
 		node.Boot(t)
 		harness.AwaitSuccess(t, node, "pgrep "+cloneProcesses["server"]+" && cssc status | grep -q 'vice="+node.Name+"'")
-		harness.AwaitSuccess(t, node, "cssc status >/run/status; grep -q '"+node.Name+" is unfit' /run/status && ! grep 'not survive' /run/status")
+		harness.AwaitSuccess(t, node, "cssc status >/run/status; grep -q '"+node.Name+" is unhealthy' /run/status && ! grep 'not survive' /run/status")
 	}
 	for _, node := range []*lab.Node{n1, n2} {
 		harness.Shell(t, node, "mv /bin/sleep.off /bin/sleep")

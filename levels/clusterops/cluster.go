@@ -134,7 +134,7 @@ func (c *Cluster) canTakeOver(vice *Node, purpose takeover.Purpose) bool {
 // unfitViceReason explains why the vice must not take over from the master without force, or is empty.
 func (c *Cluster) unfitViceReason() string {
 	if vice := c.node(c.vice()); vice.Node != "" && !c.canTakeOver(&vice, takeover.Switchover) {
-		return fmt.Sprintf("the vice %s is less fit than the master", vice.Node)
+		return fmt.Sprintf("the vice %s is less healthy than the master", vice.Node)
 	}
 
 	return ""

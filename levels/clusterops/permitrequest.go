@@ -49,7 +49,7 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 	case m.cluster.HasState:
 		m.emit(AcquirePermit{RequestID: ev.RequestID, Request: r})
 	case len(m.ownRequests) >= maxOwnRequests:
-		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %d operations are already waiting for a permit", r.Kind, levels.ErrBusy, maxOwnRequests))
+		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %d operations already wait for the operation lock", r.Kind, levels.ErrBusy, maxOwnRequests))
 	default:
 		m.ownRequests = append(m.ownRequests, permitRequest{id: ev.RequestID, request: r, until: m.now.Add(m.config.Limits.RequestTimeout)})
 	}
@@ -152,7 +152,7 @@ func MayBeginWithoutPermit(kind levels.OperationKind) bool {
 
 // decideWithoutPermit decides if no master has replied in time.
 func (m *Machine) decideWithoutPermit(a *permitRequest) {
-	why := fmt.Sprintf("no master granted a permit within %v", m.config.Limits.RequestTimeout)
+	why := fmt.Sprintf("no master granted the operation lock within %v", m.config.Limits.RequestTimeout)
 	if MayBeginWithoutPermit(a.request.Kind) {
 		m.emit(BeginOperation{RequestID: a.id, Why: why})
 	} else {

@@ -50,7 +50,7 @@ func addLoss(c *Chart, t Transition) {
 		style: BarFailedRun, gutter: "lost", begin: loss.At.Sub(t.Begin()), end: min(loss.ElectedAt.Sub(t.Begin()), c.total),
 		label: spanText(silence) + " until the election",
 	}}
-	block.head.title = facts(node+" is silent, and its lease runs out", when(block.head.begin, silence))
+	block.head.title = facts(node+" is unreachable, and its lease runs out", when(block.head.begin, silence))
 	lane := nodeLane{node: node, path: "master → lost"}
 	if at := slices.IndexFunc(c.lanes, func(other nodeLane) bool { return other.node == node }); at >= 0 {
 		lane = c.lanes[at]

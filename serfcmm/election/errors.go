@@ -19,7 +19,7 @@ var (
 	// that is alive.
 	ErrNotNeeded = errors.New("not needed")
 	// ErrSilent rejects an operator's statement that does not name every silent node.
-	ErrSilent = errors.New("other nodes are silent as well")
+	ErrSilent = errors.New("other nodes are unreachable as well")
 	// ErrDataLoss rejects a takeover by a node that may lack acknowledged writes, see FencingConfirmed.AcceptsDataLoss.
 	ErrDataLoss = errors.New("acknowledged writes may be lost")
 	// ErrConflict rejects a proposal whose base is not the current value.

@@ -255,7 +255,7 @@ func (m *Machine) checkSuccessorOf(operation string, next Value) error {
 		return err
 	}
 	if m.mayHaveRight() {
-		return requestError(operation, ErrPending, "the right of %s has not ended", m.successor().Node)
+		return requestError(operation, ErrPending, "%s still has the permission to fence", m.successor().Node)
 	}
 	m.rightGrant.isReplacing = true
 

@@ -189,7 +189,7 @@ func (m *Machine) missingRightText(master, successor NodeID) string {
 	isVoter := slices.ContainsFunc(m.state.Record.Voters, func(v Voter) bool { return v.Node == successor })
 	switch {
 	case !m.knowsMaster():
-		return fmt.Sprintf("%s has no right to power off %s: the master has withdrawn it or not extended it for %v, "+
+		return fmt.Sprintf("%s has no permission to fence %s: the master has withdrawn it or not extended it for %v, "+
 			"or %[1]s has booted or voted since", successor, master, m.config.FenceWindow)
 	case m.state.Value.Serial == 0 && m.isMaster() && len(m.nodesWithoutRegister(true)) > 0:
 		return "upgrade and start " + joinNodes(m.nodesWithoutRegister(true), ", ") + " first"
@@ -197,7 +197,7 @@ func (m *Machine) missingRightText(master, successor NodeID) string {
 		return string(successor) + " has no vote yet"
 	}
 
-	return fmt.Sprintf("%s has not received the right to take over from %s yet", successor, master)
+	return fmt.Sprintf("%s has not received the permission to fence %s yet", successor, master)
 }
 
 // takeoverText explains what this node does about a master that is silent or stuck, or is empty.

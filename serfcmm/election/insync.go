@@ -140,7 +140,7 @@ func (m *Machine) foundingLossError(operation string, gone []Identity) error {
 	case m.IsInSync() && !m.hasOtherVoters():
 		why = "this node cannot know whether an operator has continued on another one while it was off"
 	case m.IsInSync():
-		why = "this node was in sync when it last heard a master, but without a majority it cannot know whether it still is"
+		why = "this node was in sync at its last contact with a master, but without a majority it cannot know whether it still is"
 	}
 
 	return requestError(operation, ErrDataLoss, advice.FoundingLosesData, why, advice.Failover(joinVoters(gone, ","), true))

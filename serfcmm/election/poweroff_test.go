@@ -39,7 +39,7 @@ func TestFencedNodeWaitsBehindDeadLink(t *testing.T) {
 	p.takeOver("n1", "n2")
 	p.run(time.Minute)
 	old := p.machines["n1"]
-	if view := old.View(); view.Lease.Term != 0 || old.Attempt().ID != 0 || !strings.Contains(view.Why, "n1 has no right to power off n2") {
+	if view := old.View(); view.Lease.Term != 0 || old.Attempt().ID != 0 || !strings.Contains(view.Why, "n1 has no permission to fence n2") {
 		t.Errorf("got the attempt %v and %q:\n%s", old.Attempt(), view.Why, old.Describe())
 	}
 	p.requireSuccession("n2", "n1 does not answer")

@@ -89,7 +89,7 @@ func (m *Machine) requireNamed(operation string, gone []Identity) error {
 		return nil
 	}
 
-	return requestError(operation, ErrSilent, "name every node that is silent and off: %s%s", joinNodes(silent, ","), m.wayOutText())
+	return requestError(operation, ErrSilent, "name every node that is unreachable and off: %s%s", joinNodes(silent, ","), m.wayOutText())
 }
 
 // requireListedMaster refuses a statement on a node whose table lacks the last master of another. It could not tell whether that one

@@ -16,7 +16,7 @@ const (
 // String returns a predicate for the successor.
 func (r RightState) String() string {
 	return enumText(r, []string{
-		"has no right to take over", "can take over", "has the right to take over, but no working fence device",
+		"has no permission to fence", "can take over", "has the permission to fence, but no working fence device",
 		"would serve worse, so it takes over only from a master that is off",
 	})
 }

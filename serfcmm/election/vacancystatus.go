@@ -40,12 +40,12 @@ func (m *Machine) vacancyText() string {
 		return fmt.Sprintf(advice.AddressOccupied, m.Twin())
 	case FoundDoubtful:
 		if m.now >= m.doubtEnd() {
-			return fmt.Sprintf("%s is silent, but the interface of the master's address receives nothing; check its switch port; "+
+			return fmt.Sprintf("%s is unreachable, but the interface of the master's address receives nothing; check its switch port; "+
 				"this node takes over when packets arrive", m.Twin())
 		}
 
-		return fmt.Sprintf("%s is silent, but this node might not hear its address; it takes over in %v, or when that doubt ends",
-			m.Twin(), m.timeLeft(m.doubtEnd()))
+		return fmt.Sprintf("%s is unreachable, but this node's own network may be losing packets; "+
+			"this node takes over in %v, or when its network is reliable again", m.Twin(), m.timeLeft(m.doubtEnd()))
 	case FoundNoLink:
 		return "no automatic takeover: the interface of the master's address has no link"
 	case FoundNothingSure, FoundVacant:

@@ -35,7 +35,7 @@ func NewSystemd(notifier interface{ Notify(state string) error }, registry *prob
 // Notify sends a state, such as "READY=1".
 func (s *Systemd) Notify(state string) {
 	if s.notifier != nil {
-		s.problems.Check("notify", levels.ProblemSystemdFailed, problems.Wrap(s.notifier.Notify(state), "systemd does not hear the agent"))
+		s.problems.Check("notify", levels.ProblemSystemdFailed, problems.Wrap(s.notifier.Notify(state), "the agent cannot notify systemd"))
 	}
 }
 

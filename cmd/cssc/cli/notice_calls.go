@@ -50,7 +50,7 @@ func awaitedByCall(method string) string {
 	case "SetCheckpoint":
 		return "a majority of the voters to save the checkpoint"
 	case "RequestOperation":
-		return "the nodes concerned to answer, and for the permit of the operation"
+		return "the nodes concerned to answer, and for the operation lock"
 	case "PlanOperation", "ListObstacles":
 		return "the nodes concerned to check the operation"
 	case "Pause":

@@ -69,7 +69,7 @@ func expectations() []struct{ words, hint string } {
 		},
 		{
 			"priority failover-priority preempt nopreempt failback",
-			"the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; move the role now: cssc switchover --to NODE",
+			"the order of [[node]] in cssc.toml(5) is the priority, and only failback preempts; to switch over: cssc switchover --to NODE",
 		},
 		{"fence-add", "add a fence device: [[fence]] in cssc.toml(5)"},
 		{"alerts alert-add alert-create", "send a mail or run a command at an event: [[alert]] in cssc.toml(5)"},

@@ -117,7 +117,7 @@ func (f *rolloutFollower) report(ctx context.Context, document Document, noWait 
 // failureHint follows a change that has failed on a node. A rollback of a start would stop a service that has moved with the role.
 func (f *rolloutFollower) failureHint() string {
 	if f.action == "service start" {
-		return "the role may move for that; to see where the service runs: cssc service list"
+		return "that may cause a failover; to see where the service runs: cssc service list"
 	}
 
 	return rollbackHint

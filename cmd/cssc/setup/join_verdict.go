@@ -18,7 +18,7 @@ const portTimeout = 15 * time.Second
 
 // AwaitVerdict waits until the members reach this node, it has its vote, and its services have started.
 func (su *Setup) AwaitVerdict(ctx context.Context) (*levels.Status, error) {
-	const notAdmitted = "this node hears the cluster, but no master has admitted it"
+	const notAdmitted = "this node can reach the cluster, but no master has admitted it"
 	hasMaster := func(status *levels.Status) bool { return status.Master != "" }
 	if _, err := su.awaitStatus(ctx, JoinTimeout, "a master", notAdmitted, hasMaster); err != nil {
 		return nil, err

@@ -137,7 +137,7 @@ func TestTrialViceWithADeadServiceKeepsTheMaster(t *testing.T) {
 		return err
 	})
 	roles.Vice.Run(t, "sh", "-c", "touch /etc/web-is-dead; systemctl kill --signal KILL web")
-	t.Log(awaitStatusMatch(t, roles.Master, "attention.*"+roles.Vice.Name+" is unfit: web.service"))
+	t.Log(awaitStatusMatch(t, roles.Master, "attention.*"+roles.Vice.Name+" is unhealthy: web.service"))
 
 	from := lab.Now()
 	c.Isolate(t, roles.Vice)

@@ -33,18 +33,18 @@ func TestTrialMoveOfAPrimary(t *testing.T) {
 	}
 	s.Expect(s.n1, 0, moveLine, "keepalived removes the addresses", "check web passes only on .* it gets one_node = true")
 	s.awaitHealth()
-	s.Expect(s.n2, 1, "{ cssc doctor; cssc explain; } | grep unfit")
+	s.Expect(s.n2, 1, "{ cssc doctor; cssc explain; } | grep -E 'unfit|unhealthy'")
 	s.Expect(s.n2, 4, "cssc drill --yes", "check web fails")
 
 	harness.Shell(t, s.n1, `{ cssc config show; printf '[[check]]\nname = "disk"\ncommand = "test ! -e /run/full"\n'; } | cssc apply --yes -`)
 	harness.Shell(t, s.n2, "touch /run/full")
-	harness.AwaitOutput(t, s.n1, "n2 is unfit: check disk fails", "cssc", "status")
+	harness.AwaitOutput(t, s.n1, "n2 is unhealthy: check disk fails", "cssc", "status")
 	s.Expect(s.n1, 6, "cssc status --check", "would not survive")
 	harness.Shell(t, s.n2, "rm /run/full")
 	s.awaitHealth()
 
 	s.n1.WriteFile(t, "/run/check", "exit 1")
-	harness.AwaitOutput(t, s.n2, "n2 is unfit: check web fails", "cssc", "status")
+	harness.AwaitOutput(t, s.n2, "n2 is unhealthy: check web fails", "cssc", "status")
 	s.Expect(s.n2, 6, "cssc status --check")
 }
 

@@ -64,7 +64,7 @@ func TestTrialMoveIsUndoneWithoutFailover(t *testing.T) {
 	s.appendToFile("[[check]]\nname = \"data\"\ncommand = \"test -e /srv/data || systemctl -q is-active keepalived\"\ninterval = \"3s\"\nfall = 3\n")
 	s.n2.WriteFile(t, "/srv/data", "")
 	const line = migrateLine + " --check 'http://192.0.2.100/?auth=hunter2'"
-	s.Expect(s.n1, 1, line, "the move was undone: the cluster would not survive the loss of its master: n1 is unfit; on n1, .*data")
+	s.Expect(s.n1, 1, line, "the move was undone: the cluster would not survive the loss of its master: n1 is unhealthy; on n1, .*data")
 	s.awaitKeepalived(true)
 	fixture.AwaitPage(t, s.Lab, s.n2)
 

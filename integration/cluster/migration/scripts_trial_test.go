@@ -285,7 +285,7 @@ func TestTrialScriptsAreTriedOnlyInTheMove(t *testing.T) {
 	for _, node := range s.servers() {
 		node.WriteFile(t, "/run/check", "! systemctl is-active cssc-keepalived || pkill keepalived")
 	}
-	s.Expect(s.n1, 1, moveLine, "a script has stopped the stand-in for keepalived on every node")
+	s.Expect(s.n1, 1, moveLine, "a script has stopped the dummy process for keepalived on every node")
 	s.awaitKeepalived(true)
 	fixture.AwaitPage(t, s.Lab, s.n1)
 

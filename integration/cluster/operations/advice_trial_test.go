@@ -26,7 +26,7 @@ func TestTrialAdviceCanBeFollowed(t *testing.T) {
 	s.Boot(t, extra)
 	s.AwaitOutput(extra, "cssc status", "this node is not in the node table of n1, n2")
 	shown := s.Require(extra, "cssc status; cssc explain; cssc doctor; true", 0)
-	if regexp.MustCompile(`silent|voter reset|--fenced`).MatchString(shown) {
+	if regexp.MustCompile(`silent|is unreachable|voter reset|--fenced`).MatchString(shown) {
 		t.Error("the unlisted node takes the members for lost")
 	}
 	s.Require(master, regexp.MustCompile(`cssc node add [^\s;]+`).FindString(shown), 0)

@@ -149,8 +149,8 @@ func plantInCluster(c *harness.Cluster, master, vice, spare *lab.Node) {
 
 	c.Fault("UDP of the spare closed")
 	c.DropUDP(c.T, spare, 0)
-	waitDoctorResults(c, master, "the node without UDP", "nodes fail "+spare.Name+" does not hear the master "+master.Name+", although it is reachable over TCP")
-	waitDoctorResults(c, spare, "its closed UDP", "quorum fail this node does not hear the master "+master.Name)
+	waitDoctorResults(c, master, "the node without UDP", "nodes fail "+spare.Name+" receives no packets from the master "+master.Name+", although it is reachable over TCP")
+	waitDoctorResults(c, spare, "its closed UDP", "quorum fail this node receives no packets from the master "+master.Name)
 	c.HealNetwork()
 
 	c.Fault("port of the spare in use")

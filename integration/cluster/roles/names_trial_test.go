@@ -39,7 +39,7 @@ func TestTrialNamesAreCheckedOnEachNode(t *testing.T) {
 		hook + "master = ['/tmp/ops/attach']":                                     "hook cloud" + onVice + "command /tmp/ops/attach does not exist",
 		hook + "stop = '/tmp/ops/attach now'":                                     onVice + "command /tmp/ops/attach does not exist",
 		hook + "master = ['true']\nuser = 'cloud'":                                onVice + "user cloud is not in",
-		hook + "master = ['true']\nnode = 'n9'":                                   "on n1, n2, n3: n9 is no eligible node",
+		hook + "master = ['true']\nnode = 'n9'":                                   "on n1, n2, n3: n9 is not an eligible node",
 		"[[alert]]\nname = 'a'\ncommand = ['/tmp/ops/attach']":                    "alert a" + onVice + "command",
 		"[[alert]]\nname = 'a'\nunit = 'page.service'":                            onVice + "unit page.service does not exist",
 		"[[check]]\nname = 'c'\nunit = 'lead.service'\nlink = 'wan0'":             "check c" + onVice + "interface wan0",

@@ -99,7 +99,7 @@ func checkLateNode(s fixture.ServiceCluster, master *lab.Node) {
 	added := s.Require(master, "cssc node add "+node.Name+"="+node.Address, 0)
 	s.Require(node, regexp.MustCompile(`cssc join \S+ --token \S+`).FindString(added)+" --force", 0)
 	s.AwaitOutput(node, "systemctl is-active nginx", "inactive")
-	s.AwaitOutput(master, "cssc status", node.Name+" is unfit: db@a.service cannot be started: there is no such unit; install it")
+	s.AwaitOutput(master, "cssc status", node.Name+" is unhealthy: db@a.service cannot be started: there is no such unit; install it")
 	s.Require(node, "cssc status; cssc verify", 0, "a [[service]] lists it, but there is no such unit")
 	node.WriteFile(s.T, "/etc/systemd/system/db@.service", fixture.SleepingDaemon)
 	s.Require(node, "systemctl daemon-reload; systemctl start db@a; systemctl is-active db@a", 3, "inactive")

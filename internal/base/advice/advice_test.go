@@ -28,7 +28,7 @@ func TestFactIsAMessageWithoutItsAdvice(t *testing.T) {
 	for message, want := range map[string]string{
 		"":                                "",
 		"it has failed: exit status 1":    "it has failed: exit status 1",
-		fmt.Sprintf(CannotHandOver, "n2"): "this node cannot hand over, because it does not hear n2",
+		fmt.Sprintf(CannotHandOver, "n2"): "this node cannot hand over, because it cannot reach n2",
 	} {
 		if got := Fact(message); got != want {
 			t.Errorf("%q: got %q, want %q", message, got, want)

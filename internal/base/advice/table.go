@@ -17,7 +17,7 @@ const (
 
 // Messages that name a statement.
 const (
-	SilentSuccessor          = "%[1]s is silent and may take over for another %[2]v; wait, or only if %[1]s is off, run on the master: cssc failover --fenced %[1]s"
+	SilentSuccessor          = "%[1]s is unreachable and may take over for another %[2]v; wait, or only if %[1]s is off, run on the master: cssc failover --fenced %[1]s"
 	InSyncNodesWiped         = "it is not in sync, and the nodes that were have lost their state files; run on the node with the best copy of the data: %s"
 	InSyncNodeAnswers        = "it is not in sync: acknowledged writes may be only on %s; %s answers, so first see what keeps it from the role: cssc explain %[2]s; only if that data is gone for good, run: %s"
 	InSyncNodesSilent        = "it is not in sync: acknowledged writes may be only on %s; if that data is gone for good, run: %s"
@@ -42,7 +42,7 @@ const (
 	onlyCopy                 = "no other node can run the services with all data, so repair this one; only if that is impossible, give up its last writes: "
 	OnlyCopyLock             = onlyCopy + "%s, then on %s: " + failoverLoss
 	OnlyCopySwitchOff        = onlyCopy + "switch it off, then on %s: " + failoverBoth
-	CannotHandOver           = "this node cannot hand over, because it does not hear %[1]s; repair the network, or switch this node off, then on %[1]s: cssc status"
+	CannotHandOver           = "this node cannot hand over, because it cannot reach %[1]s; repair the network, or switch this node off, then on %[1]s: cssc status"
 )
 
 // The other reasons and refusals of the election.
@@ -61,7 +61,7 @@ const (
 	LockMasterFirst       = "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s; if that is refused, switch it off"
 	UnlockFirst           = "this node cannot be the master: %s; if it is locked, first run: cssc unlock; for any other cause, run: cssc status"
 	ProbeUntested         = "no probe has found an address of the master yet; to see why, run on %s: cssc status"
-	AddressOccupied       = "%s is silent, but the master's address answers, so this node waits; check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force"
+	AddressOccupied       = "%s is unreachable, but the master's address answers, so this node waits; check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force"
 	AskThere              = "to see what to do, run on %s: cssc status"
 	InSyncNodeStands      = "it is not in sync: acknowledged writes may be only on %s; %s answers, so first see what keeps it from the role: cssc explain %[2]s"
 	LastResortFailed      = "this node has not started the master role: %s; to find the cause: cssc explain"
@@ -97,7 +97,7 @@ const (
 	SuccessorTakesNoRole    = "it %s; run there: cssc doctor"
 	SuccessorOutOfSync      = "[not-in-sync] it is not in sync for %s; wait until it has caught up, see: {cssc insync list}"
 	SuccessorLags           = "[state-lags] it does not catch up with the cluster state; to find the cause: {cssc doctor}"
-	SuccessorLessFit        = "[node-unfit] it is less fit than the master: %s; repair it, or use --force\n{cssc explain %[2]s}"
+	SuccessorLessFit        = "[node-unfit] it is less healthy than the master: %s; repair it, or use --force\n{cssc explain %[2]s}"
 	SuccessorWithdrawn      = "[not-ready] it takes no role now, and gossip has not given the reason yet; run: {cssc explain %[1]s}, or, if it is locked: {cssc unlock %[1]s}"
 	SuccessorReplicaUnfit   = "[replica-unfit] %s reports: %s; repair it, or use --force\n{cssc insync list}"
 	SuccessorPortClosed     = "[no-answer] TCP connections to it fail; check that its agent runs and its port is open: {cssc doctor}"
@@ -169,10 +169,10 @@ const (
 	ReplicaUnfit        = "[replica-unfit] %s refuses a switchover to %s: %s; details: {cssc insync list}"
 	ReplicaStale        = "[replica-stale] the copy of %s on %s is too old for readers; details: {cssc insync list}"
 	ServiceDown         = "[service-down] %s; details: {cssc explain}"
-	NodeUnfit           = "[node-unfit] %s is unfit: %s; details: {cssc explain %[1]s}"
+	NodeUnfit           = "[node-unfit] %s is unhealthy: %s; details: {cssc explain %[1]s}"
 	UnitsStopped        = "[unit-stopped] %s and %d more were stopped, but not by the agent%s{cssc sync}"
 	UnitStopped         = "[unit-stopped] %s was stopped, but not by the agent%s{%[3]s}"
-	OrMoveRole          = "; or to move the role: cssc switchover"
+	OrMoveRole          = "; or to switch over: cssc switchover"
 	PackageManagerRuns  = "; a package manager is running"
 	WitnessUnreached    = "[no-witness] %s does not reach the witness %s; to see why, run there: cssc status"
 	KeepCluster         = "to keep the cluster of %s and move %s into it, run on %[1]s: cssc merge"
@@ -245,10 +245,10 @@ const (
 	ShutdownCanceled    = "[shutdown-canceled] %s, but this node has left the cluster; to return and to start its services: {cssc start}"
 	MigrationOpen       = "[migration-open] a migration is unfinished; to end it: {cssc migrate %[1]s}"
 	InitWaits           = "[locked] this node is locked and there is no master: init waits; to unlock: {cssc unlock}"
-	MoveDamped          = "[flapping] %s is fitter, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); to move now: {cssc switchover --to %[1]s}"
+	MoveDamped          = "[flapping] %s is healthier, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); to move now: {cssc switchover --to %[1]s}"
 	UnitSpared          = "[no-successor] %s is not restarted, because it still answers and another node has had the same fault; if that outlasts its cause, run: {cssc service restart %[2]s}"
-	MasterIsDeaf        = "[node-silent] %s does not hear %s; check its firewall and the network; if clients get no answer, switch it off, then on %[2]s: {%[3]s}"
-	SharedFault         = "[no-successor] the role stays, because a fault has followed it from %s and so is shared: %v; if it is not, repair %[1]s and run there: {cssc sequence retry promote}"
+	MasterIsDeaf        = "[node-silent] %s receives no packets from %s; check its firewall and the network; if clients get no answer, switch it off, then on %[2]s: {%[3]s}"
+	SharedFault         = "[no-successor] the role stays here, because the same fault occurred on %s and is probably shared: %v; if it is not, repair %[1]s and run there: {cssc sequence retry promote}"
 	PeerFailedToo       = "[no-successor] %s could not run all services either, so this node keeps those that work; after a repair there, run there: {cssc sequence retry promote}"
 	SetStalled          = "[insync-stalled] the in-sync sets cannot be changed, so writes may wait; a majority of the voters must be up and able to save, see: {cssc doctor}"
 	PeerUnstartable     = "[unit-unstartable] %s %s; details: {cssc explain %[1]s}"
@@ -264,7 +264,7 @@ const (
 	WitnessCannotVote   = "[cannot-vote] cannot save a vote: its disk %v; make its state directory writable"
 	WitnessLacksMaster  = "[no-witness] answers this node, but not the master; to see why, run on %s: cssc status"
 	WitnessRestored     = "[no-vote] was restored from a backup and has discarded its vote; the next master gives it a new one"
-	OutdatedOnMaster    = "[program-outdated] %s; a restart on the master interrupts clients, so finish the other nodes and run: {cssc switchover}; or in place: {%[2]s}"
+	OutdatedOnMaster    = "[program-outdated] %s; a restart on the master interrupts clients, so finish the other nodes and run: {cssc switchover}; then restart the units that the status still lists, because hooks and services of all nodes keep running; or restart in place: {%[2]s}"
 	ListKeys            = "cssc keys list"
 	KeysDiffer          = "%s and this node have different keys; to compare them, run on both: cssc keys list"
 )
@@ -321,8 +321,8 @@ const (
 	LeftOff            = "%s is left off: it may be only suspended, and would resume with its services and mounts; in its hypervisor, power it off or discard its saved state, then run: cssc fence on %[1]s"
 	TestOffUnconfirmed = "the power-off was not confirmed: %w; if %s is off now: cssc fence on %[2]s"
 	TestOnUnconfirmed  = "the power-on was not confirmed: %w; to try again: cssc fence on %s"
-	FenceAgentUnknown  = "%s is not known to stop a node; prove that it does: cssc fence test %s"
-	PlugUnproven       = "%s always has missing_as_off, so a wrong plug confirms a power-off; prove the plug: cssc fence test %s"
+	FenceAgentUnknown  = "%s is not known to stop a node; to test it, run: cssc fence test %s"
+	PlugUnproven       = "%s reports an unknown outlet as off, so a mistyped plug number would look like successful fencing; to test it, run: cssc fence test %s"
 )
 
 // The other refusals and notes of the agent.
@@ -338,7 +338,7 @@ const (
 	UnknownReplica       = "report the replicas of %s: %w: %q; to list the nodes: cssc node list"
 	NoClusterToOperate   = `%s: %w; see "cssc shutdown"`
 	MayHaveBegun         = "%s on %s: it does not answer and may have begun; see: cssc status %s: %w"
-	PermitUnsaved        = "%v: %w: no majority of the voters has saved its permit, so nothing has begun; see: cssc status"
+	PermitUnsaved        = "%v: %w: no majority of the voters has saved the operation lock, so nothing has begun; see: cssc status"
 	KeysOvertaken        = "%w on every node: %w; see its result with: cssc keys list"
 	OldKeysRemain        = "those nodes delete the old keys as soon as they can; see: cssc keys list"
 	NewKeyPending        = "those nodes switch to the new key as soon as they can, and the old keys are accepted until then; see: cssc keys list"

@@ -140,8 +140,8 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 		list = append(list, Obstacle{Problem: problem, purposes: ofAnswer(&node, master, problem, known.Broken[problem.Unit] != "")})
 	}
 	if c.hasOwnFault(&node) {
-		problem := levels.NewProblem(levels.ProblemNodeUnfit, "it is unfit", explain(&node))
-		list = append(list, Obstacle{Problem: problem, Brief: "is unfit", purposes: unfit.purposes()})
+		problem := levels.NewProblem(levels.ProblemNodeUnfit, "it is unhealthy", explain(&node))
+		list = append(list, Obstacle{Problem: problem, Brief: "is unhealthy", purposes: unfit.purposes()})
 	}
 	if own := Reported(&node); own.Kind == levels.ProblemUnitUnstartable && own.Text != Reported(master).Text {
 		list = append(list, Obstacle{Problem: own, Brief: own.Text, purposes: unfit.purposes()})
@@ -188,7 +188,7 @@ func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacl
 	case kind == levels.ProblemOtherCluster:
 		o.Brief = "belongs to another cluster"
 	case kind == levels.ProblemNodeSilent:
-		o.Brief = "is silent"
+		o.Brief = "is unreachable"
 	case kind == levels.ProblemNodeLeft, isOfState && node.State.HasLeft():
 		o.Brief = "has left the cluster"
 	case isOfState && node.State == levels.StateShuttingDown:

@@ -17,7 +17,7 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 		"the master n1 is held: db failed: no disk; details: cssc explain n1": func(s *levels.Status) {
 			s.MasterReady, s.Nodes[0].Problem = false, levels.NewProblem(levels.ProblemHeld, "held: db failed: no disk")
 		},
-		"n1 is unfit: web.service has failed; details: cssc explain n1": func(s *levels.Status) {
+		"n1 is unhealthy: web.service has failed; details: cssc explain n1": func(s *levels.Status) {
 			s.MasterReady, s.Nodes[0].Faults = false, []levels.Fault{{Kind: levels.FaultUnit, Name: "web.service"}}
 		},
 		"the service is down: n2: check web is not passing (status 502); details: cssc explain": func(s *levels.Status) {

@@ -21,7 +21,8 @@ func (e Explainer) fitnessReasons(status *levels.Status, node levels.NodeView) [
 
 			continue
 		}
-		list = append(list, bad("fitness", levels.ProblemNodeUnfit, fmt.Sprintf("%s is unfit: %s", node.Node, fault), investigateFault(fault)))
+		text := fmt.Sprintf("%s is unhealthy: %s", node.Node, fault)
+		list = append(list, bad("fitness", levels.ProblemNodeUnfit, text, investigateFault(fault)))
 	}
 	if node.Self {
 		for _, text := range e.Recovery(status) {
@@ -58,7 +59,7 @@ func (e Explainer) Recovery(status *levels.Status) []string {
 		return []string{string(status.Node) + " does nothing about its faults until the pause ends"}
 	}
 	if status.Role == levels.RoleMaster && len(status.Nodes) > 1 {
-		return []string{string(status.Node) + " stays master and waits for the end of the fault: it has no fitter node to move to " +
+		return []string{string(status.Node) + " stays master and waits for the end of the fault: it has no healthier node to fail over to " +
 			"and no unit to restart, or on_member_failure forbids both"}
 	}
 
@@ -76,11 +77,11 @@ func recoveryText(item levels.RecoveryItem, when string, isTargetAlive bool) str
 	case item.Action != levels.RecoveryMove:
 		return fmt.Sprintf("plans %s %s", item.Action, when)
 	case !isTargetAlive:
-		return fmt.Sprintf("gives up the master role %s, in case the silent node %s can serve", when, item.To)
+		return fmt.Sprintf("steps down %s, in case the unreachable node %s can serve", when, item.To)
 	case item.Damped:
-		return fmt.Sprintf("has reached mastership.flap_limit: it hands the master role over to the fitter node %s %s", item.To, when)
+		return fmt.Sprintf("has reached mastership.flap_limit: it hands the master role over to the healthier node %s %s", item.To, when)
 	default:
-		return fmt.Sprintf("hands the master role over to the fitter node %s %s", item.To, when)
+		return fmt.Sprintf("hands the master role over to the healthier node %s %s", item.To, when)
 	}
 }
 

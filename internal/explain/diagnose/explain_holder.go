@@ -29,7 +29,7 @@ func (e Explainer) holderReasons(status *levels.Status) []Reason {
 		text += "the next master waits " + wait + " for its watchdog"
 	}
 	if obstacle := nextMasterObstacle(status); obstacle != "" {
-		return []Reason{bad("failover", levels.ProblemNoFailover, text+"; but no fit node would take over even then: "+obstacle, advice.Doctor)}
+		return []Reason{bad("failover", levels.ProblemNoFailover, text+"; even then no healthy node would take over: "+obstacle, advice.Doctor)}
 	}
 
 	return []Reason{good("failover", text)}

@@ -93,7 +93,7 @@ func obstacles(status *levels.Status, member levels.MemberView) []Reason {
 	case member.Ended && member.Outcome == levels.OutcomeWaiting: // its result says that systemd restarts it
 		return nil
 	case slices.ContainsFunc(status.RecoveryPlan, func(item levels.RecoveryItem) bool { return item.Unit == member.Unit }):
-		return []Reason{good("waits", "the agent restarts it, or moves the master role to a fitter node", advice.Explain)}
+		return []Reason{good("waits", "the agent restarts it, or fails over to a healthier node", advice.Explain)}
 	case member.Ended, member.Outcome == levels.OutcomeFailed && status.Run == nil:
 		return []Reason{bad("waits", levels.ProblemMemberFailed, "it will not be restarted automatically",
 			"to start it: "+serviceunit.StartCommand(member.Unit))}

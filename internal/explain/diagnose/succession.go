@@ -34,10 +34,10 @@ func successionReason(status *levels.Status) []Reason {
 		return []Reason{bad("failover", levels.ProblemNoFailover, text)}
 	}
 	if s.ByProbe {
-		text := fmt.Sprintf("if %s falls silent and nobody answers for its address, %s takes over", s.Master, s.Successor)
+		text := fmt.Sprintf("if %s becomes unreachable and nobody answers for its address, %s takes over", s.Master, s.Successor)
 
 		return []Reason{good("failover", text)}
 	}
 
-	return []Reason{good("failover", fmt.Sprintf("if %s falls silent, %s powers it off and takes over", s.Master, s.Successor))}
+	return []Reason{good("failover", fmt.Sprintf("if %s becomes unreachable, %s powers it off and takes over", s.Master, s.Successor))}
 }

@@ -27,8 +27,8 @@ func TestEntriesOfActions(t *testing.T) {
 		{started(operation{Kind: levels.OperationClusterShutdown, By: "ada"}), "operation|ada|shutdown of all nodes"},
 		{started(operation{Kind: levels.OperationRollingReboot, By: "ada"}), "operation|ada|reboot of all nodes in turn"},
 		{
-			finished(operation{Kind: levels.OperationSwitchover, Result: levels.ResultFailed, Error: "n2 is unfit; run: cssc explain"}),
-			"operation||switchover from n1 has failed: n2 is unfit",
+			finished(operation{Kind: levels.OperationSwitchover, Result: levels.ResultFailed, Error: "n2 is unhealthy; run: cssc explain"}),
+			"operation||switchover from n1 has failed: n2 is unhealthy",
 		},
 		{finished(operation{Kind: levels.OperationSwitchover, Result: levels.ResultDone}), ""},
 		{levels.ReportSequenceFinished{}, ""},

@@ -30,7 +30,7 @@ func insteadOfPowerOff(agent string) string {
 	return map[string]string{
 		"ack_manual":  "only records the word of an operator",
 		"aws_vpc_net": "changes security groups, and waits for no power-off",
-		"crosslink":   "only finds that a cable is silent",
+		"crosslink":   "only finds that a cable carries no traffic",
 		"dummy":       "only writes a file",
 		"evacuate":    "only moves the instances of a compute node",
 	}[shortName(agent)]

@@ -81,7 +81,7 @@ func checkFindings(t *testing.T, path string, agent metadata) {
 		{"delay", "60", "would end every power-off"},
 		{"power_wait", "60", "would end every power-off"},
 		{"power_wait", "0.5", "want a whole number"},
-		{"missing_as_off", "1", "a wrong plug confirms"},
+		{"missing_as_off", "1", "a mistyped plug number"},
 		{"network_fencing", "1", "could still serve"},
 	} {
 		if _, isKnown := agent.parameter(c[0]); (isKnown || c[0] == "dleay") && !strings.Contains(findings(c[0], c[1]), c[2]) {

@@ -20,7 +20,7 @@ import (
 const (
 	// metadataTimeout bounds the time in which all agents describe themselves.
 	metadataTimeout = 10 * time.Second
-	useOtherAgent   = "use the agent of its management board, power switch or hypervisor"
+	useOtherAgent   = "use the agent of its BMC, power switch or hypervisor"
 )
 
 // Verify compares the [[fence]] entries with the agents and the secrets files of this machine. It contacts no device. What only
@@ -163,7 +163,7 @@ func (v *verifier) checkEffect(agent metadata, secrets map[string]string) {
 	if p, _ := agent.parameter("missing_as_off"); isTrue(p.Content.Default) {
 		v.warn(advice.PlugUnproven, name, v.device.Node)
 	} else if isTrue(agent.given(options, "missing_as_off")) {
-		v.warn("with missing_as_off, a wrong plug confirms a power-off that has not happened; remove it if you can")
+		v.warn("with missing_as_off, a mistyped plug number would look like successful fencing; remove the option if you can")
 	}
 	delay := agent.given(options, "delay")
 	switch err, idle := agent.checkTime(options, v.device.Timeout), agent.idleTime(options); {

@@ -71,7 +71,7 @@ func (m Machine) find(c *config.Config, name needs.Name) (err error) {
 		err = findSystemUser(name.Text)
 	case needs.Node:
 		if !needs.IsEligible(c, levels.NodeID(name.Text)) {
-			err = fmt.Errorf("%s is no eligible node of the cluster; correct the key node", name.Text)
+			err = fmt.Errorf("%s is not an eligible node of the cluster; correct the key node", name.Text)
 		}
 	case needs.Interface:
 		if !slices.ContainsFunc(m.Interfaces, func(one config.Interface) bool { return one.Name == name.Text }) {

@@ -32,7 +32,7 @@ func TestMissingNames(t *testing.T) {
 		"[[hook]]\nname = 'h'\nstop = ['" + private + "']":                     asNobody,
 		"[[hook]]\nname = 'h'\nstop = ['" + private + "']\nuser = 'root'":      "",
 		"[[hook]]\nname = 'h'\nstop = 'true'\nuser = 'no-such'":                "user no-such is not in /etc/passwd",
-		"[[hook]]\nname = 'h'\nstop = ['no-such']\nnode = 'n9'":                "n9 is no eligible node",
+		"[[hook]]\nname = 'h'\nstop = ['no-such']\nnode = 'n9'":                "n9 is not an eligible node",
 		"[[hook]]\nname = 'h'\nstop = 'true'\naddress = '192.0.2.7'":           "192.0.2.7 is neither an [[address]] nor",
 		"[routing]\nroutes = ['default dev eth0 src 192.0.2.7']":               "192.0.2.7 is neither an [[address]] nor",
 		"[routing]\nroutes = ['default dev eth0 src 192.0.2.1']":               "",

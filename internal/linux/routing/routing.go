@@ -119,7 +119,7 @@ func (p *parser) options(known map[string]option, aliases map[string]string) err
 		}
 		switch {
 		case known[key] == nil:
-			return fmt.Errorf("%.40q is no option that cssc knows; want %s, or run ip(8) in a unit of the master",
+			return fmt.Errorf("%.40q is not an option that cssc knows; want %s, or run ip(8) in a unit of the master",
 				key, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		case len(pair) < 2:
 			return fmt.Errorf("%s needs a value", key)

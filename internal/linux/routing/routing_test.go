@@ -51,7 +51,7 @@ func TestRefusals(t *testing.T) {
 		"10.0.0.0/8 via ::1":              "mixes",
 		"10.0.0.0/33 dev e":               "want a network",
 		"default dev $(reboot)":           "want a name",
-		"default dev e nexthop x":         "no option that cssc knows",
+		"default dev e nexthop x":         "not an option that cssc knows",
 		"default via 192.0.2.1 onlink":    "needs both",
 		"default dev e metric 4294967296": "want a number",
 	} {

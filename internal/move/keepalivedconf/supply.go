@@ -35,7 +35,7 @@ func Collect(path string) Supply {
 	case errors.Is(err, fs.ErrNotExist), err == nil && info.Mode().IsRegular() && info.Size() == 0:
 		return Supply{}
 	case err == nil && !info.Mode().IsRegular():
-		return Supply{Problem: path + " is no regular file"}
+		return Supply{Problem: path + " is not a regular file"}
 	}
 	host, _ := os.Hostname() // without one, no conditional line names this node
 	host, _, _ = strings.Cut(host, ".")

@@ -111,7 +111,8 @@ func TestProblemsNameTheCommands(t *testing.T) {
 		false: {"; run: systemctl restart cssc-drbd@a.service cssc-guard.service cssc-postgresql.service", "; run: systemctl restart cssc-agent.service"},
 		true: {
 			"; run: systemctl restart cssc-drbd@a.service cssc-guard.service", "; run: systemctl restart cssc-agent.service",
-			"run: cssc switchover; or in place: systemctl restart cssc-postgresql.service",
+			"run: cssc switchover; then restart the units that the status still lists, because hooks and services of all nodes " +
+				"keep running; or restart in place: systemctl restart cssc-postgresql.service",
 		},
 	} {
 		if got := levels.ProblemTexts(Problems(services, isMaster)); !slices.EqualFunc(got, want, strings.HasSuffix) {

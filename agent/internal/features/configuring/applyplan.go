@@ -74,7 +74,7 @@ func listedVoters(c *config.Config) []levels.NodeID {
 // memberSteps describes the nodes that leave or join.
 func (r *applyRun) memberSteps() (plan []string) {
 	if gone := append(slices.Clone(r.running), r.removed...); len(gone) > 0 {
-		plan = append(plan, problems.Names(gone)+": loses its vote and is no member any more")
+		plan = append(plan, problems.Names(gone)+": loses its vote and is no longer a member")
 	}
 	if len(r.added) > 0 {
 		plan = append(plan, problems.Names(r.added)+": joins with the command that "+advice.Token+" prints")
@@ -107,7 +107,7 @@ func (r *applyRun) disruptions() []string {
 		mayStay := slices.ContainsFunc(r.next.Nodes, func(n config.Node) bool { return n.Name == holder.node && n.Eligible })
 		if holder.node != "" && len(r.next.Nodes) > 0 && !mayStay {
 			warnings = append(warnings, fmt.Sprintf("%s is the %s and may no longer be: it stops the services of that role, "+
-				"and the role moves to another node if there is one", holder.node, holder.role))
+				"and the role fails over to another node if there is one", holder.node, holder.role))
 		}
 	}
 	if moved := movedNodes(&r.now, &r.next); len(moved) > 0 {

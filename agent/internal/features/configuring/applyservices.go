@@ -218,7 +218,7 @@ func (r *applyRun) serviceLines() (steps, warnings []levels.ConfigStep, isDisrup
 			steps = append(steps, plainSteps(p.unit+" is not checked on "+absent+", and may run there until that node has the file")...)
 		}
 		if config.IsStopped(next, p.unit) {
-			steps = append(steps, plainSteps("a service that needs "+p.unit+" will fail, which may move the master role")...)
+			steps = append(steps, plainSteps("a service that needs "+p.unit+" will fail, which may cause a failover")...)
 		}
 		for _, text := range p.warnings {
 			warnings = append(warnings, warningSteps(fmt.Sprintf("%s on %s: %s", p.unit, sortedNames(p.warnedBy[text]), text))...)

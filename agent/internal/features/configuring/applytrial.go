@@ -195,7 +195,7 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 	limit := peer.WorkTime(ctx, trialTime(request.Orders))
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	noVerdict := fmt.Sprintf("no verdict within %s", limit.Round(time.Second))
+	noVerdict := fmt.Sprintf("no result within %s", limit.Round(time.Second))
 	for _, order := range request.Orders {
 		checks = append(checks, levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: noVerdict})
 	}

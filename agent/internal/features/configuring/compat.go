@@ -63,7 +63,7 @@ type removeRequest struct {
 func (f *Feature) removeVoters(ctx context.Context, _ levels.NodeID, request removeRequest) (struct{}, error) {
 	return struct{}{}, f.Tasks.Try(ctx, func() error {
 		if slices.ContainsFunc(request.Nodes, f.Roster.IsHeard) {
-			return fmt.Errorf("%w: the master still hears %s; stop the agent there", levels.ErrRefused, problems.Names(request.Nodes))
+			return fmt.Errorf("%w: the master can still reach %s; stop the agent there", levels.ErrRefused, problems.Names(request.Nodes))
 		}
 
 		return voting.ToLevelsError(f.Election.RemoveVoters(request.Nodes))

@@ -52,7 +52,7 @@ func (p *holderPart) unrecordedReason() string {
 	case p.plan.Next != p.situation.Stored && !p.plan.MustWrite:
 		return "the guard has not armed the watchdog"
 	case p.obstacle != nil && !errors.Is(p.obstacle, election.ErrPending):
-		return "it cannot be recorded as the holder: " + p.obstacle.Error()
+		return "it cannot be recorded as the last active node: " + p.obstacle.Error()
 	default:
 		return "a majority of the voters has not saved that this node runs the master's services"
 	}
@@ -146,7 +146,7 @@ func (p *holderPart) peerProblem() levels.Problem {
 	case !p.isHeldTooLong():
 		return levels.Problem{}
 	case len(p.plan.Waits) == 0:
-		return levels.NewProblem(levels.ProblemAwaitsStop, "waits until it is recorded as the holder")
+		return levels.NewProblem(levels.ProblemAwaitsStop, "waits until it is recorded as the last active node")
 	default:
 		return clusterview.DescribeWaitForStop(problems.Names(waitNodes(p.plan.Waits)))
 	}

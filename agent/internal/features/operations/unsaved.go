@@ -44,7 +44,7 @@ func (u *unsavedPart) follow(now levels.Instant) {
 	case now >= u.moveAt:
 		u.moveAt = now.Add(unsavedDelay)
 		if to := u.successor(); to == "" {
-			u.refusal = errors.New("none is up, in sync and as fit")
+			u.refusal = errors.New("no other node is up, in sync and as healthy")
 		} else if u.OwnText() == "" {
 			u.handOver(to)
 		}

@@ -77,7 +77,7 @@ func splitText(split agreed.Split) string {
 	const step = 100 * time.Millisecond
 	length := max(split.Length.Round(step), step)
 	if split.IsGuessed {
-		return fmt.Sprintf("another machine, probably the silent node, had the master's address too, for up to %v; %s has given up",
+		return fmt.Sprintf("another machine, probably the unreachable node, had the master's address too, for up to %v; %s has given up",
 			length, split.Node)
 	}
 

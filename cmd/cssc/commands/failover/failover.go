@@ -29,19 +29,19 @@ func failoverCommand(a *cli.App) *cobra.Command {
 		Long: "Take over from nodes that you know are off and will stay off. This is only needed without a " +
 			"majority; with one, the cluster fails over automatically. Name every unreachable node. " +
 			"If one of them is still running, there will be two masters. The command is refused if the fence " +
-			"device of a silent node reports that it has power, unless --force is given.\n\n" +
+			"device of an unreachable node reports that it has power, unless --force is given.\n\n" +
 			"On the master, it takes the votes of those nodes and ends every wait for them. " +
 			"With require_stopped, the command also ends the wait of a new master for the last one.\n\n" +
 			"A node that may lack acknowledged writes of a replicated service needs --accept-data-loss. " +
 			"With a majority, that flag needs no --fenced.\n\n" +
 			"If nothing else helps, --last-resort makes this node master unless another master answers. " +
-			"It counts every silent node as off, accepts a loss of data, and ends a pause and this node's lock.",
+			"It counts every unreachable node as off, accepts a loss of data, and ends a pause and this node's lock.",
 		Example: "  cssc failover --fenced n1 --reason 'power supply removed'\n  cssc failover --fenced n2,n3",
 
 		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if isLastResort && fenced != "" {
-				return cli.Misuse(cmd, "--last-resort stands for all silent nodes", "leave out --fenced")
+				return cli.Misuse(cmd, "--last-resort stands for all unreachable nodes", "leave out --fenced")
 			}
 			if fenced == "" && !acceptsLoss && !isLastResort {
 				return cli.Misuse(cmd, "--fenced NODE is missing",

@@ -55,13 +55,13 @@ func (s statement) endWaitForSuccessor(ctx context.Context) error {
 	name, master := cli.Printable(string(s.request.Fenced)), cli.Printable(string(s.status.Node))
 	plan := []string{
 		fmt.Sprintf("you confirm that %s is off, or has booted since its last message", name),
-		fmt.Sprintf("%s stays master, and changes no longer wait until the right of %s to take over has ended", master, name),
+		fmt.Sprintf("%s stays master, and changes no longer wait until %s has lost its permission to fence", master, name),
 		fmt.Sprintf("%s loses its vote until it returns", name),
 		fmt.Sprintf("if %s is only cut off, it may take over without those changes, and there can be two masters", name),
 	}
 	result := fmt.Sprintf("%s no longer waits for %s", master, name)
 	if s.status.Succession.ByProbe {
-		result = fmt.Sprintf("%s accepts changes alone until it hears %s or its agent restarts", master, name)
+		result = fmt.Sprintf("%s accepts changes alone until it can reach %s or its agent restarts", master, name)
 		plan = []string{
 			fmt.Sprintf("you confirm that %s is off, and stays off until it can reach %s", name, master),
 			result,

@@ -61,7 +61,7 @@ func fenceTestCommand(a *cli.App) *cobra.Command {
 	request := levels.FenceRequest{Action: levels.FenceActionTest}
 	cmd := &cobra.Command{
 		Use:   "test NODE",
-		Short: "Cut the power of a locked node, to prove that its fence devices switch it",
+		Short: "Cut the power of a locked node, to test its fence devices",
 		Long: "Switch a locked node off and on with each of its methods, and check that this node boots and no " +
 			"other. Run it on another eligible node. A device that is wired to another machine cuts the " +
 			"power of that one, so test before the cluster is in production.",

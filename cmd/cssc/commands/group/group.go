@@ -31,7 +31,7 @@ func addCommand(a *cli.App) *cobra.Command {
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteGroups(a)),
 	}
 	cmd.Flags().StringVar(&prefer, "prefer", "", "the `NODE` that comes first in its elections")
-	cmd.Flags().StringVar(&failback, "failback", "", "return to that node when it has been fit for this `TIME` (default: as the cluster)")
+	cmd.Flags().StringVar(&failback, "failback", "", "return to that node when it has been healthy for this `TIME` (default: as the cluster)")
 	cli.SetCompletion(cmd, "failback", cli.CompleteFixed("0s", "1m", "5m"))
 	cli.SetCompletion(cmd, "prefer", cli.CompleteNodes(a, func(_ *levels.Status, node levels.NodeView) bool { return node.Eligible }))
 

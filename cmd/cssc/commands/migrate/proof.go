@@ -233,7 +233,7 @@ func (m *move) verify(ctx context.Context) error {
 			}
 		}
 		if own, err := m.Status(ctx); err == nil && isStoppedEverywhere(own) {
-			return finalError("a script has stopped the stand-in for " + m.Tool + " on every node")
+			return finalError("a script has stopped the dummy process for " + m.Tool + " on every node")
 		}
 
 		return m.eachGroup(func(a *cli.App, _ *config.Config) error { return m.checkServes(ctx, a, &first) })

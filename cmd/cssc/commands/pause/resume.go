@@ -72,7 +72,7 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 
 // resumeWarnings lists what is not as it should be, and what follows from that after the pause.
 func resumeWarnings(overview diagnose.Overview) (warnings []string) {
-	const recovers = "%s on %s%s; on_member_failure applies, which may restart it or move the master role"
+	const recovers = "%s on %s%s; on_member_failure applies, which may restart it or cause a failover"
 	for _, service := range overview.Services {
 		switch {
 		case !service.Wanted || service.Node == "" || service.Optional:

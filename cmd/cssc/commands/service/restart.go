@@ -32,7 +32,7 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 		Short: "Restart a service where it runs, without a failover",
 		Long: "Restart a service where it runs, and wait until its checks pass. If it runs on several nodes, " +
 			"they take turns, the master last, and the first failure ends the command. A unit that does " +
-			"not start again has failed like any other, so the master role may move at once.",
+			"not start again has failed like any other, so the cluster may fail over at once.",
 		Example: "  cssc service restart nginx\n  cssc service restart haproxy --node n2",
 
 		ValidArgsFunction: completeServices(a),
@@ -137,7 +137,7 @@ func (c serviceControl) run(ctx context.Context) error {
 		if c.isRestart {
 			document.Plan = []string{
 				"restart " + where, "until shortly after that, another service that fails is restarted in place and causes no failover",
-				levels.PlanWarning + "if it does not start again, the cluster may then move the master role",
+				levels.PlanWarning + "if it does not start again, the cluster may then fail over",
 			}
 		}
 		var notDone []string

@@ -42,7 +42,8 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 		"run it on the node with this `ROLE`: "+cli.OneOf(config.ServiceRoles())+" (default master)")
 	cmd.Flags().StringVar(&level, "level", "", "start it at this `LEVEL` (default last)")
 	cmd.Flags().StringVar(&check, "check", "", "check it at this `URL`: http://…, https://… or tcp://HOST:PORT")
-	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start (default 90s)")
+	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start "+
+		"(default: the level's time limit or 90s, but 10s for a check that has never passed)")
 	cli.SetCompletion(cmd, "role", cli.CompleteFixed(config.ServiceRoles()...))
 	cli.SetCompletion(cmd, "level", cli.CompleteLevel(a, levels.Init, levels.Promote))
 

@@ -30,7 +30,7 @@ type witnessInvitation struct {
 
 // Command returns cssc witness.
 func Command(a *cli.App) *cobra.Command {
-	return cli.GroupCommand("witness", "Add, replace or remove a cssc-witness, a third voter that is no node",
+	return cli.GroupCommand("witness", "Add, replace or remove a cssc-witness, a third voter that is not a node",
 		witnessAddCommand(a, false), witnessAddCommand(a, true), witnessRemoveCommand(a), witnessTokenCommand(a))
 }
 

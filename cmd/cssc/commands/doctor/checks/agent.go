@@ -277,9 +277,9 @@ func checkUnheard(f Facts, other Other) Result {
 	const evidence = "although it is reachable over TCP: the election uses UDP"
 	switch {
 	case other.Master != "":
-		return fail(fmt.Sprintf("the master %s does not hear %s, %s", master, node.Node, evidence), open)
+		return fail(fmt.Sprintf("the master %s receives no packets from %s, %s", master, node.Node, evidence), open)
 	case node.Suspect || diagnose.FindNode(other.Nodes, master).Suspect:
-		return fail(fmt.Sprintf("%s does not hear the master %s, %s", node.Node, master, evidence), open)
+		return fail(fmt.Sprintf("%s receives no packets from the master %s, %s", node.Node, master, evidence), open)
 	default:
 		return fail(fmt.Sprintf("%s does not follow the master %s", node.Node, master), "cssc explain "+string(node.Node))
 	}
@@ -326,7 +326,7 @@ func fitness(f Facts) []Result {
 		if node.Faults = takeover.Unexpected(node.Faults); !node.Alive || node.IsFit() {
 			continue
 		}
-		text := fmt.Sprintf("%s is unfit: %s", node.Node, levels.DescribeFaults(node.Faults))
+		text := fmt.Sprintf("%s is unhealthy: %s", node.Node, levels.DescribeFaults(node.Faults))
 		text = strings.Join(append([]string{text}, recovery[node.Node]...), "; ")
 		results = append(results, warn(text, "details: cssc explain "+string(node.Node)).withKind(levels.ProblemNodeUnfit))
 	}

@@ -171,7 +171,7 @@ func faultCases() []faultCase {
 			f.Host.Firewalld.Value, f.Agent.Value.Master, f.Agent.Value.Quorate = true, "", false
 			suspect(f, 0)
 		}, []string{
-			"quorum fail this node does not hear the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, " +
+			"quorum fail this node receives no packets from the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, " +
 				"starting with this node's firewall; details: cssc explain; firewalld is active on this node; to allow cluster traffic: firewall-cmd --permanent --add-service=cssc",
 		}},
 		{"old systemd", func(f *Facts) { f.Host.Systemd.Value = 249 }, []string{"versions fail systemd 249 is older than 252"}},
@@ -278,7 +278,7 @@ func faultCases() []faultCase {
 			f.Agent.Value.Master, f.Agent.Value.Quorate, f.Others[0].Master, f.Others[1].Master = "", false, "", ""
 		}, []string{"quorum fail no quorum, although 3 of 3 votes are reachable → details: cssc explain"}},
 		{"UDP from there is lost", func(f *Facts) { suspect(f, 2) }, []string{
-			"nodes fail the master n1 does not hear n3, although it is reachable over TCP: the election uses UDP",
+			"nodes fail the master n1 receives no packets from n3, although it is reachable over TCP: the election uses UDP",
 		}},
 		{"address that answers for a silent master", func(f *Facts) {
 			silence(f, "n1")
@@ -293,14 +293,14 @@ func faultCases() []faultCase {
 			f.Agent.Value.Nodes[1].Faults = []levels.Fault{{Kind: levels.FaultCheck, Name: "gateway", Text: "no reply"}}
 			f.Agent.Value.Recovery = []string{"n2 waits"}
 		}, []string{
-			"quorum warn if n1, the master, is lost: quorum 2 of 3, n2 takes over, but it is unfit",
-			"fitness warn n2 is unfit: check gateway fails: no reply; n2 waits → details: cssc explain n2",
+			"quorum warn if n1, the master, is lost: quorum 2 of 3, n2 takes over, but it is unhealthy",
+			"fitness warn n2 is unhealthy: check gateway fails: no reply; n2 waits → details: cssc explain n2",
 		}},
 		{"UDP closed here", func(f *Facts) { f.Agent.Value.Master, f.Agent.Value.Quorate = "", false; suspect(f, 0, 2) }, []string{
-			"quorum fail this node does not hear the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, starting with this node's firewall",
+			"quorum fail this node receives no packets from the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, starting with this node's firewall",
 		}},
 		{"UDP closed there", func(f *Facts) { f.Others[1].Master = ""; suspect(f, 2) }, []string{
-			"nodes fail n3 does not hear the master n1, although it is reachable over TCP: the election uses UDP → check that 192.0.2.1:7946 is open for UDP in both directions, starting with the firewall of n3",
+			"nodes fail n3 receives no packets from the master n1, although it is reachable over TCP: the election uses UDP → check that 192.0.2.1:7946 is open for UDP in both directions, starting with the firewall of n3",
 		}},
 		{"UDP closed everywhere", func(f *Facts) {
 			f.Agent.Value.Master, f.Agent.Value.Quorate, f.Others[0].Master, f.Others[1].Master = "", false, "", ""

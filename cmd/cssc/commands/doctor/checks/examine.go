@@ -26,7 +26,7 @@ func checks() []check {
 		{"nodes", needsAgent("the other nodes", nodes)},
 		{"voters", needsConfig("the number of voters", voters)},
 		{"quorum", needsOneCluster("the quorum", quorum)},
-		{"fitness", needsOneCluster("the fitness of the nodes", fitness)},
+		{"fitness", needsOneCluster("the health of the nodes", fitness)},
 		{"clock", clock},
 		{"logind", logind},
 		{"limits", needsConfig("the time limits", limits)},

@@ -38,7 +38,8 @@ func quorum(f Facts) []Result {
 			return []Result{fail(fmt.Sprintf("this node does not follow the master %s, which %s", master, followers), "details: cssc explain")}
 		}
 
-		return []Result{failNetwork(f, fmt.Sprintf("this node does not hear the master %s, which %s: the election uses UDP", master, followers),
+		return []Result{failNetwork(f,
+			fmt.Sprintf("this node receives no packets from the master %s, which %s: the election uses UDP", master, followers),
 			"check that the cluster port is open for UDP in both directions, starting with this node's firewall", "details: cssc explain")}
 	}
 	if !a.Quorate {

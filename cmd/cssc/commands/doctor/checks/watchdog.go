@@ -41,7 +41,7 @@ func guardWatchdog(f Facts) []Result {
 	if device.Identity == softdogIdentity {
 		results = append(results, warn(settings.Watchdog+" is softdog, a timer of the kernel: it cannot reset a node whose kernel hangs, "+
 			"so such a master may write again after the next one has started",
-			"load the driver of the board's watchdog and name that device, or use a [[fence]] entry"))
+			"load the driver of the hardware watchdog and name that device, or use a [[fence]] entry"))
 	}
 	if device.CannotStop {
 		results = append(results, warn(settings.Watchdog+" cannot be stopped (nowayout): whatever its role, "+

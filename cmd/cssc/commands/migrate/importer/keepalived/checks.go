@@ -90,10 +90,10 @@ func (i *instance) hasAddressOn(device string) bool {
 // effectOf compares a minor check, which moves the role to any node that passes it, with a weight, which moves the address
 // only to a node that preempts and then has the higher priority. importer.Fault means that the weight moves nothing.
 func (t *translation) effectOf(first use, all []use) (importer.Kind, string) {
-	const minor = "a minor check, which moves the role to a node that passes it"
+	const minor = "a minor check, which causes a failover to a node that passes it"
 	switch alone := len(first.router.all) == 1; {
 	case first.weight == 0:
-		return importer.Same, "a failure moves the role to a node without one"
+		return importer.Same, "a failure causes a failover to a node without one"
 	case alone && !first.instance.preempts():
 		return importer.Differs, minor + "; a weight moves nothing if all nodes have nopreempt, which takes all files to tell"
 	case alone:

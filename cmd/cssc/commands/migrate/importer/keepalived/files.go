@@ -80,7 +80,7 @@ func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
 func (t *translation) scriptText(at importer.Place, path string) (text string, isKnown bool) {
 	found, exists := t.scripts[at.File][path]
 	if found.IsDenied {
-		t.Notef(importer.Todo, at, "%s cannot be read from here, so the verdict has not examined it; to see it all, import on its node as root",
+		t.Notef(importer.Todo, at, "%s cannot be read from here, so the report does not cover it; to see it all, import on its node as root",
 			path)
 	}
 
@@ -92,7 +92,7 @@ func (t *translation) noteOtherNodes(sources []Source, voters []*machine) {
 	for _, source := range sources {
 		switch {
 		case source.Supply.Problem != "":
-			t.Notef(importer.Todo, importer.Place{}, "the file of %s is not compared: %s; for an exact verdict, give a copy of each as NODE=FILE",
+			t.Notef(importer.Todo, importer.Place{}, "the file of %s is not compared: %s; for an exact report, give a copy of each as NODE=FILE",
 				source.Node, strings.TrimPrefix(source.Supply.Problem, source.Node+": "))
 		case source.Path == "":
 			t.Notef(importer.Differs, importer.Place{}, noFile, source.Node)

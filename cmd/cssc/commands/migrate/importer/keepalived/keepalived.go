@@ -179,7 +179,7 @@ func (t *translation) perNode(sources []Source) ([]Source, error) {
 	if !slices.ContainsFunc(nodes, func(node string) bool { return slices.Contains(ids, shortName(node)) }) {
 		if t.base.Exists() {
 			return nil, importer.Place{File: first.Path}.Errorf(
-				"the conditional lines name %.80q, which is no node; write the names of the nodes into a copy of the file", ids)
+				"the conditional lines name %.80q, which is not a node; write the names of the nodes into a copy of the file", ids)
 		}
 		if nodes = ids; len(nodes) == 1 {
 			nodes = append(nodes, "") // for the lines with @^

@@ -370,7 +370,7 @@ func TestClusterIsExtended(t *testing.T) {
 		two("the first instance prefers n2", web()+second("priority 150"), web("priority 150")+second(), "\"web\"\nprefer = \"n2\"", "!lost:"),
 		one("conditions", web("@n2 priority 200"), "the order of the priorities: n2, n1"),
 		one("conditions of other nodes", web("@x priority 200"), "error: n1.conf: the conditional lines name"),
-		{"unknown node", []string{web(), web(), web()}, []string{`error: n3.conf: "n3" is no node`}},
+		{"unknown node", []string{web(), web(), web()}, []string{`error: n3.conf: "n3" is not a node`}},
 		one("check of one node", probeScript(`script "curl http://192.0.2.1:80/"`)+web(tracked), "lost:    n1.conf:1: 192.0.2.1 is one node"),
 		one("hook of one node", web(`notify_master "/bin/up n1"`), "lost:    n1.conf:4: n1 is one node"),
 		one("route of one node", web("virtual_routes { 10.0.0.0/8 via 192.0.2.9 src 192.0.2.1 }"), "lost:    n1.conf:4: 192.0.2.1 is one node"),

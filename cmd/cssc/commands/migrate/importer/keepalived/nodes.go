@@ -51,7 +51,7 @@ func (t *translation) nameMachines() error {
 			m.name, m.isNamed, free = free[0], true, nil
 		case !m.isNamed:
 		case !namePattern.MatchString(m.name), t.base.Exists() && !slices.Contains(t.eligibleNodes(), m.name):
-			return m.Errorf("%.80q is no node that can be master; name the file's node, as in NODE=%s", m.name, m.File)
+			return m.Errorf("%.80q is not a node that can be master; name the file's node, as in NODE=%s", m.name, m.File)
 		case slices.ContainsFunc(t.machines[:i], func(other *machine) bool { return other.name == m.name }):
 			return m.Errorf("a second file for the node %s; give one for each node, as in NODE=%s", m.name, m.File)
 		}
@@ -290,10 +290,10 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 		}
 	}
 	if hasMinorChecks && lead.preemptDelay > 0 {
-		t.Notef(importer.Differs, at, "a minor check moves the role at once, while a weight waits for preempt_delay; raise its fall to wait")
+		t.Notef(importer.Differs, at, "a minor check fails over at once, while a weight waits for preempt_delay; raise its fall to wait")
 	}
 	if (returns || hasMinorChecks) && t.set(at, "flap_limit", 0) {
-		t.Notef(importer.Same, at, "flap_limit = 0: the role moves as often as a fault comes and goes; remove the key to damp that")
+		t.Notef(importer.Same, at, "flap_limit = 0: cssc fails over as often as a fault comes and goes; remove the key to limit that")
 	}
 	lease, kind := cmp.Or(t.base.Config.Mastership.Lease, 2*time.Second), importer.Usual
 	if lease > 3*lead.advert {

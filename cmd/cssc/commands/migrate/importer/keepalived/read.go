@@ -188,7 +188,7 @@ func (r *reader) connect(g *group) {
 		if at := slices.IndexFunc(r.instances, func(i *instance) bool { return i.name == name && i.group == nil }); at >= 0 {
 			r.instances[at].group = g
 		} else {
-			r.Notef(importer.Fault, g.Place, "sync group %s names %s, which is no instance or is in a group already", g.name, name)
+			r.Notef(importer.Fault, g.Place, "sync group %s names %s, which is not an instance or is in a group already", g.name, name)
 		}
 	}
 }
@@ -272,7 +272,7 @@ func (r *reader) number(s *statement, index, least, most int, into *int) {
 	if number, err := strconv.Atoi(r.value(s, index)); err == nil && number >= least && number <= most {
 		*into = number
 	} else {
-		r.Notef(importer.Fault, s.Place, "%.40q is no number from %d to %d, so keepalived ignores it", s.word(index), least, most)
+		r.Notef(importer.Fault, s.Place, "%.40q is not a number from %d to %d, so keepalived ignores it", s.word(index), least, most)
 	}
 }
 
@@ -280,7 +280,7 @@ func (r *reader) seconds(s *statement, into *time.Duration) {
 	if seconds, err := strconv.ParseFloat(r.value(s, 1), 64); err == nil && seconds >= 0 && seconds < math.MaxInt32 {
 		*into = time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
 	} else {
-		r.Notef(importer.Fault, s.Place, "%.40q is no number of seconds, so keepalived ignores it", s.word(1))
+		r.Notef(importer.Fault, s.Place, "%.40q is not a number of seconds, so keepalived ignores it", s.word(1))
 	}
 }
 

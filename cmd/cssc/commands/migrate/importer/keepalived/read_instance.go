@@ -100,7 +100,7 @@ func (r *reader) nodeAddress(s *statement, index int) string {
 	text, _, _ := strings.Cut(r.value(s, index), "/") // keepalived drops the length of a prefix
 	switch ip, err := netip.ParseAddr(text); {
 	case err != nil:
-		r.Notef(importer.Fault, s.Place, "%.60q is no IP address, so keepalived ignores it", s.word(index))
+		r.Notef(importer.Fault, s.Place, "%.60q is not an IP address, so keepalived ignores it", s.word(index))
 	case !ip.IsGlobalUnicast() || ip.Zone() != "" || ip.Is4In6():
 		r.Notef(importer.Differs, s.Place, "the nodes of cssc cannot talk through %s; they need addresses that can be routed", ip)
 	default:
@@ -115,7 +115,7 @@ func (r *reader) address(i *instance, s *statement) {
 	if ip, err := netip.ParseAddr(r.value(s, 0)); err == nil {
 		a.ip = netip.PrefixFrom(ip, ip.BitLen())
 	} else if a.ip, err = netip.ParsePrefix(s.keyword()); err != nil {
-		r.Notef(importer.Lost, s.Place, "%.60q is no IP address, so keepalived ignores it too; write the address", s.keyword())
+		r.Notef(importer.Lost, s.Place, "%.60q is not an IP address, so keepalived ignores it too; write the address", s.keyword())
 
 		return
 	}

@@ -185,7 +185,7 @@ func (t *translation) noteRole(r *router) {
 	switch {
 	case r.isVice && len(t.machines) == 1:
 		t.Notef(importer.Differs, r.Place, "instance %s seems to prefer another node than %s, so it follows the vice, and the master while "+
-			"no vice is as fit; give the files of all nodes to be sure", r.name, lead.name)
+			"no vice is as healthy; give the files of all nodes to be sure", r.name, lead.name)
 	case r.isVice && max(len(t.machines), len(t.eligibleNodes())) > 2:
 		t.Notef(importer.Differs, r.Place, "instance %s prefers %s, but follows the vice, which may be another node", r.name, r.machine)
 	case r.isVice:

@@ -73,7 +73,7 @@ func explainProperty(name, value string) (importer.Kind, string) {
 	case name == "fencing-action":
 		return importer.Differs, "a fenced node is powered off, and on again after the takeover unless [fencing] has power_on = false"
 	case name == "start-failure-is-fatal":
-		return importer.Differs, "a start that fails moves the role if another node would serve better"
+		return importer.Differs, "a start that fails causes a failover if another node would serve better"
 	case isAmong(name, "batch-limit cluster-delay cluster-ipc-limit cluster-recheck-interval concurrent-fencing dc-deadtime election-timeout "+
 		"fencing-max-attempts fence-reaction fencing-reaction join-finalization-timeout join-integration-timeout load-threshold "+
 		"migration-limit node-action-limit node-pending-timeout pe-error-series-max pe-input-series-max pe-warn-series-max "+
@@ -216,7 +216,7 @@ func (t *translation) leads(order []string, scores map[string]int, i int) bool {
 }
 
 func (t *translation) noteFailback(e *element, order []string, scores map[string]int) {
-	t.notef(importer.Differs, e, "the services return to %s, as its score exceeds their stickiness, but only after it was fit for %s",
+	t.notef(importer.Differs, e, "the services return to %s, as its score exceeds their stickiness, but only once it was healthy for %s",
 		order[0], failbackDelay)
 	if len(order) > 2 && scores[order[2]] >= 0 && !t.leads(order, scores, 1) {
 		t.notef(importer.Differs, e, "without %s, they also move to whichever of %s comes first in the node table, which interrupts "+

@@ -39,7 +39,7 @@ func (t *translation) readConstraints(cib *element) {
 func (t *translation) resolve(e *element, id string) []*primitive {
 	members, isKnown := t.byID[id]
 	if !isKnown {
-		t.notef(importer.Fault, e, "%.80q is no resource, so this has no effect on it", id)
+		t.notef(importer.Fault, e, "%.80q is not a resource, so this has no effect on it", id)
 	}
 
 	return members
@@ -143,7 +143,7 @@ func (t *translation) readColocation(e *element) {
 		kind, text = importer.Differs, "is only a preference, but the resources always run together"
 	}
 	if isFalse(e.get("influence")) {
-		kind, text = importer.Differs, "has no influence, but under cssc a failure of either resource moves the role"
+		kind, text = importer.Differs, "has no influence, but under cssc a failure of either resource causes a failover"
 	}
 	link := func(dependent, primary operand) {
 		for _, p := range dependent.members {
@@ -249,7 +249,7 @@ func (t *translation) readLocation(e *element) {
 // prefer adds a score for a node, or for all others.
 func (t *translation) prefer(e *element, members []*primitive, node string, isEqual bool, weight int) {
 	if len(t.nodes) > 0 && !slices.Contains(t.nodes, node) && isEqual {
-		t.settlef(importer.Fault, e, "%.80q is no cluster node, so this has no effect", node)
+		t.settlef(importer.Fault, e, "%.80q is not a cluster node, so this has no effect", node)
 
 		return
 	}

@@ -368,7 +368,7 @@ func (t *translation) writeChecks(p *primitive, times operations) {
 	}
 	t.notef(importer.Same, p.element, "%s becomes a [[check]] with %s for each target, on every eligible node", p.id, key)
 	if p.isRequired && isMinor {
-		t.notef(importer.Differs, p.element, "the checks of %s are minor, because any one host is enough: none makes a node unfit", p.id)
+		t.notef(importer.Differs, p.element, "the checks of %s are minor, because any one host is enough: none makes a node unhealthy", p.id)
 	}
 	t.explain(p.parameters, func(name, _ string) (importer.Kind, string) {
 		if isAmong(name, "dampen multiplier attempts failure_score use_fping debug pidfile repeat_count repeat_interval link_status_only "+

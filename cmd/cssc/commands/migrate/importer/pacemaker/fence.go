@@ -230,6 +230,6 @@ func (t *translation) writeFence(d *device, node string, method int) {
 		}
 	}
 	d.isUsed = true
-	t.notef(importer.Same, d.element, "%.80s becomes a [[fence]] entry of %s, which cssc checks hourly; prove it: cssc fence test %[2]s",
+	t.notef(importer.Same, d.element, "%.80s becomes a [[fence]] entry of %s, which cssc checks hourly; test it: cssc fence test %[2]s",
 		d.id, own)
 }

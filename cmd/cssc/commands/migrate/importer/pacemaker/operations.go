@@ -81,7 +81,7 @@ func explainOperation(name, value string) (importer.Kind, string) {
 	case name == "on-fail" && isAmong(value, "ignore block stop"):
 		return importer.Differs, `cssc recovers from a failure, but no node takes over while a stop fails; see on_member_failure`
 	case name == "on-fail":
-		return importer.Differs, "a failure moves the role or restarts the unit, and only a stop that fails leads to fencing"
+		return importer.Differs, "a failure causes a failover or restarts the unit, and only a stop that fails leads to fencing"
 	case name == "role" && value == "Started", name == "start-delay" && isAmong(value, "0 0s"):
 		return importer.Same, "cssc always behaves so"
 	case name == "depth":

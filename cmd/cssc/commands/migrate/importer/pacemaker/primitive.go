@@ -186,11 +186,11 @@ func explainMeta(name, value string) (importer.Kind, string) {
 		name == "clone-node-max" && value == "1":
 		return importer.Same, "cssc always behaves so"
 	case isAmong(name, "migration-threshold failure-timeout"):
-		return importer.Differs, "the first failure moves the role to a fitter node; flap_limit and flap_window limit that"
+		return importer.Differs, "the first failure causes a failover to a healthier node; flap_limit and flap_window limit that"
 	case isAmong(name, "is-managed maintenance"):
 		return importer.Differs, "cssc starts and manages it; to suspend that for the whole cluster, run: cssc pause"
 	case isAmong(name, "resource-failure-stickiness restart-type"):
-		return importer.Usual, "the first failure moves the role to a fitter node, or restarts the unit"
+		return importer.Usual, "the first failure causes a failover to a healthier node, or restarts the unit"
 	case name == "description":
 		return importer.Same, "it has no effect, and is not copied"
 	case isAmong(name, "interleave ordered collocated priority requires multiple-active record-pending"):
@@ -202,7 +202,7 @@ func explainMeta(name, value string) (importer.Kind, string) {
 	case isAmong(name, "globally-unique clone-node-max"):
 		return importer.Lost, "a node runs one instance; add a [[service]] for each instance of a template unit"
 	case name == "critical":
-		return importer.Lost, `its failure moves the role; to prevent that, add a [[component]] for its unit with on_failure = "continue"`
+		return importer.Lost, `its failure causes a failover; to prevent that, add a [[component]] for its unit with on_failure = "continue"`
 	case name == "allow-migrate":
 		return importer.Lost, "cssc has no live migration, and stops the resource before it starts elsewhere"
 	case strings.HasPrefix(name, "remote-"):

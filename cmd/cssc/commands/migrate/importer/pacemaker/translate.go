@@ -198,7 +198,7 @@ func (t *translation) readBookkeeping(root *element) {
 		t.notef(importer.Same, root, "the ports for remote administration are off")
 	}
 	for _, status := range root.each("status") {
-		t.settlef(importer.Same, status, "the status is no configuration, and is not read")
+		t.settlef(importer.Same, status, "the status is not configuration, and is not read")
 	}
 }
 

@@ -46,6 +46,9 @@ With _two_node = "available"_, *systemctl stop* on the master first switches ove
 switchover is refused, the lease ends after _restart_grace_. In any cluster, *systemctl stop* waits for a _demote_ of the master that is in
 progress, and then up to 5 s for the successor.
 
+The last node of an _"available"_ pair is one whose peer is unreachable or locked. With *self_fence* or *watchdog*, its services do not get
+their own stop time. An agent that starts after the end of its lease kills what is still stopping, so let a long save finish first.
+
 ## Shutdown of the node
 
 *reboot*, *poweroff* and *shutdown* wait while the agent runs the sequences of *cssc shutdown*, for at most InhibitDelayMaxSec= of
@@ -59,6 +62,53 @@ mount unit, the takeover then waits for _restart_grace_.
 
 If you install the same cssc.toml and keyring on all nodes instead of using *cssc init* and *cssc join*, the first election waits until all
 nodes have answered, or until *cssc voter reset*.
+
+If the only node with a record of the voters cannot be master, run *cssc voter forget* there.
+
+## A node that returns
+
+After a boot, a node first asks the others whether one has taken over. It waits 2 s or one lease for their answers. The only voter waits
+35 s, because it needs no other vote that would stop it.
+
+A machine that was removed while it was off learns that from any node that it reaches, also after a rotation of the keys. From then on it
+elects no master. Removed machines that were a majority and reach no node cannot know, and have a master of their own until one answers.
+
+## A restored node
+
+The nodes remember how often each of them has saved its state. A restored node that lacks a save may have forgotten promises and data, so it
+discards its vote and leaves the in-sync sets. The master then adds it as a new voter. A node with replicated data also counts as restored
+if you copy its files to a new disk, unless you move all nodes together. _operations.md_ has the steps. Three cases differ:
+
+The master of a pair with manual failover
+	There is no master until you run the *cssc failover* that the other node's status suggests. It may need *--accept-data-loss*, because
+	that node cannot know whether it was still in sync. If it was, nothing is lost.
+
+The only voter, while the other node is off
+	Nobody can tell it about the restore, so it serves its old data after 35 s. When the other node returns, the status reports the loss
+	until you restart the master's agent. PostgreSQL keeps the newer data beside the new copy.
+
+All nodes
+	They continue if the backups are of the same moment. Otherwise the nodes with older backups discard their votes, and the status suggests
+	a command if too few votes are left.
+
+## Disks
+
+A node that cannot write to /var/lib/cssc gives no vote, because it would forget that vote in a reboot. It gets no new role, except in an
+_"available"_ pair. As master it hands over after 12 s, if another node is as healthy and can write.
+
+In any other pair, the other node then becomes the only voter and the master. The role cannot return before the repair, even if the services
+do not start there. The only voter cannot hand over if its own disk fails, because it cannot record the change.
+
+A standby with a full /run is unhealthy (check _space:/run_), since services need that directory to start. If it must take over, it frees a
+reserve of 1 MiB.
+
+## Unreachable nodes
+
+The status shows a node as _silent_ within one lease after its last answer. That takes two leases for an observer, or without a master.
+Beyond 32 such nodes, the others learn of it later, by gossip.
+
+A node with a closed TCP port still works, by opening all connections itself. Two such nodes cannot reach each other. The agent cannot
+detect a second cluster unless the clusters list and reach each other.
 
 ## A promote that fails
 
@@ -116,6 +166,50 @@ After *cssc shutdown --standalone*, or with _cssc.standalone_ on the kernel comm
 of a level starts. *cssc-standalone.service* removes the command's marker, so the node rejoins at the following boot.
 
 _packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an installation, an upgrade and a removal do.
+
+# ALERTS
+
+_monitoring.md_ shows how to set up an _[[alert]]_. To avoid duplicates, each node reports its own problems, and the master reports the
+problems of the cluster. Without a master, the first live node of the node table reports them. A node that has just booted waits a minute
+for the others, which may be booting too.
+
+A duplicate does less harm than a lost event. So each side of a partition reports what it sees, and a new master repeats the events of the
+last two leases. The end of a condition is reported by a node that has seen its beginning. An event can still be lost if the master fails or
+hands over just after its own start.
+
+Each alert runs for one event at a time, in order. To prevent a flood, it runs only once a minute after 10 events in a row, with a _summary_
+for the rest. If the command fails, the node sends a summary after 30 s, and then at doubling intervals of up to an hour. Events that a node
+could not deliver before a restart or a crash also arrive as a summary.
+
+The command runs at a low priority, with at most 128 tasks and 512 MiB, so that it cannot starve the services. When it exits, systemd ends
+its remaining processes. For other limits, use *unit* instead of *command*.
+
+Every alert runs for all groups. The text of a named group begins with "group _NAME_:". Each group reports its own master and problems, and
+has its own rate limit. Only the default group reports the nodes, and the problems that it shares with other groups, such as a pause or a
+slow disk, so that these arrive once. _group-failed_ is an event only when a group does not run on a node, and _group-degraded_ never is.
+
+# SECURITY
+
+Root on any node is root on every node; _operations.md_ lists who can do what. Rotate the key after you have removed a node. If only one
+node is left, rotate it when you have added a node again.
+
+To replace the keys by hand, make three passes over the nodes, so that they always share a key. Add the new key as the second line of the
+keyring, then move it to the first line, and then delete the old key. Run *cssc reload* after each edit. The agent keeps such a file, unless
+*cssc status* reports an incomplete change of the keys.
+
+Each node logs the user and the node behind a request: *journalctl -u cssc-agent -g 'by='*. Root on another node can forge that name.
+
+Every user can read cssc.toml, unless you run *chmod 600* on each node. *cssc apply* and *cssc join* keep that mode.
+
+The agent never asks polkit about root, so that a missing polkit cannot lock out the administrator. If polkit does not answer, all other
+users are denied. The Python client never triggers a polkit dialog.
+
+A host without the key that reaches the port can read the cluster's identity and term. If it has the address of a node, it can also keep the
+cluster without a master, see *cssc-safety*(7). The ports are not privileged, so a local user can occupy one while the agent is stopped, and
+keep the node out of the cluster.
+
+Both dbus-daemon and dbus-broker work. With dbus-broker, a root process that subscribes to signals and never reads them can fill root's
+quota, which the agent shares.
 
 # OPTIONS
 
@@ -202,6 +296,9 @@ and which command helps. Journal fields begin with CSSC_: *journalctl CSSC_COMPO
 component, *journalctl CSSC_RUN=7* those of a run, and *journalctl CSSC_GROUP=db* those of a group.
 
 *systemctl status cssc-agent* shows role, level and master in one line.
+
+The agent and the guard never wait for journald, because they must act before a lease ends. They queue 1024 and 64 messages, and only the
+agent counts the messages that it drops.
 
 # SIGNALS
 

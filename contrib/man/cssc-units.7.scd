@@ -68,6 +68,102 @@ stops at its mirror level, after the callbacks and units of that shut level.
 A service that a socket, a timer or a path of a level has started stops together with that unit, connections of a socket with Accept=yes
 included. If it belongs to a level itself, it stops with its own level.
 
+# SEQUENCES
+
+_levels.md_ in /usr/share/doc/cssc/docs introduces the sequences. A node that joins runs _init_ in the role that the election has given it.
+A lock runs _demote_ on a master or vice, and then _disqualify_. A shutdown runs both where they apply, and then _shut_.
+
+A node is _joining_ until it knows a master, _initializing_ during init, and then _up_. A node that is up but knows no master is _headless_.
+Its services keep running, but nothing new starts.
+
+The new master's promote begins after the old master's demote has ended, or after the lease of an unreachable master has expired. The vice
+has no lease, so there may briefly be two vices after a network cut.
+
+## The stages of a level
+
+. The agent waits for required components and, in init, for the gate.
+. It invokes all callbacks and starts the level's own units, in parallel.
+. In init and promote, it starts the role's units of this level. In demote and shut, it stops the mirror level.
+. In shut, it stops the services of components that have no later shut level.
+
+*Mirror levels* stop each unit before the units that it may need. With the levels 0 to 2, shut level 0 stops init level last, level 1 stops
+2, and level 2 stops 1. Level last stops 0 and all that remain, the highest first. Demote does the same for the units of the role.
+
+*The gate* lets a node enter the next init level only when the master has reached the current one, because the node's services may need the
+master's. The vice skips the gate at levels that only its role uses, unless *gate_vice* is set.
+
+A level waits up to *registration_timeout* for a *required* component, so that a slow program is not passed over. Shut waits at most 10 s. A
+forced shutdown and a demote after a lost lease have no time to spare, and do not wait.
+
+## Precedence
+
+Stopping is more urgent than starting. The order of precedence is shut, demote, disqualify, qualify, promote, init. An operation cancels a
+running sequence that comes later in this list, and otherwise waits for it.
+
+A run is also canceled when it would start the units of the wrong role. Losing the role cancels promote, as does the election of a promoting
+vice as master. Gaining or losing a role cancels init, which then starts over. A canceled run stops the units that were starting and closes
+its open invocations, before the next run begins.
+
+## Callbacks
+
+A callback that is registered while its level runs is invoked at once. A late answer still counts while the run is held for it.
+
+When a client disconnects, its registrations are removed and its open invocations fail, since nobody is left to answer. A restarted agent
+keeps the registrations, and sends the open invocations again with the same tags. After a restart of the bus, clients must register again,
+and open invocations wait for that up to their time limit.
+
+While the master's promote is held, the higher levels of _reconnect_ wait without a time limit. For _node-change_, a node that has rebooted
+unnoticed is _lost_, and a change of address gives _left_ and _joined_. The return of a node that never noticed its own absence is reported
+up to 30 s late.
+
+With *on_failure = "continue"* for its component or level, a program is optional, so its _ReportHealth_ is only shown in the status.
+
+# A RUN THAT FAILS
+
+The time limit and *on_failure* of a participant each come from the first of these that sets them: the component's configuration, the
+level's configuration, the registration, the sequence's configuration. A unit that fails because of a dependency needs the policy too. A
+daemon-reload delays every unit, so it does not count against the limit, except after a lost lease.
+
+A node with a held demote, disqualify or qualify gets no role, because its last change is incomplete. An abort has these effects:
+
+promote
+	The node demotes. It gets no role for a while, so that another node can try; see *cssc-agent*(8).
+
+a planned demote
+	The node promotes again, and the operation fails.
+
+qualify, disqualify
+	The lock returns to its previous state, and the operation fails.
+
+init
+	The node stays _initializing_ until *cssc sequence retry init* or a new role.
+
+shut, or a demote whose role is already gone
+	The run continues, because it cannot be undone.
+
+## A start that fails
+
+One broken service should not take the working ones down. So a _[[service]]_, resource or address that fails in init does not hold the run,
+nor does a _[[service]]_ in promote. Any other failure aborts a promote to master only if no service works. The master hands over if a
+healthier node can take over. Until then:
+
+- The node retries what has failed. Higher levels wait, because they may depend on it. An address still starts if another service of the
+  failed level runs, so that clients reach that service.
+- Nothing starts above a mount or resource that has failed or stopped later, since it could write to the wrong disk.
+- The run ends without the units that wait. It stays at a callback or script that has failed or must wait.
+
+An explicit *on_failure* turns these rules off, as does *on_member_failure = "report"*.
+
+## A master that cannot start
+
+No policy keeps the master role on a node that cannot start, because clients would wait beside a working standby. A node is unhealthy while
+its init or its promote to master is held or retried, and after an aborted init. It is also unhealthy when a component that init requires
+has been missing for 5 s. A master that is up needs that component only at its next promote.
+
+Such a node is elected only if there is no healthier candidate. As master, it hands over to a healthier node after 5 s, or after 2 s for a
+missing component, even if that node is still in its init. It stays master if the other nodes show the same fault. A fault that shows only
+on a master gets one failover attempt on each node. With _hold_, the role then stays for *flap_window*; see *cssc-recovery*(7).
+
 # WHAT COUNTS AS DONE
 
 [[ *the unit*
@@ -158,6 +254,24 @@ does not stop.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.
+
+While a unit of the master has not stopped, no node that can reach that master takes over, because the unit would run twice. Neither
+*on_failure* nor *--force* overrides that. What the node does depends on why it was stopping:
+
+a switchover, a lock, or a shutdown without *--force*
+	The node promotes again, so that clients are served. The operation fails, and reports the unit.
+
+a failed promote
+	The node keeps the lease without serving. *cssc sequence retry promote* lets it serve again, and *cssc shutdown --force* reboots it.
+
+a forced shutdown
+	The node keeps the lease. Without *--noboot*, it does so for at most *shutdown.emergency* plus *restart_grace*.
+
+a lost lease
+	The node objects to every candidate. Nodes that cannot reach it for a lease take over, since it looks dead to them.
+
+The node keeps retrying, and the cluster elects a master when the stop succeeds. A master that was elected while that node was unreachable
+keeps its role, but cannot switch over. Units of the vice delay no other node.
 
 # UNITS OF A ROLE
 
@@ -278,7 +392,7 @@ ExecStart=/usr/lib/shop/last-copy
 WantedBy=cssc-demote-0.target
 ```
 
-_tutorial.md_ runs a script at a level with *cssc run-callback*.
+_levels.md_ runs a script at a level with *cssc run-callback*.
 
 # SEE ALSO
 

@@ -379,6 +379,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		A cluster that should take over by itself also fails while it would not
 		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count, nor does a split that is over.
 
+		A cluster should take over by itself if it has two eligible nodes, and either three voters or *two_node* set to _fence_ or _available_.
+
 	*--wait*
 		Wait until the agent answers and no run is in progress, or one is held.
 
@@ -472,7 +474,12 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	master then keeps its role), if another node or none becomes master, or after the time limits of promote. A service or an address
 	selects its group.
 
-	_operations.md_ says when it needs *--force*.
+	The master asks its successor before it stops anything, so that clients are not interrupted in vain. Without *--force*, the command is
+	refused if that node lacks or has masked a unit of the master, is less healthy, or does not answer within 5 s. It is also refused if
+	that node has failed its last promote, until you run *cssc sequence retry promote* there.
+
+	If no possible successor answers at the end of the demote, the master starts its services again. A successor that is lost later may
+	already be serving, so it counts as a lost master.
 
 	*--to* _NODE_
 		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
@@ -484,7 +491,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	The drill passes if each master's services, checks and ports work, the ports also from another node, and if a cluster that could fail over
 	still can. It always tries to end on the first master, also after a signal. If it has failed, the exit status is 1 if that node serves again,
-	and otherwise 6.
+	and otherwise 6. After SIGKILL, run *cssc switchover* to return.
+
+	The ports must answer for 2 s on each master. A request on the node with the address does not cross the network, so another node must
+	connect too; the plan warns if none can. The drill fails if the standby does not serve within 15 s of its start, if a route or a hook
+	fails there, or if a hook runs for a minute.
 
 	*--to* _NODE_
 		Try this node in place of the vice.
@@ -502,7 +513,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc pause* [*--for* _TIME_] [*--reason* _WORDS_]
 	Enter maintenance mode: keep all roles and services as they are for _TIME_, one hour by default and 24h at most. No node takes over, even
-	if the master fails, and faults are only reported. _operations.md_ has the effects, and the commands that are refused.
+	if the master fails, and faults are only reported. *PAUSE* has the effects, and the commands that are refused.
 
 	The command returns when a majority of the voters has saved the pause, and names the nodes that have missed it. In a pause it sets a new
 	end. It is refused without a master, and during an operation.
@@ -540,14 +551,14 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc shutdown* *--all*
 	Shut down all nodes, the master last. The master's services stop after their clients on the other nodes, and before the replicas of an
-	in-sync set, see _operations.md_. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_.
+	in-sync set, see *OPERATIONS*. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_.
 	Stopped nodes keep voting while the master needs them.
 
 *cssc start*
 	Rejoin the cluster after *cssc shutdown --noboot*, and start the services that it stopped.
 
 *cssc reboot* *--rolling*
-	Reboot the nodes one at a time, the master last; _operations.md_ has the order and the conditions. It is also refused if *cssc switchover*
+	Reboot the nodes one at a time, the master last; *OPERATIONS* has the order and the conditions. It is also refused if *cssc switchover*
 	would be. Before each node, it waits up to two minutes for the conditions. *--force* proceeds even if no
 	other node can run the master's services, or another operation is in progress.
 
@@ -732,6 +743,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	belong to it on every node that answers. A terminal gets a text chart, a file or a pipe a self-contained SVG.
 
 	Each node is a lane, by its own clock. Waits are hatched, canceled runs grey, and failures red.
+
+	The runs of different nodes are matched partly by time. So the chart may omit a run if a clock is off by more than 5 s, or combine
+	unrelated runs that are seconds apart.
 
 	*--node* _NODE_
 		_RUN_ is a run of _NODE_.
@@ -991,11 +1005,94 @@ An operation continues if *cssc* or the local node goes down, but a restarted lo
 node has left gracefully. An operation has _failed_ if its node reports that, restarts, leaves in another way, or does not respond for 15
 seconds. Completed steps are not undone; check the node with *cssc explain* _NODE_.
 
-Only one operation runs in the cluster at a time, see _operations.md_. The master runs *cssc shutdown --all* and *cssc reboot --rolling*,
+Only one operation runs in the cluster at a time, see *OPERATIONS*. The master runs *cssc shutdown --all* and *cssc reboot --rolling*,
 and skips absent nodes. *cssc operations* there shows the progress and the result. If the operation takes down the node on which *cssc*
 runs, the exit status is 0, and the JSON result is "running".
 
 _upgrade.md_ says which commands are refused beside nodes of earlier releases.
+
+# OPERATIONS
+
+Two simultaneous changes of role would produce a state that neither operator has planned. An operation therefore takes the _operation lock_,
+which a majority of the voters saves. A second operation is refused, and the message shows the first.
+
+Without a majority, *cssc lock* and *cssc switchover* are refused. You can still shut down or unlock a node, since a repair may need that.
+You can also switch over from a master that cannot write to /var/lib/cssc. A shutdown that is forced or comes from the operating system
+cannot wait, so it needs no operation lock, and replaces any other operation of its node.
+
+The operation lock ends with its operation, or when its node leaves or is lost. Except for an operation on all nodes, it also expires five
+minutes after *shutdown.timeout*, so that a stuck operation does not block the cluster.
+
+The master continues an operation on all nodes after a restart of its agent. If the master is lost, the operation fails and lists the nodes
+that are done. Nodes that have begun their shutdown complete it.
+
+## Rolling reboot
+
+The vice reboots after the other standbys. The master then switches over and reboots last, so that clients are interrupted once. The command
+is refused if a node is not _up_, if no vice can take over, or if the loss of one node would cost the majority. It also works with two
+voters. It ends if a node fails or is not back within 20 minutes, since the next node might fail in the same way.
+
+## Shutdown of all nodes
+
+The other nodes stop together, then the vice, and then the master. They keep voting until the master has stopped, because the services of a
+master without a majority would be killed. A plain *poweroff* ends that wait.
+
+A replica that stops before its primary misses the last writes. So a cluster with an in-sync set stops in three steps. A cluster with groups
+does the same, because their masters may be on any node.
+
+. The standbys stop the clients of the master. Then the nodes that are not eligible shut down.
+. The master stops its services. It keeps its role, so that no other node is promoted.
+. The spares, the vice and the master shut down. Every copy that was in sync still is.
+
+Every unit of *--role all* or *--role vice* counts as a client, unless it may be a replica or be needed by one. These units stop in step 3:
+
+- a service of both master and vice, and a unit with callbacks;
+- the mounts, resources and addresses of that unit's level, and all units of lower levels;
+- all units of level 0, and of the roles _spare_ and _offline_;
+- the master's own units of *--role all*, and all units of a standby that runs 0.5 or earlier.
+
+If the shutdown fails, the remaining nodes serve again if they have a majority. After 10 s, a standby that waits after step 1 starts the
+clients again, and a node that has only kept voting completes its shutdown.
+
+The shutdown does not wait forever for a held run, because other nodes have already stopped their services. If a demote is held 90 s after
+the node has begun, the operation fails. A held shut cannot be undone, so it continues after 55 minutes. *shutdown.timeout* replaces both
+limits.
+
+# PAUSE
+
+In a pause the master serves without renewing its lease, so no other node may take over. A switchover, a lock, a rolling reboot, fencing,
+and adding or removing a node are refused. A shutdown of the master hands nothing over. A node that has missed the pause still restarts its
+own failed units. Events have these effects:
+
+All links fail, or agents stop
+	Master and vice keep their roles and services, and the master keeps its addresses. A vice that cannot reach a master loses its address.
+
+A unit or a check fails, or you use *systemctl*
+	The agent only reports it. *Restart=* still applies, and a unit of a role still runs only on the node with that role.
+
+The guard stays stopped on the master
+	After 5 s the master stops its services, because nothing would end them if the agent failed. No node takes over until you start the
+	guard or resume. An armed watchdog resets the machine.
+
+The master reboots
+	It is elected again when it reaches a majority. In a pair, it needs the other node.
+
+The master dies, or is reinstalled
+	There is no master until the pause ends, or *cssc failover --fenced* ends it. In a pair, only that command helps, except with
+	_available_.
+
+The master cannot write to /var/lib/cssc
+	A resume works, and the master then hands over. If it is lost before the resume, the others need *cssc failover --fenced*.
+
+No majority answers
+	The cluster state cannot change, so a replicated service that must drop a standby waits.
+
+A resume and an extension need a majority. If the unreachable voters are off and stay off, run *cssc failover --fenced* with their names on
+the master. The master of two voters is a majority by itself, so it can resume alone, and keeps serving when the pause expires. The other
+node takes nothing over until it learns of that resume, even with _available_.
+
+If the master is lost or reboots, the pause lasts up to 2 % longer, to allow for clock errors. Voters cannot measure their time without
+power. So if a majority of them reboots, the pause lasts longer by that time, plus up to a minute.
 
 # EXIT STATUS
 

@@ -13,8 +13,8 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-// TestTutorialCommandsWork runs the tutorial on nodes of both suites and compares the documented output. From the first
-// switchover on, a client requests the page through the address, and gets only the pages that the tutorial shows.
+// TestTutorialCommandsWork runs the tutorial, and the examples of levels.md that continue it, on nodes of both suites and compares the
+// documented output. From the first switchover on, a client requests the page through the address, and gets only the documented pages.
 func TestTutorialCommandsWork(t *testing.T) {
 	t.Parallel()
 	l := lab.New(t)
@@ -31,7 +31,13 @@ func TestTutorialCommandsWork(t *testing.T) {
 
 		return nil
 	})
+	reader.TypeUntil("5. A power cut")
+	master := l.Nodes()[1]
+	master.PowerCut(t)
+	reader.TypeUntil("6. The log")
+	master.Boot(t)
 	reader.TypeRest()
+	manual.Open(t, l, "docs/levels.md").TypeRest()
 	client.Stop()
 
 	var pages []string
@@ -40,7 +46,7 @@ func TestTutorialCommandsWork(t *testing.T) {
 			pages = append(pages, answer.Node)
 		}
 	}
-	if want := []string{"Hello from n1", "Hello from n2", "Hello again from n1 in term 3"}; !slices.Equal(pages, want) {
+	if want := []string{"Hello from n1", "Hello from n2", "Hello again from n2 in term 4"}; !slices.Equal(pages, want) {
 		t.Errorf("the client got the pages %q, want %q", pages, want)
 	}
 }

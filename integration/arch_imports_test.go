@@ -83,7 +83,7 @@ func wings() map[string]rule {
 			base, wire, "levels", "units", "agent/config", "agent/resource", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",
 		}},
 		"move":    {imports: []string{base, "internal/decide/migration", "go-systemd"}},
-		"upgrade": {imports: []string{base, wire, "levels", "agent/config", "serfcmm/keyring", "internal/decide/agreed"}},
+		"upgrade": {imports: []string{base, wire, "levels", "agent/config", "serfcmm/keyring", "internal/decide/agreed", "procfs"}},
 		"port": {imports: []string{
 			wire, "levels", "serfcmm/election", "agent/config", "agent/store", "internal/upgrade/compatfiles", "internal/linux/needs",
 		}},
@@ -105,7 +105,7 @@ func rules() map[string]rule {
 	}
 
 	return map[string]rule{
-		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
+		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/clientnet"}},
 		"units":   {imports: []string{"levels", "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/linux/packagelock", "internal/linux/process", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "internal/port/busport", "godbus"}},
@@ -203,6 +203,7 @@ func libraries() map[string]string {
 		"github.com/charmbracelet/x/ansi":     "x/ansi",
 		"github.com/hashicorp/go-metrics":     "go-metrics",
 		"github.com/prometheus/client_golang": "prometheus",
+		"github.com/prometheus/procfs":        "procfs",
 	}
 }
 

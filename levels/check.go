@@ -3,6 +3,8 @@ package levels
 import (
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 )
 
 // CheckState is the verdict on a check.
@@ -89,9 +91,17 @@ func (c *CheckView) isWeak() bool { return c.NeverPassed || c.Weight == CheckMin
 // isAtWork reports whether the check fails although its process may be serving other clients.
 func (c *CheckView) isAtWork() bool { return c.Failure != "" }
 
-func (c *CheckView) isOfReach() bool {
-	return c.judges("") && (c.Kind == checkOfLink || c.Kind == checkOfPort || c.Kind == checkByPing)
+// reading returns what the check says about whether clients reach this node.
+func (c *CheckView) reading() clientnet.Reading {
+	return clientnet.Read(clientnet.Check{
+		Kind: c.Kind, Unit: c.Unit, Weight: string(c.Weight), State: string(c.State),
+		Failures: c.Failures, Untested: c.Untested, NeverPassed: c.NeverPassed,
+	})
 }
+
+func (c *CheckView) sensor() clientnet.Sensor { return c.reading().Sensor }
+
+func (c *CheckView) isOfReach() bool { return c.sensor() != clientnet.None }
 
 // portBit returns the bit of a check in Standing.Answered, or 0 if it is none of a port. Nodes with one configuration agree on it.
 func (m *Machine) portBit(name string) uint8 {
@@ -110,7 +120,7 @@ func (m *Machine) portBit(name string) uint8 {
 // answeredPorts returns Standing.Answered.
 func (m *Machine) answeredPorts() (bits uint8) {
 	for i := range m.state.Checks {
-		if check := &m.state.Checks[i]; check.Kind == checkOfPort && check.State == CheckPassing && !check.Untested {
+		if check := &m.state.Checks[i]; check.Kind == checkOfPort && check.reading().Answer == clientnet.Yes {
 			bits |= m.portBit(check.Name)
 		}
 	}
@@ -118,24 +128,27 @@ func (m *Machine) answeredPorts() (bits uint8) {
 	return bits
 }
 
-// mayBeEmptyNetwork reports whether the check is one of a port that is silent on all nodes, beside one that is answered here.
+// mayBeEmptyNetwork reports whether a network check may fail only because the other machines on that network are off: no node gets an
+// answer there, while another interface of this node does. A failover would interrupt the clients of that interface in vain.
 func (m *Machine) mayBeEmptyNetwork(check *CheckView) bool {
 	isAnswered := func(peer PeerState) bool {
 		return peer.CanTakeOver && peer.Standing.Answered&m.portBit(check.Name) != 0
 	}
 
-	return check.Kind == checkOfPort && m.answeredPorts() != 0 && !slices.ContainsFunc(m.peers(), isAnswered)
+	return check.sensor() == clientnet.Neighbors && m.answeredPorts() != 0 && !slices.ContainsFunc(m.peers(), isAnswered)
 }
 
-// judgesPort reports whether the check is the best evidence of a dead port. A ping is, where no check of a port has a machine to ask.
+// judgesPort reports whether the check is the best evidence of a dead switch port. A ping also fails when only its target is down, so it
+// counts only if no network check has a machine to ask.
 func (m *Machine) judgesPort(check *CheckView) bool {
-	hasPortCheck := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.Kind == checkOfPort && !c.Untested })
+	asksNeighbors := func(c CheckView) bool { return c.sensor() == clientnet.Neighbors && !c.reading().HasNobodyToAsk }
 
-	return check.Kind == checkOfPort || check.isPing() && !hasPortCheck
+	return check.sensor() == clientnet.Neighbors || check.sensor() == clientnet.Ping && !slices.ContainsFunc(m.state.Checks, asksNeighbors)
 }
 
-// mayShareSilence reports whether the fault is that of a port, and nothing shows that the peer's is better. It may know nobody to ask, or
-// run a version that does not ask. An unheard peer cannot tell, and has asked nobody if it was out of service at its last message.
+// mayShareSilence reports whether a network check fails here, and the peer reports no answers on that network either. The peer may look
+// healthy only because it has nobody to ask, or runs a release that does not ask. An unreachable peer is exempt, because its last report is
+// outdated.
 func (m *Machine) mayShareSilence(peer *PeerState, fault *localFault) bool {
 	return !peer.MayClaim && m.portBit(fault.check.Name)&^peer.Standing.Answered != 0
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 )
 
 // Handicap ranks a node by what it could not serve as master; the lower one serves better. From the highest bits down, it counts the ways
@@ -64,7 +65,7 @@ func (m *Machine) checkHandicap(check *CheckView, target Target) Handicap {
 	switch {
 	case check.isWeak(), check.Unit == "" && check.Weight != CheckMajor && check.Kind != checkAsClient && !check.isOfReach():
 		return handicapMinor
-	case check.isOfReach() && check.Kind == checkOfLink:
+	case check.sensor() == clientnet.Carrier:
 		return handicapCarrier
 	case check.isOfReach():
 		return handicapReach

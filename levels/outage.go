@@ -84,4 +84,4 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 }
 
 // isPing reports whether the check of a node may fail only because its target is silent. Any other impairment says more.
-func (c *CheckView) isPing() bool { return c.isOfReach() && c.Kind != checkOfLink }
+func (c *CheckView) isPing() bool { return c.sensor().NeedsReplies() }

@@ -5,11 +5,12 @@ package vacancy
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/clientnet"
+	"github.com/cssc-ha/cssc/internal/decide/reach"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -118,37 +119,27 @@ func (t *Test) IsQuiet(result addressunit.ProbeResult) bool {
 }
 
 // HasDoubt reports whether the checks show that this node might not hear an answer.
-func HasDoubt(checks []levels.CheckView) bool { return slices.ContainsFunc(checks, castsDoubt) }
+func HasDoubt(checks []levels.CheckView) bool {
+	return reach.Any(checks, func(r clientnet.Reading) bool { return r.MayLosePackets })
+}
 
 // VerdictDelay returns how much longer than the lease those checks need to show that the master's silence is a fault of this node: until
 // their verdict if they have none or an attempt has failed, and otherwise until one would have.
 func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration {
 	var notice time.Duration
 	for _, check := range checks {
-		switch {
-		case !isOfNetwork(&check) || check.State == levels.CheckFailing:
-		case check.State != levels.CheckPassing, castsDoubt(check):
+		switch reading := reach.Read(&check); {
+		case !reading.Sensor.NeedsReplies(), reading.Answer == clientnet.No:
+		case reading.IsPending, reading.MayLosePackets:
 			return verdictTime
-		case check.Kind == "ping":
+		case reading.Sensor == clientnet.Ping:
 			notice = cmp.Or(notice, pingNoticeTime)
-		case !check.Untested:
+		case reading.Answer == clientnet.Yes:
 			notice = portNoticeTime
 		}
 	}
 
 	return max(0, notice-lease*3/4) // the lease has begun up to a renewal before the fault
-}
-
-func isOfNetwork(check *levels.CheckView) bool {
-	return check.Unit == "" && (check.Kind == "ping" || check.Kind == "port") && check.Weight != levels.CheckMinor
-}
-
-// castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it
-// can. After a boot or a new carrier, a switch may not forward for half a minute.
-func castsDoubt(check levels.CheckView) bool {
-	isPassing := check.State == levels.CheckPassing && check.Failures == 0
-
-	return isOfNetwork(&check) && !isPassing && !check.NeverPassed && check.State != levels.CheckIdle
 }
 
 // Explain says what the tests have found wrong, or is empty.

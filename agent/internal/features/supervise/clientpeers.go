@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 	"github.com/cssc-ha/cssc/internal/decide/reach"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -145,7 +146,7 @@ func (p *clientPart) handleTest(ctx context.Context, _ levels.NodeID, request po
 
 	return tasks.Get(ctx, p.Tasks, func() portsResponse {
 		for target, test := range tests {
-			if !test.Passes() && !test.HasEcho && slices.ContainsFunc(p.View.Checks, isOfSilentPort) {
+			if !test.Passes() && !test.HasEcho && reach.Any(p.View.Checks, missesNeighbors) {
 				delete(tests, target)
 			} else if record := p.records[target]; record != nil {
 				record.Note(request.Term, test)
@@ -158,9 +159,9 @@ func (p *clientPart) handleTest(ctx context.Context, _ levels.NodeID, request po
 	})
 }
 
-// isOfSilentPort reports whether no machine answers this node, so that silence says nothing about the master.
-func isOfSilentPort(check levels.CheckView) bool {
-	return check.Kind == config.CheckPort && (check.State == levels.CheckFailing || check.Failures > 0)
+// missesNeighbors reports whether no machine answers this node. A failed test would then blame the master for a fault of this node.
+func missesNeighbors(r clientnet.Reading) bool {
+	return r.Sensor == clientnet.Neighbors && r.HasMissedReply
 }
 
 // admitTest returns the ports of a request that this node tests. On a witness it keeps the checker from exiting before the next round.

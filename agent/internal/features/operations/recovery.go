@@ -1,14 +1,12 @@
 package operations
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -17,7 +15,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/decide/clientnet"
+	"github.com/cssc-ha/cssc/internal/decide/reach"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -44,8 +45,8 @@ type peerSource struct {
 	isUrgent bool
 }
 
-// follow tells the levels of a master or an unfit node how fit the others are. With a fault it looks after every batch, because only the
-// election knows at once that a node is silent.
+// follow tells the levels of a master or an unhealthy node how healthy the other nodes are. During a fault it looks after every batch.
+// Gossip takes longer than the election to notice a lost node, and the recovery would choose that node as successor meanwhile.
 func (r *recoveryPart) follow(levels.Instant) {
 	view := r.View
 	if !r.plansMove() {
@@ -62,9 +63,9 @@ func (r *recoveryPart) follow(levels.Instant) {
 	if view.Role == levels.RoleMaster || source.isUrgent {
 		peers = recoveryPeers(r.Roster.Cluster())
 	}
-	passOverUnheard(peers, r.Election.Machine.IsUnheardBy)
+	takeover.PassOverUnreachable(peers, r.Election.Machine.IsUnheardBy)
 	if source.isUrgent {
-		r.markClaimants(peers)
+		takeover.MarkClaimants(peers, r.claimant)
 	}
 	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {
 		r.Push(levels.PeersObserved{Peers: peers})
@@ -157,61 +158,31 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 	}
 }
 
-// describeOnlyCopy names the last way out for a master whose unit or interface has failed, and whose data no node has that could run it.
+// describeOnlyCopy tells the operator of a broken master how to fail over to a node with outdated data, if nothing else can help.
 func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
-	isUp := report.State == levels.StateUp
-	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool {
-		blocksInit := !isUp && (f.Kind == levels.FaultComponent || f.Kind == levels.FaultInit)
-
-		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing || blocksInit
-	})
-	if report.Role != levels.RoleMaster || !hasFailed && !failsCheck(report, config.CheckLink) && !failsCheck(report, config.CheckPort) {
+	if report.Role != levels.RoleMaster {
 		return
 	}
-	// The witness does not say which candidate it hears, so one that answers here explains its report.
-	mayRunUnheard := r.Facts.WitnessHasCandidate &&
-		!slices.ContainsFunc(report.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && n.Qualified && !n.Self })
-	locks, heir := []string{fmt.Sprintf(advice.LockByForce, report.Node)}, levels.NodeID("")
-	for i := range report.Nodes {
-		switch node := &report.Nodes[i]; {
-		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp && !mayRunUnheard:
-		case len(node.OutOfSync) > 0:
-			heir = cmp.Or(heir, node.Node)
-		case !node.Qualified:
-		case r.hasFailedAsMaster(node.Node) && node.State != levels.StateUp: // it cannot be locked, and names the next step as master
-		case r.hasFailedAsMaster(node.Node):
-			locks = slices.Insert(locks, 0, fmt.Sprintf(advice.LockByForce, node.Node))
-		default:
-			return
-		}
+	known := takeover.OnlyCopy{
+		Master: report.Node, IsUp: report.State == levels.StateUp, Faults: report.Faults, Checks: report.Checks, Nodes: report.Nodes,
+		Peers: r.peers, WitnessHasCandidate: r.Facts.WitnessHasCandidate,
 	}
-	if heir == "" || r.Election.Machine.IsPaused() { // a pause refuses the lock, and names its own end
+	way := known.WayOut()
+	if way.Successor == "" || r.Election.Machine.IsPaused() { // a pause would refuse the lock, and the status already says how to end it
 		return
 	}
-	text := fmt.Sprintf(advice.OnlyCopyLock, strings.Join(locks, ", "), heir)
-	if !r.Disk.CanSaveVote() || !isUp { // so it cannot be locked
-		text = fmt.Sprintf(advice.OnlyCopySwitchOff, heir, report.Node)
+	locks := lists.Map(way.Locks, func(node levels.NodeID) string { return fmt.Sprintf(advice.LockByForce, node) })
+	text := fmt.Sprintf(advice.OnlyCopyLock, strings.Join(locks, ", "), way.Successor)
+	if !r.Disk.CanSaveVote() || !known.IsUp { // such a master cannot be locked
+		text = fmt.Sprintf(advice.OnlyCopySwitchOff, way.Successor, report.Node)
 	}
 	report.Found.Set("only copy", levels.ProblemNoSuccessor, text)
 }
 
-// failsCheck reports whether a check of the kind fails, and is not minor.
-func failsCheck(report *host.Report, kind string) bool {
-	return slices.ContainsFunc(report.Checks, func(c levels.CheckView) bool {
-		return c.Kind == kind && c.Weight != levels.CheckMinor && c.State == levels.CheckFailing
-	})
-}
-
-func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
-	return slices.ContainsFunc(r.peers, func(other levels.Peer) bool {
-		return other.Node == node && (other.Standing.Lacked != 0 || other.Standing.Handicap.AffectsClients())
-	})
-}
-
-// describeSilentPeer names the way out for a master without a carrier that hears no node to hand over to.
+// describeSilentPeer tells the operator what to do if the master has no carrier, and cannot reach the only node that could take over.
 func (r *recoveryPart) describeSilentPeer(report *host.Report) {
 	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
-	lacksCarrier := failsCheck(report, config.CheckLink)
+	lacksCarrier := reach.IsCutOff(report.Checks, clientnet.Carrier)
 	isStuck := report.Role == levels.RoleMaster && lacksCarrier && !report.Recovery.LetsGo && r.Election.HasLease()
 	if !isStuck || len(others) != 1 || others[0].Alive {
 		return

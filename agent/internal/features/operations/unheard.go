@@ -8,57 +8,31 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// passOverUnheard rules out the successors that do not hear this master, provided that a node without faults does. A move to one of them
-// would fail only after a timeout.
-func passOverUnheard(peers []levels.Peer, isUnheardBy func(election.NodeID) bool) {
-	isDeaf := func(peer levels.Peer) bool { return isUnheardBy(election.NodeID(peer.Node)) }
-	if !slices.ContainsFunc(peers, func(peer levels.Peer) bool { return peer.CanTakeOver && len(peer.Faults) == 0 && !isDeaf(peer) }) {
-		return
+// claimant collects what this master knows about a node for which it might step down.
+func (r *recoveryPart) claimant(node levels.NodeID) takeover.Claimant {
+	id, machine, c := election.NodeID(node), r.Election.Machine, r.Config()
+	if !machine.MayClaim(id) {
+		return takeover.Claimant{}
 	}
-	for i := range peers {
-		peers[i].CanTakeOver = peers[i].CanTakeOver && !isDeaf(peers[i])
-	}
-}
-
-// mayClaim reports whether a node that cannot be handed the role might take it. Where a third voter could tell, it must show that the node
-// runs and would get its vote. Otherwise the services would stop for a dead node, or for good.
-func (r *recoveryPart) mayClaim(node levels.NodeID) bool {
-	id, machine, gossip := election.NodeID(node), r.Election.Machine, r.GossipState(node)
-	cannotVote := func(voter levels.NodeID) bool { return r.GossipState(voter).ProblemKind == levels.ProblemCannotVote }
+	hasBadDisk := func(voter levels.NodeID) bool { return r.GossipState(voter).ProblemKind == levels.ProblemCannotVote }
 	isThird := func(n config.Node) bool { return n.Name != node && n.Name != r.Self() && r.Roster.IsHeard(n.Name) }
-	switch {
-	case !machine.MayClaim(id):
-		return false
-	case id == machine.Twin():
-		return machine.IsUnheardBy(id) || cannotVote(node)
-	case !machine.IsUnheardBy(id), slices.ContainsFunc(r.Config().Nodes, func(n config.Node) bool { return n.Vote && cannotVote(n.Name) }):
-		return false
-	case r.Config().Witness.Name == "", slices.ContainsFunc(r.Config().Nodes, isThird): // a witness does not say whom it hears
-		return gossip.Alive
-	default:
-		return r.Facts.WitnessHasCandidate
+
+	return takeover.Claimant{
+		HasVotes: true, IsTwin: id == machine.Twin(), IsUnreachable: machine.IsUnheardBy(id), IsAlive: r.GossipState(node).Alive,
+		HasBadDisk:          hasBadDisk(node),
+		AnyVoterHasBadDisk:  slices.ContainsFunc(c.Nodes, func(n config.Node) bool { return n.Vote && hasBadDisk(n.Name) }),
+		OnlyWitnessCanTell:  c.Witness.Name != "" && !slices.ContainsFunc(c.Nodes, isThird),
+		WitnessHasCandidate: r.Facts.WitnessHasCandidate,
 	}
 }
 
-// markClaimants finds the nodes for which this master lets go, if it can hand over to none.
-func (r *recoveryPart) markClaimants(peers []levels.Peer) {
-	for i := range peers {
-		if peers[i].MayClaim = r.mayClaim(peers[i].Node); peers[i].MayClaim {
-			peers[i].CanTakeOver, peers[i].IsTwin = false, election.NodeID(peers[i].Node) == r.Election.Machine.Twin()
-		}
-	}
-	if slices.ContainsFunc(peers, func(peer levels.Peer) bool { return peer.CanTakeOver }) {
-		for i := range peers {
-			peers[i].MayClaim = false
-		}
-	}
-}
-
-// hasLostPeer reports whether a master with a fault must look at its peers again. Unanswered renewals alone cause no batch.
+// hasLostPeer reports whether a master with a fault must choose its successor again. Unanswered renewals cause no batch by themselves, so
+// the master would otherwise keep waiting for a node that it cannot reach.
 func (r *recoveryPart) hasLostPeer(election.Event, error) bool {
 	return r.source.isUrgent && r.unheardNodes() != r.source.unheard
 }
@@ -71,7 +45,8 @@ func (f *Feature) unheardNodes() string {
 	}))
 }
 
-// deafMasterPart shows a master that does not hear this node. Its own status may be out of reach, and its gossip says that all is well.
+// deafMasterPart reports a master that receives nothing from this node. Nothing else would tell the operator: the master's own status may
+// be out of reach, and its gossip says that all is well.
 type deafMasterPart struct {
 	*Feature
 

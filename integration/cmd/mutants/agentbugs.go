@@ -75,7 +75,7 @@ func configurationBugs() []mutant {
 		},
 		{
 			"configuration-not-awaited-by-the-master", featuresDir + "configuring/files.go",
-			"p.isBehind(c) && !p.isForbidden(c) &&", "p.isBehind(c) && p.isForbidden(c) == BUG &&",
+			"MustLoad(c) && !p.isForbidden(c) ||", "MustLoad(c) && p.isForbidden(c) == BUG ||",
 			"a node misses an apply, boots and is elected: it starts the services and addresses of the replaced file",
 		},
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/decide/install"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
@@ -90,18 +91,11 @@ func (p *activationPart) savePrevious(replaced *config.Config) {
 	_ = p.ports.Store.SavePreviousConfig(p.Outgoing.Load())
 }
 
-// hold lets a node keep its role while a prerequisite is missing for a short time. Outdated units never end the service of a master,
-// because a demote stops what was started.
-func (p *activationPart) hold() (hold mastership.Hold) {
-	if !p.units.isMet || !p.guard.isMet && activeconfig.NeedsGuard(p.Config()) {
-		hold.Blocks = mastership.Stand | mastership.Promote
-	}
-	if !p.units.isOverdue && !p.guard.isOverdue {
-		hold.Keeps = mastership.KeepsMasterOrVice
-	}
-	if p.guard.isOverdue {
-		hold.Blocks |= mastership.Serve
-	}
+func (p *activationPart) hold() mastership.Hold {
+	hold := install.Prerequisites{
+		HasUnits: p.units.isMet, HasGuard: p.guard.isMet || !activeconfig.NeedsGuard(p.Config()),
+		AreUnitsOverdue: p.units.isOverdue, IsGuardOverdue: p.guard.isOverdue,
+	}.Hold()
 	switch {
 	case p.View.Barred != nil: // the back-off is the reason to show
 	case p.guard.isMissing:

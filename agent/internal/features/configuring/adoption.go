@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/ownership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -47,7 +48,7 @@ func (p *adoptionPart) follow(now levels.Instant) {
 	var write func(context.Context)
 	switch {
 	case state == nil || p.Restart.IsPlanned():
-	case p.files.isAheadOf(&state.Configuration):
+	case p.files.node().IsAheadOf(&state.Configuration):
 		write = p.restore(c, state)
 	case p.Election.HasLease() || c.ClusterOfOne():
 		if write = p.removeVoters(state); write == nil && p.files.loadedDigest() != state.Configuration.Digest {
@@ -117,7 +118,7 @@ func (p *adoptionPart) propose(now levels.Instant, c *config.Config, state *agre
 		}
 	}
 	hasLostTable := len(c.Nodes) == 0 && len(state.Configuration.Addresses) > 1 // its file is missing or empty
-	isMove := movedThing(ownersIn(state), c.Owners()) != ""
+	isMove := ownership.Moved(ownership.Possible(state), c.Owners()) != ""
 	if hasLostTable || isMove || p.files.isRunning || len(c.Main) > config.MaxSize || !state.MayAdopt(loaded) {
 		return nil
 	}
@@ -151,7 +152,8 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 		if next.Configuration.Generation != change.Base {
 			return levels.ErrTryAgain
 		}
-		next.Released, next.Dormant = withoutOwned(ownersIn(next), c), dormantAfter(next, c, voters)
+		owners := ownership.Change{Earlier: next.Released, Now: next.Configuration.Owners, Next: c.Owners(), HasGroups: len(c.Groups) > 0}
+		next.Released, next.Dormant = owners.Released(), dormantAfter(next, c, voters)
 		_ = next.SetAvailable(c.IsAvailable()) // the text is active already, and an in-sync set prevents every takeover by a probe
 
 		return next.Replace(change)

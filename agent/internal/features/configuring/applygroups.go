@@ -14,14 +14,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/ownership"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-// Each node and each group loads a text at its own time, and the masters of two groups know nothing of each other. So a service, an
-// address or a disk gets another group only when no node can have it in the former one: the reachable nodes look at what they have
-// loaded, and the cluster state remembers what the others may have.
 
 // checkOwners refuses a configuration that gives a group what another one still has on this node.
 func (f *Feature) checkOwners(next *config.Config) error {
@@ -47,24 +44,13 @@ func (f *Feature) checkOwners(next *config.Config) error {
 }
 
 func refuseMove(from, to map[string]string) error {
-	if thing := movedThing(from, to); thing != "" {
+	if thing := ownership.Moved(from, to); thing != "" {
 		return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
 			"remove it with one change, and when it has stopped, apply one that adds it to %s", levels.ErrRefused,
 			thing, config.DescribeGroup(from[thing]), config.DescribeGroup(to[thing]))
 	}
 
 	return nil
-}
-
-// movedThing returns the first key to which both maps give different groups, or "".
-func movedThing(from, to map[string]string) string {
-	thing, _ := lists.Find(slices.Sorted(maps.Keys(from)), func(thing string) bool {
-		group, stays := to[thing]
-
-		return stays && group != from[thing]
-	})
-
-	return thing
 }
 
 // hasLaggingGroup reports whether a group on this node may have something that the active configuration has taken from it.
@@ -96,7 +82,7 @@ func (r *applyRun) checkGroups(ctx context.Context) error {
 func (r *applyRun) checkFollowers(ctx context.Context) error {
 	sorted := func(c *config.Config) []string { return slices.Sorted(slices.Values(c.GroupNames())) }
 	changesGroups := !slices.Equal(sorted(&r.now), sorted(&r.next))
-	switch thing := movedThing(r.state.Released, r.next.Owners()); {
+	switch thing := ownership.Moved(r.state.Released, r.next.Owners()); {
 	case changesGroups && len(r.away) > 0:
 		return fmt.Errorf(advice.GroupsNeedAllNodes, levels.ErrRefused, problems.Names(r.away))
 	case thing != "" && len(r.away) > 0:
@@ -194,27 +180,14 @@ func (r *applyRun) checkVotersOf(ctx context.Context, m host.Member) error {
 
 // released returns the next value of agreed.State.Released.
 func (r *applyRun) released() map[string]string {
-	released := map[string]string{}
 	lags := func(answer checkResponse) bool {
 		return answer.GroupLags || answer.Generation != r.state.Configuration.Generation
 	}
-	if len(r.away) > 0 || slices.ContainsFunc(r.checks, lags) {
-		maps.Copy(released, r.state.Released)
-	}
-	maps.Copy(released, r.now.Owners())
 
-	return withoutOwned(released, &r.next)
-}
-
-func withoutOwned(released map[string]string, next *config.Config) map[string]string {
-	wanted := next.Owners()
-	maps.DeleteFunc(released, func(thing, group string) bool {
-		_, stays := wanted[thing]
-
-		return stays || group == "" && len(next.Groups) == 0
-	})
-
-	return released
+	return ownership.Change{
+		Earlier: r.state.Released, Now: r.now.Owners(), Next: r.next.Owners(), HasGroups: len(r.next.Groups) > 0,
+		AllHaveLoaded: len(r.away) == 0 && !slices.ContainsFunc(r.checks, lags),
+	}.Released()
 }
 
 // groupChange is one group in two configurations.

@@ -3,7 +3,6 @@ package configuring
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -13,7 +12,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/install"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
+	"github.com/cssc-ha/cssc/internal/decide/ownership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -21,18 +22,9 @@ import (
 // An edit by hand that moves something to another group is refused by a reload and by a restarted agent. After a boot there is no other
 // configuration, so that group takes no role here until the agreed text is back.
 
-// ownersIn returns the groups in which a node may have each service, address and disk. Only an apply asks whether one has stopped.
-func ownersIn(state *agreed.State) map[string]string {
-	owners := map[string]string{}
-	maps.Copy(owners, state.Released)
-	maps.Copy(owners, state.Configuration.Owners)
-
-	return owners
-}
-
-// refuseEditedMove takes the result of ownersIn.
+// refuseEditedMove takes the result of ownership.Possible.
 func refuseEditedMove(owners map[string]string, next *config.Config) error {
-	if thing := movedThing(owners, next.Owners()); thing != "" {
+	if thing := ownership.Moved(owners, next.Owners()); thing != "" {
 		return fmt.Errorf(advice.MoveNeedsApply, levels.ErrRefused, thing, config.DescribeGroup(owners[thing]))
 	}
 
@@ -46,7 +38,7 @@ func refuseMoveAtRestart(before, next *config.Config, vote *election.State) erro
 	}
 	state, _ := agreed.Decode(cmp.Or(vote, &election.State{}).Value) // the register reports damage
 
-	return cmp.Or(refuseMove(before.Owners(), next.Owners()), refuseEditedMove(ownersIn(&state), next))
+	return cmp.Or(refuseMove(before.Owners(), next.Owners()), refuseEditedMove(ownership.Possible(&state), next))
 }
 
 // revertMove begins to replace such an edit. It returns the next value of host.Agreed.Owners.
@@ -55,8 +47,8 @@ func (p *filePart) revertMove() map[string]string {
 	if loaded == state.Configuration.Digest || loaded == p.installed.Digest || loaded == p.current.Digest {
 		return nil
 	}
-	owners := ownersIn(state)
-	if movedThing(owners, p.Config().Owners()) == "" {
+	owners := ownership.Possible(state)
+	if ownership.Moved(owners, p.Config().Owners()) == "" {
 		return nil
 	}
 	// The installed text is known to be committed, so this needs no master.
@@ -83,10 +75,8 @@ func (f *Feature) movedHere() string {
 	if owners == nil {
 		return ""
 	}
-	own := f.Config().Owners()
-	maps.DeleteFunc(own, func(_, group string) bool { return group != f.Group })
 
-	return movedThing(own, owners)
+	return ownership.MovedInto(f.Group, owners, f.Config().Owners())
 }
 
 // isDisputed is for a cluster that an operator has founded with different files, so that no agreed text says which group has a service. The
@@ -103,9 +93,9 @@ func (f *Feature) isDisputed() bool {
 
 func (f *Feature) holdMoved() (hold mastership.Hold) {
 	if f.movedHere() != "" {
-		hold.Blocks, hold.Problem = mastership.Stand|mastership.Promote|mastership.Serve, notInstalled()
+		hold = install.Moved.Hold()
 	} else if state := f.Family.Agreed.Load(); f.Group != "" && state != nil && state.IsDisputed {
-		hold = mastership.Hold{Blocks: mastership.Stand | mastership.Promote, Keeps: mastership.KeepsMasterOrVice, Problem: notInstalled()}
+		hold = install.Disputed.Hold()
 	}
 
 	return hold

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/install"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
@@ -98,42 +99,35 @@ func (p *filePart) generation() uint64 {
 	return 0
 }
 
-// isBehind reports whether this node has yet to install a configuration.
-func (p *filePart) isBehind(c *agreed.Configuration) bool {
-	return p.ports.Files != nil && c.Generation != 0 && (c.Generation != p.generation() || c.Digest != p.installed.Digest) &&
-		!p.isAddedByHand(c)
+// node collects the facts from which package install decides.
+func (p *filePart) node() install.Node {
+	active, stored := p.Config(), p.Register.Stored()
+	node := install.Node{
+		Name: active.Levels.Node, HasFiles: p.ports.Files != nil, IsAlone: active.ClusterOfOne(),
+		Generation: p.generation(), Installed: p.installed.Digest, Loaded: p.loadedDigest(),
+		IsRemoved: slices.Contains(stored.Removed, active.Levels.Node), TakesOverByProbe: stored.Probe.IsProven,
+		HasMastersState: p.hasMaster() && p.Election.Machine.IsCurrent(),
+	}
+	if p.isRunning {
+		node.Installing = p.current.Digest
+	}
+
+	return node
 }
 
-// isAheadOf reports whether this node runs a later generation than the agreed one, which must not replace it. With two_node = "available",
-// the higher term does not prove the newer state.
-func (p *filePart) isAheadOf(c *agreed.Configuration) bool {
-	return p.generation() > c.Generation && p.Register.Stored().Probe.IsProven && p.installed.Digest == p.loadedDigest()
-}
-
-// isAddedByHand reports whether this node is new to its cluster, and the agreed text does not list it yet. Its own file is then the
-// newer one.
-func (p *filePart) isAddedByHand(c *agreed.Configuration) bool {
-	active := p.Config()
-
-	return p.generation() == 0 && !active.ClusterOfOne() && len(c.Addresses[active.Levels.Node]) == 0 && c.Digest != p.loadedDigest() &&
-		!slices.Contains(p.Register.Stored().Removed, active.Levels.Node)
-}
+func (p *filePart) isBehind(c *agreed.Configuration) bool { return p.node().IsBehind(c) }
 
 // target returns the committed configuration that this node must install, or nil.
 func (p *filePart) target() *agreed.Configuration {
-	var best *agreed.Configuration
-	if state := p.Register.Committed(); state != nil && p.Register.Exists() && p.isBehind(&state.Configuration) &&
-		!p.isAheadOf(&state.Configuration) {
-		// The generation falls only if an operator has founded the cluster again. Otherwise this copy of the register is outdated.
-		if c := &state.Configuration; c.Generation > p.generation() || p.Election.Machine.IsCurrent() && p.hasMaster() {
-			best = c
-		}
+	var committed, fetched *agreed.Configuration
+	if state := p.Register.Committed(); state != nil {
+		committed = &state.Configuration
 	}
-	if c := p.fetched; c != nil && c.cluster == p.cluster && c.Generation > p.generation() && (best == nil || c.Generation > best.Generation) {
-		best = &c.Configuration
+	if p.fetched != nil && p.fetched.cluster == p.cluster {
+		fetched = &p.fetched.Configuration
 	}
 
-	return best
+	return p.node().Target(committed, fetched)
 }
 
 func (p *filePart) hasMaster() bool { return p.Election.Master() != "" }
@@ -148,11 +142,8 @@ func (p *filePart) isForbidden(c *agreed.Configuration) bool {
 // holdsMaster reports whether this node must not begin to serve, because it stores a configuration that it has not loaded.
 func (p *filePart) holdsMaster() bool {
 	c := &p.Register.Stored().Configuration
-	if p.isBehind(c) && !p.isForbidden(c) && (c.Digest != p.loadedDigest() || p.isRunning && p.current.Digest != c.Digest) {
-		return true
-	}
 
-	return p.awaitsUnits
+	return p.node().MustLoad(c) && !p.isForbidden(c) || p.awaitsUnits
 }
 
 // hold keeps a node that lacks its configuration from starting as master. If that cannot be installed, another node should try.
@@ -161,17 +152,10 @@ func (p *filePart) hold() mastership.Hold {
 	case !p.holdsMaster():
 		return mastership.Hold{}
 	case !p.hasFailed():
-		return mastership.Hold{Blocks: mastership.Start, Wait: "first loads the agreed configuration"}
+		return install.Loading.Hold()
 	default:
-		return mastership.Hold{
-			Blocks: mastership.Start | mastership.Stand, Keeps: mastership.KeepsMaster, Yields: mastership.YieldsNow,
-			Problem: notInstalled(),
-		}
+		return install.Failed.Hold()
 	}
-}
-
-func notInstalled() levels.Problem {
-	return levels.NewProblem(levels.ProblemConfigNotInstalled, levels.TakesNoRole+"the agreed configuration is not installed")
 }
 
 // hasFailed reports whether the last attempt to install has failed, or has kept a master waiting for too long.

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/install"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -23,7 +24,7 @@ import (
 // A named group agrees on no configuration. It loads its part of the one that is active for the cluster on this node.
 
 // groupHoldTimeout bounds the wait of an elected master for that. The default group may be unable to install the text, and
-// applygroups.go ensures that an older one runs nothing twice.
+// package ownership ensures that an older one runs nothing twice.
 const groupHoldTimeout = 10 * time.Second
 
 // groupPart belongs to the loop of a named group.
@@ -120,7 +121,7 @@ func (p *groupPart) followAsMaster(state *host.Agreed) {
 
 func (p *groupPart) hold() (hold mastership.Hold) {
 	if p.isHeld {
-		hold = mastership.Hold{Blocks: mastership.Start, Wait: "first loads the agreed configuration"}
+		hold = install.Loading.Hold()
 	}
 
 	return hold

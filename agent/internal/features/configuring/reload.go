@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
+	"github.com/cssc-ha/cssc/internal/decide/ownership"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,7 +27,7 @@ const topicSlowStop = "slow stop in a change"
 func (f *Feature) Reload(ctx context.Context) error {
 	result := make(chan error, 1)
 	err := f.Tasks.Enter(ctx, func() {
-		elsewhere := ownersIn(f.Register.Stored())
+		elsewhere := ownership.Possible(f.Register.Stored())
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
 			next, _ := f.ports.Load() // reload reports the error
 			restarts, err := false, cmp.Or(f.checkOwners(&next), refuseEditedMove(elsewhere, &next))

@@ -11,6 +11,9 @@ import (
 	"strings"
 )
 
+// This file does not use prometheus/procfs, because the guard and the other small programs link this package. That library would also
+// count the real servers of an SCTP service for the service before it.
+
 // IPs returns the addresses on the interfaces of the node.
 func (Foreign) IPs() (ips []netip.Addr, err error) {
 	all, err := net.InterfaceAddrs()

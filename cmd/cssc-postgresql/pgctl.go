@@ -10,17 +10,17 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // restarters returns the processes that run pg_ctl restart. The server gets the same signal from them as from pg_ctl stop.
 func restarters() []int {
-	entries, _ := os.ReadDir("/proc")
+	processes, _ := procfs.AllProcs()
 
-	return lists.FilterMap(entries, func(entry os.DirEntry) (int, bool) {
-		pid, _ := strconv.Atoi(entry.Name())
-
-		return pid, isPgCtl(pid) && slices.Contains(strings.Fields(commandLine(pid)), "restart")
+	return lists.FilterMap(processes, func(p procfs.Proc) (int, bool) {
+		return p.PID, isPgCtl(p.PID) && slices.Contains(strings.Fields(commandLine(p.PID)), "restart")
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+	"github.com/prometheus/procfs"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -176,4 +177,13 @@ func moveToKilledScope(ctx context.Context, pids []int) error {
 	_, err := output(exec.CommandContext(ctx, "busctl", args...))
 
 	return err
+}
+
+func cgroupsOf(pid int) ([]procfs.Cgroup, error) {
+	proc, err := procfs.NewProc(pid)
+	if err != nil {
+		return nil, err
+	}
+
+	return proc.Cgroups()
 }

@@ -290,13 +290,13 @@ func (s *server) configure(ctx context.Context, settings replica.Settings) error
 // ownCgroup returns the control group of this process, which must be that of one of the package's units: only then does the
 // guard kill the primary at the end of the lease.
 func ownCgroup(unit string) (string, error) {
-	text, err := os.ReadFile("/proc/self/cgroup")
+	groups, err := cgroupsOf(os.Getpid())
 	if err != nil {
 		return "", err
 	}
-	for line := range strings.Lines(string(text)) {
-		if path, isUnified := strings.CutPrefix(strings.TrimSpace(line), "0::"); isUnified && strings.HasSuffix(path, "/"+unit) {
-			return "/sys/fs/cgroup" + path, nil
+	for _, group := range groups {
+		if isUnified := group.HierarchyID == 0; isUnified && strings.HasSuffix(group.Path, "/"+unit) {
+			return "/sys/fs/cgroup" + group.Path, nil
 		}
 	}
 

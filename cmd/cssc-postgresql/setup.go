@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/prometheus/procfs"
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
@@ -304,9 +304,9 @@ func (i *installation) checkStoppable(ctx context.Context) error {
 	if pid == 0 {
 		return nil
 	}
-	group, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
+	groups, err := cgroupsOf(pid)
 	for _, unit := range append(exampleUnits(), mainUnit, spareUnit, i.formerUnit(ctx)) {
-		if unit != "" && strings.Contains(string(group), "/"+unit) {
+		if unit != "" && slices.ContainsFunc(groups, func(group procfs.Cgroup) bool { return strings.Contains(group.Path, "/"+unit) }) {
 			return nil
 		}
 	}

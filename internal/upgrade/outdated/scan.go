@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/prometheus/procfs"
+
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
@@ -43,20 +45,18 @@ type Scanner struct {
 
 // Scan returns the outdated services, sorted by unit. A file that was installed again with the same content does not count.
 func (s Scanner) Scan() ([]Service, error) {
-	entries, err := os.ReadDir(s.Proc)
+	proc, err := procfs.NewFS(s.Proc)
 	if err != nil {
 		return nil, err
 	}
-	var pids []int
-	for _, entry := range entries {
-		if pid, err := strconv.Atoi(entry.Name()); err == nil {
-			pids = append(pids, pid)
-		}
+	processes, err := proc.AllProcs()
+	if err != nil {
+		return nil, err
 	}
-	slices.Sort(pids) // a server comes before its short-lived children
+	slices.SortFunc(processes, func(a, b procfs.Proc) int { return a.PID - b.PID }) // a server comes before its short-lived children
 	found, isSeen := []Service{}, map[[2]string]bool{}
-	for _, pid := range pids {
-		service, isReplaced, err := s.read(pid)
+	for _, process := range processes {
+		service, isReplaced, err := s.read(process)
 		if key := [2]string{service.Unit, service.Program}; err == nil && service.Unit != "" && !isSeen[key] {
 			var isOutdated bool
 			if isOutdated, err = s.judge(&service, isReplaced); isOutdated {
@@ -73,18 +73,14 @@ func (s Scanner) Scan() ([]Service, error) {
 	return found, nil
 }
 
-func (s Scanner) path(pid int, name string) string {
-	return filepath.Join(s.Proc, strconv.Itoa(pid), name)
-}
-
 // read returns no unit for a process that is none of our business.
-func (s Scanner) read(pid int) (service Service, isReplaced bool, err error) {
-	groups, err := os.ReadFile(s.path(pid, "cgroup"))
-	unit := serviceOf(string(groups))
+func (s Scanner) read(process procfs.Proc) (service Service, isReplaced bool, err error) {
+	groups, err := process.Cgroups()
+	unit := serviceOf(groups)
 	if unit == "" {
 		return Service{}, false, err
 	}
-	link, err := os.Readlink(s.path(pid, "exe"))
+	link, err := process.Executable()
 	if errors.Is(err, fs.ErrPermission) && !strings.HasPrefix(unit, names.UnitPrefix) {
 		return Service{}, false, nil // a security module may hide other services
 	}
@@ -93,21 +89,21 @@ func (s Scanner) read(pid int) (service Service, isReplaced bool, err error) {
 	case name == serverProgram && adapterOf(unit) == postgreSQLAdapter:
 	case name == "cssc" || strings.HasPrefix(name, names.UnitPrefix):
 		// A restart of sshd is no cure for a "cssc watch" that somebody has started through it.
-		environment, err := os.ReadFile(s.path(pid, "environ"))
-		if !slices.Contains(strings.Split(string(environment), "\x00"), "SYSTEMD_EXEC_PID="+strconv.Itoa(pid)) {
+		environment, err := process.Environ()
+		if !slices.Contains(environment, "SYSTEMD_EXEC_PID="+strconv.Itoa(process.PID)) {
 			return Service{}, false, err
 		}
 	default:
 		return Service{}, false, err
 	}
 
-	return Service{Unit: unit, PID: pid, Program: program}, isReplaced, nil
+	return Service{Unit: unit, PID: process.PID, Program: program}, isReplaced, nil
 }
 
 // serviceOf returns the system service of a control group. It is empty for a session, a user's service and a container.
-func serviceOf(groups string) string {
-	for line := range strings.Lines(groups) {
-		if path, isUnified := strings.CutPrefix(strings.TrimSpace(line), "0::/"); isUnified {
+func serviceOf(groups []procfs.Cgroup) string {
+	for _, group := range groups {
+		if path := strings.TrimPrefix(group.Path, "/"); group.HierarchyID == 0 { // cgroup v2
 			parts := slices.DeleteFunc(strings.Split(path, "/"), func(part string) bool { return strings.HasSuffix(part, ".slice") })
 			if len(parts) == 1 && strings.HasSuffix(parts[0], ".service") {
 				return parts[0]
@@ -133,7 +129,7 @@ func (s Scanner) judge(service *Service, isReplaced bool) (isOutdated bool, err 
 	if !isReplaced {
 		return false, nil
 	}
-	running, err := checksum(s.path(service.PID, "exe"))
+	running, err := checksum(filepath.Join(s.Proc, strconv.Itoa(service.PID), "exe"))
 	if err != nil {
 		return false, err
 	}

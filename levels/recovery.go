@@ -52,17 +52,21 @@ func (m *Machine) situationOf(fault *localFault) situation {
 func notAtAll(*Machine, *localFault) Instant { return never }
 func atOnce(*Machine, *localFault) Instant   { return 0 }
 
-// isReportOnly reports whether a setting forbids every step, or no other node could show that a doubtful check is right.
+// isReportOnly reports whether the fault is only shown. Either a setting says so, or the check is minor or has never passed, and runs on no
+// other node. Such a check may have a typo, which must not interrupt a service that works.
 func (m *Machine) isReportOnly(fault *localFault) bool {
-	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.isStopIgnored(fault.unit) ||
-		fault.check.isWeak() && m.runsHereAlone(fault)
+	isIgnoredStop := fault.Kind == FaultStopped && m.isStopIgnored(fault.unit)
+	isUnconfirmable := fault.check.isWeak() && m.runsHereAlone(fault)
+
+	return m.settingFor(fault) == FailureReport || isIgnoredStop || isUnconfirmable
 }
 
 func (m *Machine) isRestartOnly(fault *localFault) bool { return m.settingFor(fault) == FailureRestart }
 
 // settingFor returns on_member_failure, which concerns neither the checks of the node nor a start that has failed.
 func (m *Machine) settingFor(fault *localFault) FailureAction {
-	if fault.isBlocking || fault.Kind != FaultComponent && fault.unit == "" || m.isUnstarted(fault.unit) {
+	isOfNode := fault.Kind != FaultComponent && fault.unit == ""
+	if fault.isBlocking || isOfNode || m.isUnstarted(fault.unit) {
 		return FailureSwitchover
 	}
 
@@ -78,8 +82,8 @@ func (m *Machine) memberFailureAction() FailureAction {
 	return m.state.Config.OnMemberFailure[RoleVice]
 }
 
-// isShared reports whether the fault has followed the role, or all nodes that could take over have it now. A process that answers also
-// shares the fault of a node on which its unit has failed, because it might not start again either.
+// isShared reports whether a failover would not help: the last master had the same fault, or every possible successor has it now. If the
+// process still answers here, a successor on which its unit has failed counts too, because a restart here might fail in the same way.
 func (m *Machine) isShared(fault *localFault) bool {
 	has := func(peer PeerState) bool {
 		return peer.has(fault.Fault) || fault.isAtWork() && peer.has(Fault{Kind: FaultUnit, Name: fault.unit})
@@ -116,8 +120,8 @@ func (m *Machine) isSharedWhileServing(fault *localFault) bool {
 	return m.isShared(fault) && (fault.isAtWork() || m.nextTurn(fault) == never)
 }
 
-// nextTurn returns when a node that has failed before gets another try. It may have been repaired, but only a try shows that. While
-// clients are served, the try waits until that failure is forgotten.
+// nextTurn returns when the cluster fails over again to a node that has failed before. That node may have been repaired, but only an
+// attempt shows that. While clients are still served there is no such attempt, because each one would interrupt them.
 func (m *Machine) nextTurn(fault *localFault) Instant {
 	if fault.awaitsOperator || m.servesDespite(fault) {
 		return never
@@ -141,9 +145,11 @@ func (m *Machine) isAccepted(fault *localFault) bool {
 		slices.ContainsFunc(recovery.Peers, func(peer PeerState) bool { return peer.Standing.Yielded && peer.Node == recovery.FormerMaster })
 }
 
-// forcedMoveTime lets the operator know better than a check, which may be wrong.
+// forcedMoveTime returns when the role leaves an unhealthy node that an operator has chosen. A check may be wrong, so only a certain fault
+// that clients notice overrules the operator.
 func (m *Machine) forcedMoveTime(fault *localFault) Instant {
-	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort
+	isOfInterface := fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort
+	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || isOfInterface
 	if !isCertain || !fault.handicap.AffectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster) {
 		return never
 	}
@@ -158,10 +164,12 @@ func (m *Machine) isDampedFor(fault *localFault) bool {
 // planRecovery returns the move or the restarts that are due, or else the time at which that may change without an event. It does
 // nothing during an operation, on a locked node, or in a pause.
 func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake Instant) {
-	if m.state.Recovery == nil || !m.state.Qualified || m.state.IsPaused || m.lettingGo() != nil {
+	isSuspended := !m.state.Qualified || m.state.IsPaused || m.lettingGo() != nil
+	if m.state.Recovery == nil || isSuspended {
 		return nil, nil, 0
 	}
-	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
+	hasNoActiveOperation := m.state.Operation == nil || m.isStalled()
+	isIdle := m.isAtRest() && m.state.Release == nil && hasNoActiveOperation
 	faults := m.retreatFaults()
 	if isIdle {
 		faults = m.localFaults()
@@ -170,7 +178,8 @@ func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake
 	if request := m.openRequest(); request != nil && isIdle && !next.letsGo {
 		return nil, nil, request.At
 	}
-	if next.to != "" && (next.cause != nil || isIdle && m.state.Run == nil) {
+	mayMove := next.cause != nil || isIdle && m.state.Run == nil
+	if next.to != "" && mayMove {
 		if wake = next.at; wake <= m.now {
 			return &next, nil, 0
 		}

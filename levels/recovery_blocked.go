@@ -9,7 +9,7 @@ import (
 // on_failure says whether a run continues, and not which node is master. A node whose init, or promote to master, cannot continue has a
 // fault. As master it gives the role to a node that does not share the fault, see retreatFaults.
 
-// blockedDelay lets a component register before its node counts as unfit, and a retry succeed before it gives the role up.
+// blockedDelay gives a component the time to register, and a retry the time to succeed. Without it, a slow start would cause a failover.
 const blockedDelay = 5 * time.Second
 
 // trackComponents records since when each component is absent that the node needs.
@@ -23,8 +23,8 @@ func (m *Machine) trackComponents() {
 	}
 }
 
-// isAbsent reports whether init requires the component, and the component has none of its required registrations. One that only promote
-// requires may be started by the role, and take its time.
+// isAbsent reports whether init requires the component, and the component has none of its required registrations. A component that only
+// promote requires never counts as absent: the role may start it, so every standby would look unhealthy.
 func (m *Machine) isAbsent(name string) bool {
 	required := m.state.Config.Components[name].Required
 	isRegistered := func(at Position) bool { return m.registrationByKey[registrationKey{name, at}] != 0 }
@@ -34,10 +34,12 @@ func (m *Machine) isAbsent(name string) bool {
 
 // neededComponents returns the components without which the node could not become a ready master from where it is.
 func (m *Machine) neededComponents() (names []string) {
-	switch run := m.state.Run; {
+	run := m.state.Run
+	awaitsInitLevel := run != nil && run.Sequence == Init && !run.LevelInvoked
+	switch {
 	case m.state.State == StateJoining:
 		return m.required[Position{Sequence: Init}]
-	case run != nil && run.Sequence == Init && !run.LevelInvoked && m.stallReason() == "":
+	case awaitsInitLevel && m.stallReason() == "":
 		return m.required[run.position()]
 	case m.state.State == StateUp && (m.state.Role != RoleMaster || run.isPromoteToMaster()):
 		for level := range m.state.Config.Sequences[Promote].LevelRange.All() {
@@ -63,8 +65,9 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 		}
 	}
 	fault := m.heldFault()
-	isIgnored := fault.Kind == "" || fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly) ||
-		m.state.Run.isPromoteToMaster() && m.state.Config.Recovery.KeepsPolicies
+	isExemptByCompat := fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+	isLeftToPolicy := m.state.Run.isPromoteToMaster() && m.state.Config.Recovery.KeepsPolicies
+	isIgnored := fault.Kind == "" || isExemptByCompat || isLeftToPolicy
 	if isIgnored || slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
 		return faults
 	}
@@ -79,10 +82,12 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 // heldFault returns the failure that the policy does not let the node pass, if any. It lasts through the attempts of the policy retry.
 func (m *Machine) heldFault() localFault {
 	run, failed := m.state.Run, m.state.Failed
-	if run == nil && failed != nil && failed.Sequence == Init && !m.state.MustReleaseRole {
+	hasInitFailed := run == nil && failed != nil && failed.Sequence == Init
+	if hasInitFailed && !m.state.MustReleaseRole {
 		return localFault{Fault: Fault{Kind: FaultInit, Text: failed.Reason}, awaitsOperator: true}
 	}
-	isHeld := run != nil && (run.Sequence == Init || run.isPromoteToMaster()) && (run.Phase == PhaseHeld || run.Retries > 0)
+	leadsToMaster := run != nil && (run.Sequence == Init || run.isPromoteToMaster())
+	isHeld := leadsToMaster && (run.Phase == PhaseHeld || run.Retries > 0)
 	for i := 0; isHeld && i < len(run.Participants); i++ {
 		p := &run.Participants[i]
 		if isRetried := p.Outcome == OutcomeRunning && p.RetryCause != ""; (p.Outcome == OutcomeFailed || isRetried) && !m.recoversStart(p) {
@@ -102,9 +107,12 @@ func (m *Machine) heldFault() localFault {
 // retreatFaults returns the faults for which a master ends its start: it is blocked, or clients do not reach it.
 func (m *Machine) retreatFaults() []localFault {
 	run := m.state.Run
-	isStarting := run == nil && m.state.State == StateInitializing || run != nil && run.To == RoleMaster && run.Phase != PhaseCancelling
+	awaitsInit := run == nil && m.state.State == StateInitializing
+	becomesMaster := run != nil && run.To == RoleMaster && run.Phase != PhaseCancelling
+	isStarting := awaitsInit || becomesMaster
 	isPromoting := run.isPromoteToMaster() && run.Phase != PhaseHeld
-	if m.state.Role != RoleMaster || !isStarting || m.state.MustReleaseRole || !isPromoting && len(m.blockingFaults()) == 0 {
+	hasNoStartToEnd := m.state.Role != RoleMaster || !isStarting || m.state.MustReleaseRole
+	if hasNoStartToEnd || !isPromoting && len(m.blockingFaults()) == 0 {
 		return nil
 	}
 

@@ -134,7 +134,8 @@ func (m *Machine) trackFaults() {
 		if f.Kind == hasFault && f.Until == 0 && !slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }) {
 			m.state.Failures[i].Until = m.now.Add(steadyTime)
 		}
-		if f.Kind == gaveUpWith && m.state.Role == RoleVice && m.isAtRest() && m.wantedBy(RoleVice, f.Unit) { // its present state says more
+		isSettledVice := m.state.Role == RoleVice && m.isAtRest()
+		if f.Kind == gaveUpWith && isSettledVice && m.wantedBy(RoleVice, f.Unit) { // the vice runs the unit, so its present state counts
 			m.state.Failures[i].Lacked, m.state.Failures[i].RecentUntil = 0, 0
 		}
 	}
@@ -145,20 +146,22 @@ func (m *Machine) trackFaults() {
 	}
 }
 
-// isAnew reports whether what has failed had worked on this master, so that earlier tries say nothing about it: for steadyTime, or at all
-// if it no longer starts, for the first time on this node.
+// isAnew reports whether the fault is a new incident, so that the failures of earlier masters must not delay a failover. That is so if the
+// service had worked here for steadyTime. It is also so the first time that a service which did run here no longer starts.
 func (m *Machine) isAnew(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
 	hasStoppedStarting := fault.since > m.state.Recovery.MasterSince && restart.HasFailed && !restart.IsUnstarted
+	isFirstFailedStart := hasStoppedStarting && m.recall(gaveUpWith, fault.Fault) == nil
 
-	return m.state.Run == nil && (m.wasSteady(fault) || hasStoppedStarting && m.recall(gaveUpWith, fault.Fault) == nil)
+	return m.state.Run == nil && (m.wasSteady(fault) || isFirstFailedStart)
 }
 
 func (m *Machine) wasSteady(fault *localFault) bool {
 	return fault.since >= m.state.Recovery.MasterSince.Add(steadyTime) && !fault.isRelapse && !fault.check.SinceStart
 }
 
-// noteGivingUp remembers the faults with which this node gives up the role. Those that vanish with the role also count against it.
+// noteGivingUp remembers the faults with which this node gives up the role. The faults of the master's services vanish when those stop.
+// Without this record, the node would look healthy at once and get the role back.
 func (m *Machine) noteGivingUp() {
 	for _, fault := range slices.DeleteFunc(m.localFaults(), func(fault localFault) bool { return m.isReportOnly(&fault) }) {
 		entry := m.remember(gaveUpWith, fault.Fault)
@@ -184,7 +187,9 @@ func (m *Machine) noteRun(run *RunState) {
 		m.countFailedNewMembers()
 		faults := m.faults()
 		m.forget(func(f failure) bool { // nothing has shown that these last
-			return f.Kind == gaveUpWith && f.Count > 0 && f.Lacked == 0 && !slices.ContainsFunc(faults, f.Fault.isSame)
+			mayHavePassed := f.Lacked == 0 && !slices.ContainsFunc(faults, f.Fault.isSame)
+
+			return f.Kind == gaveUpWith && f.Count > 0 && mayHavePassed
 		})
 		for i := range m.state.Failures {
 			if f := &m.state.Failures[i]; f.Kind == gaveUpWith {

@@ -6,8 +6,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
-// The machine's own starts must not undo a stop: not the one that the stop has interrupted, not that of a unit which wants the stopped one,
-// and not that for the node's next role.
+// An operator may stop a unit to restore its files, so the machine must not start it by accident. That could happen in three ways: by
+// repeating a start that the stop has interrupted, by starting a unit that wants the stopped unit, or by starting the node's next role.
 
 // keepInterrupted lists a unit as stopped if the result of a start shows its stop. It reports whether that is the member itself.
 func (m *Machine) keepInterrupted(target Target, member Member) bool {
@@ -22,7 +22,8 @@ func (m *Machine) keepInterrupted(target Target, member Member) bool {
 // listStopped lets the later levels wait for a stopped unit, as for any that has not started. It reports whether it did. An address has no
 // data to protect.
 func (m *Machine) listStopped(target Target, member Member) bool {
-	if !m.obeysStops() || !m.activeTargets[target] || !m.wants(target, member.Unit) || isAddress(member.Unit) {
+	shouldRun := m.activeTargets[target] && m.wants(target, member.Unit)
+	if !m.obeysStops() || !shouldRun || isAddress(member.Unit) {
 		return false
 	}
 	member.Outcome, member.IsRequested = OutcomeFailed, true
@@ -53,7 +54,8 @@ func (m *Machine) recallInterrupted(member *Member) {
 // sparedUnits returns the stopped units that a restart in place must not start as dependencies of its own.
 func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
 	for _, member := range m.state.Ended {
-		if sync.FailedOnly && member.Outcome == OutcomeDone && m.restartOf(member.Unit).StartAt != afterCause && !m.hasStopWindow() {
+		isStillStopped := member.Outcome == OutcomeDone && m.restartOf(member.Unit).StartAt != afterCause
+		if sync.FailedOnly && isStillStopped && !m.hasStopWindow() {
 			units = append(units, member.Unit)
 		}
 	}
@@ -61,16 +63,18 @@ func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
 	return units
 }
 
-// sparedBelow returns the services of the lower levels, and those of all nodes. No unit is observed during a run, so somebody may
-// have stopped one of them.
+// sparedBelow returns the units that a start must not pull in as dependencies: the services of the lower levels, and those of all nodes. No
+// unit is observed during a run, so the start could otherwise undo a stop that the machine has not seen.
 func (m *Machine) sparedBelow(target Target) (units []string) {
 	if !m.obeysStops() || !slices.ContainsFunc(m.members[target], isService) {
 		return nil
 	}
 	for key, last := range m.outcomes {
-		isBelow := key.target.Group == target.Group && height(key.target) < height(target) || isOfAllRoles(key.target) && !isOfAllRoles(target)
+		isOfLowerLevel := key.target.Group == target.Group && height(key.target) < height(target)
+		isBelow := isOfLowerLevel || isOfAllRoles(key.target) && !isOfAllRoles(target)
 		hasRun := m.activeTargets[key.target] && (succeededToStart(last.Outcome) || m.restartOf(key.unit).IsStopped)
-		if isBelow && hasRun && (!isOfAllRoles(key.target) || m.isListed(startOf(key.target, key.unit))) {
+		isManaged := !isOfAllRoles(key.target) || m.isListed(startOf(key.target, key.unit))
+		if isBelow && hasRun && isManaged {
 			units = append(units, key.unit)
 		}
 	}
@@ -101,7 +105,8 @@ func (m *Machine) carryStops(run *RunState) {
 	}
 	for _, member := range m.state.Ended {
 		restart := m.restartOf(member.Unit)
-		isByHand := member.Outcome == OutcomeDone && restart.IsStopped && !restart.IsInUpgrade && !restart.StopsAlong
+		isSideEffect := restart.IsInUpgrade || restart.StopsAlong
+		isByHand := member.Outcome == OutcomeDone && restart.IsStopped && !isSideEffect
 		if isByHand && !isOfAllRoles(member.Target) && !m.isStopIgnored(member.Unit) {
 			recovery.CarriedStops = append(recovery.CarriedStops, serverOf(member.Unit))
 		}
@@ -119,8 +124,8 @@ func (m *Machine) resumeStop(target Target, unit string) bool {
 	return m.listStopped(target, Member{Unit: unit})
 }
 
-// dropCarriedStops forgets a stop when its unit is observed again, or when other nodes have the roles that run it. This node could then
-// neither show the stop, nor start the unit to end it.
+// dropCarriedStops forgets a stop when its unit is observed again, or when other nodes have all roles that run the unit. In the second case
+// the status could not show the stop and no operator could end it, so it would block a later failover by surprise.
 func (m *Machine) dropCarriedStops() {
 	recovery := m.state.Recovery
 	if recovery == nil || len(recovery.CarriedStops) == 0 || !m.isAtRest() {
@@ -128,7 +133,9 @@ func (m *Machine) dropCarriedStops() {
 	}
 	hasOtherMaster := m.state.MasterKnown && m.state.Master != "" && m.state.Master != m.state.Config.Node
 	recovery.CarriedStops = slices.Concat(slices.DeleteFunc(recovery.CarriedStops, func(server string) bool {
-		return m.hasMember(func(target Target, unit string) bool { return m.activeTargets[target] && serverOf(unit) == server }) ||
-			hasOtherMaster && (m.hasOtherVice() || !m.wantedBy(RoleVice, server))
+		isObserved := m.hasMember(func(target Target, unit string) bool { return m.activeTargets[target] && serverOf(unit) == server })
+		runsElsewhere := hasOtherMaster && (m.hasOtherVice() || !m.wantedBy(RoleVice, server))
+
+		return isObserved || runsElsewhere
 	}))
 }

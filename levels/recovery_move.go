@@ -10,9 +10,10 @@ import (
 const (
 	// settleTime lets gossip tell the master that another node has the same fault. Clients do not wait for it.
 	settleTime = 200 * time.Millisecond
-	// riseTime is how far apart a shared fault may begin or end on two nodes, as when they boot or a switch starts its ports.
+	// riseTime is how far apart a shared fault may begin or end on two nodes, as when they boot or a switch starts its ports. Without this
+	// margin, the node that notices first would cause a needless failover.
 	riseTime = 2 * time.Second
-	// doubtTime is how long a node whose own test has no verdict may turn out to share a fault.
+	// doubtTime is how long the master waits for a successor whose check has no result yet, and which may turn out to have the same fault.
 	doubtTime = 20 * time.Second
 	// moveAnswerTimeout bounds the wait for the switchover or its refusal.
 	moveAnswerTimeout = 5 * time.Second
@@ -22,11 +23,11 @@ const (
 type plannedMove struct {
 	to    NodeID
 	cause *localFault
-	// at includes retryAt, which is 0 unless the target was asked in vain.
+	// at is when the move is due. It is never before retryAt, which delays another request after a refusal or a failed move.
 	at, retryAt Instant
 	// expected is the handicap that the target may turn out to have.
 	expected Handicap
-	// letsGo means that the target cannot be asked.
+	// isDamped means that flap_limit delays the move. letsGo means that the target cannot be asked, so the master steps down instead.
 	isDamped, letsGo bool
 }
 
@@ -98,12 +99,15 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 	for _, peer := range slices.Concat(peers[first:], peers[:first]) {
 		next := m.moveTo(&peer, faults)
 		order := cmp.Or(cmp.Compare(next.at, best.at), cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected))
-		if order < 0 || order == 0 && next.to == m.state.Vice && peer.Standing.Lacked == 0 {
+		isSoundVice := next.to == m.state.Vice && peer.Standing.Lacked == 0
+		if order < 0 || order == 0 && isSoundVice {
 			best = next
 		}
 	}
 	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
-	if delay := m.state.Config.Recovery.Failback; best.to == "" && delay > 0 && i >= 0 && !m.keepsStop() {
+	delay := m.state.Config.Recovery.Failback
+	hasFailbackTarget := delay > 0 && i >= 0
+	if best.to == "" && hasFailbackTarget && !m.keepsStop() {
 		due := max(peers[i].SteadySince, m.state.Recovery.MasterSince).Add(delay)
 
 		return plannedMove{to: peers[i].Node, at: max(due, m.retryTime(peers[i].Node))}
@@ -112,8 +116,9 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 	return best
 }
 
-// moveTo returns the first move for a fault that the peer does not have, if it may serve better. A standby cannot test the services of
-// the master, so it is assumed to share each of their faults that is no reason for a move.
+// moveTo returns the earliest move to the peer, if the peer may serve better. A standby looks healthy merely because it does not run the
+// master's services. So if a fault of those services is no reason to move, the peer is assumed to have it too. Otherwise that fault would
+// make a worse peer look better.
 func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 	best, own, assumed := plannedMove{at: never}, handicapOf(faults), Handicap(0)
 	var causes []localFault
@@ -127,12 +132,15 @@ func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 		}
 	}
 	theirs, isLastResort := peer.Standing.Handicap.plus(assumed), peer.IsLastResort && own.AffectsClients()
-	mayTakeOver := peer.CanTakeOver || isLastResort || peer.MayClaim || peer.IsInitializing && m.state.State == StateInitializing
+	areBothInitializing := peer.IsInitializing && m.state.State == StateInitializing
+	mayBeHandedRole := peer.CanTakeOver || isLastResort || areBothInitializing
+	mayTakeOver := mayBeHandedRole || peer.MayClaim
 	for _, cause := range causes {
 		isOfService := cause.handicap >= handicapService && !cause.handicap.IsUnreachable()
 		risksNothing := isOfService && m.isDown(&cause) && !m.servesClients()
 		mayBeBetter := theirs == own || peer.MayClaim // the faults of an unheard node may have ended
-		isWorthTrying := mayTakeOver && (theirs < own || mayBeBetter && risksNothing)
+		mayGain := theirs < own || mayBeBetter && risksNothing
+		isWorthTrying := mayTakeOver && mayGain
 		if next := m.weighMove(peer, &cause, assumed, own); isWorthTrying && next.at < best.at {
 			best = next
 		}
@@ -141,14 +149,17 @@ func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
 	return best
 }
 
-// weighMove times a move to a peer that looks fitter than this node, but may have doubts or may have failed as master.
+// weighMove returns when to move to a peer that looks healthier. It waits if the peer's checks have no result yet, or if the peer has
+// failed as master, because the role might otherwise come straight back.
 func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Handicap) plannedMove {
 	standing, allowedAt := &peer.Standing, m.situationOf(fault).moveAt(m, fault)
 	remembered := standing.Handicap.plus(max(assumed, standing.Lacked))
 	move := plannedMove{to: peer.Node, cause: fault, expected: remembered.plus(standing.Doubted)}
 	move.at, move.isDamped = max(m.now, allowedAt, m.ownFaultTime(peer, fault)), allowedAt != 0 && allowedAt == m.dampedUntil()
 	risksClients := standing.Doubted.AffectsClients() && !fault.handicap.AffectsClients()
-	if standing.Handicap.plus(assumed).plus(standing.Doubted) >= own && !risksClients && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
+	mayBeAsBad := standing.Handicap.plus(assumed).plus(standing.Doubted) >= own
+	canPeerTell := !m.runsHereAlone(fault) && !fault.check.NeverPassed
+	if mayBeAsBad && !risksClients && canPeerTell {
 		move.at = max(move.at, fault.since.Add(doubtTime+fault.timing.RiseLag))
 		if fault.check.isPing() { // clients may be served, so a node that has just booted gets the time for its own verdict
 			move.at = max(move.at, peer.AbleSince.Add(doubtTime+fault.timing.RiseLag))
@@ -158,7 +169,7 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 	}
 	if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better
 		move.at = max(move.at, fault.since.Add(busyTime))
-		if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil { // or different faults would move the role without end
+		if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil { // else two faults would cause endless failovers
 			move.at = max(move.at, m.nextTurn(fault))
 		}
 	}
@@ -180,8 +191,8 @@ func (m *Machine) needsMove(fault *localFault) bool {
 	return fault.handicap.AffectsClients() && (fault.isAtWork() || !m.restartMayHelp(fault))
 }
 
-// ownFaultTime returns from when on the fault is known to be one of this node alone. The peer may notice the beginning of a shared
-// fault later than this node, and its end earlier.
+// ownFaultTime returns when the fault is known to affect only this node. The peer may notice the beginning of a shared fault later, and its
+// end earlier. A failover during either gap would interrupt clients for nothing.
 func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 	at, noticed := max(fault.since.Add(fault.grace), m.workEnd(fault)), fault.since
 	if m.state.Run != nil { // it gives the role back without asking the peer
@@ -205,8 +216,8 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 	return max(at, noticed, m.sharedEndTime(peer, fault))
 }
 
-// sharedEndTime returns when the fault would have ended here too, if it has just ended on the peer. One that the peer had while this node
-// was well is not shared, as with a check that passes only on the primary of a database.
+// sharedEndTime gives a fault that has just ended on the peer the time to end here too. There is no wait if the peer had the fault long
+// before this node, as with a check that passes only on the primary of a database.
 func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 	lag := fault.timing.RiseLag + riseTime
 	if peer.ImprovedAt <= fault.since || peer.WorsenedAt.Add(lag) < fault.since {
@@ -216,18 +227,22 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 	return peer.ImprovedAt.Add(lag)
 }
 
-// letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so clients must
-// certainly suffer from the fault. A twin has had its try if the fault is as old as the mastership, unless that followed a failed move.
+// letGoTime returns when a master steps down for a node that it cannot reach. If that node is dead, all services stop in vain, so the fault
+// must be certain and must affect clients. For the same reason, a second attempt needs a complete outage. In a pair, a fault from before
+// this mastership counts as a first attempt, because the other node could have taken the role then; a failed move is exempt.
 func (m *Machine) letGoTime(peer *PeerState, fault *localFault) Instant {
 	since := m.state.Recovery.MasterSince
 	isOld := peer.IsTwin && fault.since <= since && m.recall(askedInVain, Fault{}) == nil
-	isTried := isOld || m.state.Run != nil || m.recall(letGoFor, fault.Fault) != nil && !m.wasSteady(fault)
+	hasSteppedDownInVain := m.recall(letGoFor, fault.Fault) != nil && !m.wasSteady(fault)
+	isTried := isOld || m.state.Run != nil || hasSteppedDownInVain
+	hasLostOnlyPeer := len(m.peers()) == 1 && slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.PeerLost })
+	areAllPortsDead := m.judgesPort(&fault.check) && m.answeredPorts() == 0
 	switch isCertain := m.isDown(fault) || m.judgesPort(&fault.check); {
 	case !isCertain, !fault.handicap.AffectsClients(), isTried && m.servesDespite(fault):
 		return never
-	case fault.check.isOfReach() && len(m.peers()) == 1 && slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.PeerLost }):
+	case fault.check.isOfReach() && hasLostOnlyPeer:
 		return never // the other node is off, or cannot serve the clients that this one still reaches
-	case isTried && peer.IsTwin && m.judgesPort(&fault.check) && m.answeredPorts() == 0:
+	case isTried && peer.IsTwin && areAllPortsDead:
 		return never // if all ports are dead, the twin finds the addresses vacant anyway
 	case isTried:
 		return since.Add(roundTime)
@@ -288,7 +303,8 @@ func (m *Machine) noteAnswer() {
 	}
 }
 
-// retryTime returns when the node may be asked again. A move that has failed has interrupted the services, so it delays all.
+// retryTime returns when the node may be asked again to take over. A refusal delays only the requests to that node. A failed move delays
+// the requests to all nodes, because each such move interrupts the services.
 func (m *Machine) retryTime(node NodeID) (at Instant) {
 	if open := m.openRequest(); open != nil && open.Fault.Name == string(node) {
 		return 0

@@ -93,7 +93,9 @@ func (m *Machine) isUndoingPromote() bool {
 
 // expireBackoff ends a back-off whose time is over. Its failures still count.
 func (m *Machine) expireBackoff() {
-	if f := m.recall(failedPromote, Fault{}); f != nil && f.IsBarring && !m.isUndoingPromote() && m.now >= m.backoffEnd(f) {
+	f := m.recall(failedPromote, Fault{})
+	isInBackoff := f != nil && f.IsBarring
+	if isInBackoff && !m.isUndoingPromote() && m.now >= m.backoffEnd(f) {
 		if f.IsBarring = false; !m.state.Release.isBlocked() { // only an operator starts services again beside a unit that does not stop
 			m.repeatPromote()
 		}

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// busyTime is how long a unit that is at work may fail its check, while other nodes or a stop may turn out to be the cause.
+	// busyTime is how long a unit that still works may fail its check before it is restarted. The cause may turn out to be a shared backend
+	// or the stop of another unit, and a restart would then only drop its clients.
 	busyTime = 10 * time.Second
 	// repairedTime is how long after its last restart a unit counts as repaired.
 	repairedTime = 2 * time.Minute
@@ -49,17 +50,20 @@ func (m *Machine) isRestartable(fault *localFault) bool {
 	isAllowed := !m.recoversRolesOnly(fault) || m.isRestartOnly(fault) || m.isUnstarted(fault.unit)
 	isGone := fault.Kind == FaultMissing && !m.restartOf(fault.unit).IsStuck // only another kill shows that a stuck one has stopped
 	hasUnit := fault.unit != "" && m.activeTargets[fault.target] && !isGone
+	callsForRestart := !fault.isBlocking && !fault.check.isWeak()
 
-	return isAllowed && hasUnit && !fault.isBlocking && !fault.check.isWeak()
+	return isAllowed && hasUnit && callsForRestart
 }
 
 // restartMayHelp reports whether a restart is possible, and none has shown that the fault outlasts it.
 func (m *Machine) restartMayHelp(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
-	wasInVain := restart.HasFailed || restart.IsStuck || restart.Attempts >= vainRestarts && !m.isSyncing(fault.unit)
+	hasUsedAllAttempts := restart.Attempts >= vainRestarts && !m.isSyncing(fault.unit)
+	wasInVain := restart.HasFailed || restart.IsStuck || hasUsedAllAttempts
 	outlastsIt := fault.check.SinceStart || wasInVain && m.now < restart.At.Add(repairedTime)
+	mayRepairHere := m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt
 
-	return m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt || m.mayNodeRepair(fault.unit)
+	return mayRepairHere || m.mayNodeRepair(fault.unit)
 }
 
 // isDown reports whether the fault is a fact of this node that no load and no other server can cause, and that outlasts a restart.
@@ -105,7 +109,8 @@ func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	return at
 }
 
-// sharedRestartTime leaves a process that is at work alone. A standby has no clients, so in the end it tries whether a restart helps.
+// sharedRestartTime handles a fault that other nodes have too. A process that still works is not restarted while it has clients, because
+// the cause is probably elsewhere. A standby without clients risks nothing, so it tries a restart in the end.
 func (m *Machine) sharedRestartTime(fault *localFault) Instant {
 	switch at := m.restartTime(fault); {
 	case !fault.isAtWork():

@@ -27,9 +27,10 @@ func (m *Machine) recoversStart(p *ParticipantState) bool {
 	if p.Stop || !m.followsDefault(p) || !m.mayRestartUnits() {
 		return false
 	}
+	isOfRole := run.Sequence == Promote && (run.To == RoleMaster || m.isListed(p))
+	isConfiguredUnit := p.isLasting() && (m.isListed(p) || isGenerated(p.Name))
 
-	return run.Sequence == Promote && (run.To == RoleMaster || m.isListed(p)) ||
-		run.Sequence == Init && p.isLasting() && (m.isListed(p) || isGenerated(p.Name))
+	return isOfRole || run.Sequence == Init && isConfiguredUnit
 }
 
 func (p ParticipantState) isLasting() bool { return p.Kind == KindMember && !p.Target.Momentary() }
@@ -50,7 +51,8 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 		*m.ensureRestart(p.Name) = UnitRestart{Unit: p.Name, At: m.now, IsUnstarted: true, HasFailed: true}
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
-	isWorthKeeping := m.servesClients() || m.keepsStop() || m.isListed(p) && isService(p.Name)
+	isListedService := m.isListed(p) && isService(p.Name)
+	isWorthKeeping := m.servesClients() || m.keepsStop() || isListedService
 	if m.state.Run.isPromoteToMaster() && !isWorthKeeping {
 		m.noteGivingUp()
 
@@ -87,8 +89,9 @@ func height(target Target) int {
 	return levelOrder(target)
 }
 
-// blocker returns the name of what keeps a member from starting, or "". The unit is empty for the callbacks of the target's level.
-// Storage below matters however it has ended, a service only until it has started once.
+// blocker returns the name of what keeps a member from starting, or "". The unit is empty for the callbacks of the target's level. Storage
+// of a lower level blocks whenever it is gone, or a service would write into the empty mount point. A service of a lower level blocks only
+// until it has started once.
 func (m *Machine) blocker(target Target, unit string) string {
 	if step := m.failedStep(); step != nil && m.blocks(SequenceTarget(step.Position), target, unit) {
 		return step.Name
@@ -97,10 +100,13 @@ func (m *Machine) blocker(target Target, unit string) string {
 		return resource
 	}
 	for _, below := range m.state.Ended {
-		isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && (below.Target.Group == target.Group || isOfAllRoles(below.Target))
-		isNeeded := below.Unit != unit && !m.continuesWithout(below.Target, below.Unit) && (isLostStorage || m.isUnstarted(below.Unit))
+		isOfSameRole := below.Target.Group == target.Group || isOfAllRoles(below.Target)
+		isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && isOfSameRole
+		isLacking := isLostStorage || m.isUnstarted(below.Unit)
+		isNeeded := below.Unit != unit && !m.continuesWithout(below.Target, below.Unit) && isLacking
 		// Within a level, the units of all nodes precede those of a role.
-		isMountOfLevel := isStorage(below.Unit) && isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
+		precedesInLevel := isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
+		isMountOfLevel := isStorage(below.Unit) && precedesInLevel
 		if isNeeded && (isMountOfLevel || m.blocks(below.Target, target, unit)) {
 			return below.Unit
 		}
@@ -109,7 +115,8 @@ func (m *Machine) blocker(target Target, unit string) string {
 	return m.missingBelow(target, unit)
 }
 
-// blocks reports whether a failure at one target keeps a member of a higher one from starting. An address only needs one service there.
+// blocks reports whether a failure at one target keeps a member of a higher target from starting. An address starts as soon as one service
+// of the failed level runs, so that one broken service does not cut the clients off from the others.
 func (m *Machine) blocks(failed, target Target, unit string) bool {
 	isServing := func(sibling Target, other string) bool {
 		return height(sibling) == height(failed) && isService(other) && m.runs(sibling, other)
@@ -159,7 +166,8 @@ func (m *Machine) stallReason() string {
 	position := m.state.Run.position()
 	target := SequenceTarget(position)
 	hasSteps := len(m.registrationsAt[position])+len(m.required[position]) > 0 || target.Momentary() && len(m.members[target]) > 0
-	if blocker := m.blocker(target, ""); blocker != "" && hasSteps && (position.Sequence == Init || position.Sequence == Promote) {
+	isStarting := position.Sequence == Init || position.Sequence == Promote
+	if blocker := m.blocker(target, ""); blocker != "" && hasSteps && isStarting {
 		return blocker + " has not started"
 	}
 
@@ -169,8 +177,12 @@ func (m *Machine) stallReason() string {
 // isStalled reports whether the run waits for the recovery.
 func (m *Machine) isStalled() bool {
 	run := m.state.Run
+	if run == nil {
+		return false
+	}
+	awaitsRetry := run.Phase == PhaseHeld && m.failedStep() != nil
 
-	return run != nil && (run.Phase == PhaseHeld && m.failedStep() != nil || run.Phase == PhaseWaiting && m.stallReason() != "")
+	return awaitsRetry || run.Phase == PhaseWaiting && m.stallReason() != ""
 }
 
 // isAtRest reports whether the node has started what it can, and no run is about to change its units.

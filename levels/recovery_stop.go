@@ -15,10 +15,14 @@ const maxLateKills = 2
 // finishesStop reports whether the stop of the participant is completed by force.
 func (m *Machine) finishesStop(p *ParticipantState) bool {
 	run := m.state.Run
+	stopsOldRole := p.Stop && (run.Sequence == Demote || run.To == RoleMaster)
+	if !stopsOldRole {
+		return false
+	}
+	isEmergency := run.LostLease || run.Fenced || m.isForced(run)
+	isOrderly := !isEmergency && run.Phase != PhaseCancelling
 
-	return p.Stop && (run.Sequence == Demote || run.To == RoleMaster) &&
-		!run.LostLease && !run.Fenced && run.Phase != PhaseCancelling && !m.isForced(run) &&
-		m.followsDefault(p) && slices.ContainsFunc(m.members[p.Target], isService)
+	return isOrderly && m.followsDefault(p) && slices.ContainsFunc(m.members[p.Target], isService)
 }
 
 // restartStopLimit returns the time that the unit has to stop for a restart in place, or 0 if that is left to systemd. The restart belongs
@@ -82,8 +86,9 @@ func (m *Machine) noteForcedStop(p *ParticipantState, hasStopped bool) {
 	}
 }
 
-// isHung reports whether a unit is killed instead of stopped: it neither answers nor works, and nobody has asked for time to stop it. A
-// stop time of a few seconds, as nginx has, asks for an early kill instead.
+// isHung reports whether a unit is killed instead of stopped. A process that neither answers nor works would ignore SIGTERM, and clients
+// would wait for the timeout. A unit with a configured or a long stop time is spared, because it may need that time to save its data. A
+// stop time of a few seconds, as nginx has, does not count.
 func (m *Machine) isHung(fault *localFault) bool {
 	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0 && fault.check.StopTime < secondAttemptLimit
 }
@@ -109,7 +114,8 @@ func (m *Machine) hungUnitStages(run *RunState) []Stage {
 	hasSteps := len(targetsOfGroup(m.members, Demote.String())) > 0 ||
 		slices.ContainsFunc(m.state.Registrations, func(r Registration) bool { return r.Position.Sequence == Demote })
 	for _, fault := range m.localFaults() {
-		if m.isHung(&fault) && fault.isOfMaster() && (hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit)) {
+		wouldDelayDemote := fault.isOfMaster() && (hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit))
+		if m.isHung(&fault) && wouldDelayDemote {
 			units = append(units, fault.unit)
 		}
 	}

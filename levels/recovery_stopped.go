@@ -30,8 +30,10 @@ func (m *Machine) observeStops(members []Member) []Member {
 		m.noteStop(member)
 		restart := m.restartOf(member.Unit)
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
-		switch isStopped := member.Outcome == OutcomeDone; {
-		case restart.StopReason != "" && (isStopped || restart.StoppingSince != 0 || restart.IsStuck):
+		isStopped := member.Outcome == OutcomeDone
+		hasStopBegun := isStopped || restart.StoppingSince != 0 || restart.IsStuck
+		switch {
+		case restart.StopReason != "" && hasStopBegun:
 			member.Outcome, member.Reason = OutcomeFailed, restart.StopReason
 		case member.IsRequested:
 			recovery.Interruption.HasJob = true
@@ -69,9 +71,10 @@ func (m *Machine) hasCauseEnded(member *Member) bool {
 	restart := m.restartOf(member.Unit)
 	startsDependents := !m.state.Config.Compat.Has(CompatKeepStoppedUnits) ||
 		slices.ContainsFunc(m.state.Recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
+	hasUpgradeEnded := restart.IsInUpgrade && member.Packages == PackagesIdle
+	isDependencyBack := restart.StopsAlong && member.WasStoppedAlong && !member.IsNeedAway
 
-	return restart.IsInUpgrade && member.Packages == PackagesIdle ||
-		restart.StopsAlong && member.WasStoppedAlong && !member.IsNeedAway && startsDependents
+	return hasUpgradeEnded || isDependencyBack && startsDependents
 }
 
 // hasStopWindow reports whether keep_stopped_units is set to false.
@@ -83,7 +86,9 @@ func (m *Machine) hasStopWindow() bool {
 func (m *Machine) planStarts() {
 	for _, member := range m.state.Ended {
 		restart := m.restartOf(member.Unit)
-		if member.Outcome == OutcomeDone && m.state.Recovery != nil && m.hasStopWindow() && restart.StartAt == 0 && !restart.IsInUpgrade {
+		endsStops := m.state.Recovery != nil && m.hasStopWindow()
+		hasNoPlannedStart := restart.StartAt == 0 && !restart.IsInUpgrade
+		if member.Outcome == OutcomeDone && endsStops && hasNoPlannedStart {
 			m.ensureRestart(member.Unit).StartAt = m.now.Add(stopWindow)
 		}
 	}
@@ -113,16 +118,17 @@ func (m *Machine) startTime(unit string) Instant {
 // isAwaited reports whether the member is stopped, and the other services wait for it on this node: it will be started again, or no other
 // node runs it.
 func (m *Machine) isAwaited(member MemberView) bool {
-	return member.Outcome == OutcomeDone && !m.isOptional(member.Target, member.Unit) &&
-		(!m.staysStopped(member.Unit) || m.isOfMasterAlone(member.Target, member.Unit))
+	isRequiredAndStopped := member.Outcome == OutcomeDone && !m.isOptional(member.Target, member.Unit)
+
+	return isRequiredAndStopped && (!m.staysStopped(member.Unit) || m.isOfMasterAlone(member.Target, member.Unit))
 }
 
 // keepsStop reports whether somebody is stopping or has stopped a unit that the next master would start.
 func (m *Machine) keepsStop() bool {
 	return slices.ContainsFunc(m.state.Ended, func(member MemberView) bool {
 		isStopped := member.Outcome == OutcomeDone || member.Outcome == OutcomeWaiting && m.state.Recovery.Interruption.HasJob
+		isRequiredOnMaster := m.isOfMasterAlone(member.Target, member.Unit) && !m.isOptional(member.Target, member.Unit)
 
-		return isStopped && m.restartOf(member.Unit).IsStopped && m.isOfMasterAlone(member.Target, member.Unit) &&
-			!m.isOptional(member.Target, member.Unit)
+		return isStopped && m.restartOf(member.Unit).IsStopped && isRequiredOnMaster
 	})
 }

@@ -56,11 +56,13 @@ func (m *Machine) followInterruption() {
 	isAway := func(unit string) bool {
 		isStopped := slices.ContainsFunc(m.state.Ended, func(v MemberView) bool { return v.Unit == unit && m.isAwaited(v) })
 		hasJob := interruption.HasJob && m.hasEnded(unit) // nothing reports the end of a removed unit's job
+		isStarting := m.isSyncing(unit) || slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return !s.FailedOnly })
+		awaitsCheck := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 
-		return isStopped || hasJob || m.isSyncing(unit) || slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return !s.FailedOnly }) ||
-			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
+		return isStopped || hasJob || isStarting || awaitsCheck
 	}
-	if interruption.IsActive || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {
+	isProlongedByPause := m.state.IsPaused && interruption.Until != 0
+	if interruption.IsActive || isProlongedByPause || slices.ContainsFunc(interruption.Units, isAway) {
 		m.noteInterruption()
 	}
 	if m.now >= interruption.Until {
@@ -76,12 +78,14 @@ func (i *Interruption) forget(unit string) {
 	i.Units = slices.DeleteFunc(i.Units, func(other string) bool { return other == unit })
 }
 
-// mayFollowFromStop reports whether the fault is one of a service, and another one is or was just interrupted. A move would also start
-// what somebody has stopped on this master, so that holds the role against any fault but one of the whole node.
+// mayFollowFromStop reports whether a deliberate stop forbids a failover. A service may fail merely because another one is being restarted.
+// And the next master would start a unit that somebody has stopped here, so only a fault of the whole node overrides such a stop.
 func (m *Machine) mayFollowFromStop(fault *localFault) bool {
 	interruption := &m.state.Recovery.Interruption
-	isOfService := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != "" && isService(fault.unit) && !fault.isBlocking
+	isOfUnit := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != ""
+	isOfService := isOfUnit && isService(fault.unit) && !fault.isBlocking
 	isOfAnother := interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
+	mayBeSideEffect := isOfService && isOfAnother && !m.isMeasuredElsewhere(fault)
 
-	return isOfService && isOfAnother && !m.isMeasuredElsewhere(fault) || fault.handicap < handicapAllServices && m.keepsStop()
+	return mayBeSideEffect || fault.handicap < handicapAllServices && m.keepsStop()
 }

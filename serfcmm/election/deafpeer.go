@@ -2,8 +2,9 @@ package election
 
 import "time"
 
-// One of two nodes that receives nothing neither hands over nor votes, and cannot know that it should let go. But its requests would keep
-// the other node from a takeover, so that node drops them. Any message may be lost, so no guarantee depends on this.
+// A node of a pair may be able to send, but not to receive. Such a deaf node neither hands over nor votes, and cannot know that it should
+// step down. Its requests would keep the other node from ever taking over, so the other node drops them. That is safe, because the election
+// tolerates the loss of any message.
 
 // isFromDeafPeer reports whether the message is a request of a node that does not hear this one, which could serve instead.
 func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
@@ -26,8 +27,8 @@ func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 	return isPair && m.isUnheardFor(message.From, m.config.Lease) && m.mayReplaceDeaf(message)
 }
 
-// mayReplaceDeaf reports whether this node has the evidence for a takeover, and clients reach it but not the sender. A sender without that
-// fault may serve, although no probe finds it.
+// mayReplaceDeaf reports whether this node could take over by a probe or by fencing, and clients reach only this node. A sender that
+// clients still reach may be serving although no probe finds it, and a takeover would make a second master.
 func (m *Machine) mayReplaceDeaf(message Message) bool {
 	hasEvidence := m.heedsProbes() || m.mayTakeOver() && m.config.isFenceable(message.From)
 

@@ -42,8 +42,8 @@ func (m *Machine) notePartner(promise Message) {
 	}
 }
 
-// isIndispensable reports whether the other one of two voters can neither commit a value nor have a lease without this node. A master
-// may be one record ahead of its voters, so as many votes as it has are not enough.
+// isIndispensable reports whether the other one of two voters can neither commit a value nor have a lease without this node. Only then does
+// a takeover lose nothing. Equal votes do not prove that for a follower, because its master may already use the next record.
 func (m *Machine) isIndispensable() bool {
 	other := m.otherVoter()
 	isFencedPair := m.config.FenceWindow != 0 && other.Node != ""
@@ -95,8 +95,8 @@ func (m *Machine) maintainFallback() {
 // mayTakeOver reports whether this one of two voters has every committed value, and may inherit after a power-off.
 func (m *Machine) mayTakeOver() bool { return m.hasRight() || m.hasFallback() }
 
-// cutTime returns from when this node may power off the other one of two voters although that has power. A right from a master that
-// has not got the votes yet is not enough: that master still has its own.
+// cutTime returns when this node may power off the other one of two voters while that voter is running. During a handover both nodes have
+// permission to fence, and could switch each other off. So the former master waits while the new master has not got the votes yet.
 func (m *Machine) cutTime() Instant {
 	switch {
 	case m.hasRight() && (!m.isOwnQuorum() || m.state.Master.is(m.me())):
@@ -108,7 +108,8 @@ func (m *Machine) cutTime() Instant {
 	return Forever
 }
 
-// awaitsNextRight reports whether a new master leaves the quorum with the other voter, whose fallback would end before it has a right.
+// awaitsNextRight reports whether a new master leaves the quorum with the former master, until that node has permission to fence. Taking
+// the quorum ends the former master's fallback, so no node could take over if the new master died in between.
 func (m *Machine) awaitsNextRight() bool {
 	isInHandover := m.hasFallback() && m.isOtherQuorum() && m.now < m.since.Add(minViceLeases*m.config.Lease)
 	if !isInHandover || m.state.Value.Serial == 0 {

@@ -28,17 +28,20 @@ type Successor struct {
 
 // rightGrant is what a master knows of the successor's right.
 type rightGrant struct {
-	// until is the latest possible end of the right. keptRound is the newest renewal that has not ended it.
-	until     Instant
+	// until is the latest time at which the successor may still have permission to fence this master.
+	until Instant
+	// keptRound is the newest renewal that has kept the permission. An answer to a later renewal proves that the permission has ended.
 	keptRound Round
-	// isReplacing reports that a value with another successor may be on disk.
+	// isReplacing reports that a value with another successor may be on disk. No permission is granted meanwhile, because after a boot this
+	// node would not know who may have taken over.
 	isReplacing bool
 	// unconfirmedSince is when the value became newer than the committed one, or 0.
 	unconfirmedSince Instant
 	// reported is Message.Right of the successor's last promise.
 	reported RightState
-	// wanted is the successor that the value should name. isKept and isExtended say what the renewals do.
-	wanted             Successor
+	// wanted is the successor that the value should name.
+	wanted Successor
+	// isKept means that the renewals leave the permission in force, and isExtended that they also prolong it.
 	isKept, isExtended bool
 	// isChangeLogged reports that the owner was told to write wanted.
 	isChangeLogged bool
@@ -76,7 +79,8 @@ func (m *Machine) otherVoter() Identity {
 	return Identity{}
 }
 
-// includesSuccessor reports whether the nodes that pass include the successor. It may have taken over unless it votes. Rule 7.
+// includesSuccessor reports whether the nodes that pass include the successor. The successor may have fenced this node and taken over, so
+// an election without its vote could make a second master. Rule 7.
 func (m *Machine) includesSuccessor(passes func(NodeID) bool) bool {
 	id := m.successor().Node
 	if id == "" || id == m.config.Self {
@@ -89,7 +93,8 @@ func (m *Machine) includesSuccessor(passes func(NodeID) bool) bool {
 // mayHaveRight reports whether the right that this master has granted may still last.
 func (m *Machine) mayHaveRight() bool { return m.now < m.rightGrant.until }
 
-// resumeRight accounts for the right that the last process may have extended. Rule 6.
+// resumeRight assumes that the last agent process has just extended the permission to fence. Otherwise this process could commit a value
+// that a takeover would lose. Rule 6.
 func (m *Machine) resumeRight() {
 	if m.hasOtherSuccessor() {
 		m.rightGrant.until = m.now.Add(m.config.promiseLength(m.successor().Window))
@@ -119,10 +124,12 @@ func (m *Machine) maintainRight() {
 		g.unconfirmedSince = m.now
 	}
 	allowed := m.allowedSuccessor()
-	// The end of the right lets a value commit that the successor does not save. That takes its answer, so silence is no reason.
+	// A successor that answers but does not save the value would block every write, so it loses its permission to fence. An unreachable
+	// successor keeps the permission, because only its answer could confirm the end.
 	isLate := g.unconfirmedSince != 0 && m.answers[named.Node].from.Sub(g.unconfirmedSince) > m.config.Lease
 	isNamed := allowed.Node != "" && allowed == named
-	// A value that forbids the right counts once it is committed. If this node is deaf, it never is, and the successor must act.
+	// A value that withdraws the permission counts only once it is committed. A master that receives nothing commits nothing, and must not
+	// disarm the only node that can replace it.
 	awaitsValue := g.isKept && g.unconfirmedSince != 0 && m.mayHaveRight()
 	isKept := (isNamed || awaitsValue) && !g.isReplacing && !isLate
 	isExtended := isKept && isNamed && m.mayExtendRight(named)
@@ -157,8 +164,8 @@ func (m *Machine) selectSuccessor(allowed, named Successor) {
 	g.wanted, g.isChangeLogged = wanted, isDue
 }
 
-// allowedSuccessor returns the other voter unless something forbids its right. Silence does not: a renewal after a short cut would
-// end the right, although a power-off may be on its way. Rule 2.
+// allowedSuccessor returns the other voter, unless something forbids it to fence. An unreachable voter stays allowed. Otherwise the first
+// renewal after a short cut would withdraw the permission while a power-off is under way, and no node could take over. Rule 2.
 func (m *Machine) allowedSuccessor() Successor {
 	other := m.otherVoter()
 	if other.Node == "" || m.successionObstacle(m.config.Self, other.Node) != obstacleNone || m.changesVoters() {

@@ -323,8 +323,8 @@ func (m *Machine) probe() {
 	m.eachNode(passes, func(id NodeID) { m.sendState(Message{Kind: KindProbe, Round: round}, id) })
 }
 
-// mustProbe decides whether the founder asks a node now. All nodes must report that they know no cluster. A node whose report is
-// missing does not make the founder ask all others as often: of hundreds, the answers would be late forever.
+// mustProbe decides whether the founder asks a node now. All nodes must report that they know no cluster, or a second cluster could be
+// founded. Nodes that have reported are asked less often, because hundreds of repeated answers would keep delaying the missing one.
 func (m *Machine) mustProbe(node Node) bool {
 	p := m.peers[node.ID]
 	switch next := p.askedAt.Add(m.reportPause()); {

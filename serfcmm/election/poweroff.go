@@ -104,7 +104,8 @@ func (m *Machine) target() target {
 	return target{at: Forever}
 }
 
-// suspectTarget waits for one lease, because the answer of the suspect may be on its way. One that no entry names may be a sound standby.
+// suspectTarget returns a node that may still run the services of an earlier master. It waits one lease, because that node's report of the
+// stop may be on its way. A reachable node that is not recorded as the last active node is spared, because it may be a healthy standby.
 func (m *Machine) suspectTarget() target {
 	for _, s := range m.suspects {
 		canReach := !s.IsReplaced && m.config.isFenceable(s.Node) // the device of a replaced node would hit its replacement
@@ -119,8 +120,9 @@ func (m *Machine) suspectTarget() target {
 	return m.successorTarget()
 }
 
-// successorTarget is a silent successor, for whose right every write waits. No right outlasts a loss of power. Any message cancels the
-// question, so the answer cannot be older than the right. Rule 6.
+// successorTarget asks the fence device whether an unreachable successor is off. Every write waits until that node's permission to fence
+// has ended, and a loss of power ends it early. Any message from the node cancels the question, so that an old answer cannot end a new
+// permission. Rule 6.
 func (m *Machine) successorTarget() target {
 	if !m.mayHaveRight() || !m.isOwnQuorum() {
 		return target{at: Forever}
@@ -149,8 +151,8 @@ func (m *Machine) stuckVoter() Identity {
 	return Identity{}
 }
 
-// silentTarget is the other one of two voters. One that answers can take part in an election instead. A silent one may be serving, so it
-// keeps its power if clients would lose by a takeover, and for a while after FlapLimit takeovers. Rule 2.
+// silentTarget returns the other one of two voters, to be fenced once it is unreachable. That node may still be serving. So it keeps its
+// power if this node would serve worse, and for a while after FlapLimit takeovers, lest the nodes keep fencing each other. Rule 2.
 func (m *Machine) silentTarget() target {
 	other := m.otherVoter()
 	t := target{voter: other, at: m.promise.until, cause: "the master is silent"}

@@ -48,15 +48,15 @@ func (m *Machine) release(ev ReleaseRequested) error {
 	return nil
 }
 
-// lettingGoLeases is the time that a master which has let go leaves to a node that it does not hear. That node needs one lease to be sure,
-// and more if it cannot save.
+// lettingGoLeases is how long a master that has stepped down for an unreachable node stays out of the election. Otherwise it would take the
+// role back first: the other node needs one lease to be sure, and more if it cannot write to its disk.
 const lettingGoLeases = 3
 
 // endLettingGo lets this node stand again.
 func (m *Machine) endLettingGo() { m.lettingGoUntil = 0 }
 
-// MayClaim reports whether a node that does not hear this master could take over if this one let go, and this one could be elected again if
-// it does not. That is never so if either of them needs the vote of the other.
+// MayClaim reports whether this master can step down for a node that it cannot reach, without leaving the cluster with no master. That node
+// must be electable without this node's vote. This node must be electable without that node's vote, in case that node is dead.
 func (m *Machine) MayClaim(id NodeID) bool {
 	p := m.peers[id]
 	isCandidate := p != nil && m.mayPromote(id) && !m.isRuledOut(id) // else the services would stop in vain

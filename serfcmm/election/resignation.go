@@ -1,8 +1,9 @@
 package election
 
-// A node that cannot save its vote, or cannot stop its services, blocks every election that needs it, and it is not silent. So it asks
-// to be retired, in its answers to probes. An answer counts only for a probe that the receiver has sent since its own last promise,
-// mastership and resignation. Otherwise the sender could have been elected since, or each of two nodes could retire the other.
+// A node that cannot save its vote, or cannot stop its services, blocks every election that needs it. It still answers, so no rule for a
+// lost node applies. Therefore it asks to be retired, in its answers to probes. An answer counts only for a probe that the receiver has
+// sent since its own last promise, mastership and resignation. Otherwise the sender could have been elected since, or each of two nodes
+// could retire the other.
 
 // Resignation is a node's request to be retired.
 type Resignation uint8

@@ -183,8 +183,9 @@ func (m *Machine) maintainRetirements() {
 	}
 }
 
-// mayInherit reports whether this one of two voters can go on alone once the other one is retired. It must have every committed value,
-// and the other one must need its vote even after a boot. Rule 21.
+// mayInherit reports whether this one of two voters can go on alone once the other voter is retired. This node must have every committed
+// value, or a change would be lost. The other voter must need this node's vote even after a boot, or it could return as a second master.
+// Rule 21.
 func (m *Machine) mayInherit() bool {
 	other := m.otherVoter()
 	isBusy := m.isMaster() || m.isAttempting() || m.serving

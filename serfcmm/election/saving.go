@@ -80,7 +80,8 @@ func (m *Machine) persisted() {
 	m.answerRenewal()
 }
 
-// isElectionOver reports whether this voter has moved on while its vote waited for the disk. No promise would back that vote.
+// isElectionOver reports whether this voter has moved on while its vote waited for the disk. The vote must then not be sent, because the
+// candidate would base its lease on a promise that this voter no longer keeps.
 func (m *Machine) isElectionOver(vote Message) bool {
 	return m.state.Term != vote.Term || m.state.Promised.Node != vote.To || m.state.Record.Term >= vote.Term
 }
@@ -245,7 +246,8 @@ func (m *Machine) answerRenewal() {
 	})
 }
 
-// isStillPromised reports whether the promise for the renewal has outlasted its save. Else the answer would back a lease with nothing.
+// isStillPromised reports whether the promise for the renewal still holds now that it is saved. Otherwise the answer would extend the
+// master's lease while this voter is free to elect another node.
 func (m *Machine) isStillPromised(r request) bool {
 	return m.promise.to.Node == r.from && m.now < m.promise.until && m.state.Record.Term == r.term
 }

@@ -13,7 +13,8 @@ import (
 // minProbePause keeps the probes within the packets that a switch with ARP inspection allows.
 const minProbePause = 250 * time.Millisecond
 
-// DoubtDelay is how long a doubt delays a takeover. A switch port with classic spanning tree takes 30 s to forward.
+// DoubtDelay is how long a node that may be losing packets delays its takeover, because the master may be serving unnoticed. A switch port
+// with classic spanning tree takes 30 s to forward.
 const DoubtDelay = absence.BootTimeout
 
 // trafficWindow tells a client, which repeats its request each second, from a single packet on an otherwise silent port.
@@ -47,12 +48,18 @@ type vacancy struct {
 	probe                uint64
 	probeBegin, probeEnd Instant
 	finding              Finding
-	// occupiedAt is the last time at which the addresses were not known to be vacant. doubtFrom omits this node's own masterships.
-	// doubtedAt is the time of the last doubtful probe, or 0.
-	occupiedAt, doubtFrom, doubtedAt Instant
-	// countedAt is the beginning of the last probe that had a finding. The last packet on the interfaces of the addresses has arrived
-	// between packetAfter and packetBefore, and the last two within trafficWindow after trafficAfter.
-	countedAt, packetAfter, packetBefore, trafficAfter Instant
+	// occupiedAt is the last time at which the addresses may have been in use. A takeover waits one lease from then.
+	occupiedAt Instant
+	// doubtFrom is when DoubtDelay began. Unlike occupiedAt, it is not reset by a mastership of this node.
+	doubtFrom Instant
+	// doubtedAt is the time of the last probe whose answer this node may have lost, or 0.
+	doubtedAt Instant
+	// countedAt is the beginning of the last probe that had a finding.
+	countedAt Instant
+	// The last packet on the interfaces of the addresses has arrived between these two times.
+	packetAfter, packetBefore Instant
+	// trafficAfter is a time after which two packets have arrived within trafficWindow, which shows that this node can receive.
+	trafficAfter Instant
 	// isTwinAnswering reports that the last answer has come from the other node's hardware.
 	isTwinAnswering bool
 	// probingTwin is the other node while the value on its disk may let it take over, also after a newer value has ended that.
@@ -110,8 +117,8 @@ func (m *Machine) trustsProbe() bool {
 	return clauses.Probe == ProbeWorks && !clauses.InSync.IsSet
 }
 
-// awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over. If either lacks its disk,
-// no vote can elect that node, so this one leaves it the time to claim the role.
+// awaitsVacancy reports whether this sole voter must probe before it is elected. The other node may have taken over, and would be a second
+// master. If the disk of either node has failed, no vote can elect the other node, so this wait also gives it the time to claim the role.
 func (m *Machine) awaitsVacancy() bool {
 	isCandidate := !m.isMaster() && !m.hasOtherVoters()
 	needsProbe := m.trustsProbe() && m.now >= m.vacancy.claimedUntil
@@ -130,9 +137,10 @@ func (m *Machine) heedsProbes() bool { return m.trustsProbe() && !m.IsPaused() }
 // lacksDisk reports whether the node has said that it cannot save.
 func (p *peer) lacksDisk() bool { return p.cannotSave || p.resignation == ResignsUnsaved }
 
-// twinHeardAt returns the time of the other node's last message that promises a master, or 0. Without a master that takes an answer,
-// because a node that does not hear this one gives no vote. Nor does one that has lost its state, or whose disk fails. A node that can
-// save goes first, unless clients reach only this one.
+// twinHeardAt returns when the other node last showed that the pair has a master or can elect one, or 0. The wait for a takeover begins
+// then. A node that cannot vote must not restart that wait, or the pair would never get a master. So without a master, the messages of a
+// node do not count if it receives nothing, has lost its state, or cannot write to its disk. A node with a working disk takes over first,
+// unless clients reach only the other node.
 func (m *Machine) twinHeardAt() Instant {
 	switch p := m.peers[m.Twin()]; {
 	case m.isMaster() && p.rivalSince != 0: // one that hears the refusals gives up within a lease, of which a probe waits half anyway
@@ -150,8 +158,8 @@ func (m *Machine) twinHeardAt() Instant {
 	}
 }
 
-// doubtEnd returns the time from which a doubtful probe counts as one that has found nobody. There is no reason to wait for a node that
-// is off, or had the same doubt, as when the gateway has failed for both.
+// doubtEnd returns when a node that may be losing packets believes a probe that nobody has answered. The wait protects a master that may be
+// serving. So it is skipped if the other node is off, or clients did not reach it either, as when the gateway has failed for both.
 func (m *Machine) doubtEnd() Instant {
 	if p := m.peers[m.Twin()]; p.isOff || p.readiness.isUnreachable() {
 		return 0
@@ -160,8 +168,9 @@ func (m *Machine) doubtEnd() Instant {
 	return max(m.twinHeardAt(), m.vacancy.doubtFrom).Add(DoubtDelay)
 }
 
-// mayBeDeaf reports whether a doubt outlasts its delay, because the interfaces of the addresses have had no traffic since the other node
-// fell silent. Such a node would draw the clients from a sound master, and serve none of them. A client that asks for an address ends that.
+// mayBeDeaf reports whether this node has seen no traffic on the interfaces of the addresses since it lost the other node. If it can send
+// but not receive, its takeover would draw the clients from a healthy master and serve none of them. So it waits until packets arrive, such
+// as those of a client that asks for an address.
 func (m *Machine) mayBeDeaf() bool {
 	return m.doubtEnd() != 0 && m.vacancy.trafficAfter <= max(m.twinHeardAt(), m.vacancy.occupiedAt)
 }
@@ -253,17 +262,20 @@ func (m *Machine) noteFinding(ev AddressProbed) {
 			m.endLettingGo()
 		}
 	case FoundOccupied, FoundNothingSure:
-		// A master that lets go returns sooner than a doubt ends, and tries again. So the wait goes on while the doubt lasts.
+		// A broken master may step down and return every few seconds. Its answers do not restart the wait, or this node would never take
+		// over.
 		mayHaveLetGo := ev.HasDoubt && v.doubtedAt != 0 && m.now < v.doubtedAt.Add(2*DoubtDelay)
-		if v.occupiedAt = m.now; !mayHaveLetGo {
+		v.occupiedAt = m.now
+		if !mayHaveLetGo {
 			v.doubtFrom = m.now
 		}
 	case FoundVacant:
 	}
 }
 
-// limitEndlessLease returns the end of a lease that the voters support until the given time. A master without an agent cannot yield
-// its addresses, so its lease ends unless the next agent continues it before the guard acts. The other node is asked to wait as long.
+// limitEndlessLease returns the end of a lease that the voters support until the given time. Only the agent can give up the addresses when
+// a pair has two masters. So an endless lease gets an end when the agent exits, and the guard stops the services unless the next agent
+// continues the lease in time. The other node is asked to wait as long.
 func (m *Machine) limitEndlessLease(until Instant) Instant {
 	switch {
 	case until != Forever || !m.trustsProbe():

@@ -20,8 +20,8 @@ func (v *vacancy) inheritAttendance(until Instant) {
 	}
 }
 
-// maintainAttendance leaves the next agent restart_grace to start, and a lease to show that it keeps running. Until it has done so, it does
-// not postpone the end, or a crash loop would keep the addresses for ever.
+// maintainAttendance postpones the time at which the guard stops the services. It leaves the next agent restart_grace to start, and one
+// more lease. A new agent postpones nothing during its first half lease, or an agent in a crash loop would keep the addresses for ever.
 func (m *Machine) maintainAttendance() {
 	v := &m.vacancy
 	switch isOnTrial := v.attendedUntil != 0 && m.isResumed && m.now < m.since.Add(m.config.Lease/2); {

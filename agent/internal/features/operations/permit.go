@@ -41,14 +41,14 @@ func (f *Feature) acquirePermit(id clusterops.RequestID, request levels.Operatio
 
 		return func() {
 			switch {
-			case err == nil && f.Election.Machine.Twin() != "": // it may boot and serve without the node that has the record
+			case err == nil && f.Election.Machine.Twin() != "": // after a boot it may serve alone, so its own disk must have the lock
 				f.locks.noteWritten(request.Kind, state)
 				f.beginSaved(id)
 			case err == nil:
 				f.locks.noteWritten(request.Kind, state)
 				f.beginPermitted(id)
 			case errors.Is(err, register.ErrCannotSave) && request.Kind == levels.OperationSwitchover && f.othersCanElect():
-				f.beginWithoutRecord(id, "it has no permit: "+err.Error()) // it is the way to a master that can save
+				f.beginWithoutRecord(id, "it has no permit: "+err.Error()) // else a master with a failed disk could never hand over
 			case errors.Is(err, levels.ErrUnknownOutcome) && !changesLock(request.Kind) && !clusterops.MayBeginWithoutPermit(request.Kind):
 				f.rejectRequest(id, fmt.Errorf(advice.PermitUnsaved, request.Kind, levels.ErrRefused))
 			case errors.Is(err, levels.ErrOperationInProgress) || !clusterops.MayBeginWithoutPermit(request.Kind):
@@ -144,13 +144,15 @@ func (f *Feature) writePermit(ctx context.Context, request levels.OperationReque
 	})
 }
 
-// RequireOthersIdle returns levels.ErrOperationInProgress if another node has an operation in progress. The state and gossip may both
-// still show one that has ended, so their nodes are asked. Gossip shows those that need no permit, such as a forced shutdown.
+// RequireOthersIdle returns levels.ErrOperationInProgress if another node has an operation in progress, because two at once could leave no
+// node in service. The cluster state shows operations with a permit, and gossip also those without, such as a forced shutdown. Both may be
+// outdated, so the nodes that they name are asked.
 func (f *Feature) RequireOthersIdle(ctx context.Context, recorded agreed.Operation) error {
 	return f.requireOthersIdle(ctx, recorded, false)
 }
 
-// requireOthersIdle lets an unlock pass a start, which may be waiting for the master that the lock prevents.
+// requireOthersIdle allows an unlock while another node is starting. That start may be waiting for a master that only the unlock can
+// provide, so each would wait for the other.
 func (f *Feature) requireOthersIdle(ctx context.Context, recorded agreed.Operation, isUnlock bool) error {
 	cluster, err := f.Roster.Fetch(ctx)
 	if err != nil {
@@ -184,8 +186,8 @@ func (f *Feature) handleBusy(ctx context.Context, _ levels.NodeID, _ struct{}) (
 	return tasks.Get(ctx, f.Tasks, func() busyResponse { return busyResponse{Text: f.OwnText()} })
 }
 
-// OwnText describes the operation that this node runs or is about to begin, or is empty. One that has taken longer than any
-// shutdown may does not count, so that it cannot block the cluster.
+// OwnText describes the operation that this node runs or is about to begin, or is empty. An operation that has outlasted the longest
+// allowed shutdown does not count, so that a stuck node cannot block all other operations.
 func (f *Feature) OwnText() string {
 	c, now := f.Config(), f.Clock()
 	running := inProgress(f.View)

@@ -25,7 +25,7 @@ import (
 const (
 	// takeoverTimeout bounds the request to a possible successor. It is shorter than the time for which cssc waits.
 	takeoverTimeout = 5 * time.Second
-	// sparesTimeout is the same for the others once the vice has nothing in the way, because it takes over then.
+	// sparesTimeout bounds the wait for the other nodes once the vice has agreed, so that a slow spare does not delay the switchover.
 	sparesTimeout = 200 * time.Millisecond
 	// conflictTimeout bounds the probe of the addresses, which may have to wait for arp_rate.
 	conflictTimeout = time.Second
@@ -97,8 +97,8 @@ func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationR
 	return answers, nil
 }
 
-// findConflicts looks for another machine that answers for an address of this master. No successor would add that address. A master
-// that clients do not reach would hear no answer.
+// findConflicts looks for another machine that answers for an address of this master. A successor would refuse to add that address, so a
+// switchover would end the service. A master that clients do not reach skips the probe, because no answer could arrive.
 func (f *Feature) findConflicts(ctx context.Context, status *levels.Status) []levels.Problem {
 	request := core.ProbeRequest(f.Config())
 	if f.prober == nil || len(request.Addresses) == 0 || status.Recovery.Standing.Handicap.IsUnreachable() {

@@ -13,11 +13,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// unsavedDelay is how long the disk of a master must fail before it hands over, and the time between two attempts. The other nodes test
-// theirs meanwhile, because they may share the storage, and notice even a write that hangs.
+// unsavedDelay is how long the disk of a master must fail before it hands over, and the time between two attempts. The other nodes may use
+// the same storage, in which case a handover would not help. The delay lets them test their disks, even if the write hangs.
 const unsavedDelay = 12 * time.Second
 
-// unsavedPart hands the role over when the master cannot save the cluster state. It could change neither an in-sync set nor the voters.
+// unsavedPart hands the role over when the master cannot save the cluster state. Such a master can change neither an in-sync set nor the
+// voters, so it could not cope with the loss of a standby.
 type unsavedPart struct {
 	*Feature
 

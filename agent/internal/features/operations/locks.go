@@ -15,7 +15,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
+	"github.com/cssc-ha/cssc/internal/decide/nodelock"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // relockDelay follows a failed attempt at a missed lock, because each one restarts the services.
@@ -35,8 +37,6 @@ type lockPart struct {
 	newestTerm levels.Term
 	// wasCurrent reports that this process has had the state of a master, and has followed its entry.
 	wasCurrent bool
-	// hadBadDisk reports that this process has been unable to save the state.
-	hadBadDisk bool
 	// checkedAt is the time of the last batch.
 	checkedAt levels.Instant
 	writer    *register.Keeper
@@ -46,12 +46,12 @@ func changesLock(kind levels.OperationKind) bool {
 	return kind == levels.OperationDisqualify || kind == levels.OperationQualify
 }
 
-// reconcileLock runs between the operations of this node. A forgotten lock does not wait for the end of a start, because that start
-// may be waiting for the master that the lock prevents.
+// reconcileLock runs between the operations of this node. A lock that the node has forgotten is restored even during a start. That start
+// may be waiting for a master, which this node cannot become, so the start would never end.
 func (f *Feature) reconcileLock(now levels.Instant) {
 	running := inProgress(f.View)
 	isIdle := running.ID == 0 && f.OwnText() == ""
-	if running.Kind == levels.OperationStart && f.View.State == levels.StateJoining && f.locks.isForgotten() {
+	if running.Kind == levels.OperationStart && f.View.State == levels.StateJoining && f.locks.facts().IsForgotten() {
 		_, isRequested := f.requestedOperation()
 		isIdle = !isRequested
 	}
@@ -70,8 +70,8 @@ func (p *lockPart) noteWritten(kind levels.OperationKind, state agreed.State) {
 	}
 }
 
-// saveAhead saves the result of a lock or an unlock on this node before it begins, so that no boot forgets one that is done. An unlock
-// begins in any case.
+// saveAhead saves the result of a lock or an unlock on this node before it begins, so that a reboot cannot undo it. If the save fails, a
+// lock is refused. An unlock still begins, because the cluster may need this node.
 func (p *lockPart) saveAhead(kind levels.OperationKind, then func(error)) {
 	if !changesLock(kind) {
 		then(nil)
@@ -93,37 +93,25 @@ func (p *lockPart) saveAhead(kind levels.OperationKind, then func(error)) {
 	})
 }
 
-// isForgotten reports whether the cluster state has a lock that this node lacks before its init. It then takes no role.
-func (p *lockPart) isForgotten() bool {
-	isEarly := p.View.State == levels.StateJoining || p.View.State == levels.StateInitializing
-
-	return isEarly && p.View.Qualified && p.Register.Stored().Locks[p.Self()].Overrides(p.local())
-}
-
-// hold keeps a node from a role if the cluster state may lock it: init waits for the master's state, and a forgotten lock counts.
-func (p *lockPart) hold() (hold mastership.Hold) {
-	switch {
-	case p.isForgotten():
-		hold.Blocks = mastership.Stand | mastership.Init
-	case p.View.State == levels.StateJoining:
-		if p.Election.Master() != p.Self() && !p.Election.Machine.IsCurrent() {
-			hold.Blocks = mastership.Init
-		}
-	case p.mayHaveMissedLock():
-		hold = mastership.Hold{Blocks: mastership.Stand | mastership.Promote, Keeps: mastership.KeepsMasterOrVice}
+func (p *lockPart) facts() nodelock.Facts {
+	state, master := p.Register.Stored(), p.Election.Master()
+	facts := nodelock.Facts{
+		State: p.View.State, Local: p.local(), Entry: state.Locks[p.Self()], HasPermit: state.Operation.Owner == p.Self(),
+		IsMaster: master == p.Self(), HasWriter: master != "" || p.Config().ClusterOfOne(),
+		IsCurrent: p.Election.Machine.IsCurrent(), WasCurrent: p.wasCurrent,
+	}
+	if !facts.IsCurrent {
+		seen := p.Election.Machine.View()
+		facts.LagsBehindMaster = slices.ContainsFunc(seen.Peers, func(other election.PeerView) bool {
+			return levels.NodeID(other.Node) == master && other.Stamp.Compare(seen.Stamp) > 0 && !other.Stamp.IsSameWrite(seen.Stamp)
+		})
+		facts.ReachesMaster = p.GossipState(master).Alive // a deaf master still sends renewals, but answers no probe of gossip
 	}
 
-	return hold
+	return facts
 }
 
-// mayHaveMissedLock is for a node whose init has not waited for the master's state, as with a read-only disk. One that lags with a good
-// disk stays a candidate, because its master may be deaf.
-func (p *lockPart) mayHaveMissedLock() bool {
-	master := p.Election.Master()
-	lags := p.hadBadDisk && master != "" && master != p.Self() && !p.Election.Machine.IsCurrent()
-
-	return !p.wasCurrent && p.View.Qualified && (lags || p.Register.Stored().Locks[p.Self()].Overrides(p.local()))
-}
+func (p *lockPart) hold() mastership.Hold { return p.facts().Hold() }
 
 func (p *lockPart) describe(report *host.Report) {
 	isWaiting := report.State == levels.StateJoining && !report.Qualified && p.Role.IsAllowed()
@@ -140,8 +128,7 @@ func (p *lockPart) deadline() levels.Instant {
 // reconcile releases the permit of an operation that has ended, and resolves a difference between the node's lock and its entry.
 // isIdle means that no operation runs or is about to begin.
 func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
-	p.hadBadDisk = p.hadBadDisk || p.Disk.VoteProblem().Kind == levels.ProblemCannotVote
-	p.wasCurrent = p.wasCurrent || p.Election.Master() != "" && p.Election.Machine.IsCurrent() && !p.mayHaveMissedLock()
+	p.wasCurrent = p.wasCurrent || p.Election.Master() != "" && p.Election.Machine.IsCurrent() && !p.facts().MayHaveMissedLock()
 	if p.checkedAt = now; !isIdle {
 		return
 	}
@@ -151,19 +138,21 @@ func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 	if now < p.writer.Deadline(true) || !p.Register.Exists() || p.View.State.HasLeft() {
 		return
 	}
-	state, local := p.Register.Stored(), p.local()
-	entry, hasWriter := state.Locks[p.Self()], p.Election.Master() != "" || p.Config().ClusterOfOne()
-	switch {
-	case state.Version < p.newest && p.View.Term == p.newestTerm: // the copy follows
-	case entry.Overrides(local) && p.mayChangeLock(entry), hasWriter && entry.IsLocked != local.IsLocked, state.Operation.Owner == p.Self():
-		p.writeEntries(state.Operation, local, !hasWriter)
-	case entry.Version != local.Seen && entry.IsLocked == local.IsLocked && hasWriter && p.Election.Machine.IsCurrent():
-		p.saveLocal(entry.Version)
+	state, facts := p.Register.Stored(), p.facts()
+	if state.Version < p.newest && p.View.Term == p.newestTerm { // the copy lacks this node's last write, and would seem to contradict it
+		return
+	}
+	switch facts.Next() {
+	case nodelock.Exchange:
+		p.writeEntries(state.Operation, facts.Local, !facts.HasWriter)
+	case nodelock.SaveVersion:
+		p.saveLocal(facts.Entry.Version)
+	case nodelock.Wait:
 	}
 }
 
-// failedEntry returns the version of the entry that an earlier process has written for a lock that has failed since, or 0. The node has not
-// missed that lock, and must not repeat it.
+// failedEntry returns the version of an entry that an earlier agent process wrote for a lock that then failed, or 0. Such an entry looks
+// like a missed lock. Obeying it would lock the node after the operator was told that the lock has failed.
 func (p *lockPart) failedEntry() uint64 {
 	state := p.Register.Stored()
 	entry := state.Locks[p.Self()]
@@ -182,10 +171,6 @@ func (p *lockPart) failedLock() (last levels.OperationView, hasFailed bool) {
 	}
 
 	return last, last.Kind == levels.OperationDisqualify && last.Result == levels.ResultFailed
-}
-
-func (p *lockPart) mayChangeLock(entry agreed.Lock) bool {
-	return p.View.State != levels.StateInitializing || !entry.IsLocked
 }
 
 func (p *lockPart) saveLocal(seen uint64) {
@@ -218,7 +203,8 @@ func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, 
 			p.follow(entry)
 		case err == nil:
 			p.writer.Allow()
-		case needsCaretaker && p.isForgotten(): // it keeps the node from a role already; now the status shows it, and an unlock ends it
+		case needsCaretaker && p.facts().IsForgotten():
+			// The stored lock already keeps the node from a role. Obeying it lets the status show why, and lets an unlock end it.
 			p.follow(p.Register.Stored().Locks[self])
 		}
 	})

@@ -181,7 +181,8 @@ func (o *operator) followAdvice() {
 		}
 	}
 	m := s.soundNode(service)
-	if m != nil && j.helpless() != "" && w.now()-j.lastStep >= j.statedTime() && !j.excusesOutage(m, service) {
+	isSound := m != nil && j.countServices(func(other string) bool { return !j.isHealthy(m, other) }) == 0
+	if isSound && j.helpless() != "" && w.now()-j.lastStep >= j.statedTime() && !j.excusesOutage(m, service) {
 		j.report(InvariantAdvice, m, fmt.Sprintf("%s is healthy, but %s is down after the advice %v", m.name, service, s.tried))
 	}
 }

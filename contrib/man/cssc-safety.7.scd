@@ -21,8 +21,8 @@ Beyond that, cssc does what it can. Under several faults at once, a service may 
 The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happens without each.
 
 - Clocks run at the right rate, and disks keep what they have confirmed.
-- A node that is restored from a backup does not vote or lead until it reaches a node that was in contact with it after the backup. No clone
-  runs beside its original.
+- A node that is rolled back to a snapshot reaches another node that has seen its later work, before it votes or leads. A witness does not
+  count for that. No clone runs beside its original.
 - What an operator or a fence device states about a machine is true.
 - The master's work runs in its units, and ends when they are killed. For mounts and other work that may not, set *require_stopped*.
 - A service with data acknowledges only what its standbys have, and a service that can hang has a check.

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 )
 
 // restoreCase begins with a backup of all nodes, while n1 is master. A boot with "upgraded" follows a time with release 0.5.
@@ -33,6 +35,13 @@ func TestRestoresAreToldFromOtherEvents(t *testing.T) {
 		{"vice", pair, "+9s restore n2 snapshot", "n2", "", false},
 		{"three", three, "+9s restore n1 snapshot", "n1", "", false},
 		{"witness", pair + " cssc_witness=1 keyring=yes", "+9s restore n1 snapshot", "n1", "", false},
+		{"only a voter knows", three + " witness=n3", "+20s power-cut all;+0s restore n1 snapshot;+0s boot n3;+60s boot n2", "n1", "", false},
+		{
+			"voter has missed the later work", three + " witness=n3",
+			"+0s power-cut n3;+20s power-cut all;+0s restore n1 snapshot;+0s boot n3;+200s boot n2",
+			"", "n1 became master with the old data of a backup", false,
+		},
+		{"copy beside a witness", pair + " cssc_witness=1 keyring=yes", "+9s power-cut n2 for=30s;+0s restore n1", "n1", "", false},
 		{"available", "nodes=n1,n2 available=yes address=yes", "+0s apply n1 dns=master;+9s restore n1", "n1", "", false},
 		{"groups", three + " app=master group=app", "+0s power-cut all for=1s;+20s restore n1 snapshot", "n1", "", false},
 		{
@@ -90,6 +99,10 @@ func (c restoreCase) check(t *testing.T, m *machine) {
 	shown, _ := statusTexts(status)
 	if isNew := m.state.vote.Voter != m.backup.state.vote.Voter; isNew != strings.Contains(c.discarded, m.name) {
 		t.Errorf("%s is a new voter in the group %q: %t", m.name, m.world.group, isNew)
+	}
+	isInSync := diagnose.FindNode(status.Nodes, "n1").OutOfSync == nil && len(status.Replication) > 0 && status.Replication[0].HasSet
+	if c.isHeadless && (isInSync || strings.Contains(shown, "--last-resort")) {
+		t.Errorf("%s points to the restored node (in sync: %t):\n%s", m.name, isInSync, shown)
 	}
 	if c.isHeadless && m.name == "n2" {
 		c.says = "--fenced n1"

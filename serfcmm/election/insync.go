@@ -37,8 +37,8 @@ type dataLoss struct {
 	usedIn Term
 }
 
-// IsInSync reports whether this node is in every in-sync set of its newest value.
-func (m *Machine) IsInSync() bool { return m.clauses().InSync.Admits(m.me()) }
+// IsInSync reports whether this node is in every in-sync set of its newest value, and may believe that value.
+func (m *Machine) IsInSync() bool { return m.clauses().InSync.Admits(m.me()) && !m.isUnconfirmedCopy() }
 
 // HasAcceptedLoss reports whether this node owes its present term to an accepted loss of data, or to a [Restore]. Before it starts
 // anything of the role, the owner must make it the only member of every in-sync set.

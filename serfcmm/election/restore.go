@@ -105,10 +105,11 @@ func (m *Machine) checkMarks(message *Message, sender *peer) (counts bool) {
 	}
 	m.rememberMark(SeenMark{mark, message.From})
 	if message.Kind == KindRenew || message.Kind == KindPromise {
-		if !m.marking.isVouched && message.Marks.Seen.Voter == m.state.Voter {
+		mayVouch := !m.hasReplica(m.me()) || m.hasReplica(message.sender()) // the copy that would be overwritten must get to object
+		if !m.marking.isVouched && mayVouch && message.Marks.Seen.Voter == m.state.Voter {
 			m.marking.isVouched, m.dirty = true, m.dirty || m.writingSince != 0 // that counts the saves since the start
 		}
-		m.dirty = m.dirty || m.isMarkDue()
+		m.dirty = m.dirty || m.isMarkDue(message.sender())
 	}
 
 	return true
@@ -124,15 +125,27 @@ func (m *Machine) isShownRestored(marks Marks) bool {
 	return m.state.IsCopy && !marks.IsCopy && !m.knowsMaster() && m.hasReplica(m.me())
 }
 
+// isUnconfirmedCopy reports whether this node has started from a copy, and no other replica answers that could show whether it is outdated.
+// A witness cannot show that, but would elect it.
+func (m *Machine) isUnconfirmedCopy() bool {
+	if !m.state.IsCopy || m.knowsMaster() {
+		return false
+	}
+	members := m.clauses().InSync.Members
+
+	return len(members) > 1 && !slices.ContainsFunc(members, func(id Identity) bool { return id.Node != m.config.Self && m.isPresent(id.Node) })
+}
+
 func (m *Machine) hasReplica(id Identity) bool {
 	return slices.Contains(m.clauses().InSync.Members, id)
 }
 
-// isMarkDue lets a node with replicated data save about once a lease, because those change without a save of the state.
-func (m *Machine) isMarkDue() bool {
+// isMarkDue lets a node with replicated data save about once a lease, because those change without a save of the state. A voter
+// that follows such a node saves too, or it would forget the mark of that node in a blackout.
+func (m *Machine) isMarkDue(sender Identity) bool {
 	isOld := m.now >= m.writingSince.Add(m.saveTime+max(m.config.Lease, time.Second))
 
-	return isOld && m.writing == nil && m.hasReplica(m.me())
+	return isOld && m.writing == nil && (m.hasReplica(m.me()) || m.isVoter() && m.hasReplica(sender))
 }
 
 // rememberMark keeps one mark for each node, which goes to the disk with the next save. That of a former voter stays while it has a vote or

@@ -52,6 +52,10 @@ func (m *Machine) WayOut() string {
 		return wordWayOut(conditions, "", command)
 	}
 	if other := m.otherFounder(); other != "" { // a statement there may cost less
+		if m.lacksValue() && m.peers[other].stamp != (Stamp{}) { // even the last resort would
+			return fmt.Sprintf(advice.AskThere, other)
+		}
+
 		return fmt.Sprintf(advice.AskThere, other) + asClause(m.lastResortText())
 	}
 

@@ -58,14 +58,14 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 			missing = append(missing, fmt.Sprintf("%s (%s, %s)", node.Node, orDash(node.Address), e.SilenceText(node)))
 		}
 	}
-	text, enough := votesText(status)
+	text, _ := votesText(status)
 	if len(missing) > 0 {
 		text += "; missing: " + strings.Join(missing, ", ")
 	}
 	if status.Quorate {
 		return good("quorum", text)
 	}
-	if len(NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Alive })) == 0 && !enough { // masterReason has the way out
+	if len(NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Alive })) == 0 { // masterReason has the way out
 		return bad("quorum", levels.ProblemNoQuorum, text)
 	}
 

@@ -289,7 +289,12 @@ func (p *inSyncPart) describeStall(report *host.Report) {
 
 // markNodes sets NodeView.OutOfSync. The master shows an addition only when it is committed, because its loss could undo it.
 func (p *inSyncPart) markNodes(nodes []levels.NodeView) {
-	stored, committed, identityOf := p.Register.Stored(), p.Register.Committed(), p.Election.Machine.IdentityOf
+	stored, committed := p.Register.Stored(), p.Register.Committed()
+	identityOf := func(id election.NodeID) (election.Identity, bool) {
+		identity, isKnown := p.Election.Machine.IdentityOf(id) // only a master knows that of another node
+
+		return identity, isKnown || p.Election.Machine.IsReplaced(id)
+	}
 	for i := range nodes {
 		node := &nodes[i]
 		if !node.Eligible {

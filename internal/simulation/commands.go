@@ -210,7 +210,9 @@ func (s shell) failover(ctx context.Context) error {
 
 // lastResort returns after the role has begun, so the judge learns first what the operator accepts in each group without another master.
 func (s shell) lastResort(ctx context.Context) error {
-	s.pullPlugs(s.process.machine)
+	if !s.step.Has("unchecked") {
+		s.pullPlugs(s.process.machine)
+	}
 	for _, own := range s.concerned() {
 		m, l := own.process.machine, &own.world.judge.ledger
 		if own.world.find(func(other *machine) bool { return other != m && other.isMaster() }) == nil {

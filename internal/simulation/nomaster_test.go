@@ -92,3 +92,13 @@ func statusTexts(status *levels.Status) (shown, explained string) {
 
 	return strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n"), strings.Join(lines, "\n")
 }
+
+func TestLastResortIsRefusedWhileTheWitnessReachesTheMaster(t *testing.T) {
+	for fault, master := range map[string]levels.NodeID{"cut n1 from=n2": "", "power-cut n1": "n2"} {
+		status := statusAfter(t, "settings nodes=n1,n2 db=master cssc_witness=1 keyring=yes\n+5s replica-lags n2\n+20s "+fault+
+			"\n+20s failover n2 last-resort unchecked\n+20s boot n2")
+		if status.Master != master {
+			t.Errorf("after %s, n2 knows the master %q, want %q", fault, status.Master, master)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
@@ -52,7 +53,7 @@ func (f *Feature) RequireNoOtherMaster(ctx context.Context) error {
 		_ = f.Election.Step(election.Ticked{})
 		routes = f.routesToMasters()
 
-		return voting.ToLevelsError(f.Election.Machine.RequireNoOtherMaster())
+		return cmp.Or(voting.ToLevelsError(f.Election.Machine.RequireNoOtherMaster()), f.requireAloneWithWitness())
 	}); err != nil {
 		return err
 	}
@@ -68,6 +69,18 @@ func (f *Feature) RequireNoOtherMaster(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// requireAloneWithWitness covers a master that only the witness reaches. The witness does not say which nodes are connected, only that
+// several are.
+func (f *Feature) requireAloneWithWitness() error {
+	isReached := func(node config.Node) bool { return node.Name != f.Self() && f.Roster.IsHeard(node.Name) }
+	if !f.Facts.WitnessHasCandidate || f.Election.HasLease() || slices.ContainsFunc(f.Config().Nodes, isReached) {
+		return nil
+	}
+
+	return fmt.Errorf("%w: the witness still reaches another node, which may be serving as master; repair the network, or switch that node off",
+		levels.ErrRefused)
 }
 
 func (f *Feature) routesToMasters() (routes []route) {

@@ -103,6 +103,8 @@ func (f *Feature) describe(report *host.Report) {
 	}
 	machine := f.Election.Machine
 	switch reachable, all := levels.CountVotes(report.Nodes); {
+	case report.State.HasLeft():
+		report.Pause.Obstacle = "this node has left the cluster"
 	case f.Election.HasLease() && !machine.IsAnswered():
 		report.Pause.Obstacle = "no majority of the voters answers; " + cmp.Or(machine.WayOut(), "start the other agents or repair the network")
 	case !f.Election.HasLease() && report.Master != "" && 2*reachable <= max(all, report.Votes): // only the master knows who answers it

@@ -30,7 +30,7 @@ const (
 	ResetIfOff               = "; if they are off and stay off, run: " + ResetVoter
 	OnlyOperatorProvesStop   = `if %[1]s fails as master, no node takes over until it returns, or until you run "cssc failover --fenced %[1]s"; for an automatic takeover, add a [[fence]] entry for it or set watchdog`
 	ApplyWithoutPausedMaster = "%w: the cluster is paused, and its master %s does not answer; bring it back, or only if it is off and stays off, run: cssc failover --fenced %[2]s"
-	PausedMasterSilent       = "%w: the master %s does not answer; start its agent or repair the network; only if it is off and stays off, run: cssc failover --fenced %[2]s"
+	PausedMasterSilent       = "%w: the master %s does not answer; start its agent or repair the network; if it is off, follow: cssc status"
 	TwinLags                 = "%w, and %[2]s has not saved the cluster state; bring it back, or only if %[2]s is off and stays off until it reaches this cluster, run on the master: cssc failover --fenced %[2]s"
 	WaitsForOthers           = "%w: the master waits for %s; only if that is off, run: %s"
 	ReturnNeedsVoters        = "%s%s cannot become master after this while there is no answer from %s; only if that is off and stays off, run %s on %[2]s: cssc failover --fenced %[5]s"
@@ -279,6 +279,7 @@ const (
 // Refusals and notes of a change of the configuration.
 const (
 	StaysAttached       = "it stays attached to %s; to end that, run: cssc detach %s"
+	DiscardFile         = "%w\nto discard a broken cssc.toml, replace all but its [local] by what a running node prints for: cssc config show"
 	MemberWithoutFile   = "cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot"
 	TooOldForFile       = "%w: %s runs an older release, which cannot take the file: upgrade it first, or copy the file to every node and run there: cssc reload"
 	UpgradeOrCopy       = "%w: %w, or copy the file to every node and run there: cssc reload"

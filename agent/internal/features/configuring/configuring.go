@@ -6,6 +6,7 @@ package configuring
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
@@ -125,6 +126,9 @@ func (f *Feature) registerMethods() {
 // had, if canResume is set. vote can be nil.
 func (f *Feature) Load(vote *election.State, installed store.AppliedState, canResume bool) (c config.Config, isLoaded bool, _ error) {
 	c, rejection := f.ports.Load()
+	if rejection != nil && installed.Generation > 0 {
+		rejection = fmt.Errorf(advice.DiscardFile, rejection)
+	}
 	before, err := f.ports.Store.LoadConfig()
 	if rejection == nil && err == nil && canResume && f.Group == "" {
 		rejection = refuseMoveAtRestart(&before, &c, vote)

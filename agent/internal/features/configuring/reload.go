@@ -84,6 +84,9 @@ func (f *Feature) reload(ctx context.Context) (restarts bool, err error) {
 	}
 	defer f.endReload(ctx)
 	next, err := f.ports.Load()
+	if err != nil && !f.Config().ClusterOfOne() {
+		err = fmt.Errorf(advice.DiscardFile, err)
+	}
 	status := f.Status()
 	isMember := !f.Config().ClusterOfOne() && status != nil && !status.State.HasLeft()
 	if err == nil && len(next.Nodes) == 0 && isMember {
@@ -173,7 +176,7 @@ func (f *Feature) changeRoleUnits(ctx context.Context, now, next config.Config) 
 }
 
 func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
-	if len(units) == 0 {
+	if units = slices.DeleteFunc(slices.Clone(units), f.runsInOtherGroup); len(units) == 0 {
 		return nil
 	}
 	stopping, hasEnded := context.WithCancel(ctx)
@@ -187,6 +190,15 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 	f.Tasks.Send(ctx, func() { f.released.noteStopped(units) })
 
 	return nil
+}
+
+// runsInOtherGroup reports whether the default group runs a unit of this named one here. It loads first, and so gets back what an edit had
+// moved while this group still lists that.
+func (f *Feature) runsInOtherGroup(unit string) bool {
+	status := f.Family.Cluster.Status()
+
+	return f.Group != "" && status != nil &&
+		slices.ContainsFunc(status.Services, func(service levels.ServiceView) bool { return service.Unit == unit && service.Wanted })
 }
 
 // reportSlowStop shows a problem from unitwork.SlowTime until ctx ends. A resource repeats a stop that fails, so that may take for ever.

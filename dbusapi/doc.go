@@ -5,7 +5,7 @@
 // A service calls [Connect] and [Client.Register]. Its [Handler] gets each invocation and answers with
 // [Client.Done]. A service that starts late reads [Client.Status]. A service that needs only the master
 // calls [Client.MasterReady] and [Client.Events]. The examples of this package are complete services;
-// docs/tutorial.md explains how to write one.
+// docs/levels.md explains how to write one.
 //
 // # Model
 //

@@ -1,5 +1,5 @@
 // Package levels decides, for one node, which level of which sequence runs, what a failure does
-// and what an operator may do about it. See docs/levels.md for the rules.
+// and what an operator may do about it. See cssc-units(7) for the rules.
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
 //

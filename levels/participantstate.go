@@ -172,7 +172,7 @@ func (m *Machine) killRoleMembers() {
 }
 
 // effectivePolicy returns the policy for a failure of the participant in this run, see
-// docs/levels.md.
+// cssc-units(7).
 func (m *Machine) effectivePolicy(participant *ParticipantState) Policy {
 	run := m.state.Run
 	policy, explicit := m.configuredPolicy(participant)

@@ -32,7 +32,7 @@ func (r *Role) UnmarshalText(text []byte) error { return unmarshalEnum(r, text, 
 // Leads reports whether r is master or vice, the roles with levels of their own.
 func (r Role) Leads() bool { return r == RoleMaster || r == RoleVice }
 
-// NodeState is the state of a node, see docs/levels.md. The zero value is down.
+// NodeState is the state of a node, see cssc-units(7). The zero value is down.
 type NodeState uint8
 
 // The states, in the order in which a node passes them.
@@ -163,7 +163,7 @@ func operationNames() []string {
 func (o OperationKind) String() string { return enumText(o, operationNames()) }
 
 // OfCluster reports whether the operation concerns all nodes. The Machine of a single node rejects
-// such an operation, see docs/operations.md.
+// such an operation, see cssc(1).
 func (o OperationKind) OfCluster() bool {
 	return o == OperationClusterShutdown || o == OperationRollingReboot
 }

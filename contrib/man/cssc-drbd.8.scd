@@ -143,7 +143,7 @@ The mount is at level 0, and services start later by default. A _[[resource]]_ t
 after the mount.
 
 A service of another group is refused if its unit depends on the mount, as by *RequiresMountsFor=*, because it could run on the other node.
-cssc cannot see a path in a service's own configuration, or which address its clients use.
+The adapter cannot see a path in a service's own configuration, or which address its clients use.
 
 # A HANDOVER
 

@@ -683,7 +683,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*--group* to that named group. On a master, it only ends the waits for unreachable nodes.
 
 	An eligible node refuses it only while another master answers, or a former one whose services have not stopped. Switch that node off
-	first. Without *--force*, a node that answers that it does not list this one counts as a master. The command fails on a node that
+	first. A node that only the witness reaches counts as a master.
+	Without *--force*, a node that answers that it does not list this one counts as a master. The command fails on a node that
 	cannot hold the role, for example with a read-only disk.
 
 *cssc merge* [*--dry-run*] [*--force*] [*--yes*]

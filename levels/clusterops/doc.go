@@ -1,5 +1,5 @@
 // Package clusterops runs the operations on all nodes of a cluster, and grants permits until it has a cluster state.
-// See docs/operations.md for the rules and docs/internals/operations.md for their reasons.
+// See cssc(1) for the rules and docs/internals/operations.md for their reasons.
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
 //

@@ -17,7 +17,7 @@
 
 A callback must return when its work is done, not when it has started. It may be called twice for one level of one
 term. Send the term with each message as a fencing token. A service that starts late reads status(). See
-contrib/examples/porter for a complete service, docs/tutorial.md for a tutorial, and org.cssc.Agent1(5) for the D-Bus
+contrib/examples/porter for a complete service, docs/levels.md for a tutorial, and org.cssc.Agent1(5) for the D-Bus
 interface.
 
 Needs python3-dbus and python3-gi of the distribution, and Python 3.11 or later. Logs to the logger "cssc". Times are

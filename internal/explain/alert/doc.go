@@ -5,5 +5,5 @@
 // those that were suppressed or have failed.
 //
 // The nodes exchange nothing about alerts. Each one follows all conditions of the cluster and derives from its status which node
-// reports them. In doubt two nodes report an event rather than none. docs/monitoring.md has the rules.
+// reports them. In doubt two nodes report an event rather than none. cssc-agent(8) has the rules.
 package alert

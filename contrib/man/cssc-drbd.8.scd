@@ -246,7 +246,7 @@ kernel.panic or use a watchdog, so that the node reboots.
 
 *journalctl -u 'cssc-drbd@\*'* shows each decision, and *journalctl -k -g drbd* the messages of DRBD.
 
-The kernel's message "fence-peer helper broken, returned 1" is no fault: the handler fails on purpose, to keep the writes waiting.
+The kernel's message "fence-peer helper broken, returned 1" is harmless: the handler fails on purpose, to keep the writes waiting.
 
 # EXAMPLES
 

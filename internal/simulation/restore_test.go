@@ -41,6 +41,11 @@ func TestRestoresAreToldFromOtherEvents(t *testing.T) {
 			"+0s power-cut n3;+20s power-cut all;+0s restore n1 snapshot;+0s boot n3;+200s boot n2",
 			"", "n1 became master with the old data of a backup", false,
 		},
+		{
+			"sole replica", three + " witness=n3",
+			"+0s power-cut n2;+9s power-cut n1 for=1s;+20s back-up n1;+20s restore n1 snapshot;+20s boot n2;+9s failover n2 accept-data-loss",
+			"n1", "", false,
+		},
 		{"copy beside a witness", pair + " cssc_witness=1 keyring=yes", "+9s power-cut n2 for=30s;+0s restore n1", "n1", "", false},
 		{"available", "nodes=n1,n2 available=yes address=yes", "+0s apply n1 dns=master;+9s restore n1", "n1", "", false},
 		{"groups", three + " app=master group=app", "+0s power-cut all for=1s;+20s restore n1 snapshot", "n1", "", false},

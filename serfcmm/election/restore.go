@@ -48,8 +48,12 @@ type marking struct {
 	// isVouched reports that this node's master, or a follower, knows of no later save. Until then the count stands still, or a restored node
 	// would catch up with it alone.
 	isVouched bool
-	wasCopy   bool
-	finding   Restore
+	// startCount is the count with which this process has started. It stays the count towards each node until that has been compared.
+	// Otherwise a voter with an old mark could vouch, and the count would overtake the mark of a node that returns later.
+	startCount uint64
+	compared   []Identity
+	wasCopy    bool
+	finding    Restore
 }
 
 // Restore returns the newest finding of this process.
@@ -58,7 +62,7 @@ func (m *Machine) Restore() Restore { return m.marking.finding }
 // startMarks takes the first count from the time of day, so that it is above one that an earlier release has dropped from the file.
 func (m *Machine) startMarks(options Options) {
 	if options.CountsSaves {
-		m.marking = marking{firstCount: 1 + options.FirstSerial/uint64(time.Millisecond), wasCopy: m.state.IsCopy}
+		m.marking = marking{firstCount: 1 + options.FirstSerial/uint64(time.Millisecond), startCount: m.state.Saves, wasCopy: m.state.IsCopy}
 		m.dirty = m.dirty || m.state.Saves == 0
 	}
 }
@@ -79,7 +83,17 @@ func (m *Machine) marksFor(to NodeID) Marks {
 		return Marks{}
 	}
 
-	return Marks{Saves: m.saved.Saves, Seen: m.seenOf(to), IsCopy: m.marking.wasCopy}
+	return Marks{Saves: min(m.saved.Saves, m.countTowards(Identity{Node: to})), Seen: m.seenOf(to), IsCopy: m.marking.wasCopy}
+}
+
+// countTowards knows a node by its name or its voter, because it keeps its marks when the other one changes.
+func (m *Machine) countTowards(node Identity) uint64 {
+	isSame := func(other Identity) bool { return other.Node == node.Node || other.Voter == node.Voter }
+	if m.marking.startCount == 0 || slices.ContainsFunc(m.marking.compared, isSame) {
+		return m.state.Saves
+	}
+
+	return min(m.marking.startCount, m.state.Saves)
 }
 
 func (m *Machine) seenOf(id NodeID) Mark {
@@ -96,8 +110,11 @@ func (m *Machine) checkMarks(message *Message, sender *peer) (counts bool) {
 	if m.marking.firstCount == 0 || message.Marks.Saves == 0 || message.Cluster != m.state.Cluster {
 		return true
 	}
-	if m.isShownRestored(message.Marks) {
+	if m.isShownRestored(message.sender(), message.Marks) {
 		m.admitRestore(message)
+	}
+	if !slices.Contains(m.marking.compared, message.sender()) {
+		m.marking.compared = append(slices.Clip(m.marking.compared), message.sender())
 	}
 	mark := Mark{message.Voter, message.Marks.Saves}
 	if m.seenOf(message.From).IsAfter(mark) {
@@ -105,8 +122,7 @@ func (m *Machine) checkMarks(message *Message, sender *peer) (counts bool) {
 	}
 	m.rememberMark(SeenMark{mark, message.From})
 	if message.Kind == KindRenew || message.Kind == KindPromise {
-		mayVouch := !m.hasReplica(m.me()) || m.hasReplica(message.sender()) // the copy that would be overwritten must get to object
-		if !m.marking.isVouched && mayVouch && message.Marks.Seen.Voter == m.state.Voter {
+		if !m.marking.isVouched && message.Marks.Seen.Voter == m.state.Voter {
 			m.marking.isVouched, m.dirty = true, m.dirty || m.writingSince != 0 // that counts the saves since the start
 		}
 		m.dirty = m.dirty || m.isMarkDue(message.sender())
@@ -117,8 +133,8 @@ func (m *Machine) checkMarks(message *Message, sender *peer) (counts bool) {
 
 // isShownRestored applies both rules. A copy with the newest count can lack only the last writes of a replicated service. If the sender
 // has a copy too, the cluster was moved as a whole.
-func (m *Machine) isShownRestored(marks Marks) bool {
-	if m.state.Saves != 0 && marks.Seen.IsAfter(Mark{m.state.Voter, m.state.Saves}) {
+func (m *Machine) isShownRestored(by Identity, marks Marks) bool {
+	if m.state.Saves != 0 && marks.Seen.IsAfter(Mark{m.state.Voter, m.countTowards(by)}) {
 		return true
 	}
 
@@ -169,7 +185,7 @@ func (m *Machine) admitRestore(proof *Message) {
 	m.marking.finding = Restore{By: proof.From, HasLed: m.Lease().Term > proof.Record.Term}
 	if m.marking.finding.HasLed {
 		m.note(TopicVoters, "%s, and has become master without the later changes that %s has", why, proof.From)
-		m.state.Saves, m.dirty = proof.Marks.Seen.Saves+1, true
+		m.state.Saves, m.marking.startCount, m.dirty = max(m.state.Saves, proof.Marks.Seen.Saves+1), 0, true
 		if m.clauses().InSync.IsSet {
 			m.loss = dataLoss{usedIn: m.lease.Term}
 		}

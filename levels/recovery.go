@@ -37,7 +37,7 @@ func situations() []situation {
 		{"restart only", (*Machine).isRestartOnly, notAtAll, (*Machine).restartTime},
 		{"forced", (*Machine).isAccepted, (*Machine).forcedMoveTime, (*Machine).restartTime},
 		{"down everywhere", (*Machine).isShared, (*Machine).nextTurn, (*Machine).restartTime},
-		{"damped", (*Machine).isDampedFor, func(m *Machine, _ *localFault) Instant { return m.dampedUntil() }, (*Machine).restartTime},
+		{"flap limit", (*Machine).isDampedFor, func(m *Machine, _ *localFault) Instant { return m.dampedUntil() }, (*Machine).restartTime},
 		{"own fault", func(*Machine, *localFault) bool { return true }, atOnce, (*Machine).restartTime},
 	}
 }

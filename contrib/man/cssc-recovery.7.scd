@@ -51,10 +51,10 @@ working on it.
 *down everywhere*: each node gets an attempt within 40 s, and the unit is restarted
 	The fault is shared, and no client is served. An attempt then costs nothing, and only an attempt finds a node that has been repaired.
 
-*damped*: the role moves only if clients suffer and a restart fails, and the unit is restarted
+*flap limit*: cssc fails over only if clients suffer and a restart fails, and the unit is restarted
 	The node has handed over *flap_limit* times (3) within *flap_window*, so failovers do not seem to help.
 
-*own fault*: the role moves to the healthiest node, and otherwise the unit is restarted
+*own fault*: cssc fails over to the healthiest node, and otherwise the unit is restarted
 	That node must be healthier than the master. While no client is served, an equal or unreachable node will do, as nothing can get worse.
 
 A service of the master alone may be too busy to answer its check, as Redis is during SAVE. Its stop would have to wait for the same work.

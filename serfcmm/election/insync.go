@@ -95,6 +95,9 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 	if len(others) == 0 {
 		return fmt.Sprintf(advice.InSyncNodesWiped, command)
 	}
+	if m.isUnconfirmedCopy() {
+		return fmt.Sprintf(advice.InSyncCopy, joinNodes(others, ", "), command)
+	}
 	if member := m.presentMember(); member != "" { // acceptLoss would refuse
 		return fmt.Sprintf(advice.InSyncNodeStands, joinNodes(others, ", "), member)
 	}

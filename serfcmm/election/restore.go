@@ -148,8 +148,9 @@ func (m *Machine) isUnconfirmedCopy() bool {
 		return false
 	}
 	members := m.clauses().InSync.Members
+	answers := func(id Identity) bool { return id.Node != m.config.Self && m.isPresent(id.Node) }
 
-	return len(members) > 1 && !slices.ContainsFunc(members, func(id Identity) bool { return id.Node != m.config.Self && m.isPresent(id.Node) })
+	return len(members) > 1 && !slices.ContainsFunc(members, answers)
 }
 
 func (m *Machine) hasReplica(id Identity) bool {

@@ -226,12 +226,18 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNoMaster, m.missingVotesText() + m.wayOutText()
 	case m.inquiryEnd() != 0 && m.hasOtherVoters():
 		return CauseNoMaster, m.inquiryText()
+	default:
+		return m.whyNotElected()
+	}
+}
+
+// whyNotElected continues why for a node that reaches enough voters.
+func (m *Machine) whyNotElected() (Cause, string) {
+	switch {
 	case m.ownObstacle() == "" && m.deafVoters() != nil:
 		return CauseNoMaster, "no majority: this node gets no answer from " + joinNodes(m.deafVoters(), ", ") + m.wayOutText()
 	case m.longPromiseText() != "":
 		return CauseNoMaster, m.longPromiseText()
-	case m.ownObstacle() == "" && !m.isPromotable() && m.presentMember() != "":
-		return CauseNoMaster, "this node is no candidate: " + m.outOfSyncText(nil) + asClause(m.lastResortText())
 	case m.candidacyObstacle() != "":
 		cause := CauseNoMaster
 		if m.self().Eligible && !m.readiness.Qualified {

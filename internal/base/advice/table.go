@@ -20,6 +20,7 @@ const (
 	SilentSuccessor          = "%[1]s is unreachable and may take over for another %[2]v; wait, or only if %[1]s is off, run on the master: cssc failover --fenced %[1]s"
 	InSyncNodesWiped         = "it is not in sync, and the nodes that were have lost their state files; run on the node with the best copy of the data: %s"
 	InSyncNodeAnswers        = "it is not in sync: acknowledged writes may be only on %s; %s answers, so first see what keeps it from the role: cssc explain %[2]s; only if that data is gone for good, run: %s"
+	InSyncCopy               = "its files are a copy, perhaps from a backup, and %s may have newer data; start that node, or if its data is gone for good, run: %s"
 	InSyncNodesSilent        = "it is not in sync: acknowledged writes may be only on %s; if that data is gone for good, run: %s"
 	FoundingLosesData        = "%s; bring the other nodes back, or, to continue with the data of this node, run: %s"
 	TableLacksMaster         = "%[1]s has another configuration, and its last master %[2]s is not listed here; give both nodes the same cssc.toml, and repeat the command"
@@ -279,7 +280,7 @@ const (
 // Refusals and notes of a change of the configuration.
 const (
 	StaysAttached       = "it stays attached to %s; to end that, run: cssc detach %s"
-	DiscardFile         = "%w\nto discard a broken cssc.toml, replace all but its [local] by what a running node prints for: cssc config show"
+	DiscardFile         = "%w; to discard a broken cssc.toml, replace all but its [local] by what a running node prints for: cssc config show"
 	MemberWithoutFile   = "cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot"
 	TooOldForFile       = "%w: %s runs an older release, which cannot take the file: upgrade it first, or copy the file to every node and run there: cssc reload"
 	UpgradeOrCopy       = "%w: %w, or copy the file to every node and run there: cssc reload"

@@ -187,6 +187,13 @@ func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake
 	if isImminent := next.cause != nil && next.at > next.retryAt && next.at <= m.now.Add(maxMoveWait); isImminent || !isIdle {
 		return nil, nil, wake
 	}
+	restarts, later := m.dueRestarts(faults)
+
+	return nil, restarts, wake.Earlier(later)
+}
+
+// dueRestarts also returns the time of the first one that is not due yet, or 0.
+func (m *Machine) dueRestarts(faults []localFault) (restarts []localFault, wake Instant) {
 	_, idle := m.memberFaults()
 	for _, fault := range slices.Concat(faults, idle) {
 		if at := m.situationOf(&fault).restartAt(m, &fault); at <= m.now {
@@ -196,7 +203,7 @@ func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake
 		}
 	}
 
-	return nil, restarts, wake
+	return restarts, wake
 }
 
 // handleFailedMembers performs the next step of the recovery, and reports whether there was one.

@@ -87,7 +87,7 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 			machine: cmp.Or(s.world.machine(strings.TrimPrefix(match[1], "on ")), m.in(s.world)),
 			step:    history.Step{Kind: fields[0], Words: fields[1:]},
 		}
-		if !strings.Contains(text, "then "+match[0]) && !strings.Contains(text, "&& "+match[0]) {
+		if !strings.Contains(strings.ReplaceAll(text, "&& ", "then "), "then "+match[0]) {
 			next.source = text
 		}
 		if strings.Contains(text, "switch it off, then "+match[0]) {

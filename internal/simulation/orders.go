@@ -124,7 +124,7 @@ func (o *operator) takeBackOrders() {
 	if len(members) == 0 {
 		return
 	}
-	give := func(m *machine, kind string, words ...string) { _ = o.run(m, history.Step{Kind: kind, Words: words}) } // run logs the error
+	give := func(m *machine, kind string) { _ = o.run(m, history.Step{Kind: kind}) } // run logs the error
 	console := members[max(0, slices.IndexFunc(members, (*machine).isMaster))]
 	for _, m := range members {
 		if m.settings() == nil {

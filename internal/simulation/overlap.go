@@ -39,7 +39,8 @@ func (m *machine) addCauses(causes map[any]bool) {
 	if !m.isRunning() && m.isStruckDown || j.node(m).blankAt != 0 {
 		causes[m.hardware] = true
 	}
-	if m.system != nil && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isRunning() && u.isHung && !u.hasFault() }) {
+	onlyHangs := func(u *unit) bool { return u.isRunning() && u.isHung && !u.has(faultBroken) && !u.has(faultStuck) }
+	if m.system != nil && slices.ContainsFunc(m.system.systemd.units, onlyHangs) {
 		causes[m] = true
 	}
 }
@@ -59,7 +60,5 @@ func (m *machine) suffersFrom(f fault) bool {
 		return !f.isOfUnit() || m.settings().Role(f.of) != "" || f.of == "fs" && m.settings().Has("resource")
 	}
 }
-
-func (u *unit) hasFault() bool { return u.has(faultBroken) || u.has(faultStuck) }
 
 func (j *judge) isBeyondPromise() bool { return j.except("several-faults", j.isBeyond) }

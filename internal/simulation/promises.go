@@ -13,8 +13,8 @@ import (
 func (j *judge) isUndisturbed(m *machine) bool {
 	o := &j.world.operator
 
-	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !m.settings().Has("failback") &&
-		!j.isBeyondPromise()
+	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() &&
+		!m.settings().Has("failback") && !j.isBeyondPromise()
 }
 
 // noteStart follows the start of each unit.

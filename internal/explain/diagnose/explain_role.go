@@ -24,12 +24,8 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return good("role", name+" never holds a role (eligible = false) and has no vote (vote = false)")
 	case !node.Alive:
 		return bad("role", levels.ProblemNodeSilent, name+" cannot hold a role while it is unreachable")
-	case !node.Qualified && (node.State == levels.StateShuttingDown || node.State.HasLeft()): // it would refuse an unlock
-		return bad("role", levels.ProblemLocked, fmt.Sprintf("%s is %s and cannot hold a role", name, node.State))
-	case !node.Qualified && node.Self && status.Run != nil && status.Run.Sequence == levels.Demote:
-		return bad("role", levels.ProblemLocked, name+" is being locked, and stops its services")
 	case !node.Qualified:
-		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", fmt.Sprintf(advice.Unlock, name))
+		return lockReason(status, node)
 	case InBackoff(node):
 		return bad("role", levels.ProblemPromoteFailed, name+" cannot hold a role: "+node.Problem.Text,
 			fmt.Sprintf(advice.RetryPromote, map[bool]string{false: " on " + name}[node.Self]),
@@ -63,6 +59,17 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return good("role", fmt.Sprintf("%s is spare: %s is vice", name, status.Vice))
 	default:
 		return good("role", name+" is spare and can become vice or master")
+	}
+}
+
+func lockReason(status *levels.Status, node levels.NodeView) Reason {
+	switch name := string(node.Node); {
+	case node.State == levels.StateShuttingDown, node.State.HasLeft(): // it would refuse an unlock
+		return bad("role", levels.ProblemLocked, fmt.Sprintf("%s is %s and cannot hold a role", name, node.State))
+	case node.Self && status.Run != nil && status.Run.Sequence == levels.Demote:
+		return bad("role", levels.ProblemLocked, name+" is being locked, and stops its services")
+	default:
+		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", fmt.Sprintf(advice.Unlock, name))
 	}
 }
 

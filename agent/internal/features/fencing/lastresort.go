@@ -79,7 +79,7 @@ func (f *Feature) requireAloneWithWitness() error {
 		return nil
 	}
 
-	return fmt.Errorf("%w: the witness still reaches another node, which may be serving as master; repair the network, or switch that node off",
+	return fmt.Errorf("%w: the witness still reaches another node, which may be the master; repair the network, or switch that node off",
 		levels.ErrRefused)
 }
 

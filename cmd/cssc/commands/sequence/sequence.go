@@ -78,7 +78,7 @@ func resolveCommand(
 					}
 				}
 				if err := act(agent, ctx, sequence); err != nil {
-					return cli.Prefixed(verb+" "+sequence.String(), withMarkedGroups(ctx, a, agent, verb, sequence, err))
+					return cli.Prefixed(verb+" "+sequence.String(), attempt{verb, sequence}.withMarkedGroups(ctx, a, agent, err))
 				}
 
 				return a.PrintResult(cli.ActionDocument{Action: verb, Sequence: sequence.String()}, "%s %s; progress: cssc status\n", sequence, effect)
@@ -87,8 +87,15 @@ func resolveCommand(
 	}
 }
 
+// attempt is what the operator has typed.
+type attempt struct {
+	verb     string
+	sequence levels.Sequence
+}
+
 // withMarkedGroups adds to a refusal the command for each other group in which the sequence is held, or has failed.
-func withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Agent, verb string, sequence levels.Sequence, refusal error) error {
+func (t attempt) withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Agent, refusal error) error {
+	verb, sequence := t.verb, t.sequence
 	if !errors.Is(refusal, levels.ErrNotHeld) {
 		return refusal
 	}

@@ -125,7 +125,13 @@ func New(options Options) *Agent {
 }
 
 // Status returns the newest published status, or nil before the first one.
-func (a *Agent) Status() *levels.Status { return a.loop.Status() }
+func (a *Agent) Status() *levels.Status {
+	if a.groups != nil && a.groups.last.Load() != nil {
+		return a.groups.last.Load()
+	}
+
+	return a.loop.Status()
+}
 
 // WaitPublished returns when the published status includes the effects of all earlier responses, or when ctx ends.
 func (a *Agent) WaitPublished(ctx context.Context) { a.loop.WaitPublished(ctx) }

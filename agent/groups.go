@@ -5,11 +5,15 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/decide/grouping"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,6 +43,9 @@ type groupRunner struct {
 	// stops belongs to the loop of the cluster. agents maps the name of a group to its *Agent.
 	stops  map[string]context.CancelCauseFunc
 	agents sync.Map
+	// last is nil until the loop of the cluster has ended, and then its status. updating orders the changes of it.
+	last     atomic.Pointer[levels.Status]
+	updating sync.Mutex
 }
 
 var errGroupRemoved = errors.New("the group is removed")
@@ -54,8 +61,31 @@ func (r *groupRunner) run(ctx context.Context) error {
 			Configured: r.cluster.loop.Family.WakeGroups,
 		})
 	}
+	err := r.cluster.loop.run(ctx)
+	r.last.Store(r.cluster.loop.Status())
 
-	return r.cluster.loop.run(ctx)
+	return err
+}
+
+// updateLast keeps the status of the cluster true while the agent exits. A group may need minutes to stop its services.
+func (r *groupRunner) updateLast(group *levels.Status) {
+	r.updating.Lock()
+	defer r.updating.Unlock()
+	if r.last.Load() == nil || group == nil {
+		return
+	}
+	next, view := *r.last.Load(), grouping.View(group)
+	next.Groups = slices.Clone(next.Groups)
+	at := slices.IndexFunc(next.Groups, func(shown levels.GroupView) bool { return shown.Name == view.Name })
+	if at < 0 {
+		return
+	}
+	if next.Groups[at].IsServing && !view.IsServing {
+		next.Diagnosis = append(slices.Clip(next.Diagnosis), problems.Of(advice.GroupFailed, view.Name, "the agent is stopping it"))
+	}
+	next.Groups[at] = view
+	r.last.Store(&next)
+	r.cluster.loop.ports.Bus.Publish(&next, nil)
 }
 
 // follow starts the listed groups and the given ones, and ends those that are removed and have stopped their units.
@@ -121,7 +151,7 @@ func (r *groupRunner) newGroup(name string, options Options) *Agent {
 		return options.Ports.Store.LoadConfig()
 	}
 	options.Digest = func() string { return "" } // the cluster reports edited files
-	options.Ports.Bus = groupBus{options.Ports.Bus, cluster.Family}
+	options.Ports.Bus = groupBus{options.Ports.Bus, cluster.Family, r}
 	a.loop = newLoop(options, name, cluster.Family)
 
 	return a
@@ -132,12 +162,14 @@ type groupBus struct {
 	Bus
 
 	family *host.Family
+	runner *groupRunner
 }
 
 // Publish also renews the status of the cluster.
 func (b groupBus) Publish(status *levels.Status, notices []levels.Action) {
 	b.Bus.Publish(status, notices)
 	b.family.Cluster.Wake()
+	b.runner.updateLast(status)
 }
 
 // Invoke tells a callback how the machine ends. The shutdown of a group itself never reboots.

@@ -149,7 +149,7 @@ func (m *Machine) isAccepted(fault *localFault) bool {
 // that clients notice overrules the operator.
 func (m *Machine) forcedMoveTime(fault *localFault) Instant {
 	isOfInterface := fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort
-	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || isOfInterface
+	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || fault.Kind == FaultStopped || isOfInterface
 	if !isCertain || !fault.handicap.AffectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster) {
 		return never
 	}

@@ -46,7 +46,7 @@ working on it.
 
 *forced*: the role returns after 30 s if the fault is certain, and the unit is restarted
 	An operator has switched over to this node despite the fault, and may know that a check is wrong. Only a lost carrier, a dead switch
-	port and a dead unit are certain.
+	port and a unit that does not run are certain.
 
 *down everywhere*: each node gets an attempt within 40 s, and the unit is restarted
 	The fault is shared, and no client is served. An attempt then costs nothing, and only an attempt finds a node that has been repaired.

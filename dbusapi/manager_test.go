@@ -206,7 +206,7 @@ func TestEveryMethodReachesTheAgent(t *testing.T) {
 	}
 	if others := strings.Join(calls[7:], ", "); others != "Retry init, Skip promote, Abort demote, Sync <nil>, Reload <nil>, "+
 		"Keys {Verb:remove Key:ffeeddccbb99 By:"+uid+"}, ResetVoter <nil>, "+
-		"Failover {Fenced:n1 Reason:fire By:"+uid+" AcceptsDataLoss:false Force:false}, "+
+		"Failover {Fenced:n1 Reason:fire By:"+uid+" AcceptsDataLoss:false Force:false IsLastResort:false}, "+
 		"ForgetCluster <nil>, Apply [limits] why true, Join 192.0.2.1 /etc/cssc/keyring false, History 2" {
 		t.Errorf("further calls: %s", others)
 	}

@@ -81,7 +81,8 @@ func TestClientMethodsCallTheAgent(t *testing.T) {
 		t.Errorf("requested %+v", requests[1])
 	}
 	if got := strings.Join(recorded.all()[3:], ", "); got != "NodeStatus n2, NodeHistory n2, History 2, History 2, Retry init, Skip shut, Abort promote, Sync <nil>, Reload <nil>, "+
-		"Keys {Verb:rotate Key: By:"+by+"}, ResetVoter <nil>, Failover {Fenced:n1 Reason:r By:"+by+" AcceptsDataLoss:false Force:true}, "+
+		"Keys {Verb:rotate Key: By:"+by+"}, ResetVoter <nil>, Failover {Fenced:n1 Reason:r By:"+by+
+		" AcceptsDataLoss:false Force:true IsLastResort:false}, "+
 		"Apply "+large+" r false, Join a /k true, ForgetCluster <nil>" {
 		t.Errorf("calls: %s", got)
 	}

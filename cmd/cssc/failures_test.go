@@ -63,7 +63,7 @@ func TestAdviceNamesRealCommands(t *testing.T) {
 // typedLines returns the text after "cssc" in quotes, in bold, or at a prompt.
 func typedLines(text string) []string {
 	var lines []string
-	for _, form := range []string{"`cssc ([^`\n]+)`", `"cssc ([^"\n]+)"`, `\*cssc ([a-z][^*\n]*)\*`, `(?m)^(?:n\d# |  +|\t)?(?:\$ )?cssc ([a-z][^\n]*)$`} {
+	for _, form := range []string{"`cssc ([^`\n]+)`", `"cssc ([^"\n]+)"`, `(?:^|[^*])\*cssc ([a-z][^*\n]*)\*`, `(?m)^(?:n\d# |  +|\t)?(?:\$ )?cssc ([a-z][^\n]*)$`} {
 		for _, match := range regexp.MustCompile(form).FindAllStringSubmatch(text, -1) {
 			lines = append(lines, match[1])
 		}

@@ -12,7 +12,7 @@ import (
 func TestEachStoryOfTheManualIsARow(t *testing.T) {
 	const slack = 3 // seconds, for a busy machine
 	rows, _ := repository(t)
-	story := regexp.MustCompile("(?m)^## (.+)\n[^#]*\\| for how long \\|\\D*(\\d+) s.*\n\\| the status shows \\|.*`([^`]+)`[^`\n]*$")
+	story := regexp.MustCompile("(?m)^## (.+)\n(?:[^#]|md#)*\\| for how long \\|\\D*(\\d+) s.*\n\\| the status shows \\|.*`([^`]+)`[^`\n]*$")
 	stories := story.FindAllStringSubmatch(read(t, "../../docs/failover.md"), -1)
 	if len(stories) != 6 {
 		t.Fatalf("got %d stories, want 6", len(stories))

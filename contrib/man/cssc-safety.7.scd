@@ -191,7 +191,7 @@ effect beside nodes of 0.1 or 0.2.
 reinstalled. cssc cannot verify that, and *a wrong confirmation can produce two masters*.
 
 *cssc failover --last-resort* confirms the same for every node that does not answer, and accepts a loss of data. No pause, lock, vote or
-in-sync set refuses it, only another master that answers.
+in-sync set refuses it, only another master that answers, or a node that only the witness reaches.
 
 Do not let a script power-cycle the peer and then confirm that it is off. Behind a cut link, each node does so in turn, and both end as
 masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.

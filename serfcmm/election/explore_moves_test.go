@@ -278,7 +278,9 @@ func TestForkCopiesEveryReference(t *testing.T) {
 	}
 	walk("", reflect.TypeFor[Machine]())
 	known := []string{
-		"blocking", "candidate.ballot", "follower.masterChanges", "master.answers", "master.removedUnlisted", "master.rounds", "master.suspects",
+		"blocking", "candidate.ballot", "follower.masterChanges",
+		"marking.compared", // it is replaced, never changed
+		"master.answers", "master.removedUnlisted", "master.rounds", "master.suspects",
 		"master.values", "master.wishList", "peers", "register.draft.voters", "retirements.retired", "saving.held",
 		"saving.saved.Record.Voters", "saving.writing", "state.Record.Voters",
 	}

@@ -233,11 +233,15 @@ func (m *Machine) why() (Cause, string) {
 
 // whyNotElected continues why for a node that reaches enough voters.
 func (m *Machine) whyNotElected() (Cause, string) {
+	// A node that has lost only its state file may have newer data than the set on the other node says.
+	mayHaveBestData := !m.isVoter() && m.marking.finding.By == "" && m.ownObstacle() == ""
 	switch {
 	case m.ownObstacle() == "" && m.deafVoters() != nil:
 		return CauseNoMaster, "no majority: this node gets no answer from " + joinNodes(m.deafVoters(), ", ") + m.wayOutText()
 	case m.longPromiseText() != "":
 		return CauseNoMaster, m.longPromiseText()
+	case mayHaveBestData && !m.isPromotable() && m.presentMember() != "":
+		return CauseNoMaster, "this node is no candidate: " + m.outOfSyncText(nil) + asClause(m.lastResortText())
 	case m.candidacyObstacle() != "":
 		cause := CauseNoMaster
 		if m.self().Eligible && !m.readiness.Qualified {

@@ -31,7 +31,7 @@ const (
 	ResetIfOff               = "; if they are off and stay off, run: " + ResetVoter
 	OnlyOperatorProvesStop   = `if %[1]s fails as master, no node takes over until it returns, or until you run "cssc failover --fenced %[1]s"; for an automatic takeover, add a [[fence]] entry for it or set watchdog`
 	ApplyWithoutPausedMaster = "%w: the cluster is paused, and its master %s does not answer; bring it back, or only if it is off and stays off, run: cssc failover --fenced %[2]s"
-	PausedMasterSilent       = "%w: the master %s does not answer; start its agent or repair the network; if it is off, follow: cssc status"
+	PausedMasterSilent       = "%w: the master %s does not answer; start its agent or repair the network; only if it is off and stays off, run: cssc failover --fenced %[2]s"
 	TwinLags                 = "%w, and %[2]s has not saved the cluster state; bring it back, or only if %[2]s is off and stays off until it reaches this cluster, run on the master: cssc failover --fenced %[2]s"
 	WaitsForOthers           = "%w: the master waits for %s; only if that is off, run: %s"
 	ReturnNeedsVoters        = "%s%s cannot become master after this while there is no answer from %s; only if that is off and stays off, run %s on %[2]s: cssc failover --fenced %[5]s"

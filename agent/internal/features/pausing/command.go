@@ -124,6 +124,8 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 		f.Journal.NoteCommand(request.By+" on "+string(f.Self()), request.text())
 	case peer.IsUnknownRequest(err):
 		return answer, fmt.Errorf("%w: %w", levels.ErrRefused, f.Register.OldVersionError(master))
+	case errors.Is(err, levels.ErrUnreachable) && facts.master != "" && facts.seen.Master == "": // other nodes may be off too
+		return answer, fmt.Errorf("%w: the master %s does not answer: %s", levels.ErrRefused, master, facts.seen.Why)
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "":
 		return answer, fmt.Errorf(advice.PausedMasterSilent, levels.ErrRefused, master)
 	}

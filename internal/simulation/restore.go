@@ -51,6 +51,9 @@ func (m *machine) restore(step history.Step) {
 func (m *machine) restoreImage(image *diskImage, isCopy bool) {
 	w, old, last := m.world, image.state.vote, m.state.vote
 	hasLostVotes := old != nil && (last == nil || last.Record.RecordNumber != old.Record.RecordNumber || last.Term != old.Term)
+	if len(m.etc.keys) > 0 { // the manual says to copy the present keyring
+		image.etc.keys = m.etc.keys
+	}
 	m.etc, m.state, m.writes, m.own = image.etc, image.state, image.writes, image.etc.settings.Of(w.group)
 	if old == nil {
 		return

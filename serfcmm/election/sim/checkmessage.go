@@ -161,6 +161,7 @@ func (w *simulation) checkCandidate(n *node, message *election.Message) {
 	}
 	if message.Caretaker {
 		w.truth.of(n.founding, message.Term).caretakers |= 1 << n.index
+		w.truth.of(n.founding, message.Term).caretakerVoters[n.index] = message.Voter
 	}
 	w.checkBound(n, n.index, message, w.t)
 	last := &w.truth.voters[n.voter].vote

@@ -71,8 +71,10 @@ type termFacts struct {
 	unsaved    bool  // the holder could not save its term, which no other node knows
 	released   uint8 // the nodes that have released the term
 	candidates uint8
-	caretakers uint8            // the candidates that want no role
-	granted    [MaxNodes]uint64 // the voters that have voted for each node
+	caretakers uint8 // the candidates that want no role
+	// caretakerVoters are their state files. A node that has lost its file may ask for the same term again.
+	caretakerVoters [8]election.VoterID
+	granted         [MaxNodes]uint64 // the voters that have voted for each node
 }
 
 // recordFacts identifies a record, whose votes must be the same on all nodes.

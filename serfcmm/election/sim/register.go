@@ -91,7 +91,7 @@ func (w *simulation) checkNewest(n *node, stamp election.Stamp, verb string) {
 func (w *simulation) checkInherited(n *node, term election.Term, isCaretaker bool) {
 	w.checkNewest(n, n.mem.Value.Stamp, "is elected with")
 	if !isCaretaker {
-		if w.truth.of(n.founding, term).caretakers>>n.index&1 == 1 {
+		if asked := w.truth.of(n.founding, term); asked.caretakers>>n.index&1 == 1 && asked.caretakerVoters[n.index] == n.mem.Voter {
 			w.fail("S5", "%s has asked for term %d as a caretaker, and has a lease", n.id, term)
 		}
 

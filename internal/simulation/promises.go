@@ -95,7 +95,7 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 	case slices.ContainsFunc(j.world.operator.orders, func(o *order) bool { return o.tests == m.id() && askedAt < o.begin+j.calmTime() }):
 	case m.system != nil && !j.ever["two_node"] && !j.ever["require_stopped"] && !j.hasSeen(m, "had:"+faultStuck):
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although no setting and no stuck unit asks for that", m.name)
-	case max(j.node(m).troubledAt, j.node(by).troubledAt) < askedAt-j.calmTime():
+	case m.system != nil && max(j.node(m).troubledAt, j.node(by).troubledAt) < askedAt-j.calmTime():
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although neither has a fault", m.name)
 	}
 	at := j.world.now()

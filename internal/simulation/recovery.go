@@ -52,7 +52,7 @@ func (w *world) finish() {
 func (s *session) makeWhole(w *world) {
 	j := &w.judge
 	s.operator, s.candidates, s.done = &w.operator, j.candidates(cmp.Or(j.helpless(), w.side)), map[string]election.Term{}
-	if len(s.candidates) == 0 { // the service is stopped, and only a master can start it
+	if len(s.candidates) == 0 || j.reference().Has("stopped") { // the service is stopped, and only a master can start it
 		s.candidates = j.withBestData(func(m *machine) bool { return m.agent() != nil && j.reference().IsEligible(m.name) })
 	}
 	s.tryCommands()

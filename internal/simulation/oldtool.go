@@ -196,7 +196,7 @@ func (j *judge) checkOldTool() {
 		j.unsettledSince = w.now()
 	} else if w.now()-max(j.unsettledSince, j.lastStep) > j.statusTime() {
 		text := fmt.Sprintf("both tools, or neither, have had the address for %v without a fault", j.statusTime())
-		j.report(InvariantServed, w.machines[0], "", text, "old-tool")
+		j.report(InvariantServed, w.machines[0], text, "old-tool")
 	}
 }
 

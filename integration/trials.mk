@@ -17,8 +17,9 @@ release-check: trial-deps ## whether this commit is good, within MINUTES (45), a
 	@exec $(BUILD)/trials/run -release -minutes $(MINUTES)
 
 .PHONY: trials
+trials: JOBS = 1
 trials: trial-deps ## each search and TestTrial… test that has not passed at this commit, or ONLY those that match a regular expression, as root
-	@exec $(BUILD)/trials/run -only '$(value ONLY)'
+	@exec $(BUILD)/trials/run -only '$(value ONLY)' -jobs $(JOBS)
 
 # ---- searches that need no root ------------------------------------------------------
 

@@ -23,6 +23,8 @@ type trial struct {
 	// template is a command for a shell at the top of the repository, in which $SEED stands for seed plus offset.
 	template     string
 	seed, offset uint64
+	// canShare marks a trial that mostly waits. Searches, virtual machines and tests of timing need the processors for themselves.
+	canShare bool
 }
 
 func (t trial) command() string {
@@ -54,13 +56,14 @@ func (t trial) excuses() string {
 func listTrials(top fs.FS) ([]trial, error) {
 	var tests []trial
 	declaration := regexp.MustCompile(`(?m)^func (TestTrial\w+)\(`)
+	alone := regexp.MustCompile(`/(drbd/|timing/|vm_|watchdog_|shareddisk_|ipvs_|dist_)`)
 	err := fs.WalkDir(top, "integration", func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(file, "_trial_test.go") {
 			return err
 		}
 		text, err := fs.ReadFile(top, file)
 		for _, match := range declaration.FindAllStringSubmatch(string(text), -1) {
-			tests = append(tests, trial{name: match[1], template: fmt.Sprintf(
+			tests = append(tests, trial{name: match[1], canShare: !alone.MatchString(file), template: fmt.Sprintf(
 				"CSSC_SEED=$SEED go test -tags integration,trials -vet=off -v -failfast -count=1 -parallel 4 -timeout 3h -run '^%s$' ./%s",
 				match[1], path.Dir(file))})
 		}

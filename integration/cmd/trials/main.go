@@ -1,7 +1,7 @@
-// Command trials runs what is too long for "make test-all", one trial after the other, and records each result. It needs root.
+// Command trials runs what is too long for "make test-all", and records each result. It needs root.
 //
-//	trials [-only PATTERN]        "make trials": every trial that has not passed at this commit
-//	trials -release [-minutes N]  "make release-check": fresh seeds, the upgrade, the comparison, and the trials that have waited longest
+//	trials [-only PATTERN] [-jobs N]  "make trials": every trial that has not passed at this commit
+//	trials -release [-minutes N]      "make release-check": fresh seeds, the upgrade, the comparison, and the oldest trials
 //
 // The exit status is 0 if the verdict is good, 1 if it is not, and 2 if there is none. See docs/internals/releases.md.
 package main
@@ -15,8 +15,11 @@ import (
 	"os/signal"
 	"regexp"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cssc-ha/cssc/integration/lab"
 )
@@ -34,13 +37,14 @@ func main() {
 	isRelease := flag.Bool("release", false, "run the release check instead of all trials")
 	minutes := flag.Int("minutes", 45, "the time after which the release check ends")
 	only := flag.String("only", "", "run only the trials whose names match this regular expression")
+	jobs := flag.Int("jobs", 1, "tests in containers that run at the same time; the release check runs one")
 	flag.Parse()
 	pattern, err := regexp.Compile(*only)
-	if err != nil || *minutes < 1 || flag.NArg() > 0 || *isRelease && *only != "" {
-		fmt.Fprintln(os.Stderr, "trials: want -only REGEXP, or -release with -minutes of at least 1")
+	if err != nil || *minutes < 1 || *jobs < 1 || flag.NArg() > 0 || *isRelease && *only != "" {
+		fmt.Fprintln(os.Stderr, "trials: want -only REGEXP and -jobs of at least 1, or -release with -minutes of at least 1")
 		os.Exit(2)
 	}
-	isGood, err := run(*isRelease, time.Duration(*minutes)*time.Minute, pattern)
+	isGood, err := run(*isRelease, time.Duration(*minutes)*time.Minute, pattern, *jobs)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "trials:", err)
 		os.Exit(2)
@@ -50,7 +54,7 @@ func main() {
 	}
 }
 
-func run(isRelease bool, budget time.Duration, only *regexp.Regexp) (isGood bool, err error) {
+func run(isRelease bool, budget time.Duration, only *regexp.Regexp, jobs int) (isGood bool, err error) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // nohup must keep working
 		signals = append(signals, syscall.SIGHUP)
@@ -65,7 +69,7 @@ func run(isRelease bool, budget time.Duration, only *regexp.Regexp) (isGood bool
 	if isRelease {
 		v, err = r.checkRelease(ctx, budget)
 	} else {
-		v, err = r.runAll(ctx, only)
+		v, err = r.runAll(ctx, only, jobs)
 	}
 	if err = errors.Join(err, r.record.save(recordFile)); err != nil {
 		return false, err
@@ -85,6 +89,8 @@ type runner struct {
 	trials, parts []trial
 	record        record
 	known         knownTrials
+	// entering protects the record and the output from trials that end at the same time.
+	entering sync.Mutex
 }
 
 func newRunner(ctx context.Context) (*runner, error) {
@@ -153,22 +159,40 @@ func (r *runner) review(ctx context.Context) {
 }
 
 // runAll runs the matching trials that have not passed at this commit.
-func (r *runner) runAll(ctx context.Context, only *regexp.Regexp) (verdict, error) {
+func (r *runner) runAll(ctx context.Context, only *regexp.Regexp, jobs int) (verdict, error) {
 	matching := slices.DeleteFunc(slices.Clone(r.trials), func(t trial) bool { return !only.MatchString(t.name) })
 	if len(matching) == 0 {
 		return verdict{}, fmt.Errorf("no trial matches %q; docs/internals/testing.md explains their names", only)
 	}
 	queue := r.record.queue(matching, r.commit)
 	fmt.Printf("Commit %s: %d of %d trials have passed, %d are left.\n", r.commit, len(matching)-len(queue), len(matching), len(queue))
-	for _, t := range queue {
-		if err := r.runTrial(ctx, t, noLimit); err != nil {
-			return verdict{}, err
-		}
+	if err := r.runQueue(ctx, queue, jobs); err != nil {
+		return verdict{}, err
 	}
 	v, err := r.judge(matching, nil)
 	v.scope = fmt.Sprintf(" in %d of %d trials", len(matching), len(r.trials))
 
 	return v, err
+}
+
+// runQueue runs the trials that can share the machine first, and then the others one at a time.
+func (r *runner) runQueue(ctx context.Context, queue []trial, jobs int) error {
+	var alone []trial
+	group, shared := errgroup.WithContext(ctx)
+	group.SetLimit(jobs)
+	for _, t := range queue {
+		if jobs > 1 && t.canShare {
+			group.Go(func() error { return r.runTrial(shared, t, noLimit) })
+		} else {
+			alone = append(alone, t)
+		}
+	}
+	err := group.Wait()
+	for i := 0; err == nil && i < len(alone); i++ {
+		err = r.runTrial(ctx, alone[i], noLimit)
+	}
+
+	return err
 }
 
 // checkRelease runs those parts of every release check that have not passed, and spends the rest of the budget on the rotation.
@@ -210,9 +234,15 @@ func (r *runner) checkRelease(ctx context.Context, budget time.Duration) (verdic
 // runTrial runs a trial and saves its result. An interrupted trial has none, unless it has failed before.
 func (r *runner) runTrial(ctx context.Context, t trial, limit time.Duration) error {
 	interrupted := errors.New("interrupted; the same command continues with the trials that are left")
+	if ctx.Err() != nil {
+		return interrupted
+	}
 	begin := time.Now()
-	fmt.Printf("%s  %-52s ", begin.Format(time.TimeOnly), t.name)
+	fmt.Printf("%s  %-52s begins\n", begin.Format(time.TimeOnly), t.name)
 	result, err := execute(ctx, t, limit)
+	r.entering.Lock()
+	defer r.entering.Unlock()
+	fmt.Printf("%s  %-52s ", time.Now().Format(time.TimeOnly), t.name)
 	if result != failed && ctx.Err() != nil {
 		fmt.Println("interrupted")
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -132,5 +133,17 @@ func TestSkippedOrHungTestFails(t *testing.T) {
 		if got := r.record[name].result; err != nil || (got == failed) != (took == firstLimit) {
 			t.Errorf("cut off after %v: got %s (%v)", took, got, err)
 		}
+	}
+}
+
+// Each end of the pipe waits for the other, so the two trials pass only side by side.
+func TestJobsShareTheMachine(t *testing.T) {
+	c := newClone(t)
+	c.run("mkfifo build/pipe; echo 'echo >build/pipe' >build/a; echo 'cat build/pipe >build/read' >build/b")
+	c.run("echo 'test -s build/read' >build/" + upgradeTrial)
+	r := c.newRunner()
+	r.trials[1].canShare, r.trials[2].canShare = true, true
+	if v, err := r.runAll(t.Context(), regexp.MustCompile(""), 2); err != nil || v.passed != 3 {
+		t.Fatalf("want three passes, got %v\n%s", err, v)
 	}
 }

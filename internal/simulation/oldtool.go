@@ -186,7 +186,8 @@ func (j *judge) checkOldTool() {
 	if isStillShared || w.find(func(m *machine) bool { return m.system != nil && m.system.isFrozen || m.has(faultNoCarrier) }) != nil {
 		j.unseenUntil = w.now() + j.calmTime()
 	}
-	if old := w.find((*machine).holdsByOldTool); old != nil && ours != nil && !j.except("hidden-old-tool", w.now() < j.unseenUntil) {
+	old := w.find((*machine).holdsByOldTool)
+	if old != nil && ours != nil && !j.except("hidden-old-tool", w.now() < j.unseenUntil) && !j.limit("unnoticed-restore", j.awaitsRecall(old)) {
 		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
 		j.report(InvariantOnePlace, old, text, "old-tool")
 	}
@@ -198,6 +199,14 @@ func (j *judge) checkOldTool() {
 		text := fmt.Sprintf("both tools, or neither, have had the address for %v without a fault", j.statusTime())
 		j.report(InvariantServed, w.machines[0], text, "old-tool")
 	}
+}
+
+// awaitsRecall reports whether a backup has brought the old tool back, and no node has yet been able to tell the agent of the move.
+func (j *judge) awaitsRecall(m *machine) bool {
+	canTell := func(other *machine) bool { return other != m && other.state.migration != nil && m.talksTo(other) }
+	isHindered := m.agent() == nil || len(m.faults) > 0 || j.world.find(canTell) == nil
+
+	return m.backup != nil && j.hasSeen(m, "wiped") && (isHindered || j.world.now() < j.lastStep+bootTime+j.calmTime())
 }
 
 // isRepaired reports whether the first nodes are in the cluster without a fault, and have kept their records.

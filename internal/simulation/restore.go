@@ -24,11 +24,8 @@ func (d diskImage) clone() *diskImage {
 	return &d
 }
 
-// backUp keeps what a power cut would leave on the disk. The manual rules out a backup that would bring the old tool of a migration back.
+// backUp keeps what a power cut would leave on the disk.
 func (m *machine) backUp() {
-	if m.world.cluster().judge.initial.Has("old_tool") {
-		return
-	}
 	for _, own := range m.views {
 		own.backup = diskImage{own.etc, own.state, own.writes}.clone()
 	}

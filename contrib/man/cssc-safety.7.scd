@@ -22,7 +22,9 @@ The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happe
 
 - Clocks run at the right rate, and disks keep what they have confirmed.
 - A node that is rolled back to a snapshot reaches another node that has seen its later work, before it votes or leads. A witness does not
-  count for that. No clone runs beside its original, and no backup brings back the cluster manager from before a migration.
+  count for that. No clone runs beside its original.
+- No other cluster manager takes the master's addresses. If a backup brings back the one from before a migration, the agent stops it when it
+  reaches another node.
 - What an operator or a fence device states about a machine is true.
 - The master's work runs in its units, and ends when they are killed. For mounts and other work that may not, set *require_stopped*.
 - A service with data acknowledges only what its standbys have, and a service that can hang has a check.

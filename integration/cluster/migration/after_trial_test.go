@@ -74,3 +74,23 @@ func TestTrialSoftRebootAfterAMove(t *testing.T) {
 	harness.AwaitSuccess(t, s.n1, count+"2 && systemctl is-active basic.target")
 	s.Expect(s.n1, 2, "ls /run/cssc/role/*")
 }
+
+// TestTrialBackupFromBeforeTheMove
+//
+// Goal: a restored node, on which keepalived is enabled again, does not keep the address beside the master.
+// Method: n2 gets its disk from before the move while n1 serves.
+func TestTrialBackupFromBeforeTheMove(t *testing.T) {
+	t.Parallel()
+	s := newScriptedSite(t, ":", "interval 1", "")
+	backup := s.n2.BackUp(t)
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	s.awaitHealth()
+	s.n2.PowerCut(t)
+	fixture.AwaitPage(t, s.Lab, s.n1)
+	s.n2.Restore(t, backup)
+	s.n2.PowerOn(t)
+	harness.AwaitSuccess(t, s.n2, "! systemctl is-enabled keepalived && ! systemctl is-active keepalived")
+	s.awaitHealth()
+	s.Expect(s.n2, 1, "ip -o address | grep -F 192.0.2.100/")
+	fixture.AwaitPage(t, s.Lab, s.n1)
+}

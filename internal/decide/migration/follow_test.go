@@ -3,6 +3,8 @@ package migration
 import (
 	"net/netip"
 	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 func TestOldToolWaitsForTheMasterOfEachGroup(t *testing.T) {
@@ -24,6 +26,25 @@ func TestOldToolWaitsForTheMasterOfEachGroup(t *testing.T) {
 		}
 		if c.change(sight); Follow(sight) != c.want {
 			t.Errorf("%s: got duty %d, want %d", name, Follow(sight), c.want)
+		}
+	}
+}
+
+func TestOnlyAMoveThatHoldsIsRecalled(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*Report){
+		"":                func(*Report) {},
+		"no move":         func(r *Report) { r.Record = nil },
+		"another tool":    func(r *Report) { r.Record.Tool = "pacemaker" },
+		"the way back":    func(r *Report) { r.Record.IsBack = true },
+		"a later node":    func(r *Report) { r.Record.Nodes = r.Record.Nodes[1:] },
+		"no addresses":    func(r *Report) { r.HasAddresses = false },
+		"another purpose": func(r *Report) { r.Units = []Unit{{IsEnabled: true}} },
+	} {
+		other := &Report{Record: &Record{Plan: Plan{Tool: "keepalived", Nodes: []levels.NodeID{"n1", "n2"}}, Phase: Done}, HasAddresses: true}
+		change(other)
+		if got := Forgotten("n1", "keepalived", other); (got != nil) != (name == "") {
+			t.Errorf("%q: got %v", name, got)
 		}
 	}
 }

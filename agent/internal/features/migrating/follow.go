@@ -36,7 +36,7 @@ func (f *Feature) follow(ctx context.Context) {
 	w := follower{Feature: f}
 	for ctx.Err() == nil {
 		record := f.record.Load()
-		if !w.report(ctx, record) {
+		if !w.report(ctx, record) || record == nil && w.recall(ctx) != nil {
 			async.Sleep(ctx, peekTimeout)
 
 			continue

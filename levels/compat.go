@@ -45,6 +45,7 @@ const CompatKeepStoppedUnits CompatKey = "keep_stopped_units"
 // The keys that keep a behavior of version 0.5. Later versions add more keys.
 const (
 	CompatAllowSkippedServices CompatKey = "allow_skipped_services"
+	CompatHoldShutdowns        CompatKey = "hold_shutdowns"
 	CompatSeparateGroups       CompatKey = "separate_groups"
 )
 

@@ -55,6 +55,7 @@ func compatKeys() levels.Compat {
 		levels.CompatKeepStaleVice,
 		levels.CompatKeepStoppedUnits,
 		levels.CompatAllowSkippedServices,
+		levels.CompatHoldShutdowns,
 		levels.CompatSeparateGroups,
 	}
 }

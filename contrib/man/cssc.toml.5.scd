@@ -723,6 +723,9 @@ and a master whose promote is held or retried keeps the role.
 	A _[[service]]_ that systemd skips because of a condition has not failed, unless it was running and is being restarted. The status
 	does not notice that its clients get nothing. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
 
+*hold_shutdowns*
+	A held run has no time limit in a shutdown of all nodes. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
+
 *separate_groups*
 	An entry without *group* counts only for the default group, even if it runs on all nodes. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
 

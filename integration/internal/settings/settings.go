@@ -165,6 +165,7 @@ func compatValues() map[string]string {
 		"compat.keep_stale_vice":         `|true`,
 		"compat.keep_stopped_units":      `|true`,
 		"compat.allow_skipped_services":  `|true`,
+		"compat.hold_shutdowns":          `|true`,
 		"compat.separate_groups":         `|true`,
 		"compat.ignore_subunits":         `|true`,
 		"compat.keep_fence_timeouts":     `|true`,

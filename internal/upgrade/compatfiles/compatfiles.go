@@ -37,6 +37,8 @@ const text05 = `# An upgrade wrote this file, so that the cluster behaves as wit
 [compat]
 # A service that systemd skips because of a condition has not failed.
 allow_skipped_services = true
+# A held run waits for the operator even in a shutdown of all nodes.
+hold_shutdowns = true
 # A check or a service of all nodes that names no group counts only for the default group.
 separate_groups = true
 `

@@ -51,7 +51,7 @@ func additions() []addition {
 
 		{V06, `check\.one_node`, ""},
 		{V06, `limits\.port_check`, ""},
-		{V06, `compat\.(allow_skipped_services|separate_groups)`, ""},
+		{V06, `compat\.(allow_skipped_services|hold_shutdowns|separate_groups)`, ""},
 	}
 }
 

@@ -88,6 +88,10 @@ type ReplicationView struct {
 	HasSet bool `json:"has_set"`
 	// AcceptedLosses counts the promotions with an accepted loss of data. After one, another node may have writes that no member has.
 	AcceptedLosses uint64 `json:"accepted_losses"`
+	// Voter identifies the saved state of this node. It changes when the node has lost that state, or learns that it was restored.
+	Voter string `json:"voter,omitempty"`
+	// RestoredMaster means that this node has learned of its restore only as master, and has kept its Voter. It lasts until the agent stops.
+	RestoredMaster bool `json:"restored_master,omitempty"`
 	// Replicas are the eligible nodes in the order of the node table.
 	Replicas []ReplicaView `json:"replicas"`
 	// Group is set only in a list that covers several groups.

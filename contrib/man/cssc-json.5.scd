@@ -253,6 +253,8 @@ replication[]                                  object, optional
 replication[].component                        string
 replication[].has_set                          boolean
 replication[].accepted_losses                  number
+replication[].voter                            string, optional
+replication[].restored_master                  boolean, optional
 replication[].replicas[]                       object
 replication[].replicas[].node                  string
 replication[].replicas[].lag_bytes             number

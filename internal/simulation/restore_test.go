@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -98,6 +99,16 @@ func (c restoreCase) play(t *testing.T) {
 	}
 }
 
+func (c restoreCase) checkShownToServices(t *testing.T, m *machine) {
+	t.Helper()
+	voter, hasLed := fmt.Sprintf("%016x", uint64(m.state.vote.Voter)), strings.HasPrefix(c.says, m.name+" became master")
+	for _, view := range m.freshStatus(context.Background()).Replication {
+		if view.Voter != voter || view.RestoredMaster != hasLed {
+			t.Errorf("%s shows the voter %s (restored master: %t), want %s (%t)", m.name, view.Voter, view.RestoredMaster, voter, hasLed)
+		}
+	}
+}
+
 func (c restoreCase) check(t *testing.T, m *machine) {
 	t.Helper()
 	status := m.freshStatus(context.Background())
@@ -105,6 +116,7 @@ func (c restoreCase) check(t *testing.T, m *machine) {
 	if isNew := m.state.vote.Voter != m.backup.state.vote.Voter; isNew != strings.Contains(c.discarded, m.name) {
 		t.Errorf("%s is a new voter in the group %q: %t", m.name, m.world.group, isNew)
 	}
+	c.checkShownToServices(t, m)
 	isInSync := diagnose.FindNode(status.Nodes, "n1").OutOfSync == nil && len(status.Replication) > 0 && status.Replication[0].HasSet
 	if c.isHeadless && (isInSync || strings.Contains(shown, "--last-resort")) {
 		t.Errorf("%s points to the restored node (in sync: %t):\n%s", m.name, isInSync, shown)

@@ -3,6 +3,8 @@
 package replication
 
 import (
+	"fmt"
+
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -43,6 +45,10 @@ func (f *Feature) describe(report *host.Report) {
 	f.inSync.describeStall(report)
 	f.standby.describe(report)
 	report.Replication = f.replicas.replication(report.Nodes)
+	for i := range report.Replication {
+		view := &report.Replication[i]
+		view.Voter, view.RestoredMaster = fmt.Sprintf("%016x", uint64(f.inSync.self().Voter)), f.Election.Machine.Restore().HasLed
+	}
 }
 
 func (f *Feature) annotate(cluster *roster.Cluster) {

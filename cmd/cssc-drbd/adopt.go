@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 )
 
 const backupSuffix = ".before-cssc"
@@ -80,7 +81,7 @@ func (s *session) takeOver(ctx context.Context, c *config, mayOverwrite bool) er
 	if err != nil {
 		return err
 	}
-	if err = s.secure(r); err != nil {
+	if err = errors.Join(s.secure(r), atomicfile.Remove(c.Name.voterPath())); err != nil { // that voter may be of another group
 		return err
 	}
 	if kernel.Disk != mirror.Diskless {

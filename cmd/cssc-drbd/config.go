@@ -57,6 +57,9 @@ func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.
 // unflushedPath exists from the power cut of a standby until its disk has been compared with the peer's.
 func (n diskName) unflushedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unflushed" }
 
+// voterPath is the file of an [origin].
+func (n diskName) voterPath() string { return names.DRBDStateDir + "/" + string(n) + ".voter" }
+
 func (n diskName) removeMarks() error {
 	return errors.Join(atomicfile.Remove(n.markPath()), atomicfile.Remove(n.oldMarkPath()), atomicfile.Remove(n.unflushedPath()))
 }

@@ -127,6 +127,10 @@ func (r *resource) perform(ctx context.Context, action mirror.Action) error {
 		return r.unmark()
 	case mirror.MarkFlushed:
 		return atomicfile.Remove(r.name.unflushedPath())
+	case mirror.Invalidate:
+		return execute(ctx, drbdsetup("invalidate", minor))
+	case mirror.InvalidatePeer:
+		return execute(ctx, drbdsetup("invalidate-remote", minor))
 	case mirror.Attach:
 		return r.attach(ctx)
 	case mirror.Connect:

@@ -44,6 +44,7 @@ type supervisor struct {
 	agent     *replicated.Agent
 	log       *slog.Logger
 	machine   mirror.Machine
+	origin    origin
 	start     time.Time
 	// failure is the error of the last action, or "". logged is the last action in the log, which does not repeat it.
 	failure    string
@@ -74,6 +75,9 @@ func serve(ctx context.Context, name string) (err error) {
 		return err
 	}
 	s.group = s.name.group()
+	if s.origin, err = loadOrigin(s.name.voterPath()); err != nil {
+		return err
+	}
 	s.found.Store(&findings{})
 	s.report.Store(&replicated.Report{})
 	s.isPrepared(ctx)
@@ -197,6 +201,7 @@ func (s *supervisor) observe(ctx context.Context, call *dbusapi.Invocation, stat
 	facts := mirror.Facts{
 		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: s.name.isMarked(), IsUnsafe: s.found.Load().unsafe != "",
 		IsUnflushed: mayExist(s.name.unflushedPath()), IsReleasing: s.followRelease(ctx),
+		IsRestored: s.origin.isRestored(status.ReplicationOf(s.name.component())),
 	}
 	facts.IsHandover, facts.MustRelease = s.isHandover && s.calledTerm == facts.Term, s.mustRelease(call, status)
 	kernel, err := readState(s.resource.minor)
@@ -256,6 +261,12 @@ func (s *supervisor) perform(
 			return set, err
 		}
 		s.resource = r
+	case mirror.Invalidate, mirror.InvalidatePeer:
+		if err = s.resource.perform(ctx, action); err != nil {
+			return set, err
+		}
+
+		return set, s.origin.save()
 	case mirror.Release, mirror.Abandon:
 		if action == mirror.Abandon {
 			err = s.resource.abandon(ctx, s.config.Mount)

@@ -190,6 +190,11 @@ its services again.
 	Writes continue. If the link is lost meanwhile, they wait until systemd has restarted the program, which must remove the standby
 	from the set.
 
+*A node was restored, has lost /var/lib/cssc, or has forgotten its cluster*
+	The whole disk is copied from the master, because DRBD does not know which blocks differ. As a standby, the node keeps its copy and
+	does not connect until the master serves from a sound disk. Never resume a snapshot that includes the memory, because DRBD then
+	connects before cssc has noticed the restore.
+
 *You accept a loss of data*
 	The other copy is *overwritten* when its node returns, because two copies cannot be merged. To save it first, boot that node with
 	the kernel parameter _cssc.standalone_.
@@ -241,6 +246,9 @@ kernel.panic or use a watchdog, so that the node reboots.
 
 /var/lib/cssc-drbd/_NAME_.unflushed
 	The mark of a standby that has lost power, and may have lost its write cache. Delete it to continue without the other copy.
+
+/var/lib/cssc-drbd/_NAME_.voter
+	The identity of the node's state in /var/lib/cssc, by whose change a restore is noticed. Keep this file when you delete that directory.
 
 # DIAGNOSTICS
 

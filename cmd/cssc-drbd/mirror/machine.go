@@ -85,6 +85,8 @@ func (m *Machine) decide(f *Facts) Action {
 		return m.promote(f)
 	case f.Term == 0 && f.HasMaster && f.Link == LinkOff:
 		return m.follow(f)
+	case f.IsRestored && f.IsPeerPrimary && f.hasCompletePeer():
+		return Disconnect // the link was up before the agent knew
 	default:
 		return Idle
 	}
@@ -110,7 +112,7 @@ func disconnectedFor(f *Facts, action Action) Action {
 
 // lead keeps the in-sync set true. Only Resume lets a write pass that a reachable disk of the peer lacks.
 func (m *Machine) lead(f *Facts) Action {
-	isPeerInSync := f.hasCompletePeer() && !f.IsUnsafe
+	isPeerInSync := f.hasCompletePeer() && !f.IsUnsafe && !f.IsRestored
 	isViewSettled := m.now >= m.changedAt+repeatPause
 	switch {
 	case isPeerInSync && f.IsPeerSetUp && (m.isAlone || !f.Set.HasPeer && isViewSettled):
@@ -121,6 +123,8 @@ func (m *Machine) lead(f *Facts) Action {
 		return Disconnect // this also writes the metadata, which shows that the disk still works
 	case !m.isAlone, f.Set.HasPeer && isViewSettled && !f.IsFrozen:
 		return Remove
+	case f.IsRestored && !f.IsFrozen:
+		return disconnectedFor(f, InvalidatePeer)
 	case f.Link != LinkOff:
 		return Idle
 	case f.IsFrozen:
@@ -202,9 +206,13 @@ func (m *Machine) follow(f *Facts) Action {
 }
 
 // connection returns how a secondary may connect, or Idle. A member waits for its removal, unless the master may be waiting for its copy.
-// A stale copy waits for a primary, which DRBD never overwrites.
+// A stale copy waits for a primary, which DRBD never overwrites. A restored one gives itself up first, and only for a sound primary.
 func connection(f *Facts, set Set) Action {
 	switch {
+	case f.IsRestored && set.HasPeer && !set.HasSelf && f.IsPeerServing && !f.IsPeerDamaged:
+		return Invalidate
+	case f.IsRestored:
+		return Idle
 	case set.HasPeer && !set.HasSelf && (f.IsPeerServing || f.IsPeerDamaged):
 		return ConnectAndYield
 	case set.HasPeer && set.HasSelf && f.mayMeetMember() && f.isPeerSecondary():
@@ -235,6 +243,8 @@ func (m *Machine) Done(now time.Duration, action Action, result Result) {
 			now += refusedPause
 		}
 		m.notBefore[Connect] = now + repeatPause
+	case Invalidate, InvalidatePeer:
+		m.notBefore[action] = now + refusedPause // each attempt holds the I/O while it writes the whole bitmap
 	case PromoteAlone:
 		m.notBefore[Connect] = now + repeatPause // clients wait for the mount and the services
 	case Attach:

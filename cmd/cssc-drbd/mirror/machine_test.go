@@ -52,6 +52,36 @@ func TestRulesOutsideTheModel(t *testing.T) {
 	}
 }
 
+func TestARestoredCopyYieldsOnlyToASoundPrimary(t *testing.T) {
+	t.Parallel()
+	off, peer := Kernel{Disk: Consistent}, Set{HasPeer: true}
+	serving := View{HasMaster: true, Set: peer, IsPeerSetUp: true, IsPeerServing: true}
+	damaged, starting := serving, serving
+	damaged.IsPeerDamaged, starting.IsPeerServing = true, false
+	master := View{Term: 2, HasMaster: true, Set: Set{HasSelf: true}, IsPeerSetUp: true}
+	for name, c := range map[string]struct {
+		kernel Kernel
+		view   View
+		answer Set
+		want   Action
+	}{
+		"a sound primary":          {off, serving, peer, Invalidate},
+		"a damaged primary":        {off, damaged, peer, Idle},
+		"no primary":               {off, starting, peer, Idle},
+		"a member after all":       {off, serving, Set{HasSelf: true, HasPeer: true}, Idle},
+		"a link that is up":        {Kernel{Link: LinkUp, Disk: UpToDate, PeerDisk: UpToDate, IsPeerPrimary: true}, serving, peer, Disconnect},
+		"a primary without a disk": {Kernel{Link: LinkUp, Disk: UpToDate, IsPeerPrimary: true}, serving, peer, Idle},
+		"a master adds nobody":     {Kernel{Link: LinkUp, Disk: UpToDate, PeerDisk: UpToDate, IsPrimary: true}, master, Set{}, Disconnect},
+	} {
+		var m Machine
+		facts := Facts{Kernel: c.kernel, View: c.view, IsRestored: true}
+		m.Done(time.Minute, m.Next(time.Minute, facts), Result{Set: c.answer})
+		if got := m.Next(time.Minute, facts); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 func TestADiskThatHangsIsReported(t *testing.T) {
 	t.Parallel()
 	var m Machine

@@ -14,6 +14,8 @@ type copyOnDisk struct {
 	isMarked               bool
 	// isUnflushed is a standby that has lost power with the link up.
 	isUnflushed bool
+	// isRestored is the adapter's finding, and hasFullBitmap means that the next resync copies every block.
+	isRestored, hasFullBitmap bool
 }
 
 type host struct {
@@ -38,6 +40,8 @@ type pair struct {
 	isCut, isLinked bool
 	target          *host
 	generations     int
+	// hasUnlistedBlocks means that the copies differ in blocks that neither bitmap lists.
+	hasUnlistedBlocks bool
 }
 
 func (p *pair) branch(h *host) {
@@ -189,6 +193,8 @@ func (p *pair) finishResync() {
 	if h := p.target; h != nil && p.touch(h) && p.touch(h.peer) {
 		h.isComplete, h.generation, h.base, h.peer.base, p.target = h.peer.isComplete, h.peer.generation, 0, 0, nil
 		h.hasCrashed, h.peer.hasCrashed = false, false
+		p.hasUnlistedBlocks = p.hasUnlistedBlocks && !h.hasFullBitmap && !h.peer.hasFullBitmap
+		h.isComplete, h.hasFullBitmap, h.peer.hasFullBitmap = h.isComplete && !p.hasUnlistedBlocks, false, false
 		p.setDisk(h, UpToDate)
 	}
 }
@@ -238,6 +244,14 @@ func (p *pair) perform(h *host, action Action) bool {
 		h.isMarked = action == Mark || h.isMarked && h.Disk != UpToDate
 	case MarkFlushed:
 		h.isUnflushed = false
+	case Invalidate, InvalidatePeer:
+		if h.Link != LinkOff || !p.touch(h) {
+			return false
+		}
+		if h.hasFullBitmap = true; action == Invalidate {
+			h.isComplete, h.lacksOnlyCache = false, false
+			p.setDisk(h, Inconsistent)
+		}
 	case Attach:
 		if h.IsPrimary || h.isBroken {
 			return false

@@ -10,7 +10,10 @@ import (
 	"time"
 )
 
-var histories = flag.Int("histories", 1500, "the number of random histories")
+var (
+	histories = flag.Int("histories", 1500, "the number of random histories")
+	firstSeed = flag.Int("first", 0, "the seed of the first one")
+)
 
 const (
 	faultySteps = 4000
@@ -58,6 +61,8 @@ type world struct {
 	// isPlanned lasts from the handover of a whole pair until the next fault.
 	isPlanned bool
 	trace     *strings.Builder
+	// snapshots are of the last time at which the pair was whole.
+	snapshots [2]copyOnDisk
 }
 
 func newWorld(seed int, planted bug) *world {
@@ -114,12 +119,16 @@ func (w *world) demote(i int) {
 
 func (w *world) fault(i int) {
 	h := w.hosts[i]
-	kinds := []string{"cable", "flap", "isolation", "lease", "power", "blackout", "kill", "disk", "outdate", "unsafe", "loss", "switchover"}
+	kinds := []string{
+		"cable", "flap", "isolation", "lease", "power", "blackout", "kill", "disk", "outdate", "unsafe", "loss", "switchover", "restore",
+	}
 	kind := kinds[w.random.IntN(len(kinds))]
 	w.isPlanned = false
 	switch kind {
 	case "switchover":
 		w.handOver()
+	case "restore":
+		w.restore(i)
 	case "cable", "flap":
 		w.isCut = kind == "cable"
 		w.unlink()
@@ -135,12 +144,15 @@ func (w *world) fault(i int) {
 	case "kill":
 		w.adapters[i], h.isReleasing = adapter{}, false
 	case "disk":
-		h.isBroken = true
+		h.isBroken = h.isBroken || !w.hasUnlistedBlocks && !h.peer.isRestored // beside a restored copy, it would need an operator
 	case "outdate":
 		w.outdate(h)
 	case "unsafe":
 		w.isUnsafe = w.oneIn(4)
 	case "loss": // cssc failover --accept-data-loss
+		if a := &w.adapters[i]; h.isRestored && (a.view.IsPeerServing || a.pending == Invalidate) {
+			break // an operator is slower than one action
+		}
 		if w.master < 0 && h.isOn && !h.peer.isOn && !w.isMember[i] && !h.isMarked && (h.state == Consistent || h.Disk == Outdated && h.Link == LinkOff) {
 			w.term++
 			w.master, w.isMember[i], w.isMember[1-i], h.isComplete, h.isCached = i, true, false, true, false
@@ -148,6 +160,17 @@ func (w *world) fault(i int) {
 		}
 	}
 	w.note(i, kind)
+}
+
+// restore rolls a node back beside a sound member. The agent notices that before it shows a master, and leaves the set.
+func (w *world) restore(i int) {
+	h, other := w.hosts[i], w.hosts[1-i]
+	isSound := w.isMember[1-i] && other.isComplete && !other.isCached && !other.isMarked && !other.isBroken && other.state == Consistent
+	mayAdd := other.hasCompletePeer() || w.adapters[1-i].pending == Add // that does not outlast a boot
+	if !h.isOn && isSound && !mayAdd && w.snapshots[i].generation != 0 {
+		h.copyOnDisk = w.snapshots[i]
+		h.isComplete, h.lacksOnlyCache, h.isRestored, w.isMember[i], w.hasUnlistedBlocks = false, false, true, false, true
+	}
 }
 
 func (w *world) powerOff(i int) {
@@ -216,7 +239,7 @@ func (w *world) runAdapter(i int) {
 	if a.pending <= Wait {
 		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
 		facts.IsHandover, facts.IsReleasing, facts.MustRelease = w.isHandover, h.isReleasing, a.isDemoting || a.view.Term == 0
-		if a.isDemoting {
+		if facts.IsRestored = h.isRestored; a.isDemoting {
 			facts.CalledTerm = 0
 		}
 		if facts.IsUnflushed = h.isUnflushed; w.facts != nil {
@@ -235,6 +258,9 @@ func (w *world) runAdapter(i int) {
 		result.HasFailed = !w.perform(h, action)
 	} else {
 		result = w.call(i, action)
+	}
+	if (a.pending == Invalidate || a.pending == InvalidatePeer) && !result.HasFailed {
+		h.isRestored = !w.isCalm && w.oneIn(4) // the process may end before it has saved the voter
 	}
 	w.note(i, fmt.Sprint(action, result))
 	if w.result != nil {
@@ -262,6 +288,9 @@ func (w *world) call(i int, action Action) Result {
 
 func (w *world) step(faultOneIn int) error {
 	w.now += stepTime
+	if w.isWhole() {
+		w.snapshots = [2]copyOnDisk{w.hosts[0].copyOnDisk, w.hosts[1].copyOnDisk}
+	}
 	i := w.random.IntN(2)
 	h := w.hosts[i]
 	switch kind := w.random.IntN(16); {
@@ -344,7 +373,7 @@ func (w *world) play() error {
 
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
-	for seed := range *histories {
+	for seed := *firstSeed; seed < *firstSeed+*histories; seed++ {
 		w := newWorld(seed, bug{})
 		if err := w.play(); err != nil {
 			w = newWorld(seed, bug{})
@@ -374,6 +403,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
 		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},
 		"a standby's cache is trusted": {facts: func(f *Facts) { f.IsUnflushed = f.IsUnflushed && f.Disk == UpToDate }},
+		"a restored standby's bitmap":  replace(Invalidate, Idle),
+		"a restored master's bitmap":   replace(InvalidatePeer, Idle),
 		"a failed disk removes the peer": {action: func(a Action, f *Facts) Action {
 			return map[bool]Action{true: Remove, false: a}[a == Disconnect && f.IsPrimary && f.Disk == Diskless]
 		}, facts: func(f *Facts) { f.PeerDisk = map[bool]Disk{true: Diskless, false: f.PeerDisk}[f.Disk == Diskless] }},
@@ -386,7 +417,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range *histories {
+			for seed := *firstSeed; seed < *firstSeed+*histories; seed++ {
 				if err := newWorld(seed, planted).play(); err != nil {
 					t.Logf("seed %d: %v", seed, err)
 

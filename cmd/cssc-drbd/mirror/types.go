@@ -74,6 +74,8 @@ type Facts struct {
 	IsMarked bool
 	// IsUnflushed means that the node has lost power as a standby, and with it the last writes in the cache of its disk.
 	IsUnflushed bool
+	// IsRestored means that this copy may have gone back in time. It then differs from the peer's in blocks that no bitmap of DRBD lists.
+	IsRestored bool
 	// IsUnsafe means that a setting of DRBD voids the guarantee.
 	IsUnsafe bool
 	// IsDiskBusy means that the disk has requests. DiskProgress changes when it completes one.
@@ -106,6 +108,10 @@ const (
 	Unmark
 	// MarkFlushed clears Facts.IsUnflushed.
 	MarkFlushed
+	// Invalidate on a secondary, and InvalidatePeer on a primary, make the next resync copy every block to the secondary. They need
+	// the link off, change no data, and then clear Facts.IsRestored.
+	Invalidate
+	InvalidatePeer
 	// Attach sets the resource up anew, with the link off. It sets Facts.IsUnflushed.
 	Attach
 	Connect
@@ -134,7 +140,8 @@ const (
 // String describes the action for the log.
 func (a Action) String() string {
 	return [actionCount]string{
-		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "clear the mark of the lost cache", "attach the disk",
+		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "clear the mark of the lost cache",
+		"ask for a full resync of this restored copy", "ask for a full resync from this restored copy", "attach the disk",
 		"connect", "connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy",
 		"unmount and demote", "resume I/O without the peer", "fail the I/O and unmount",
 		"read the in-sync set", "add the peer to the in-sync set", "remove the peer from the in-sync set",

@@ -336,6 +336,8 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
 	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && unitType(unit) == "service": // a start has followed the stop
 		return levels.OutcomeFailed, conditionUnmet
+	case s.hidesFailedRestart():
+		return levels.OutcomeFailed, "its last start has failed"
 	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, stoppedOnRequest
 	case isOneshot || len(s.triggeredBy) > 0:
@@ -348,6 +350,14 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 
 		return levels.OutcomeFailed, fmt.Sprintf("%s %d, and Restart= does not start it again", how, value[int32](properties, "ExecMainStatus"))
 	}
+}
+
+// hidesFailedRestart reports whether an inactive unit has failed to start again, and "systemctl reset-failed" has erased that result.
+// Only the time stamps tell it from a stopped unit: its state has changed once more after it went down.
+func (s *state) hidesFailedRestart() bool {
+	hasNotComeBack := s.activeEnter > 0 && s.inactiveExit > s.activeEnter && s.inactiveEnter >= s.inactiveExit
+
+	return hasNotComeBack && s.changedAt > s.inactiveEnter
 }
 
 // isStopResult reports whether a requested stop can have this result.

@@ -22,6 +22,10 @@ func TestClassifyEnd(t *testing.T) {
 	triggered.triggeredBy = []string{"a.socket"}
 	unmet := ended("inactive")
 	unmet.conditionAt = 12
+	// The unit was last started at that time, and went down at 12.
+	down := func(startedAt, changedAt monotonic) *state {
+		return &state{activeState: "inactive", inactiveExit: startedAt, activeEnter: 2, activeExit: 10, inactiveEnter: 12, changedAt: changedAt}
+	}
 	const byItself, onRequest = 9, 11
 	for _, c := range []struct {
 		name   string
@@ -45,6 +49,11 @@ func TestClassifyEnd(t *testing.T) {
 		{"stopped during the delay of a restart", "a.service", ended("inactive"), "exec", "signal", byItself, 0, "done stopped on request"},
 		{"skipped in a restart", "a.service", ended("inactive"), "exec", "exec-condition", onRequest, 0, "failed a condition for its start is not met"},
 		{"skipped by a path", "a.service", unmet, "exec", "success", onRequest, 0, "failed a condition for its start is not met"},
+		{"reset after a failed start", "a.service", down(11, 13), "forking", "success", 0, 0, "failed its last start has failed"},
+		{"reset after a failed script", "a.service", down(11, 13), "oneshot", "success", 12, 0, "failed its last start has failed"},
+		{"reset after a failed mount", "a.mount", down(11, 13), "", "success", 0, 0, "failed its last start has failed"},
+		{"reset after a failed stop", "a.service", down(1, 13), "exec", "success", onRequest, 0, "done stopped on request"},
+		{"stopped in its start", "a.service", down(11, 12), "forking", "success", 0, 0, "done stopped on request"},
 		{"no main process", "a.service", ended("inactive"), "forking", "success", 0, 0, "done stopped on request"},
 		{"exited by itself", "a.service", ended("inactive"), "simple", "success", byItself, 0, "failed ended by signal 9, and Restart= does not start it again"},
 		{"finished", "a.service", ended("inactive"), "oneshot", "success", byItself, 0, "waiting"},

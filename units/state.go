@@ -42,6 +42,7 @@ type state struct {
 	conditionAt, assertAt    monotonic
 	inactiveExit, activeExit monotonic
 	activeEnter, changedAt   monotonic
+	inactiveEnter            monotonic
 	invocation               string   // identifies the last start
 	wants                    []string // Wants, Requires, BindsTo and Upholds together, sorted
 	after                    []string
@@ -275,6 +276,7 @@ func parseState(properties map[string]dbus.Variant) *state {
 		inactiveExit:  stamp(properties, "InactiveExitTimestampMonotonic"),
 		activeEnter:   stamp(properties, "ActiveEnterTimestampMonotonic"),
 		activeExit:    stamp(properties, "ActiveExitTimestampMonotonic"),
+		inactiveEnter: stamp(properties, "InactiveEnterTimestampMonotonic"),
 		changedAt:     stamp(properties, "StateChangeTimestampMonotonic"),
 		invocation:    string(value[[]byte](properties, "InvocationID")),
 		after:         value[[]string](properties, "After"),

@@ -104,6 +104,11 @@ TRIALS ?= 1
 clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
 	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h ./integration/cluster/... ./integration/timing
 
+.PHONY: soak
+soak: MINUTES = 120
+soak: lab ## PostgreSQL behind a proxy for MINUTES (120), with one event each minute, as root; prints what the programs use
+	CSSC_MINUTES=$(MINUTES) CSSC_KEEP=$(abspath $(BUILD))/soak $(GO) test -tags integration,trials -v -count=1 -timeout 0 ./integration/soak
+
 SEQUENCES ?= 200
 JOBS      ?= 4
 

@@ -35,6 +35,8 @@ type Writers struct {
 	hosts []string
 	port  int
 	next  atomic.Int64
+	// pause is a time.Duration that is added to writeInterval.
+	pause atomic.Int64
 
 	lock    sync.Mutex
 	numbers []int64
@@ -51,15 +53,21 @@ func StartWriters(t lab.TB, l *lab.Lab, port int, hosts ...string) *Writers {
 	return (&Writers{lab: l, hosts: hosts, port: port}).start(t)
 }
 
-// StartOn starts further clients on another port. Their numbers are far from those of w.
-func (w *Writers) StartOn(t lab.TB, port int) *Writers {
+// StartOn starts further clients on another port, and on other hosts if any are given. Their numbers are far from those of w.
+func (w *Writers) StartOn(t lab.TB, port int, hosts ...string) *Writers {
 	t.Helper()
 	const distance = 1 << 32
 	other := &Writers{lab: w.lab, hosts: w.hosts, port: port}
+	if len(hosts) > 0 {
+		other.hosts = hosts
+	}
 	other.next.Store(w.next.Load() + distance)
 
 	return other.start(t)
 }
+
+// Pace lets each client wait that much longer between two writes.
+func (w *Writers) Pace(pause time.Duration) { w.pause.Store(int64(pause)) }
 
 func (w *Writers) start(t lab.TB) *Writers {
 	t.Helper()
@@ -116,7 +124,7 @@ func (w *Writers) StartAsynchronous() (stop func()) {
 func (w *Writers) write(ctx context.Context, attempt int, prelude string) {
 	var connection *pgconn.PgConn
 	for ctx.Err() == nil {
-		<-time.After(writeInterval)
+		<-time.After(writeInterval + time.Duration(w.pause.Load()))
 		if connection == nil {
 			attempt++
 			if connection, _ = w.Connect(ctx, attempt); connection == nil {

@@ -77,6 +77,8 @@ const (
 
 	WithPgBouncer Extra = "with-postgresql-pgbouncer" // PostgreSQL and a pool of connections
 
+	WithProxiedPostgreSQL Extra = "with-postgresql-haproxy" // both
+
 	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
 
 	WithDRBD          Extra = "with-drbd"           // its tools; the driver needs a [VM]
@@ -101,6 +103,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return []string{"postgresql"}
 	case WithBackups:
 		return []string{"postgresql", "pgbackrest"}
+	case WithProxiedPostgreSQL:
+		return []string{"postgresql", "haproxy"}
 	case WithPgBouncer:
 		return []string{"postgresql", "pgbouncer"}
 	case WithTwoPostgreSQLs:

@@ -56,7 +56,7 @@ func (t trial) excuses() string {
 func listTrials(top fs.FS) ([]trial, error) {
 	var tests []trial
 	declaration := regexp.MustCompile(`(?m)^func (TestTrial\w+)\(`)
-	alone := regexp.MustCompile(`/(drbd/|timing/|vm_|watchdog_|shareddisk_|ipvs_|dist_)`)
+	alone := regexp.MustCompile(`/(soak/|drbd/|timing/|vm_|watchdog_|shareddisk_|ipvs_|dist_)`)
 	err := fs.WalkDir(top, "integration", func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(file, "_trial_test.go") {
 			return err

@@ -150,7 +150,11 @@ func (d *Database) boot(config Config) {
 	for _, nodeConfig := range nodes {
 		node := d.Node(d.t, nodeConfig)
 		node.Boot(d.t)
-		node.InstallPackages(d.t, cmp.Or(config.Release, lab.NewerVersion), Packages()...)
+		packages := Packages()
+		if node.Name == "w" {
+			packages = []string{"cssc-witness"}
+		}
+		node.InstallPackages(d.t, cmp.Or(config.Release, lab.NewerVersion), packages...)
 	}
 }
 

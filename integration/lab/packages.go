@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"runtime"
 )
 
 // Two versions of the packages, built from the same sources.
@@ -12,6 +13,9 @@ const (
 	OlderVersion = "1.0.0"
 	NewerVersion = "1.1.0"
 )
+
+// DistVersion is that of the packages that "make dist" builds from the archive of the sources.
+const DistVersion = "1.2.0"
 
 // Kinds of packages. contrib/packages has a script for each.
 const (
@@ -33,6 +37,9 @@ func PackageVersion(commit string) string {
 // build/, which has no others. The version may be a released commit, whose packages are kept in the cache.
 func Packages(kind, version string) (string, error) {
 	build := func(source, into string) []string {
+		if version == DistVersion {
+			return []string{filepath.Join(source, "contrib/packages/dist.sh"), version, into, runtime.GOARCH}
+		}
 		// dpkg-deb's default, xz, takes longer than the rest of the build, and slows every installation.
 		return []string{
 			"env", "DPKG_DEB_COMPRESSOR_TYPE=gzip", "DPKG_DEB_COMPRESSOR_LEVEL=1",

@@ -20,14 +20,20 @@ import (
 // the packages that the other tests build too.
 func bootBareNodes(t *testing.T) *lab.Lab {
 	t.Helper()
-	folder, err := lab.Packages(lab.Deb, lab.NewerVersion)
+
+	return bootBareNodesOf(t, lab.Suites()[0], lab.NewerVersion)
+}
+
+func bootBareNodesOf(t *testing.T, suite, version string) *lab.Lab {
+	t.Helper()
+	folder, err := lab.Packages(lab.Deb, version)
 	if err != nil {
 		t.Fatal(err)
 	}
 	files, _ := filepath.Glob(filepath.Join(folder, "cssc*.deb"))
 	l := lab.New(t)
 	for range 3 {
-		node := l.Node(t, lab.NodeConfig{Extra: lab.WithNginx})
+		node := l.Node(t, lab.NodeConfig{Suite: suite, Extra: lab.WithNginx})
 		for _, file := range files {
 			node.Copy(t, file, "/root/"+filepath.Base(file))
 		}
@@ -78,7 +84,11 @@ func requireSwitchoverUnderRequest(t *testing.T, l *lab.Lab, master *lab.Node) {
 // Method: the README's commands install the built packages and set up Debian's nginx. Each node's page then has its name.
 func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 	t.Parallel()
-	l := bootBareNodes(t)
+	followREADME(t, bootBareNodes(t))
+}
+
+func followREADME(t *testing.T, l *lab.Lab) {
+	t.Helper()
 	manual.Open(t, l, "README.md").TypeRest()
 	for _, node := range l.Nodes() {
 		node.WriteFile(t, "/var/www/html/index.html", node.Name)

@@ -24,12 +24,28 @@ func (v *vacancy) inheritAttendance(until Instant) {
 // more lease. A new agent postpones nothing during its first half lease, or an agent in a crash loop would keep the addresses for ever.
 func (m *Machine) maintainAttendance() {
 	v := &m.vacancy
-	switch isOnTrial := v.attendedUntil != 0 && m.isResumed && m.now < m.since.Add(m.config.Lease/2); {
+	switch {
 	case m.Lease().Until != Forever || !m.trustsProbe():
 		v.attendedUntil = 0
-	case !isOnTrial:
+	case !m.isOnTrial():
 		v.attendedUntil = max(m.now.Add(max(m.config.RestartGrace, m.config.Lease)+m.config.Lease), m.pausedLease())
 	}
+}
+
+func (m *Machine) trialEnd() Instant { return m.since.Add(m.config.Lease / 2) }
+
+func (m *Machine) isOnTrial() bool {
+	return m.vacancy.attendedUntil != 0 && m.isResumed && m.now < m.trialEnd()
+}
+
+// attendanceDue returns when a new agent must postpone the guard or give up, or Forever. If the guard came first, the owner would take its
+// stops for those of an operator, and keep them.
+func (m *Machine) attendanceDue() Instant {
+	if !m.isOnTrial() {
+		return Forever
+	}
+
+	return min(m.trialEnd(), m.AttendedUntil().Add(-m.KillMargin()))
 }
 
 // checkAttendance ends a mastership whose services the guard may have killed.

@@ -42,6 +42,7 @@ func (m *Machine) considerTimers(consider func(at Instant, counts bool)) {
 		consider(m.ownViceLeaseDue(), m.standsInForVice() && m.ownViceLeaseDue() > m.now)
 		consider(m.graceUntil, m.graceUntil != 0)
 		consider(m.lease.Until, true)
+		consider(m.attendanceDue(), m.Lease().Until == Forever)
 		consider(m.rightGrant.until, m.mayHaveRight())
 		consider(m.caretakerEnd(), m.isCaretaker)
 		consider(m.answerDeadline(), !m.ceasing)

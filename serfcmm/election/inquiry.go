@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -203,12 +204,28 @@ func (m *Machine) rejectionText() string {
 	return fmt.Sprintf(advice.OutdatedKeys, by, wayOut)
 }
 
-func (m *Machine) replacedText() string {
-	if by := m.state.ReplacedBy; by == m.Twin() && m.peers[by].cluster == 0 {
-		return fmt.Sprintf(advice.RemovedByTwin, by, m.config.Self)
-	}
+// presentReplacer returns a node that answers for the cluster which has replaced this one, or "". The node that has told of that cluster
+// may have left it since.
+func (m *Machine) presentReplacer() (found NodeID) {
+	m.eachNode(func(node Node) bool { return m.isPresent(node.ID) }, func(id NodeID) {
+		isMember := m.peers[id].cluster != 0 || id == m.Twin() && !m.peers[id].isUnproven
+		if isMember && (found == "" || id == m.state.ReplacedBy) {
+			found = id
+		}
+	})
 
-	return fmt.Sprintf(advice.Refounded, m.state.ReplacedBy)
+	return found
+}
+
+func (m *Machine) replacedText() string {
+	switch by := m.state.ReplacedBy; {
+	case m.isPresent(by) && m.presentReplacer() == "":
+		return fmt.Sprintf(advice.RefoundedAndLeft, by)
+	case by == m.Twin() && m.peers[by].cluster == 0:
+		return fmt.Sprintf(advice.RemovedByTwin, by, m.config.Self)
+	default:
+		return fmt.Sprintf(advice.Refounded, cmp.Or(m.presentReplacer(), by))
+	}
 }
 
 // noteNewerTerm ends the mastership if the message, of whatever kind, proves that a later term has begun. A sole voter does not

@@ -212,7 +212,7 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNoMaster, m.rejectionText()
 	case m.isPausedAgainst(m.me()):
 		return CauseNoMaster, m.pauseText()
-	case m.isPresent(m.state.ReplacedBy): // a statement here would make a second master
+	case m.state.ReplacedBy != "" && m.presentReplacer() != "": // a statement here would make a second master
 		return CauseNoMaster, m.replacedText()
 	case m.state.ReplacedBy != "":
 		return CauseNoMaster, m.replacedText() + m.wayOutText()

@@ -191,6 +191,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 		m.noteReport(message)
 		if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {
 			sender.reportedAt, sender.mustReport = m.now, false
+			sender.hearsMasterUntil = m.now.Add(min(message.Remaining, 2*m.probeEvery()))
 		}
 	case KindUnknown:
 	}

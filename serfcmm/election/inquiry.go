@@ -87,7 +87,7 @@ func (m *Machine) inquiryEnd() Instant {
 
 // answerProbe sends the report, with the record if the sender has an older one or none.
 func (m *Machine) answerProbe(probe Message) {
-	report := Message{Kind: KindReport, Wire: probe.Wire, Round: probe.Round}
+	report := Message{Kind: KindReport, Wire: probe.Wire, Round: probe.Round, Remaining: m.masterHeardFor()}
 	takesRecord := probe.Record.Version > 0 || probe.Unproven && probe.Features >= featureResignation
 	if m.isOlder(probe) && takesRecord && m.state.Record.Version > 0 {
 		report.Refusal, report.Votes = RefusalRecord, m.state.Record.shares()

@@ -105,6 +105,7 @@ type Message struct {
 
 	// Refusal is the reason of a rejection. Remaining is the time after which to try again, or Endless. A probe or
 	// report may state RefusalServing (lastmaster.go), and a report RefusalRecord (inquiry.go) or RefusalUnsaved.
+	// In a report, Remaining is how much longer the sender counts Master as present (hearsay.go).
 	Refusal   Refusal
 	Remaining time.Duration
 	// MasterTerm is the highest elected term that the sender knows, and Master its master. In a reply to a

@@ -136,6 +136,9 @@ func (m *Machine) failOver(ev FencingConfirmed) error {
 	if m.hasOtherMaster() || m.isMaster() && len(ev.Nodes) == 0 {
 		return m.masterRefusal(ev)
 	}
+	if text := m.hearsayText(); text != "" { // it ends within a lease if the master has just gone
+		return requestError(takingOver, ErrPending, "%s", text)
+	}
 	if err := m.catchUp(takingOver, ev.AcceptsDataLoss); err != nil {
 		return err
 	}

@@ -210,6 +210,8 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNone, ""
 	case m.rejecter() != "" && m.state.ReplacedBy == "":
 		return CauseNoMaster, m.rejectionText()
+	case m.hearsayText() != "" && m.quorate():
+		return CauseNoMaster, m.hearsayText()
 	case m.isPausedAgainst(m.me()):
 		return CauseNoMaster, m.pauseText()
 	case m.state.ReplacedBy != "" && m.presentReplacer() != "": // a statement here would make a second master

@@ -23,6 +23,9 @@ func (m *Machine) dryRun(off ...NodeID) *Machine {
 		if dry.peers[id] = new(*p); slices.Contains(off, id) {
 			dry.peers[id].lastMessageAt = 0
 		}
+		if slices.Contains(off, p.master) {
+			dry.peers[id].hearsMasterUntil = 0
+		}
 	}
 	if slices.Contains(off, m.masterID) {
 		dry.masterID = ""
@@ -32,9 +35,13 @@ func (m *Machine) dryRun(off ...NodeID) *Machine {
 }
 
 // WayOut names the statement that brings a master or a quorum back, with its condition. It is empty if there is none.
+// If only a link to the master is missing, it says that instead.
 func (m *Machine) WayOut() string {
 	if m.isDryRun {
 		return ""
+	}
+	if text := m.hearsayText(); text != "" {
+		return text
 	}
 	dry := m.dryRun(m.deafVoters()...)
 	gone, conditions := dry.missingNodes()

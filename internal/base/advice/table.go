@@ -55,6 +55,7 @@ const (
 	RemovedByTwin         = "%s has removed this node; to add it again, " + ForgetFirst + "run there: cssc node add %s=ADDRESS"
 	Refounded             = "an operator has founded a new cluster while this node was off; to join it, run on %s: cssc merge"
 	RefoundedAndLeft      = "another cluster has replaced that of this node, and %s has left it since"
+	MasterBehindCut       = "this node does not hear the master %s, but %s still does; repair the network between this node and %[1]s; to see whether it serves, run on %[1]s: cssc status"
 	LossNotNeeded         = "%s is in sync and can take over without a loss; if it does not, run there: cssc status"
 	PausedMasterIdle      = "the cluster is paused, and %s does not take its role; to let another node take over, run: cssc resume"
 	Rejected              = "%s runs and rejects this node, so the cluster may have continued without it; if this node was removed, run here: systemctl disable --now cssc-agent; otherwise give %[1]s the keyring and cssc.toml of the cluster, or stop what listens on its port"

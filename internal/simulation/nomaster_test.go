@@ -102,3 +102,20 @@ func TestLastResortIsRefusedWhileTheWitnessReachesTheMaster(t *testing.T) {
 		}
 	}
 }
+
+func TestStandbyNamesAStatementOnlyIfNoVoterHearsTheMaster(t *testing.T) {
+	const cut = "\n+5s cut n1 from=n2\n"
+	for _, cluster := range []string{"nodes=n1,n2 cssc_witness=1 keyring=yes", "nodes=n1,n2,n3 witness=n3"} {
+		for steps, isHeard := range map[string]bool{
+			cut + "+30s boot n2":                    true,
+			"\n+5s pause n1" + cut + "+30s boot n2": true,
+			cut + "+30s power-cut n1\n+5s boot n2":  false,
+		} {
+			text := "settings db=master " + cluster + steps
+			shown, explained := statusTexts(statusAfter(t, text))
+			if strings.Contains(shown, "still does") != isHeard || strings.Contains(shown+explained, "cssc failover") == isHeard {
+				t.Errorf("%s\nwant the master to be heard (%t), or else a statement:\n%s\n%s", text, isHeard, shown, explained)
+			}
+		}
+	}
+}

@@ -64,6 +64,9 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if status.Master == "" && !m.system.isPreparing && !namesReason(status) {
 		return claimNoReason
 	}
+	if status.Master == "" && j.hearsOfMaster(m) && namesStatement(status) {
+		return "statement"
+	}
 	if j.hidesAdapter(m, status) {
 		return "adapter"
 	}
@@ -95,6 +98,22 @@ func namesReason(status *levels.Status) bool {
 		return problem.Kind == levels.ProblemOtherCluster || problem.Kind == levels.ProblemNotListed ||
 			why != "" && strings.Contains(problem.Text, why)
 	})
+}
+
+// hearsOfMaster reports whether the machine is cut off from a master that serves, and works with a voter that works with that master.
+func (j *judge) hearsOfMaster(m *machine) bool {
+	master := j.lastMaster
+	if master == nil || !master.hasLease() || m.talksTo(master) || !j.isVoter(m) || !j.isAllServed() {
+		return false
+	}
+	hasSameFiles := m.settings().String() == master.settings().String() && slices.Equal(m.etc.keys, master.etc.keys)
+
+	return hasSameFiles &&
+		j.world.find(func(voter *machine) bool { return j.isVoter(voter) && j.canVote(voter, m) && j.canVote(voter, master) }) != nil
+}
+
+func namesStatement(status *levels.Status) bool {
+	return slices.ContainsFunc(diagnose.Attention(status), func(p levels.Problem) bool { return strings.Contains(p.Text, "cssc failover") })
 }
 
 func blamesOwnDisk(problem string) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -103,7 +104,7 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 			next.step.Words = []string{"on=" + next.machine.name}
 		}
 		isChoice := slices.Contains(candidates, next.machine) || len(candidates) == 0 && len(s.candidates) > 0 && !s.hasLocked(next.machine.name)
-		if next.step.Kind != "failover" || len(fields) > 1 && isChoice {
+		if next.step.Kind != "failover" || len(fields) > 1 && (isChoice || s.isSentTo(next.machine)) {
 			list = append(list, next.inGroup(match[3] != ""))
 		}
 	}
@@ -115,7 +116,7 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 // ends the session, so the time decides which of the three the operator reads first.
 func (s *session) readStatus(m *machine) (list []advice) {
 	status := m.freshStatus(context.Background())
-	if status == nil || !s.world.judge.reference().Lists(m.name) {
+	if status == nil || !s.world.judge.reference().Lists(m.name) && !s.isSentTo(m) {
 		return nil
 	}
 	for _, problem := range diagnose.Attention(status) {
@@ -137,6 +138,15 @@ func (s *session) readStatus(m *machine) (list []advice) {
 	first := int(s.world.judge.lastFault/time.Second) % len(all)
 
 	return slices.Concat(slices.Concat(all[first:], all[:first])...)
+}
+
+// isSentTo reports whether the status of a candidate sends the operator to a machine that the newest configuration lacks.
+func (s *session) isSentTo(m *machine) bool {
+	return !s.world.judge.reference().Lists(m.name) && slices.ContainsFunc(s.candidates, func(one *machine) bool {
+		status := one.freshStatus(context.Background())
+
+		return status != nil && strings.Contains(status.Why, fmt.Sprintf(wording.AskThere, m.name))
+	})
 }
 
 // readDoctor runs the checks that need only the status. What they advise for a future loss is not for now.
@@ -214,7 +224,7 @@ func (s *session) tryCommands() {
 			continue
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
-		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
+		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock", "sequence"}, next.step.Kind)
 		if err := s.follow(next); err != nil {
 			if hadNoEffect(err) {
 				j.lastStep = lastStep

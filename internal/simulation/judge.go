@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // Invariant is something that a user relies on.
@@ -272,6 +273,8 @@ func (j *judge) checkContacts() {
 			record.lostMajorityAt = w.now()
 		}
 		switch {
+		case j.hasLostUnsavedVote(m):
+			record.blankAt = w.now()
 		case record.blankAt == 0:
 		case master == nil || !master.hasLease() || !m.worksWith(master) || !m.isMemberWith(master) || m != master && !j.hasMajority(master):
 			record.blankAt = w.now()
@@ -281,6 +284,12 @@ func (j *judge) checkContacts() {
 		j.followTrouble(m)
 	}
 	j.followOverlap()
+}
+
+// hasLostUnsavedVote reports whether the record lists a vote that a read-only disk has never had, and that has ended with its agent.
+func (j *judge) hasLostUnsavedVote(m *machine) bool {
+	return m.agent() == nil && m.state.vote == nil && m.has(faultDiskReadOnly) &&
+		slices.ContainsFunc(j.voters(), func(v election.Voter) bool { return string(v.Node) == m.name })
 }
 
 // followTrouble notes the state of a machine that gives cssc a reason to act.

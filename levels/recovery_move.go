@@ -168,7 +168,7 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 		move.at = never
 	}
 	if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better
-		move.at = max(move.at, fault.since.Add(busyTime))
+		move.at = max(move.at, fault.since.Add(busyTime), m.warmUpEnd(fault))
 		if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil { // else two faults would cause endless failovers
 			move.at = max(move.at, m.nextTurn(fault))
 		}
@@ -184,6 +184,15 @@ func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Han
 	move.at = max(move.at, move.retryAt)
 
 	return move
+}
+
+// warmUpEnd returns how long a restarted unit may still take for its first answer, if a move would interrupt other services, and else 0.
+func (m *Machine) warmUpEnd(fault *localFault) Instant {
+	if at := m.restartTime(fault); at != never && fault.check.SinceStart && !fault.isAtWork() && m.servesDespite(fault) {
+		return at
+	}
+
+	return 0
 }
 
 // needsMove reports whether clients suffer from the fault, and a restart in place is not the better first try.

@@ -27,7 +27,21 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 	}
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
+		j.except("stuck-change", j.awaitsStuckStop(service)) ||
 		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service))
+}
+
+// awaitsStuckStop reports whether the master has not started a service, because a change must first stop another that survives SIGKILL.
+// That one may still write, and nothing tells cssc whether the two share files.
+func (j *judge) awaitsStuckStop(service string) bool {
+	return j.world.hasUnit(func(u *unit) bool {
+		if !u.survivesKill() || !u.system.hasLease() || isWanted(j.reference(), u.short) {
+			return false
+		}
+		next := u.system.systemd.unit(unitOf(service))
+
+		return next == nil || next.state == unitInactive && next.stoppedAt < u.stoppedAt
+	})
 }
 
 // isStopHeld reports whether demote_failure = "hold" waits for a command. Unlike excusesOutage, it leaves the advice to be judged.

@@ -13,6 +13,11 @@ func (m *Machine) syncs() (all []*SyncState) {
 	return all
 }
 
+// SyncsOnlyRestart reports whether each sync in progress is a restart in place.
+func (m *Machine) SyncsOnlyRestart() bool {
+	return !slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return !s.FailedOnly })
+}
+
 func hasTask(id TaskID) func(*SyncState) bool {
 	return func(s *SyncState) bool { return s.Task.ID == id }
 }

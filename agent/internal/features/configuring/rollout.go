@@ -205,6 +205,13 @@ func (p *rolloutPart) noteFailures(now levels.Instant) {
 	}
 }
 
+// awaitsSync leaves out the restart of a failed unit, which may take minutes, unless an added unit may depend on it.
+func (p *rolloutPart) awaitsSync() bool {
+	isAdded := func(unit string) bool { return !slices.Contains(p.members, unit) }
+
+	return p.View.Syncing && (!p.Levels.SyncsOnlyRestart() || slices.ContainsFunc(resync.MemberUnits(p.Units.Members), isAdded))
+}
+
 // describe says how far this node is with a generation.
 func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutResponse {
 	files, now := p.files, p.Clock()
@@ -222,7 +229,7 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 		answer.Detail = "it loads the file"
 	case p.failure != "" && now.Sub(p.failedAt) < failureInterval:
 		answer.State, answer.Detail = levels.RolloutFailed, p.failure
-	case hasQueuedEvents || p.View.Syncing || p.memberSync.deadline() != timers.Never:
+	case hasQueuedEvents || p.awaitsSync() || p.memberSync.deadline() != timers.Never:
 		answer.Detail = "it starts the added units"
 	default:
 		answer.State = levels.RolloutActive

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // claimNoReason is the claim of a status that shows no master, and no reason for that.
@@ -108,8 +109,11 @@ func (j *judge) hearsOfMaster(m *machine) bool {
 	}
 	hasSameFiles := m.settings().String() == master.settings().String() && slices.Equal(m.etc.keys, master.etc.keys)
 
-	return hasSameFiles &&
-		j.world.find(func(voter *machine) bool { return j.isVoter(voter) && j.canVote(voter, m) && j.canVote(voter, master) }) != nil
+	return hasSameFiles && slices.ContainsFunc(j.voters(), func(v election.Voter) bool {
+		voter := j.world.machine(string(v.Node))
+
+		return voter != nil && j.canVote(voter, m) && j.canVote(voter, master)
+	})
 }
 
 func namesStatement(status *levels.Status) bool {

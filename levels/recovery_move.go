@@ -31,7 +31,12 @@ type plannedMove struct {
 	isDamped, letsGo bool
 }
 
-func (p *Peer) has(fault Fault) bool { return slices.ContainsFunc(p.Faults, fault.isSame) }
+// has reports whether the node has the fault too. A broken resource fails in its monitor where it has run, and otherwise in its own unit.
+func (p *Peer) has(fault Fault) bool {
+	subject := func(f Fault) string { return cmp.Or(resourceOf(f.Name), f.Name) }
+
+	return slices.ContainsFunc(p.Faults, func(other Fault) bool { return other.Kind == fault.Kind && subject(other) == subject(fault) })
+}
 
 // isSuspectFor reports whether the services of the master have failed on the node, so that a restart in place is the better first try.
 func (p *Peer) isSuspectFor(fault *localFault) bool {

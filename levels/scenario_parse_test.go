@@ -443,7 +443,7 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 				peer.Standing.Failed |= Fault{Kind: FaultKind(kind), Name: subject}.bits()
 			} else if kind, subject, isFault := strings.Cut(word, ":"); isFault {
 				peer.Faults = append(peer.Faults, Fault{Kind: FaultKind(kind), Name: subject})
-				if kind == "component" {
+				if kind == "component" || isStorage(subject) {
 					peer.Standing.Handicap = handicapAllServices
 				}
 				if kind == "start" || kind == "check" && (subject == "a" || subject == "gateway") {

@@ -27,7 +27,7 @@ func Of(status *levels.Status) Cluster {
 	c := Cluster{Nodes: status.Nodes, Master: status.Master, Vice: status.Vice, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
 	for _, service := range status.Services {
 		if status.MasterReady && service.Target.Group == levels.Init.String() {
-			c.OnAllNodes = append(c.OnAllNodes, service.Unit, strings.Replace(service.Unit, names.ResourcePrefix, names.MonitorPrefix, 1))
+			c.OnAllNodes = append(c.OnAllNodes, service.Unit)
 		}
 	}
 
@@ -37,11 +37,16 @@ func Of(status *levels.Status) Cluster {
 // hasOwnFault reports whether a node has a fault besides the units of all nodes without which the master serves, too.
 func (c Cluster) hasOwnFault(node *levels.NodeView) bool {
 	return slices.ContainsFunc(Unexpected(node.Faults), func(fault levels.Fault) bool {
-		isSame := func(other levels.Fault) bool { return other.Kind == fault.Kind && other.Name == fault.Name }
+		isSame := func(other levels.Fault) bool { return other.Kind == fault.Kind && subject(other) == subject(fault) }
 
-		return fault.Kind != levels.FaultUnit || !slices.Contains(c.OnAllNodes, fault.Name) ||
+		return fault.Kind != levels.FaultUnit || !slices.Contains(c.OnAllNodes, subject(fault)) ||
 			!slices.ContainsFunc(c.find(c.Master).Faults, isSame)
 	})
+}
+
+// subject returns what has failed. For a monitor that is its resource.
+func subject(fault levels.Fault) string {
+	return strings.Replace(fault.Name, names.MonitorPrefix, names.ResourcePrefix, 1)
 }
 
 // Reported returns the problem that a node reports about itself. Only the agent has ReportedProblem; JSON has Problem.

@@ -106,6 +106,8 @@ func TestCloneThatTheMasterLacksTooKeepsNoNodeFromTakingOver(t *testing.T) {
 		isReady, want bool
 	}{
 		"both lack it":      {"init", clone, true, true},
+		"in its other unit": {"init", []levels.Fault{{Kind: levels.FaultUnit, Name: "cssc-resource@agent.service"}}, true, true},
+		"it lacks another":  {"init", []levels.Fault{{Kind: levels.FaultUnit, Name: "cssc-resource@other.service"}}, true, false},
 		"the master has it": {"init", nil, true, false},
 		"it is no clone":    {"master", clone, true, false},
 		"nobody serves":     {"init", clone, false, false},

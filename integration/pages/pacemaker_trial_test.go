@@ -163,6 +163,10 @@ pcs constraint order server-clone then address
 // cloneProcesses has the arguments with which pgrep finds the processes of each clone.
 var cloneProcesses = map[string]string{"server": "-x apache2", "daemon": "-xf '/bin/sleep 86400'"}
 
+// breakDaemon lets each start of the daemon fail. Removing its program would not: the resource agent takes the process for the running
+// daemon until it is reaped, so a busy node would be healthy for a moment.
+const breakDaemon = "touch /etc/broken; sed -i '2i [ $1 = start -a -e /etc/broken ] && exit 1' /usr/lib/ocf/resource.d/heartbeat/anything"
+
 // TestTrialClonesComeFromPacemaker
 //
 // Goal: the clones of OCF agents run on both nodes after the move, recover on each, and return to Pacemaker.
@@ -213,18 +217,20 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 	requireServer(t, l, n1, n2)
 
 	for _, node := range []*lab.Node{n2, n1} {
-		harness.Shell(t, node, "mv /bin/sleep /bin/sleep.off; sync; pkill "+cloneProcesses["daemon"])
+		harness.Shell(t, node, breakDaemon+"; sync; pkill "+cloneProcesses["daemon"])
+		harness.AwaitOutput(t, n1, "n2 is unhealthy", "cssc", "status") // or the role would move there
 	}
 	for _, node := range []*lab.Node{n2, n1} {
 		awaitPage(t, l)
 		node.PowerCut(t)
 		awaitPage(t, l)
 		node.Boot(t)
-		harness.AwaitSuccess(t, node, "pgrep "+cloneProcesses["server"]+" && cssc status | grep -q 'vice="+node.Name+"'")
+		harness.AwaitSuccess(t, node, "pgrep "+cloneProcesses["server"])
+		harness.AwaitOutput(t, node, "vice="+node.Name, "cssc", "status")
 		harness.AwaitSuccess(t, node, "cssc status >/run/status; grep -q '"+node.Name+" is unhealthy' /run/status && ! grep 'not survive' /run/status")
 	}
 	for _, node := range []*lab.Node{n1, n2} {
-		harness.Shell(t, node, "mv /bin/sleep.off /bin/sleep")
+		harness.Shell(t, node, "rm /etc/broken")
 	}
 	requireClones(t, true, n1, n2)
 	requireServer(t, l, n2, n1)

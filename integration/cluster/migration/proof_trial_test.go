@@ -4,7 +4,6 @@ package migration_test
 
 import (
 	"encoding/json"
-	"errors"
 	"strings"
 	"testing"
 
@@ -194,7 +193,10 @@ func TestTrialNodeIsLostDuringTheProof(t *testing.T) {
 	}
 }
 
-// TestTrialDrillIsKilled kills the command while the role is on a standby that clients do not reach.
+// TestTrialDrillIsKilled
+//
+// Goal: after SIGKILL, the status says where the role is, the log says why, and the switchover that cssc(1) names brings it back.
+// Method: the command is killed while it waits for a standby whose nginx has no check, and does not listen on the address.
 func TestTrialDrillIsKilled(t *testing.T) {
 	t.Parallel()
 	s := newServingSite(t, 2, "all", "")
@@ -205,11 +207,11 @@ func TestTrialDrillIsKilled(t *testing.T) {
 		harness.AwaitOutput(t, s.n1, harness.SharedAddress, "ip", "address")
 		harness.Shell(t, s.n2, "kill -KILL "+pid)
 	})
-	lab.Eventually(t, harness.SettleLimit, "the role to return after the drill", func() error {
-		if _, isServed := s.Get(t.Context(), "http://"+harness.SharedAddress+"/"); !isServed {
-			return errors.New("clients get no page")
-		}
-
-		return nil
-	})
+	for _, node := range s.servers() {
+		harness.AwaitOutput(t, node, "master=n1 master_ready=yes vice=n2", "cssc", "status", "--wait")
+	}
+	harness.AwaitOutput(t, s.n2, "drill", "cssc", "log")
+	s.Expect(s.n2, 0, "cssc switchover")
+	fixture.AwaitPage(t, s.Lab, s.n2)
+	s.awaitHealth()
 }

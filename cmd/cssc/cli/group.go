@@ -25,7 +25,7 @@ const (
 	// machineCommands concern a whole machine or the cluster. They ignore $CSSC_GROUP, and refuse --group.
 	machineCommands = "alert,apply,completion,config,fence,group,help,import,init,join,keys,lock,migrate,node add,node remove," +
 		"reboot,reload,shutdown,start,token,version,voter forget,witness"
-	// spreadingCommands apply to all groups if the default group gets them. So does failover --fenced.
+	// spreadingCommands apply to all groups if the default group gets them. So does failover with --fenced or --last-resort.
 	spreadingCommands = "pause,resume,unlock,voter reset"
 
 	agentJournalHint = "to find the cause: journalctl -b -u cssc-agent"
@@ -81,7 +81,7 @@ func (a *App) selectGroup(cmd *cobra.Command) error {
 	switch {
 	case a.IsGroupNamed && isIn(machineCommands):
 		return Misuse(cmd, "it concerns a whole machine or the cluster, not one group", "omit --group")
-	case a.IsGroupNamed && a.Group == "" && (isIn(spreadingCommands) || cmd.Flags().Changed("fenced")):
+	case a.IsGroupNamed && a.Group == "" && (isIn(spreadingCommands) || cmd.Flags().Changed("fenced") || cmd.Flags().Changed("last-resort")):
 		return Misuse(cmd, "it cannot be limited to the default group", "to apply it to all groups, omit --group")
 	case !a.IsGroupNamed && cmd.HasParent() && !isIn(machineCommands+",unlock"):
 		group, _ := names.ParseGroup(a.Getenv(names.GroupVariable))

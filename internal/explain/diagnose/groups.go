@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -37,6 +38,22 @@ func IsIdle(status *levels.Status) bool {
 func excuseIdle(status *levels.Status, problem levels.Problem) levels.Problem {
 	if len(status.Groups) > 0 && (problem.Kind == levels.ProblemNoMaster || problem.Kind == levels.ProblemNoQuorum) && IsIdle(status) {
 		problem.Severity, problem.Text = levels.SeverityWarning, "the default group, which has no services: "+problem.Text
+	}
+
+	return problem
+}
+
+// afterGroups puts the default group's failover last. It goes to all groups, and one that needs an accepted loss would refuse it.
+func afterGroups(status *levels.Status, problem levels.Problem) levels.Problem {
+	if !strings.Contains(problem.Text, "--fenced") {
+		return problem
+	}
+	needsLoss := func(p levels.Problem) bool { return strings.Contains(p.Text, "--accept-data-loss") }
+	first := lists.FilterMap(status.Groups, func(group levels.GroupView) (string, bool) {
+		return "group " + group.Name, slices.ContainsFunc(group.Diagnosis, needsLoss)
+	})
+	if len(first) > 0 {
+		problem.Text = strings.Replace(problem.Text, ", run: ", ", first follow the advice for "+strings.Join(first, " and ")+", then run: ", 1)
 	}
 
 	return problem

@@ -58,6 +58,9 @@ type Status struct {
 	RecoveryPlan []RecoveryItem `json:"recovery,omitempty"`
 	// Replication lists the components that have an in-sync set or report on their replicas, by name.
 	Replication []ReplicationView `json:"replication,omitempty"`
+	// DataChosen means that this node is master, and that an operator has chosen its data in this term, even if others are newer.
+	// A service whose in-sync set is lost may then create it again.
+	DataChosen bool `json:"data_chosen,omitempty"`
 	// Checkpoints are those of the newest cluster state that this node knows to be committed, by component.
 	Checkpoints []CheckpointView `json:"checkpoints,omitempty"`
 	// FenceDevices are the devices with which this node would fence the others.

@@ -264,6 +264,7 @@ replication[].replicas[].freshness             string, optional
 replication[].replicas[].excluded              boolean, optional
 replication[].replicas[].in_sync               boolean
 replication[].group                            string, optional
+data_chosen                                    boolean, optional
 checkpoints[]                                  object, optional
 checkpoints[].component                        string
 checkpoints[].version                          number

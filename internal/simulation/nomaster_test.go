@@ -11,24 +11,37 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// statusAfter plays a history without a judge, and returns the status of n2 half a second after its last step.
-func statusAfter(t *testing.T, text string) (status *levels.Status) {
+// playUnjudged plays a history, and lets look examine the world some time after the last step. A boot with "upgraded" follows a time
+// with release 0.5.
+func playUnjudged(t *testing.T, text string, after time.Duration, look func(*testing.T, *world)) {
 	t.Helper()
 	h := parse(t, text)
-	synctest.Test(t, func(*testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(calendarAge)
 		w := newWorld(h, nil)
 		w.mu.Lock()
 		defer w.mu.Unlock()
+		defer w.end()
 		w.install(h.Settings.Installed())
 		for _, step := range h.Steps {
-			w.pass(step.After + time.Microsecond)
-			w.perform(step)
+			if w.pass(step.After + time.Microsecond); !step.Has("upgraded") {
+				w.perform(step)
+
+				continue
+			}
+			m := w.machine(step.Node)
+			m.reset("an upgrade")
+			m.state.vote.Saves, m.state.vote.Seen = 0, nil
 		}
-		w.pass(time.Second / 2)
-		status = w.machine("n2").freshStatus(context.Background())
-		w.end()
+		w.pass(after)
+		look(t, w)
 	})
+}
+
+// statusAfter returns the status of n2 half a second after the last step of a history.
+func statusAfter(t *testing.T, text string) (status *levels.Status) {
+	t.Helper()
+	playUnjudged(t, text, time.Second/2, func(_ *testing.T, w *world) { status = w.machine("n2").freshStatus(context.Background()) })
 
 	return status
 }

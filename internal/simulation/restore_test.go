@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 )
 
-// restoreCase begins with a backup of all nodes, while n1 is master. A boot with "upgraded" follows a time with release 0.5.
+// restoreCase begins with a backup of all nodes, while n1 is master.
 type restoreCase struct {
 	name, settings, steps string
 	// discarded are the nodes that end as new voters, in each group. says is in the status of n1, and under a master in that of n2.
@@ -55,6 +54,12 @@ func TestRestoresAreToldFromOtherEvents(t *testing.T) {
 			alone + "+0s boot n2;+20s power-cut n2;+0s restore n1 snapshot;+200s restart-agent n1;+9s boot n2",
 			"", "n1 became master with the old data of a backup", false,
 		},
+		{
+			"sole voter serves and yields", pair,
+			alone + "+0s boot n2;+20s switchover n1 to=n2;+9s cut n1 from=n2 for=70s;+0s restore n1 snapshot;+70s boot n2",
+			"n1", "n1 was master with the old data of a backup", false,
+		},
+		{"state deleted, as after a backup of 0.5", three, "+9s restore n1 snapshot;+0s wipe n1;+1s boot n1", "n1", "", false},
 
 		{"nothing has changed", "nodes=n1,n2", "+9s restore n1", "", "", false},
 		{"power cuts", pair, "+1s power-cut n1 for=1s;+20s power-cut all for=1s", "", "", false},
@@ -69,34 +74,20 @@ func TestRestoresAreToldFromOtherEvents(t *testing.T) {
 		{"all moved in turn", pair, move + "n1;+9s power-cut n1 for=1s;+9s restore n2", "", "", false},
 		{"sole voter moved", pair, alone + "+0s restore n1;+60s boot n2", "", "", false},
 	} {
-		t.Run(c.name, func(t *testing.T) { synctest.Test(t, c.play) })
+		t.Run(c.name, c.play)
 	}
 }
 
 func (c restoreCase) play(t *testing.T) {
-	h := parse(t, "settings "+c.settings+"\n+5s back-up all\n"+strings.ReplaceAll(c.steps, ";", "\n"))
-	time.Sleep(calendarAge)
-	w := newWorld(h, nil)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	defer w.end()
-	w.install(h.Settings.Installed())
-	for _, step := range h.Steps {
-		if w.pass(step.After + time.Microsecond); !step.Has("upgraded") {
-			w.perform(step)
-
-			continue
+	text := "settings " + c.settings + "\n+5s back-up all\n" + strings.ReplaceAll(c.steps, ";", "\n")
+	playUnjudged(t, text, 40*time.Second, func(t *testing.T, w *world) {
+		t.Helper()
+		for _, group := range w.worlds {
+			for _, name := range parse(t, text).Settings.Nodes() {
+				c.check(t, group.machine(name))
+			}
 		}
-		m := w.machine(step.Node)
-		m.reset("an upgrade")
-		m.state.vote.Saves, m.state.vote.Seen = 0, nil
-	}
-	w.pass(40 * time.Second)
-	for _, group := range w.worlds {
-		for _, name := range h.Settings.Nodes() {
-			c.check(t, group.machine(name))
-		}
-	}
+	})
 }
 
 func (c restoreCase) checkShownToServices(t *testing.T, m *machine) {
@@ -127,7 +118,21 @@ func (c restoreCase) check(t *testing.T, m *machine) {
 	if (status.Master == "") != c.isHeadless || !strings.Contains(shown, c.says) || c.says == "" && strings.Contains(shown, "restored") {
 		t.Errorf("%s knows the master %q; want %q in:\n%s", m.name, status.Master, c.says, shown)
 	}
-	if hasLed := c.says != "" && !c.isHeadless; hasLed && m.savedState().InSync[database].Losses != 1 {
+	if strings.Contains(c.says, "became master") && m.savedState().InSync[database].Losses != 1 {
 		t.Errorf("%s knows of no loss, so a standby would not keep its data", m.name)
+	}
+}
+
+func TestOnlyAnOperatorChoosesTheDataOfANodeWithoutState(t *testing.T) {
+	const wiped = "settings nodes=n1,n2 db=master\n+5s power-cut all\n+1s wipe n2\n+1s boot n2\n"
+	for steps, want := range map[string]bool{
+		"+20s failover n2 last-resort":                           true,
+		"+20s voter-reset n2":                                    false,
+		"+20s voter-reset n2\n+9s failover n2 last-resort":       true,
+		"+20s failover n2 last-resort\n+20s power-cut n2 for=1s": false,
+	} {
+		if status := statusAfter(t, wiped+steps+"\n+60s boot n2"); status.Master != "n2" || status.DataChosen != want {
+			t.Errorf("%s\nthe master is %q, and its data are chosen: %t", steps, status.Master, status.DataChosen)
+		}
 	}
 }

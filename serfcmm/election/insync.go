@@ -35,6 +35,8 @@ type dataLoss struct {
 	acceptedUntil Instant
 	// usedIn is the term that this node has won with it.
 	usedIn Term
+	// chosenIn is the term for which the operator has chosen this node's data, even if there was no set to reset.
+	chosenIn Term
 }
 
 // IsInSync reports whether this node is in every in-sync set of its newest value, and may believe that value.
@@ -118,9 +120,9 @@ func (m *Machine) useAcceptedLoss() {
 	switch {
 	case m.loss.acceptedUntil == 0:
 	case m.Lease().Term != 0 && m.clauses().InSync.IsSet:
-		m.loss = dataLoss{usedIn: m.lease.Term}
+		m.loss = dataLoss{usedIn: m.lease.Term, chosenIn: m.lease.Term}
 	case m.Lease().Term != 0: // there is no set to reset
-		m.loss = dataLoss{}
+		m.loss = dataLoss{chosenIn: m.lease.Term}
 	case m.hasOtherMaster(), m.now >= m.loss.acceptedUntil && m.phase() != PhaseCampaigning:
 		m.loss = dataLoss{}
 	}

@@ -16,6 +16,7 @@ func (m *Machine) lastResort(by leap) error {
 	}
 	switch {
 	case m.isMaster():
+		m.loss.chosenIn = m.lease.Term
 		if err := m.retireAsMaster(m.allGone()); !errors.Is(err, ErrNotNeeded) {
 			return err
 		}
@@ -33,6 +34,11 @@ func (m *Machine) lastResort(by leap) error {
 	m.foundAlone(m.allGone(), by)
 
 	return nil
+}
+
+// IsDataChosen reports whether an operator has said, for this node's present term, that its data count even if others are newer.
+func (m *Machine) IsDataChosen() bool {
+	return m.loss.chosenIn != 0 && m.loss.chosenIn == m.Lease().Term
 }
 
 // RequireNoOtherMaster returns the refusal of the last resort: another node shows that it is master, or still runs its services.

@@ -39,6 +39,8 @@ type Restore struct {
 	By NodeID
 	// HasLed reports that this node had become master before that, so that the cluster continues with its state.
 	HasLed bool
+	// HasYielded reports that it had become master too, but that the cluster continues without what it has acknowledged.
+	HasYielded bool
 }
 
 // marking is what this process knows about the age of its state.
@@ -53,7 +55,9 @@ type marking struct {
 	startCount uint64
 	compared   []Identity
 	wasCopy    bool
-	finding    Restore
+	// hadLease reports that this process has been master.
+	hadLease bool
+	finding  Restore
 }
 
 // Restore returns the newest finding of this process.
@@ -193,6 +197,7 @@ func (m *Machine) admitRestore(proof *Message) {
 
 		return
 	}
+	m.marking.finding.HasYielded = m.marking.hadLease
 	m.note(TopicVoters, "%s, as a message of %s shows; it discards its vote, and waits for a master to add it", why, proof.From)
 	if m.isMaster() {
 		m.loseMastership(why)

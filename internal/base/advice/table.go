@@ -219,6 +219,7 @@ const (
 	CannotVote          = "[cannot-vote] this node cannot save a vote: %v; until it can, it takes no part in elections: make /var/lib/cssc writable\n{cssc doctor}"
 	RestoredNode        = "[state-damaged] %s was restored from a backup or a snapshot, and has discarded its vote; the next master gives it a new one"
 	RestoredMaster      = "[state-damaged] %s became master with the old data of a backup, so the later changes that %s has seen are lost; check the data, the checkpoints and the configuration; to end this notice, run on %[1]s: systemctl restart cssc-agent"
+	RestoredRival       = "[state-damaged] %s was master with the old data of a backup until it reached %s, so the cluster lacks what it has acknowledged meanwhile; check the data, the checkpoints and the configuration; to end this notice, run on %[1]s: systemctl restart cssc-agent"
 	RestoredPeer        = "[state-damaged] %s %s; details: {cssc status %[1]s}"
 	DiskSlow            = "[disk-slow] this node %s; a takeover may fail: move /var/lib/cssc to a faster disk, or raise mastership.lease\n{cssc doctor}"
 	StatusShortened     = "[status-shortened] %s are left out, because they are too long for a response; run on this node: {cssc status}"
@@ -401,7 +402,8 @@ const (
 const (
 	HandoverRefused  = "the standby on %s%s; the primary keeps running, see: cssc insync list"
 	DataIncomplete   = "this node has no complete data; restore them, or let another node take over: cssc insync list"
-	PrimaryOutOfSync = "this node is not in the in-sync set; see: cssc insync list; if the set is deleted: man cssc-postgresql"
+	PrimaryOutOfSync = "this node is not in the in-sync set; see: cssc insync list"
+	NoSetForPrimary  = "the in-sync set is lost or deleted; to continue with the data of this node, even if another one has newer data, run: cssc failover --last-resort"
 )
 
 // Messages about groups.

@@ -39,6 +39,8 @@ type replicaPart struct {
 
 	reports map[clusterview.ReplicaSource][]levels.ReplicaReport
 	expiry  map[clusterview.ReplicaSource]levels.Instant
+	// boots has the incarnation from which the reports of each other node are.
+	boots map[levels.NodeID]string
 	// sentAt is when this node has last sent its reports. hasChanged reports that they differ from those.
 	sentAt     levels.Instant
 	hasChanged bool
@@ -65,7 +67,10 @@ func (f *Feature) handleReplicas(ctx context.Context, from levels.NodeID, reques
 		}
 	}
 
-	return none, f.Tasks.Enter(ctx, func() { f.replicas.replace(from, request.Reports) })
+	return none, f.Tasks.Enter(ctx, func() {
+		f.replicas.noteBoot(from, f.GossipState(from).Incarnation)
+		f.replicas.replace(from, request.Reports)
+	})
 }
 
 func (p *replicaPart) setOwn(component string, reports []levels.ReplicaReport) error {
@@ -107,6 +112,14 @@ func (p *replicaPart) replace(node levels.NodeID, reports map[string][]levels.Re
 	for component, list := range reports {
 		p.set(clusterview.ReplicaSource{Node: node, Component: component}, list)
 	}
+}
+
+// noteBoot drops the reports from an earlier boot of a node. Nothing replaces them while its services wait for a role.
+func (p *replicaPart) noteBoot(node levels.NodeID, boot string) {
+	if last := p.boots[node]; last != "" && last != boot {
+		p.replace(node, nil)
+	}
+	p.boots[node] = boot
 }
 
 // all returns the reports of all nodes, with the verdicts of this one.
@@ -156,6 +169,9 @@ func (p *replicaPart) deadline() levels.Instant {
 
 // follow drops the expired reports, and sends this node's to the other voters and eligible nodes.
 func (p *replicaPart) follow(now levels.Instant) {
+	for node := range p.boots {
+		p.noteBoot(node, p.GossipState(node).Incarnation)
+	}
 	for source, at := range p.expiry {
 		if now >= at {
 			p.set(source, nil)

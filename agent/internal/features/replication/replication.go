@@ -30,6 +30,7 @@ func New(h *host.Host, saved port.Store) *Feature {
 	f.inSync.Feature, f.replicas.Feature, f.standby.Feature = f, f, f
 	f.replicas.reports = map[clusterview.ReplicaSource][]levels.ReplicaReport{}
 	f.replicas.expiry = map[clusterview.ReplicaSource]levels.Instant{}
+	f.replicas.boots = map[levels.NodeID]string{}
 	f.standby.store = saved
 	spec := peer.Spec{Name: "replicas", Access: peer.Members(), Timeout: replicaMinInterval}
 	f.report = peer.Register(h.Peers, spec, f.handleReplicas)
@@ -44,6 +45,7 @@ func (f *Feature) describe(report *host.Report) {
 	f.inSync.markNodes(report.Nodes)
 	f.inSync.describeStall(report)
 	f.standby.describe(report)
+	report.DataChosen = f.Election.Machine.IsDataChosen()
 	report.Replication = f.replicas.replication(report.Nodes)
 	for i := range report.Replication {
 		view := &report.Replication[i]

@@ -8,10 +8,13 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// restoreHold blocks nothing. It tells the other nodes that the cluster has continued with a restored state.
+// restoreHold blocks nothing. It tells the other nodes that this one has been master with a restored state.
 func (f *Feature) restoreHold() (hold mastership.Hold) {
-	if f.Election.Machine.Restore().HasLed {
+	switch found := f.Election.Machine.Restore(); {
+	case found.HasLed:
 		hold.Problem = levels.NewProblem(levels.ProblemStateDamaged, "became master with the old data of a backup")
+	case found.HasYielded:
+		hold.Problem = levels.NewProblem(levels.ProblemStateDamaged, "was master with the old data of a backup")
 	}
 
 	return hold
@@ -22,6 +25,8 @@ func (f *Feature) describeRestore(report *host.Report) {
 	switch found := f.Election.Machine.Restore(); {
 	case found.HasLed:
 		report.Found.Put("restored", problems.Of(advice.RestoredMaster, f.Self(), found.By))
+	case found.HasYielded:
+		report.Found.Put("restored", problems.Of(advice.RestoredRival, f.Self(), found.By))
 	case found.By != "" && f.Election.Machine.Value().Serial == 0:
 		report.Found.Put("restored", problems.Of(advice.RestoredNode, f.Self()))
 	}

@@ -13,10 +13,8 @@ import (
 func (s statement) lastResort(ctx context.Context) error {
 	const what = "the last resort"
 	self := s.status.Node
-	silent := diagnose.NodeNames(s.status.Nodes, func(n levels.NodeView) bool { return silentVoter(s.status, n) })
 	plan := append([]string{
-		fmt.Sprintf("you confirm that every node which does not answer %s is off and stays off%s",
-			self, cli.Optional(": ", cli.JoinNodes(silent))),
+		offStatement(s.status),
 		"if one of them runs, there may be two masters, which destroys a shared disk: cut the power first",
 		"changes of the configuration, locks and checkpoints that this node cannot fetch are lost",
 	}, lastResortPlan(s.status)...)
@@ -44,10 +42,26 @@ func (s statement) lastResort(ctx context.Context) error {
 	return s.PrintResult(cli.ActionDocument{Action: "failover"}, "%s is master%s; details: cssc status\n", cli.Printable(string(self)), scope)
 }
 
+// offStatement names every node that the agent may count as off. The status shows a silence up to two leases later than the agent finds it.
+func offStatement(status *levels.Status) string {
+	silent := diagnose.NodeNames(status.Nodes, func(n levels.NodeView) bool { return silentVoter(status, n) })
+	heard := diagnose.NodeNames(status.Nodes, func(n levels.NodeView) bool { return (n.Vote || n.Eligible) && !n.Self && n.Alive })
+
+	return fmt.Sprintf("you confirm that every node which does not answer %s is off and stays off%s%s", status.Node,
+		cli.Optional(": ", cli.JoinNodes(silent)), cli.Optional("; that includes these if they have just fallen silent: ", cli.JoinNodes(heard)))
+}
+
 // lastResortPlan describes what the last resort does in one group.
 func lastResortPlan(status *levels.Status) []string {
 	if diagnose.FindNode(status.Nodes, status.Master).Alive {
-		return []string{string(status.Master) + " stays master"}
+		plan := []string{string(status.Master) + " stays master"}
+		for _, view := range status.Replication {
+			if !view.HasSet && status.Master == status.Node {
+				plan = append(plan, fmt.Sprintf("%s has no in-sync set; acknowledged writes that %s lacks are lost", view.Component, status.Node))
+			}
+		}
+
+		return plan
 	}
 	plan := []string{string(status.Node) + " becomes master as the only voter; the other nodes get their votes back when they answer"}
 	if status.Pause != nil {

@@ -161,6 +161,18 @@ func (i *installation) recordAdoption(isSameDatabase bool) error {
 	})
 }
 
+// adoptOwnData saves the adoption first, because the set lets the primary start.
+func (s *server) adoptOwnData(ctx context.Context, task *replica.Action) error {
+	if err := changeRecord(func(r *record) {
+		r.Origin.Adoption = strings.ToLower(rand.Text()[:adoptionLength])
+		r.MustBranch = r.MustBranch || task.MustBranch && !r.MayRecover // the recovery of a backup branches by itself
+	}); err != nil {
+		return err
+	}
+
+	return s.agent.AddInSync(ctx, levels.Term(task.Term))
+}
+
 func (i *installation) writeCopyID() (string, error) {
 	id := rand.Text()
 

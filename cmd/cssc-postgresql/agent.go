@@ -44,6 +44,7 @@ func viewOf(status *levels.Status) replica.View {
 	view := replica.View{
 		Self: string(status.Node), Master: string(status.Master), Term: uint64(status.Term),
 		IsMaster: status.Role == levels.RoleMaster, IsReady: status.MasterReady && status.Master == status.Node, IsPaused: status.Pause != nil,
+		IsDataChosen: status.DataChosen,
 	}
 	for _, node := range status.Nodes {
 		if node.Eligible && !node.Self {
@@ -51,7 +52,7 @@ func viewOf(status *levels.Status) replica.View {
 		}
 	}
 	if set := status.ReplicationOf(component); set != nil {
-		view.Members, view.Overrides = lists.Convert[string](set.Members()), set.AcceptedLosses
+		view.Members, view.Overrides, view.Voter = lists.Convert[string](set.Members()), set.AcceptedLosses, set.Voter
 	}
 	if i := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }); i >= 0 {
 		view.Successor = string(cmp.Or(status.Operations[i].To, status.Vice))

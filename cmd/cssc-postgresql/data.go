@@ -148,7 +148,7 @@ func freeSpace(directory string) (free uint64, isKnown bool) {
 
 func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 	r, err := loadRecord()
-	data := replica.Data{State: replica.DataMissing, Origin: r.Origin}
+	data := replica.Data{State: replica.DataMissing, Origin: r.Origin, Voter: r.Voter}
 	if err != nil || r.IsIncomplete {
 		return data, err
 	}

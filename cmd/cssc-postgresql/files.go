@@ -27,6 +27,8 @@ const (
 // record is what this node knows about its data. It is outside of them, because a rewind or a copy replaces those.
 type record struct {
 	Origin replica.Origin `json:"origin"`
+	// Voter is replica.Data.Voter.
+	Voter string `json:"voter,omitempty"`
 	// Copy is the content of copyIDName since the last rewind or copy. Data with another one are those from before it.
 	Copy string `json:"copy,omitempty"`
 	// IsIncomplete is set while a rewind or a copy changes the data.

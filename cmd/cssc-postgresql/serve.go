@@ -327,6 +327,9 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 // perform gives a time limit only to the tasks that can be repeated without a loss.
 func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
 	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
+	if task.Voter != "" {
+		_ = changeRecord(func(r *record) { r.Voter = task.Voter }) // a full root disk must not prevent a takeover
+	}
 	switch task.Kind {
 	case replica.Inspect:
 		result.Data, err = s.inspect(ctx)
@@ -350,6 +353,8 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		watch(s.freeLog)
 	case replica.Add, replica.Remove:
 		err = s.changeInSync(ctx, task)
+	case replica.Adopt:
+		err = s.adoptOwnData(ctx, task)
 	case replica.Maintain:
 		watch(func(ctx context.Context) error { return s.maintain(ctx, task.Nodes) })
 	case replica.Probe:

@@ -77,7 +77,7 @@ elects no master. Removed machines that were a majority and reach no node cannot
 
 The nodes remember how often each of them has saved its state. A restored node that lacks a save may have forgotten promises and data, so it
 discards its vote and leaves the in-sync sets. The master then adds it as a new voter. A node with replicated data also counts as restored
-if you copy its files to a new disk, unless you move all nodes together. _operations.md_ has the steps. Three cases differ:
+if you copy its files to a new disk, unless you move all nodes together. _operations.md_ has the steps. These cases differ:
 
 The master of a pair with manual failover
 	There is no master until you run the *cssc failover* that the other node's status suggests. It may need *--accept-data-loss*, because
@@ -85,7 +85,12 @@ The master of a pair with manual failover
 
 The only voter, while the other node is off
 	Nobody can tell it about the restore, so it serves its old data after 35 s. When the other node returns, the status reports the loss
-	until you restart the master's agent. PostgreSQL keeps the newer data beside the new copy.
+	until you restart the master's agent. PostgreSQL keeps the newer data beside the new copy. If the other node was master meanwhile,
+	behind a cut link, the restored node may yield instead. The status then reports the loss of its writes, and PostgreSQL keeps its data.
+
+A node without /var/lib/cssc, while the others are off
+	It waits for them. To serve its old data instead, run *cssc failover --last-resort*. That founds a new cluster, so a node that returns
+	needs *cssc merge*. PostgreSQL keeps that node's newer data beside the new copy.
 
 All nodes
 	They continue if the backups are of the same moment. Otherwise the nodes with older backups discard their votes, and the status suggests

@@ -219,8 +219,13 @@ differ.
 
 *A returning node may have the only copy of acknowledged transactions*
 	A rewind would destroy these transactions, so the node moves its data to _DIRECTORY_.kept-_TIME_ and makes a new copy. This applies
-	to a crashed asynchronous primary, to a primary that was started by hand, and to every other server after
-	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself.
+	to a crashed asynchronous primary, to a primary that was started by hand, to a primary whose node was restored or has lost
+	/var/lib/cssc, and to every other server after *cssc failover --accept-data-loss*. Take what you need from that directory, and delete
+	it yourself.
+
+*The in-sync set is lost*
+	A cluster that was founded anew, as by *cssc voter reset*, does not know which node has the newest data, so no primary starts.
+	*cssc failover --last-resort* chooses the data of the node on which you run it. The other servers keep theirs, and make a new copy.
 
 *A standby returns*
 	The standby catches up from its replication slot, which keeps up to max_slot_wal_keep_size. So that it cannot fill the primary's

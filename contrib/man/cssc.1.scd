@@ -680,7 +680,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	back-off or completed shutdown. The node becomes the only voter and the only node in sync, and the others get their votes back when they
 	answer.
 	The command returns when the role begins, one lease after the election. It applies to every group without another master, or with
-	*--group* to that named group. On a master, it only ends the waits for unreachable nodes.
+	*--group* to that named group. On a master, it only ends the waits for unreachable nodes, and lets *cssc-postgresql*(8) replace a lost
+	in-sync set.
 
 	An eligible node refuses it only while another master answers, or a former one whose services have not stopped. Switch that node off
 	first. A node that only the witness reaches counts as a master.
@@ -986,8 +987,8 @@ or else to the default one, with these exceptions:
   for one group.
 - A service that is added with *--role all* counts for every group, unless *--group* names one, which may be *default*.
 - A unit or an address of the cluster implies its group. A change with another *--group* is refused.
-- *pause*, *resume*, *failover --fenced* and *voter reset* apply to all groups unless one is selected, which cannot be *default*.
-  *--accept-data-loss* always applies to one group.
+- *pause*, *resume*, *failover --fenced*, *failover --last-resort* and *voter reset* apply to all groups unless one is selected, which
+  cannot be *default*. *--accept-data-loss* always applies to one group.
 - *unlock* unlocks the machine, and ends its back-off in all groups. With *--group* it only ends the back-off in that one.
 - The other commands of a machine or the cluster, such as *lock*, *shutdown*, *apply* and *node add*, refuse *--group*. They and *unlock*
   ignore *CSSC_GROUP*.

@@ -4,6 +4,8 @@ package postgresql_test
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -19,6 +21,7 @@ func TestTrialPostgreSQLRestoredMaster(t *testing.T) {
 		databaseCase{"files-with-a-witness", restoreFiles},
 		databaseCase{"snapshot-in-a-pair", restoreSnapshotInPair},
 		databaseCase{"sole-voter", restoreSoleVoter},
+		databaseCase{"without-state", restoreWithoutState},
 	)
 }
 
@@ -71,6 +74,40 @@ func restoreSoleVoter(t *testing.T, d *database.Database, master, vice *lab.Node
 	d.AwaitInSync(master, vice, true)
 	vice.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
 	master.Run(t, "systemctl", "restart", harness.AgentUnit)
+}
+
+// restoreWithoutState founds a new cluster on the old data: first by a reset, which accepts no loss, and then by the last resort alone.
+func restoreWithoutState(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	_, _, _ = master.Exec("cssc", "witness", "remove", "--yes") // an earlier case may have done that
+	d.Settle("without the witness")
+	backup := master.BackUp(t)
+	d.Query(master, "create table after_backup as select 'irreplaceable'")
+	d.CutPower(t, master, vice)
+	for _, resetsFirst := range []bool{true, false} {
+		d.Writers.Forget()
+		master.Restore(t, backup)
+		if err := os.RemoveAll(filepath.Join(master.Root(), "var/lib/cssc")); err != nil {
+			t.Fatal(err)
+		}
+		master.PowerOn(t)
+		awaitOutput(t, master, "cssc voter reset", "cssc", "status")
+		if resetsFirst {
+			harness.AwaitSuccess(t, master, "cssc voter reset --yes")
+			awaitOutput(t, master, "newer data, run: cssc failover --last-resort", "cssc", "status")
+		}
+		master.Run(t, "cssc", "failover", "--last-resort", "--yes")
+		d.AwaitWrites("with the old data")
+		awaitOutput(t, master, "master_ready=yes", "cssc", "status")
+		if resetsFirst {
+			d.CutPower(t, master)
+		}
+	}
+	master.Run(t, "grep", "-q", "voter", "/var/lib/cssc-postgresql/record.json")
+	vice.PowerOn(t)
+	awaitOutput(t, master, "cssc merge", "cssc", "status")
+	harness.AwaitSuccess(t, master, "cssc merge --yes")
+	d.AwaitInSync(master, vice, true)
+	vice.Run(t, "sh", "-c", "grep -rq irreplaceable "+d.Data+".kept-*/")
 }
 
 // awaitLaterMark waits until the other node has saved that the node has saved again.

@@ -109,6 +109,9 @@ func (m *Machine) probed(task Action, result Finished) {
 	if result.Failure != "" || result.Source.Term != task.Term || m.data == nil {
 		return
 	}
+	if m.data.Voter != "" && m.view.Voter == "" && len(m.view.Members) == 0 { // the agent shows the voter with the set
+		return
+	}
 	if m.follower.obstacle != "" || result.Source.Obstacle != "" { // it explains the failed starts
 		m.follower.failedStarts = 0
 	}
@@ -147,6 +150,8 @@ func (m *Machine) compare(source *Source) Action {
 		return Action{Kind: Copy, Keep: true, Reason: "the primary was promoted with --accept-data-loss"}
 	case data.Origin.Adoption != source.Origin.Adoption:
 		return Action{Kind: Copy, Keep: true, Reason: "the primary has adopted other data"}
+	case m.isOfFormerVoter():
+		return Action{Kind: Copy, Keep: true, Reason: "this node was restored or has lost its state since it ran the primary"}
 	case !isAncestor && !isCurrent, isCurrent && isAnswer && at.LSN > source.Position.LSN:
 		return Action{Kind: Copy, Keep: true, Reason: "this node has transactions that are unknown to the primary"}
 	case m.server == nil && data.State == DataPrimary:
@@ -160,6 +165,12 @@ func (m *Machine) compare(source *Source) Action {
 	default:
 		return m.compareAncestor(source)
 	}
+}
+
+// isOfFormerVoter reports whether a primary may have acknowledged commits of which the cluster knows nothing. Positions cannot show that:
+// a restored primary writes other records at the same places of the same timeline.
+func (m *Machine) isOfFormerVoter() bool {
+	return m.server == nil && m.data.State == DataPrimary && m.data.Voter != "" && m.view.Voter != "" && m.data.Voter != m.view.Voter
 }
 
 // compareAncestor decides for a standby that has replayed nothing which the source lacks.

@@ -139,9 +139,7 @@ func (m *Machine) lead() {
 	case s != nil && s.sample != nil && s.sample.IsPrimary:
 		m.replicate()
 	case !m.isMember(m.view.Self) && (s == nil || !s.mayBePrimary):
-		if m.isDue(m.leader.since+viewDelay) && m.call == CallPromote {
-			m.answer(m.Problem())
-		}
+		m.awaitMembership()
 	case s == nil && m.data.State == DataPrimary:
 		m.startPrimary()
 	case s == nil && m.data.State == DataStandby:
@@ -150,6 +148,19 @@ func (m *Machine) lead() {
 		m.inspectAgain()
 	default:
 		m.awaitPrimary(s)
+	}
+}
+
+// awaitMembership replaces a lost set if an operator has chosen these data. The count of accepted losses is lost with the set, so only an
+// adoption makes the other nodes keep theirs.
+func (m *Machine) awaitMembership() {
+	switch mayAdopt := m.view.IsDataChosen && len(m.view.Members) == 0; {
+	case mayAdopt && m.server != nil:
+		m.stop("its data begin a new in-sync set")
+	case mayAdopt && (m.data.State == DataPrimary || m.data.State == DataStandby):
+		m.run(Action{Kind: Adopt, Term: m.leader.term, MustBranch: m.data.State == DataPrimary})
+	case m.isDue(m.leader.since+viewDelay) && m.call == CallPromote:
+		m.answer(m.Problem())
 	}
 }
 

@@ -46,8 +46,9 @@ type Machine struct {
 	task       Action
 	isCanceled bool
 	retryAt    time.Duration
-	// lastFailure is that of the last task, if it failed.
-	lastFailure string
+	// lastFailure is that of the last task, if it failed. hasAskedPrimary means that it was a question to another node.
+	lastFailure     string
+	hasAskedPrimary bool
 
 	// data is nil while unknown, server while none runs.
 	data   *Data
@@ -215,6 +216,9 @@ func (m *Machine) isDue(at time.Duration) bool {
 }
 
 func (m *Machine) run(task Action) {
+	if task.Kind == StartPrimary || task.Kind == Promote {
+		task.Voter = m.view.Voter
+	}
 	m.task, m.isCanceled = task, false
 	m.out = append(m.out, task)
 }
@@ -305,8 +309,8 @@ func (m *Machine) finished(result Finished) {
 
 		return
 	}
-	m.lastFailure = result.Failure
-	if result.Failure != "" && !m.isCanceled && !slices.Contains([]Kind{Probe, Peek, Vouch}, task.Kind) {
+	m.lastFailure, m.hasAskedPrimary = result.Failure, slices.Contains([]Kind{Probe, Peek, Vouch}, task.Kind)
+	if result.Failure != "" && !m.isCanceled && !m.hasAskedPrimary {
 		m.retryAt = max(m.retryAt, m.now+retryDelay)
 	}
 	m.applyResult(task, result)
@@ -332,6 +336,11 @@ func (m *Machine) applyResult(task Action, result Finished) {
 	case Add, Remove:
 		m.leader.written(task, hasFailed, m.now)
 		m.leader.committedAt = m.now // nobody has asked the server meanwhile
+	case Adopt:
+		m.data, m.retryAt = nil, m.now+retryDelay // the view has yet to show the set
+		if !hasFailed {
+			m.leader.since, m.leader.committedAt = m.now, m.now
+		}
 	case Probe, Peek:
 		if task.Kind == Probe {
 			m.probed(task, result)

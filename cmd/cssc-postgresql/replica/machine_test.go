@@ -192,3 +192,58 @@ func TestSynchronousHandoverNeedsTheLastRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestLostSetIsReplacedOnlyOnAnOperatorsWord(t *testing.T) {
+	t.Parallel()
+	starts := map[replica.DataState]replica.Kind{replica.DataPrimary: replica.StartPrimary, replica.DataStandby: replica.StartStandby}
+	for state, start := range starts {
+		d := &driver{Machine: replica.New(replica.Config{HangTimeout: time.Minute}), t: t, now: time.Second}
+		view, found := replica.View{Self: "n1", Master: "n1", Term: 2, IsMaster: true, IsReady: true}, replica.Data{State: state}
+		d.step(view)
+		d.finish(replica.Inspect, replica.Finished{Data: found})
+		d.now = d.Wake()
+		if d.step(replica.Tick{}); d.task.Kind != 0 || !strings.Contains(d.Problem(), "--last-resort") {
+			t.Fatalf("task %+v and problem %q, want only the way out", d.task, d.Problem())
+		}
+		view.IsDataChosen, view.Members = true, []string{"n2"}
+		if d.step(view); d.task.Kind != 0 {
+			t.Fatalf("task %+v beside a set that lacks this node", d.task)
+		}
+		view.Members = nil
+		if d.step(view); d.task.Kind != replica.Adopt || d.task.MustBranch != (state == replica.DataPrimary) {
+			t.Fatalf("task %+v, want an adoption", d.task)
+		}
+		d.finish(replica.Adopt, replica.Finished{})
+		view.Members = []string{"n1"}
+		d.step(view)
+		d.finish(replica.Inspect, replica.Finished{Data: found})
+		d.finish(start, replica.Finished{})
+	}
+}
+
+func TestPrimaryOfAFormerVoterKeepsItsData(t *testing.T) {
+	t.Parallel()
+	source := replica.Source{Term: 2, Position: replica.Position{Timeline: 2, LSN: 300}, Ends: map[uint32]replica.LSN{1: 200}}
+	data := replica.Data{State: replica.DataPrimary, IsClean: true, Position: replica.Position{Timeline: 1, LSN: 100}, Voter: "old"}
+	for voter, want := range map[string]bool{"old": false, "": false, "new": true} {
+		d := newDriver(t, "n2", data)
+		d.step(replica.View{Self: "n1", Master: "n2", Term: 2})
+		d.finish(replica.Probe, replica.Finished{Source: source})
+		d.step(replica.View{Self: "n1", Master: "n2", Term: 2, Members: []string{"n2"}, Voter: voter})
+		d.finish(replica.Probe, replica.Finished{Source: source})
+		if task := d.next(); task.Keep != want {
+			t.Errorf("as the voter %q: task %+v", voter, task)
+		}
+	}
+}
+
+func TestSilentPrimaryIsNoFaultOfTheStandby(t *testing.T) {
+	t.Parallel()
+	d := newDriver(t, "n2", replica.Data{State: replica.DataPrimary})
+	d.finish(replica.Probe, replica.Finished{Failure: "timeout"})
+	for master, want := range map[string]string{"n2": "waiting for the primary on n2: timeout", "": "waiting for a primary"} {
+		if d.step(replica.View{Self: "n1", Master: master, Term: 2}); d.Rows()[0].State != want {
+			t.Errorf("state %q, want %q", d.Rows()[0].State, want)
+		}
+	}
+}

@@ -67,6 +67,10 @@ func (m *Machine) defect() string {
 	case m.server != nil && m.server.delay != "" && !m.leads():
 		return m.server.delay
 	case m.leads() && m.leader.term == m.view.Term && !m.isMember(m.view.Self) && m.now >= m.leader.since+viewDelay:
+		if len(m.view.Members) == 0 {
+			return advice.NoSetForPrimary
+		}
+
 		return advice.PrimaryOutOfSync
 	default:
 		return ""
@@ -144,8 +148,12 @@ func (m *Machine) state() string {
 		return "streaming; the replay waits for a reader"
 	case s != nil && s.sample.IsStreaming:
 		return "streaming"
+	case m.lastFailure == "", m.hasAskedPrimary && m.view.Master == "":
+		return "waiting for a primary"
+	case m.hasAskedPrimary:
+		return "waiting for the primary on " + m.view.Master + ": " + m.lastFailure
 	default:
-		return cmp.Or(m.lastFailure, "waiting for a primary")
+		return m.lastFailure
 	}
 }
 
@@ -175,6 +183,8 @@ func (a *Action) Describe() string {
 		return "add " + nodes + " to the in-sync set: " + a.Reason
 	case Remove:
 		return "remove " + nodes + " from the in-sync set: " + a.Reason
+	case Adopt:
+		return "create the in-sync set: an operator has chosen the data of this node"
 	case Rewind:
 		return "rewind to the history of " + a.Node + ": " + a.Reason
 	case Copy:

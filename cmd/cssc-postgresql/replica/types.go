@@ -43,6 +43,10 @@ type View struct {
 	Peers, Members []string
 	// Overrides counts how often an operator has accepted a loss of data.
 	Overrides uint64
+	// IsDataChosen means that an operator has chosen the data of this master, even if others are newer.
+	IsDataChosen bool
+	// Voter changes when the node loses its state or learns that it was restored. It is empty if the agent does not show it.
+	Voter string
 	// Successor is the node to which a running operation hands over, if any.
 	Successor string
 	// IsShutdown means that this operation shuts the node down.
@@ -89,6 +93,8 @@ type Data struct {
 	// Position is, for a standby, how far it has replayed at least.
 	Position Position
 	Origin   Origin
+	// Voter is View.Voter of the last start or promotion of a primary, or empty.
+	Voter string
 }
 
 // Sample is an answer of the local server.
@@ -200,6 +206,8 @@ const (
 	Add
 	// Remove removes Nodes from the in-sync set, in Term. After an error the outcome is unknown.
 	Remove
+	// Adopt gives the data a new Origin.Adoption, and then creates the in-sync set in Term.
+	Adopt
 	// Maintain creates the role for replication, and drops the slots that are invalid or belong to none of Nodes.
 	Maintain
 	// Probe asks Node for a Source, and creates this node's slot there.
@@ -233,8 +241,10 @@ type Action struct {
 	Nodes    []string
 	Keep     bool
 	Fork     Position
-	// MustBranch makes StartPrimary begin a new timeline.
+	// MustBranch makes StartPrimary, or the one after Adopt, begin a new timeline.
 	MustBranch bool
+	// Voter is saved as Data.Voter by StartPrimary and Promote.
+	Voter string
 	// Reason is a text for the log, Failure one for the caller.
 	Reason, Failure string
 }

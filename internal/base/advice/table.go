@@ -112,6 +112,7 @@ const (
 	OperationHeld           = "it is held: %s; run: cssc sequence retry, skip or abort"
 	StartFirst              = "[node-left] the node is down; run: {cssc start}"
 	EndHoldFirst            = "[held] %v is held at level %v: %s; first run: {cssc sequence retry}, skip or abort\n{cssc sequence skip}{cssc sequence abort}"
+	GroupsFirst             = "if the advice for another group accepts a loss of data, follow that first"
 	NoMasterToSwitch        = "[no-master] this node is %v, and no master is known; run: {cssc explain}"
 	UnknownNode             = "[unknown-node] %s is not in the node table; to list the nodes, run: {cssc node list}"
 	AwaitReplication        = "[not-in-sync] %s; wait for the replication, see: {cssc insync list}"

@@ -32,7 +32,7 @@ func Standing(status *levels.Status) []levels.Problem {
 	}
 	list = slices.Concat(list, pauseProblems(status), stoppedProblems(status), clusterProblems(status), ownProblems(status))
 	for i := range list {
-		list[i] = InGroup(status.Group, excuseIdle(status, afterGroups(status, list[i])))
+		list[i] = InGroup(status.Group, excuseIdle(status, list[i]))
 	}
 
 	return list

@@ -51,7 +51,7 @@ func masterProblems(status *levels.Status) []levels.Problem {
 		if why := whyText(status); why != "" {
 			text += " (" + why + ")"
 		}
-		text += ": the services of the master role cannot start"
+		text += ": the services of the master role cannot start" + groupsFirst(status)
 		commands := []string{advice.Explain}
 		if unlock := unlockCommand(status); unlock != "" {
 			text, commands = text+"; each reachable node that could be master is locked; run: "+unlock, append(commands, unlock)

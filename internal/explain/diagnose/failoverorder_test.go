@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -9,14 +10,11 @@ import (
 
 func TestFailoverComesAfterTheGroupsThatWouldRefuseIt(t *testing.T) {
 	t.Parallel()
-	const plain = "only if n1 is off, run: cssc failover --fenced n1"
-	for ofGroup, want := range map[string]string{
-		plain: plain,
-		"run: cssc failover --group db --accept-data-loss --fenced n1": "first follow the advice for group db, then run: cssc failover --fenced",
-	} {
-		status := &levels.Status{Groups: []levels.GroupView{{Name: "db", Diagnosis: []levels.Problem{{Text: ofGroup}}}}}
-		if got := afterGroups(status, levels.Problem{Text: plain}).Text; !strings.Contains(got, want) {
-			t.Errorf("advice %q, want %q", got, want)
+	for master, want := range map[levels.NodeID]bool{"": true, "n2": false} {
+		status := &levels.Status{}
+		status.State, status.Headless, status.Groups = levels.StateUp, true, []levels.GroupView{{Name: "db", Master: master}}
+		if got := fmt.Sprint(Attention(status)); strings.Contains(got, "follow that first") != want {
+			t.Errorf("with the master %q in the group: %q", master, got)
 		}
 	}
 }

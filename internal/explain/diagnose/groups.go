@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -43,20 +42,13 @@ func excuseIdle(status *levels.Status, problem levels.Problem) levels.Problem {
 	return problem
 }
 
-// afterGroups puts the default group's failover last. It goes to all groups, and one that needs an accepted loss would refuse it.
-func afterGroups(status *levels.Status, problem levels.Problem) levels.Problem {
-	if !strings.Contains(problem.Text, "--fenced") {
-		return problem
-	}
-	needsLoss := func(p levels.Problem) bool { return strings.Contains(p.Text, "--accept-data-loss") }
-	first := lists.FilterMap(status.Groups, func(group levels.GroupView) (string, bool) {
-		return "group " + group.Name, slices.ContainsFunc(group.Diagnosis, needsLoss)
-	})
-	if len(first) > 0 {
-		problem.Text = strings.Replace(problem.Text, ", run: ", ", first follow the advice for "+strings.Join(first, " and ")+", then run: ", 1)
+// groupsFirst orders the advice. The default group's failover goes to all groups, and one that needs an accepted loss would refuse it.
+func groupsFirst(status *levels.Status) string {
+	if status.Quorate || !slices.ContainsFunc(status.Groups, func(group levels.GroupView) bool { return group.Master == "" }) {
+		return ""
 	}
 
-	return problem
+	return "; " + advice.GroupsFirst
 }
 
 // OfGroups returns the problems of Status.Groups, without the warnings that the default group has too.

@@ -71,6 +71,8 @@ func (m *Machine) startMarks(options Options) {
 	}
 }
 
+func (m *Machine) rememberLease() { m.marking.hadLease = m.marking.hadLease || m.Lease().Term != 0 }
+
 // countSave precedes each save.
 func (m *Machine) countSave() {
 	if m.state.Saves == 0 {

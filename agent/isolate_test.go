@@ -37,6 +37,29 @@ func TestLevelsStartAgainAfterIsolate(t *testing.T) {
 	}
 }
 
+// TestIsolateIsRemembered lets one target return before the sync, as it does when the recovery restarts a member.
+func TestIsolateIsRemembered(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		w.addMember("init-1", "a.service")
+		r := w.startAgent()
+		defer r.end()
+		w.waitUp()
+		time.Sleep(3 * resync.BusyInterval)
+		w.set(func() {
+			delete(w.active, "a.service")
+			w.lost = []levels.Target{levels.PlainTarget("master"), {Group: "init", Level: 1}, levels.ReadyTarget()}
+			w.active[names.AgentUnit] = w.now()
+		})
+		w.changed <- struct{}{}
+		w.waitStatus("the loss", func(s *levels.Status) bool { return len(s.LostTargets) == 3 })
+		w.set(func() { w.lost = w.lost[1:] })
+		time.Sleep(3 * resync.BusyInterval)
+		if !w.isActive("a.service") {
+			t.Error("the service stays stopped")
+		}
+	})
+}
+
 // TestMasterStoppedWithItsLevelsReleasesItsTerm stops the agent of the master as an isolate does. The vice takes over at once, unless a
 // unit does not stop or a level is left. The former master returns without its role.
 func TestMasterStoppedWithItsLevelsReleasesItsTerm(t *testing.T) {

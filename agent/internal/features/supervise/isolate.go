@@ -14,33 +14,38 @@ import (
 type isolatePart struct {
 	*feature
 
-	// isHandled is set from the request of a sync until a target is active again.
-	isHandled bool
+	// isDue is set from the loss of all targets until the sync, because the recovery may start one of them in between.
+	// isHandled is set from that sync until a target is active again.
+	isDue, isHandled bool
 }
 
 func (p *isolatePart) joinResync(query *resync.Query) host.Resync {
-	var areAllLost, agentStays bool
+	var agentStays bool
 
 	return host.Resync{After: func(ctx context.Context) {
-		if areAllLost = query.Err == nil && len(query.Lost) > 1 && len(query.Lost) == len(query.Expected); areAllLost {
+		if query.Err == nil && len(query.Lost) > 0 {
 			active, _ := p.Units.Port.Active(ctx, []string{names.AgentUnit}) // a shutdown and rescue mode give it a stop job
 			_, agentStays = active[names.AgentUnit]
 		}
 	}, Apply: func() {
-		switch {
-		case !areAllLost:
-			p.isHandled = p.isHandled && query.Err != nil
-		case p.isHandled:
-		case !agentStays || !p.maySync() || len(p.View.LostTargets) < len(query.Lost): // a sync starts what the levels know as lost
-			p.Resync.Within(resync.BusyInterval)
-		default:
-			p.PushThen(levels.SyncRequested{}, func(err error) { p.isHandled = err == nil })
+		if query.Err == nil {
+			p.follow(query, agentStays)
 		}
 	}}
 }
 
-func (p *isolatePart) maySync() bool {
+func (p *isolatePart) follow(query *resync.Query, agentStays bool) {
 	status := p.Status()
-
-	return !p.Startup.MustResume() && !p.strays.mayChangeRole() && status != nil && status.Pause == nil && status.Master != ""
+	mayStart := status != nil && status.Pause == nil && status.Master != "" // or else an operator may start and stop units meanwhile
+	areAllLost := len(query.Lost) > 1 && len(query.Lost) == len(query.Expected)
+	p.isHandled = p.isHandled && areAllLost
+	p.isDue = areAllLost && !p.isHandled || p.isDue && mayStart && len(query.Lost) > 0
+	switch {
+	case !p.isDue:
+	case !agentStays, !mayStart, p.Startup.MustResume(), p.strays.mayChangeRole(),
+		len(p.View.LostTargets) < len(query.Lost): // a sync starts what the levels know as lost
+		p.Resync.Within(resync.BusyInterval)
+	default:
+		p.PushThen(levels.SyncRequested{}, func(err error) { p.isDue, p.isHandled = err != nil, err == nil })
+	}
 }

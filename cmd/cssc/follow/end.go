@@ -51,8 +51,9 @@ func endingText(mode levels.Mode) string {
 
 // ended reports the result of the agent.
 func (f *follower) ended(operation levels.OperationView) error {
+	leavesFirst := f.remote && operation.Kind == levels.OperationClusterShutdown // and so cannot see the master stop
 	switch {
-	case operation.Result == levels.ResultDone && endsSystem(f.request):
+	case operation.Result == levels.ResultDone && (endsSystem(f.request) || leavesFirst):
 		return f.endShutdown()
 	case operation.Result == levels.ResultDone:
 		return f.succeed(operation.Result, f.doneText(operation))

@@ -249,3 +249,19 @@ func TestLocalEventsDoNotEndRemoteOperation(t *testing.T) {
 		}
 	}
 }
+
+// TestStandbyDoesNotClaimTheEndOfAllNodes follows a shutdown of all nodes on a node that leaves before the master has stopped.
+func TestStandbyDoesNotClaimTheEndOfAllNodes(t *testing.T) {
+	t.Parallel()
+	request := dbusapi.OperationRequest{Kind: levels.OperationClusterShutdown, Mode: levels.ModeNoboot}
+	for master, want := range map[levels.NodeID]string{"n1": "all nodes are shut down", "n2": "continues on n2"} {
+		status := clitest.ScenarioUp()
+		status.State = levels.StateDown
+		status.Operations = []levels.OperationView{{ID: 5, Kind: request.Kind, Node: master, Result: levels.ResultDone}}
+		port := &fakePort{answers: []func() (*levels.Status, error){func() (*levels.Status, error) { return status, nil }}}
+		var out bytes.Buffer
+		if err := Operation(t.Context(), clitest.NewApp(&out, &out), port, request); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("with the master %s: got %q, %v; want %q", master, &out, err, want)
+		}
+	}
+}

@@ -81,10 +81,11 @@ func TestTrialStuckGroupFailsAShutdownOfAll(t *testing.T) {
 	t.Parallel()
 	c, nodes := newMountCluster(t, 2, "db", "")
 	fixture.OccupyMount(c.Cluster, nodes[1])
-	c.run(nodes[0], 1, "timeout 60 cssc shutdown --noboot --all --yes", "for the reason: cssc log|srv-data.mount")
-	harness.AwaitSuccess(t, nodes[0], "cssc log | grep 'failed.*srv-data.mount'")
+	c.run(nodes[1], 1, "timeout 60 cssc shutdown --noboot --all --yes", "for the reason: cssc log|srv-data.mount")
+	harness.AwaitSuccess(t, nodes[1], "cssc log | grep 'failed.*srv-data.mount'")
 	c.awaitPlace("db", "n2")
 	c.awaitPlace("web", "n2")
+	c.run(nodes[0], 0, "cssc start") // it has left before the master
 	c.awaitWhole()
 	if starts := strings.Fields(c.read("db.starts")); len(starts) > 1+len(nodes) {
 		t.Errorf("db has started %d times, but each node may try only once", len(starts))

@@ -176,6 +176,8 @@ func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, r
 		return state.Node == r.feature.Self() && !state.Alive
 	})
 	switch left := r.hasLeft(); {
+	case left && isOffline && r.shown.Kind == levels.OperationClusterShutdown && r.feature.Group == "":
+		return levels.ResultDone, fmt.Sprintf("this node has done its part and left; only %s has the result for all nodes", r.shown.Node)
 	case left && (r.shown.Kind == levels.OperationShutdown || r.shown.Kind == levels.OperationClusterShutdown):
 		return levels.ResultDone, ""
 	case left && !isOffline: // to a node without gossip, all others seem to have left

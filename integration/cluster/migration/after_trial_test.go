@@ -89,7 +89,7 @@ func TestTrialBackupFromBeforeTheMove(t *testing.T) {
 	fixture.AwaitPage(t, s.Lab, s.n1)
 	s.n2.Restore(t, backup)
 	s.n2.PowerOn(t)
-	harness.AwaitSuccess(t, s.n2, "! systemctl is-enabled keepalived && ! systemctl is-active keepalived")
+	s.awaitKeepalived(false)
 	s.awaitHealth()
 	s.Expect(s.n2, 1, "ip -o address | grep -F 192.0.2.100/")
 	fixture.AwaitPage(t, s.Lab, s.n1)

@@ -293,6 +293,7 @@ func (m *Machine) handleItemReply(ev ItemReplied) {
 	case ev.Answer == ItemAccepted:
 		item.Number, item.Incarnation = ev.Number, cmp.Or(ev.Incarnation, item.Incarnation)
 		m.set(item, StateAccepted, "")
+		m.handleOwnItemEnd(m.lastOwnEnded) // an operation that fails at once ends before its reply
 	case ev.Answer == ItemUnanswered && item.Attempts < maxAttempts:
 		since := item.Since
 		m.set(item, StateWaiting, "no reply: "+ev.Error)
@@ -320,7 +321,7 @@ func (m *Machine) finishItem(item *PlanItem, result levels.OperationResult, reas
 
 // handleOwnItemEnd applies the end of an operation on this node to the item that started it.
 func (m *Machine) handleOwnItemEnd(ev OperationEnded) {
-	if m.plan == nil {
+	if m.plan == nil || ev.Number == 0 {
 		return
 	}
 	for i := range m.plan.Items {

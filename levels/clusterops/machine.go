@@ -100,7 +100,7 @@ type Machine struct {
 	ownRequests []permitRequest
 	ownPermits  []heldPermit
 	// lastOwnEnded is the newest operation of this node that has ended.
-	lastOwnEnded levels.OperationID
+	lastOwnEnded OperationEnded
 
 	plan  *Plan
 	apply applying

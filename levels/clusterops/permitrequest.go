@@ -172,7 +172,9 @@ func (m *Machine) operationBegun(ev OperationBegun) {
 // because gossip may still show it.
 func (m *Machine) operationEnded(ev OperationEnded) {
 	m.handleOwnItemEnd(ev)
-	m.lastOwnEnded = max(m.lastOwnEnded, ev.Number)
+	if ev.Number > m.lastOwnEnded.Number {
+		m.lastOwnEnded = ev
+	}
 	if !m.releasePermits(func(h heldPermit) bool { return h.number == ev.Number }, ev.Number) {
 		m.reportEnd(PermitID{}, ev.Number)
 	}

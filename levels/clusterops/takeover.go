@@ -105,5 +105,5 @@ func (m *Machine) Idle(master levels.NodeID, term levels.Term) (idle bool, numbe
 	busy := m.cluster.node(m.config.Self).Operation != levels.OperationUnknown || len(m.ownPermits) > 0 || m.plan != nil
 	waiting := slices.ContainsFunc(m.ownRequests, func(a permitRequest) bool { return a.askedMaster == master })
 
-	return known && !busy && !waiting, m.lastOwnEnded
+	return known && !busy && !waiting, m.lastOwnEnded.Number
 }

@@ -227,7 +227,9 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 		node.Boot(t)
 		harness.AwaitSuccess(t, node, "pgrep "+cloneProcesses["server"])
 		harness.AwaitOutput(t, node, "vice="+node.Name, "cssc", "status")
-		harness.AwaitSuccess(t, node, "cssc status >/run/status; grep -q '"+node.Name+" is unhealthy' /run/status && ! grep 'not survive' /run/status")
+		for asked, other := range map[*lab.Node]string{n1: "n2", n2: "n1"} {
+			harness.AwaitSuccess(t, asked, "cssc status | tee /run/status; grep -q '"+other+" is unhealthy' /run/status && ! grep 'not survive' /run/status")
+		}
 	}
 	for _, node := range []*lab.Node{n1, n2} {
 		harness.Shell(t, node, "rm /etc/broken")

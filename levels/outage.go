@@ -48,7 +48,8 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			deferred = cmp.Or(deferred, outage(OutageFailure, member.FailureText()))
 		case !member.Ended:
 			return outage(OutageFailure, member.Unit+" did not start")
-		case member.Outcome == OutcomeFailed && member.Unstarted && stopped.Kind != "": // it waits for that unit now
+		case member.Outcome == OutcomeFailed && stopped.Kind != "" && (member.Unstarted || v.hasStopBelow(member.Target)):
+			// It waits for that unit now.
 		case member.Outcome == OutcomeFailed:
 			return outage(OutageFailure, member.FailureText())
 		case member.Outcome == OutcomeWaiting:
@@ -81,6 +82,14 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 	}
 
 	return cmp.Or(doubt, unanswered)
+}
+
+func (v *View) hasStopBelow(target Target) bool {
+	return slices.ContainsFunc(v.EndedMembers, func(member MemberView) bool {
+		isBelow := member.Target.Group == target.Group && height(member.Target) < height(target)
+
+		return isBelow && member.Outcome == OutcomeDone && !member.Optional
+	})
 }
 
 // isPing reports whether the check of a node may fail only because its target is silent. Any other impairment says more.

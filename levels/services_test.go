@@ -33,3 +33,17 @@ func TestOutageNamesTheStoppedUnitForWhichOthersWait(t *testing.T) {
 		t.Errorf("got %+v, want the stop of db.service", got)
 	}
 }
+
+// Goal: the other nodes, which get only one cause, learn of the stop for which a crashed unit waits.
+func TestStopOfALowerLevelExplainsAnOutage(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[levels.Level]string{3: "db.service", levels.Last: "app.service"} {
+		view := levels.View{EndedMembers: []levels.MemberView{
+			{Unit: "db.service", Target: levels.RoleTarget(levels.RoleMaster, level), Outcome: levels.OutcomeDone, Ended: true},
+			{Unit: "app.service", Target: levels.RoleTarget(levels.RoleMaster, levels.Last), Outcome: levels.OutcomeFailed, Ended: true},
+		}}
+		if got := view.OwnOutage(); got.Name != want {
+			t.Errorf("with a stop at level %v: got %+v, want %s", level, got, want)
+		}
+	}
+}

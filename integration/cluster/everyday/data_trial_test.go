@@ -70,6 +70,7 @@ func (s *dataSite) restore() {
 	harness.AwaitSuccess(s.T, master, "cssc status | grep 'was stopped.*cssc service start.*cssc switchover'")
 	s.WaitCheck(notServing, "cssc service start")
 	s.run(master, "systemctl kill --signal=KILL app")
+	s.WaitCheck(notServing, "killed by signal 9")
 	s.restoreStopped(master, saved)
 	s.WaitCheck(0, "")
 	s.requireNumber(master, saved)

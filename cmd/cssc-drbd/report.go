@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/replicated"
@@ -31,6 +32,8 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 		return "the disk " + s.resource.device + " has failed; see: cssc-drbd(8), journalctl -u " + s.config.Name.unit()
 	case f.IsMarked:
 		return "the disk " + s.resource.device + " has failed, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
+	case isStuck && f.Set == mirror.Set{}:
+		return advice.NoSetForPrimary
 	case isStuck && !f.Set.HasSelf:
 		return "this node is not in the in-sync set " + s.config.Name.component() + "; see: cssc insync list"
 	case isStuck && f.IsUnflushed && f.Disk == mirror.Consistent:

@@ -219,7 +219,7 @@ func viewOf(status *levels.Status, c *config) mirror.View {
 		IsPeerAlive: slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == c.Peer && n.Alive }),
 	}
 	if status.Master == status.Node {
-		view.Term = uint64(status.Term)
+		view.Term, view.IsDataChosen = uint64(status.Term), status.DataChosen
 	}
 	if replication := status.ReplicationOf(c.Name.component()); replication != nil {
 		view.Set = setOf(replication.Members(), status.Node, c.Peer)

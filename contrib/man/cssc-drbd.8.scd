@@ -195,6 +195,10 @@ its services again.
 	does not connect until the master serves from a sound disk. Never resume a snapshot that includes the memory, because DRBD then
 	connects before cssc has noticed the restore.
 
+*The in-sync set is lost or deleted*
+	A new master does not mount the disk, because the other copy may be newer. To continue with its copy, run
+	*cssc failover --last-resort* there, which accepts a loss of data.
+
 *You accept a loss of data*
 	The other copy is *overwritten* when its node returns, because two copies cannot be merged. To save it first, boot that node with
 	the kernel parameter _cssc.standalone_.

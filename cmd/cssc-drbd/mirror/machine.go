@@ -140,6 +140,8 @@ func (m *Machine) promote(f *Facts) Action {
 		switch {
 		case m.set == nil:
 			return Read
+		case m.mayCreateSet():
+			return Remove // this creates the set, with the master in it
 		case m.set.HasSelf && m.isComplete(f):
 		case m.set.HasSelf && f.Link == LinkOff && f.isPeerSecondary() && m.needsPeer(f):
 			return Connect
@@ -164,6 +166,9 @@ func (m *Machine) promote(f *Facts) Action {
 		return PromoteAlone
 	}
 }
+
+// mayCreateSet reports whether the set is lost, and an operator has said which copy counts.
+func (m *Machine) mayCreateSet() bool { return m.facts.IsDataChosen && *m.set == Set{} }
 
 // isComplete reports whether the copy of a member can be promoted without the peer.
 func (m *Machine) isComplete(f *Facts) bool {
@@ -271,7 +276,7 @@ func (m *Machine) CannotPromote() bool {
 	case m.now >= m.promotingSince+PromoteLimit:
 		return true
 	case m.set != nil && !m.set.HasSelf:
-		return true
+		return !m.mayCreateSet()
 	default:
 		return f.IsDamaged() && f.Set.HasPeer && !f.IsPeerDamaged && f.Link != LinkUp
 	}

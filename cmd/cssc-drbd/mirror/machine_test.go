@@ -82,6 +82,28 @@ func TestARestoredCopyYieldsOnlyToASoundPrimary(t *testing.T) {
 	}
 }
 
+func TestOnlyChosenDataReplaceALostSet(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		isChosen bool
+		set      Set
+		want     []Action
+	}{
+		{true, Set{}, []Action{Read, Remove, PromoteAlone}},
+		{false, Set{}, []Action{Read, Wait}},
+		{true, Set{HasPeer: true}, []Action{Read, Wait}},
+	} {
+		var m Machine
+		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: View{Term: 2, Set: c.set, IsDataChosen: c.isChosen}, CalledTerm: 2}
+		for _, want := range c.want {
+			if got := m.Next(time.Minute, facts); got != want || m.CannotPromote() != (want == Wait) {
+				t.Fatalf("%+v: got %v, want %v; gives up: %t", c, got, want, m.CannotPromote())
+			}
+			m.Done(time.Minute, want, Result{Set: c.set})
+		}
+	}
+}
+
 func TestADiskThatHangsIsReported(t *testing.T) {
 	t.Parallel()
 	var m Machine

@@ -53,6 +53,8 @@ type View struct {
 	HasMaster, IsMasterReady bool
 	Set                      Set
 	IsPeerAlive              bool
+	// IsDataChosen means that an operator has chosen the data of this master, even if others are newer.
+	IsDataChosen bool
 	// IsPeerSetUp means that the peer runs this program, and so would mount the file system as master.
 	IsPeerSetUp bool
 	// IsPeerServing and IsPeerDamaged are the peer's reports of Kernel.IsPrimary and Facts.IsDamaged.

@@ -47,6 +47,24 @@ func (n *Node) Restore(t TB, backup Backup, inPlace ...string) {
 	}
 }
 
+// Snapshot saves all disks of a running machine, which is paused meanwhile. The result cuts its power, and rolls the disks back.
+func (v *VM) Snapshot(t TB, data *DataDisk) (rollBack func()) {
+	t.Helper()
+	v.Pause(t)
+	content, err := data.Content(), copyDisk(v.file("disk"), v.file("snapshot"))
+	if v.Resume(t); err != nil {
+		t.Fatalf("take a snapshot of node %s: %v", v.node.Name, err)
+	}
+
+	return func() {
+		v.Kill()
+		data.file.update(func() { data.file.content = content })
+		if err := os.Rename(v.file("snapshot"), v.file("disk")); err != nil {
+			t.Fatalf("roll node %s back: %v", v.node.Name, err)
+		}
+	}
+}
+
 func copyDisk(from, to string) error {
 	return exec.CommandContext(context.Background(), "cp", "--archive", "--no-target-directory", from, to).Run()
 }

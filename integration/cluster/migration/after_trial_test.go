@@ -78,7 +78,7 @@ func TestTrialSoftRebootAfterAMove(t *testing.T) {
 // TestTrialBackupFromBeforeTheMove
 //
 // Goal: a restored node, on which keepalived is enabled again, does not keep the address beside the master.
-// Method: n2 gets its disk from before the move while n1 serves.
+// Method: n2 gets its disk from before the move while n1 serves. Its agent starts only when keepalived has drawn the client away.
 func TestTrialBackupFromBeforeTheMove(t *testing.T) {
 	t.Parallel()
 	s := newScriptedSite(t, ":", "interval 1", "")
@@ -88,7 +88,13 @@ func TestTrialBackupFromBeforeTheMove(t *testing.T) {
 	s.n2.PowerCut(t)
 	fixture.AwaitPage(t, s.Lab, s.n1)
 	s.n2.Restore(t, backup)
-	s.n2.PowerOn(t)
+	s.n2.WriteFile(t, "/etc/systemd/system/cssc-agent.service.d/late.conf", "[Unit]\nConditionPathExists=/run/late\n")
+	s.n2.Boot(t)
+	fixture.AwaitPage(t, s.Lab, s.n2)
+	harness.Shell(t, s.n2, "touch /run/late; systemctl start cssc-agent")
+	started := lab.Now()
+	fixture.AwaitPage(t, s.Lab, s.n1)
+	t.Logf("the client is back at n1 %v after the start of the agent", lab.Now()-started)
 	s.awaitKeepalived(false)
 	s.awaitHealth()
 	s.Expect(s.n2, 1, "ip -o address | grep -F 192.0.2.100/")

@@ -36,8 +36,13 @@ func (f *Feature) follow(ctx context.Context) {
 	w := follower{Feature: f}
 	for ctx.Err() == nil {
 		record := f.record.Load()
-		if !w.report(ctx, record) || record == nil && w.recall(ctx) != nil {
+		if !w.report(ctx, record) {
 			async.Sleep(ctx, peekTimeout)
+
+			continue
+		}
+		if record == nil && w.recall(ctx) != nil {
+			async.Sleep(ctx, idleInterval)
 
 			continue
 		}

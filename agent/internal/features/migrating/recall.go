@@ -12,8 +12,9 @@ import (
 )
 
 // recall repeats this node's part of a move that it has forgotten. Otherwise the old tool would take the addresses beside cssc.
+// It does not wait for the agreed configuration, which may take longer to load than keepalived takes to elect itself.
 func (f *Feature) recall(ctx context.Context) (err error) {
-	if f.hasAddresses() {
+	if f.Config() != nil {
 		for _, tool := range migration.Tools() {
 			err = errors.Join(err, f.recallMoveFrom(peer.WithRequester(ctx, "the agent", ""), tool))
 		}
@@ -22,12 +23,14 @@ func (f *Feature) recall(ctx context.Context) (err error) {
 	return err
 }
 
+// recallMoveFrom fails while no other node answers.
 func (f *Feature) recallMoveFrom(ctx context.Context, tool migration.Tool) error {
 	units, err := f.ports.Units.Read(ctx, tool.Units)
 	if own := (migration.Report{Units: units}); !own.IsActive() && !own.IsEnabled() {
 		return err
 	}
 	others := lists.FilterMap(f.Config().Nodes, func(n config.Node) (levels.NodeID, bool) { return n.Name, n.Name != f.Self() })
+	hasAnswer := false
 	for _, result := range f.read.All(ctx, others, migration.Request{Action: migration.Inspect, Tool: tool.Name}) {
 		if record := migration.Forgotten(f.Self(), tool.Name, &result.Answer); record != nil {
 			return f.locked(ctx, func(ctx context.Context) error {
@@ -39,9 +42,11 @@ func (f *Feature) recallMoveFrom(ctx context.Context, tool migration.Tool) error
 				return f.perform(ctx, tool, migration.Request{Action: migration.Finish})
 			})
 		}
-		if !errors.Is(result.Err, levels.ErrRefused) { // a refusal would only be repeated
-			err = errors.Join(err, result.Err)
-		}
+		err = errors.Join(err, result.Err)
+		hasAnswer = hasAnswer || result.Err == nil || errors.Is(result.Err, levels.ErrRefused)
+	}
+	if hasAnswer {
+		return nil
 	}
 
 	return err

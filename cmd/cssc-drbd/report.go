@@ -32,7 +32,7 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 		return "the disk " + s.resource.device + " has failed; see: cssc-drbd(8), journalctl -u " + s.config.Name.unit()
 	case f.IsMarked:
 		return "the disk " + s.resource.device + " has failed, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
-	case isStuck && f.Set == mirror.Set{}:
+	case isStuck && f.Set == mirror.Set{} && f.Disk != mirror.Inconsistent:
 		return advice.NoSetForPrimary
 	case isStuck && !f.Set.HasSelf:
 		return "this node is not in the in-sync set " + s.config.Name.component() + "; see: cssc insync list"

@@ -167,8 +167,11 @@ func (m *Machine) promote(f *Facts) Action {
 	}
 }
 
-// mayCreateSet reports whether the set is lost, and an operator has said which copy counts.
-func (m *Machine) mayCreateSet() bool { return m.facts.IsDataChosen && *m.set == Set{} }
+// mayCreateSet reports whether the set is lost, and an operator has said which copy counts. A set with only a copy that cannot be
+// promoted would bar the sound one.
+func (m *Machine) mayCreateSet() bool {
+	return m.facts.IsDataChosen && *m.set == Set{} && m.isComplete(&m.facts)
+}
 
 // isComplete reports whether the copy of a member can be promoted without the peer.
 func (m *Machine) isComplete(f *Facts) bool {

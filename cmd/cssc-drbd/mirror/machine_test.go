@@ -123,3 +123,13 @@ func TestADiskThatHangsIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIncompleteCopyReplacesNoLostSet(t *testing.T) {
+	t.Parallel()
+	var m Machine
+	facts := Facts{Kernel: Kernel{Disk: Inconsistent}, View: View{Term: 2, IsDataChosen: true}, CalledTerm: 2}
+	m.Done(time.Minute, m.Next(time.Minute, facts), Result{})
+	if got := m.Next(time.Minute, facts); got != Wait || !m.CannotPromote() {
+		t.Fatalf("got %v, want it to give up", got)
+	}
+}

@@ -189,7 +189,8 @@ func (d *Database) typePage(config Config) {
 	}
 	if flag := " --group " + config.Group; config.Group != "" {
 		replacements = append(replacements, "n1# su", "n2# su", "n2# cssc-postgresql join", "n1# cssc-postgresql join", "n2 is in", "n1 is in",
-			"n1# cssc address add", "n1# cssc group add "+config.Group+" --prefer n2\nn1# cssc address add"+flag,
+			"n1# cssc address add", "n1# cssc status && cssc group add "+config.Group+" --dry-run\n"+ // repeated until a witness answers
+				"n1# cssc group add "+config.Group+" --prefer n2\nn1# cssc address add"+flag,
 			"n1# cssc-postgresql init", "n2# cssc-postgresql init"+flag, "# cssc insync list", "# cssc insync list"+flag,
 			"n1    yes      …    primary, synchronous", "n2    yes      …    primary, synchronous", "n2    yes      …    streaming", "n1    yes      …    streaming")
 	}

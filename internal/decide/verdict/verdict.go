@@ -147,6 +147,8 @@ func (m *Machine) startPeriod(a Attempt) time.Duration {
 		return m.order.Check.StartPeriod
 	case m.occupiedFor > 0:
 		return max(m.order.Check.StartPeriod, m.order.StartTimeout, a.StartTime)
+	case m.order.Check.Wait: // the start has ended with a pass, which only the unit has seen
+		return m.order.Check.StartPeriod
 	default:
 		return max(m.order.Check.StartPeriod, m.order.StartTimeout)
 	}

@@ -14,7 +14,7 @@ import (
 // "x" finds it crashed, "w" gets no answer while it works or waits for a disk, and "S" is a start of the unit before the next attempt.
 // The result has the first letter of each state, "b" for a failed backend or a busy unit, or "c" for a failed command.
 func play(order checkwire.Order, attempts string) (states string, last checkwire.Result) {
-	order.Check = config.HealthCheck{Unit: "a.service", Fall: 3, Rise: 2, StartPeriod: 4 * time.Second}
+	order.Check = config.HealthCheck{Unit: "a.service", Fall: 3, Rise: 2, StartPeriod: 4 * time.Second, Wait: order.Check.Wait}
 	m, next := New(order), Attempt{At: time.Unix(1000, 0)}
 	var letters []byte
 	for _, step := range attempts {
@@ -119,5 +119,16 @@ func TestWorkBeforeAHangIsNoSignOfLife(t *testing.T) {
 	}
 	if got := m.Result(); got.State != levels.CheckFailing || got.Failure != "" {
 		t.Errorf("got %+v, want a silent failure", got)
+	}
+}
+
+func TestAwaitedCheckDoesNotGetTheTimeOfItsLevelAgain(t *testing.T) {
+	t.Parallel()
+	order := checkwire.Order{StartTimeout: 8 * time.Second}
+	order.Check.Wait = true
+	for attempts, want := range map[string]string{"+S-------": "puuuuuuf", "+Swwwwwww": "puuuuuuu"} {
+		if got, _ := play(order, attempts); got != want {
+			t.Errorf("%s gives %s, want %s", attempts, got, want)
+		}
 	}
 }

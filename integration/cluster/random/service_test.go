@@ -50,7 +50,7 @@ func newServiceTrial(t *testing.T, recovery time.Duration) *serviceTrial {
 	s := &serviceTrial{randomChanges: &randomChanges{AddressCluster: &fixture.AddressCluster{Cluster: harness.NewStoppedCluster(t, config, 2*time.Second)}}}
 	for _, node := range s.Members() {
 		harness.NodeOf(t, node).InstallUnit(trialWebUnit, "[Service]\nType=notify\nExecStart=/usr/bin/probe web :8080 "+fixture.WebBrokenFile+
-			"\nTimeoutStopSec=2s\n[Install]\nWantedBy=cssc-master-0.target\n")
+			"\nTimeoutStartSec=10s\nTimeoutStopSec=2s\n[Install]\nWantedBy=cssc-master-0.target\n")
 	}
 	s.Boot(t)
 	s.HostAddress(t)

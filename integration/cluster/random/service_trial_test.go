@@ -40,5 +40,6 @@ func TestTrialRandomServiceFaults(t *testing.T) {
 		}
 		s.play(steps...)
 	}
+	s.try(s.WaitRoles().Vice, "cssc", "sequence", "retry", "promote") // a failed start marks a standby until an operator clears it
 	s.requireGreen()
 }

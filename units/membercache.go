@@ -156,9 +156,7 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 	if err != nil {
 		return nil, fmt.Errorf("list members: %w", err)
 	}
-	if known {
-		d.memberCache.store(version, members)
-	}
+	d.memberCache.store(version, members) // also without a time stamp, because contains and groupsOf have no other source
 
 	return members, nil
 }

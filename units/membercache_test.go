@@ -58,6 +58,23 @@ func TestMembersCacheEndsWithAChange(t *testing.T) {
 	read("still none", 1)
 }
 
+// TestMembersAreKnownWithoutALoadTime plays systemd 249. The driver must recognize a member there too, and must not trust the stored
+// list for a start.
+func TestMembersAreKnownWithoutALoadTime(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {}})
+	d := newDriver(t, f)
+	if _, err := d.Members(limited(t)); err != nil || !d.memberCache.contains("a.service") {
+		t.Fatalf("a.service is not known as a member; error: %v", err)
+	}
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"b.service": {}})
+	w := background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
+		return d.Start(ctx, levels.StartUnits{Target: level(0)}, report)
+	})
+	wantMembers(t, w.wait(t), map[string]string{"b.service": "done"})
+}
+
 // TestStartNeedsFewCalls checks the sequence of D-Bus calls of a start and a stop. One call
 // reads the target, one requests the jobs and one reads the members' states. A start with known members
 // requests the jobs at once.

@@ -152,6 +152,7 @@ func (o *orderBuilder) render(r targetSpec) string {
 	if r.target.Momentary() {
 		text.WriteString("StopWhenUnneeded=yes\n")
 	}
+	writeNames(&text, "Wants", o.installed.upheld(unit))
 	writeNames(&text, "After", o.installed.loaded(o.after[unit]))
 	writeNames(&text, "Before", o.before[unit])
 

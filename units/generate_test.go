@@ -89,6 +89,18 @@ func TestGenerateRendersEveryTarget(t *testing.T) {
 	}
 }
 
+func TestTargetWantsWhatItUpholds(t *testing.T) {
+	t.Parallel()
+	root := writeTree(t, map[string]string{
+		"a.service": "", "b.service": "",
+		"/etc/systemd/system/cssc-master.target.d/x.conf": "[Unit]\nUpholds=a.service\nRequires=b.service\n",
+	})
+	text := Generate(defaultLevelRanges(), Scan(root)).Files["cssc-master.target"]
+	if got := strings.Join(namesIn(text, "Wants"), " "); got != "a.service" {
+		t.Errorf("Wants=%s, want a.service", got)
+	}
+}
+
 // TestGenerateOrdersTargetsBeforeHigherMembers covers empty levels, role levels, drop-ins, masks,
 // aliases, instances and broken links.
 func TestGenerateOrdersTargetsBeforeHigherMembers(t *testing.T) {

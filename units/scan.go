@@ -232,6 +232,17 @@ func openTree(root string, path []string) *tree {
 	return t
 }
 
+// upheld returns the members that a target has by Upholds=. systemd 249 and 250 start them, but do not show that dependency on the bus.
+// So the target must also want them, or agent and guard would never stop them.
+func (i *Installed) upheld(target string) []string {
+	if i.tree == nil || len(i.Wanted[target]) == 0 {
+		return nil
+	}
+	upheld := lists.Map(unitsIn(i.tree.options(target), "Upholds"), i.tree.canonical)
+
+	return lists.Filter(i.Wanted[target], func(member string) bool { return slices.Contains(upheld, member) })
+}
+
 // wanted returns the units that a target wants or requires, sorted.
 func (t *tree) wanted(target string) []string {
 	return sortedSet(append(t.wantedByFiles(target), t.listed[target]...))

@@ -241,7 +241,7 @@ func (s *session) readSome(ctx context.Context, listed []string, propertiesOf fu
 			err := calls[0].Store(&value)
 			calls = calls[1:]
 			if isRemote(err, busName+".Error.UnknownProperty") {
-				continue // as Upholds before version 249
+				continue // as Upholds before version 251
 			}
 			if err != nil {
 				return nil, fmt.Errorf("read %s of unit %s: %w", property, name, err)

@@ -179,5 +179,5 @@ func (c *Cluster) Member(t TB, name string) *Node {
 // Signal sends a signal, such as "STOP", to the main process of a unit.
 func (n *Node) Signal(t TB, unit, signal string) {
 	t.Helper()
-	n.Run(t, "systemctl", "kill", "--kill-whom=main", "--signal="+signal, unit)
+	n.Run(t, "systemctl", "kill", "--kill-who=main", "--signal="+signal, unit) // systemd 247 has no --kill-whom
 }

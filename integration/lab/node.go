@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -81,9 +82,7 @@ func (l *Lab) Node(t TB, config NodeConfig) *Node {
 
 // MakeNode is Node without a test.
 func (l *Lab) MakeNode(ctx context.Context, config NodeConfig) (*Node, error) {
-	if config.Suite == "" {
-		config.Suite = Bookworm
-	}
+	config.Suite = cmp.Or(forcedSuite(), config.Suite, Bookworm)
 	base, err := Prepare(ctx, config.Suite, config.Extra)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -16,10 +17,20 @@ import (
 const (
 	Bookworm = "bookworm" // systemd 252, dbus-daemon
 	Trixie   = "trixie"   // systemd 257, dbus-broker
+	Bullseye = "bullseye" // systemd 247, dbus-daemon; it stands in for Ubuntu 22.04, and only CSSC_SUITE selects it
 )
 
+// forcedSuite returns the suite that every node gets, whichever a test asks for, or "".
+func forcedSuite() string { return os.Getenv("CSSC_SUITE") }
+
 // Suites returns the suites, the older one first.
-func Suites() []string { return []string{Bookworm, Trixie} }
+func Suites() []string {
+	if suite := forcedSuite(); suite != "" {
+		return []string{suite}
+	}
+
+	return []string{Bookworm, Trixie}
+}
 
 // imageVersion is part of the names in the cache. Raise it with every change to the content of the root file systems.
 const imageVersion = "v2"
@@ -51,7 +62,7 @@ const (
 	WithPatroni     Extra = "with-patroni"      // with PostgreSQL and etcd, for comparison only
 	WithAgents      Extra = "with-agents"       // resource agents of the field
 	WithCockpit     Extra = "with-cockpit"      // the web console, without its other pages
-	WithFenceAgents Extra = "with-fence-agents" // fence_ipmilan; only on Trixie, where it has a package of its own
+	WithFenceAgents Extra = "with-fence-agents" // fence_ipmilan, which has a package of its own only on Trixie
 	WithNginx       Extra = "with-nginx"        // the web server of the README
 	WithPostfix     Extra = "with-postfix"      // on Bookworm, a service whose daemon is in another unit
 	WithNTPsec      Extra = "with-ntpsec"       // a server that follows the addresses of its node
@@ -162,7 +173,7 @@ func Prepare(ctx context.Context, suite string, extra Extra) (string, error) {
 		return base, err
 	}
 
-	return cached(ctx, name+"-"+string(extra), func(into string) error { return makeExtra(ctx, base, into, extra) })
+	return cached(ctx, name+"-"+string(extra), func(into string) error { return makeExtra(ctx, suite, base, into, extra) })
 }
 
 // cached returns a folder of the cache, which build creates if it is missing.
@@ -212,22 +223,38 @@ func makeBase(ctx context.Context, suite, into string) error {
 	if suite == Trixie {
 		more = append(more, "dbus-broker")
 	}
+	if err = installPackages(ctx, into, more); err != nil || suite != Bullseye {
+		return err
+	}
 
-	return installPackages(ctx, into, more)
+	return command(ctx, "chroot", into, "sh", "-ec", poseAs249)
 }
+
+// poseAs249 installs a package that satisfies the dependency of cssc-agent, and has Wants= where systemd 247 ignores Upholds=.
+const poseAs249 = `mkdir -p /tmp/pose/DEBIAN; cd /tmp/pose
+	printf '%s\n' 'Package: lab-systemd' 'Version: 1' 'Architecture: all' 'Provides: systemd (= 249)' \
+		'Maintainer: lab' 'Description: stand-in' >DEBIAN/control
+	for folder in usr/lib/systemd/system/cssc-address@.service.d usr/lib/systemd/system/cssc-addresses@.service.d; do
+		mkdir -p $folder; printf '[Unit]\nWants=cssc-address.service\n' >$folder/lab.conf
+	done
+	TMPDIR=/tmp dpkg-deb --build . ../pose.deb; dpkg --install ../pose.deb; rm -r /tmp/pose /tmp/pose.deb`
 
 // makeExtra installs packages into a copy of the base, because debootstrap cannot configure every package. An
 // overlay would not work if the cache itself is on an overlay.
-func makeExtra(ctx context.Context, base, into string, extra Extra) error {
+func makeExtra(ctx context.Context, suite, base, into string, extra Extra) error {
 	if err := command(ctx, "cp", "-a", base, into); err != nil {
 		return err
 	}
-	if extra == WithTwoPostgreSQLs {
-		if err := command(ctx, "sed", "-i", "p; s/"+Trixie+"/"+Bookworm+"/", filepath.Join(into, "etc/apt/sources.list")); err != nil {
+	packages := extra.debianPackages()
+	if i := slices.Index(packages, "fence-agents-ipmilan"); i >= 0 && suite != Trixie {
+		packages[i] = "fence-agents"
+	}
+	if extra == WithTwoPostgreSQLs || suite == Bullseye && extra == WithPostgreSQL { // Bullseye's own PostgreSQL is too old
+		if err := command(ctx, "sed", "-i", "p; s/"+suite+"/"+Bookworm+"/", filepath.Join(into, "etc/apt/sources.list")); err != nil {
 			return err
 		}
 	}
-	if err := installPackages(ctx, into, extra.debianPackages()); err != nil || extra != WithAllFenceAgents {
+	if err := installPackages(ctx, into, packages); err != nil || extra != WithAllFenceAgents {
 		return err
 	}
 

@@ -17,6 +17,7 @@ func storyImages() images {
 	return images{
 		lab.Bookworm: {lab.Bare, lab.WithPostgreSQL, lab.WithNginx, lab.WithNginxKeepalived},
 		lab.Trixie:   {lab.Bare, lab.WithPostgreSQL, lab.WithFenceAgents},
+		lab.Bullseye: {lab.Bare, lab.WithPostgreSQL, lab.WithNginx, lab.WithNginxKeepalived, lab.WithFenceAgents},
 	}
 }
 

@@ -96,6 +96,9 @@ func shutDownByEachCommand(t *testing.T, firstSuite int) {
 				}
 				requireReverseStop(n)
 				n.RequireOrder(harness.Group("a4 stop"), harness.Group("container stopping"), harness.Group("container stop"), harness.Group("a1 stopping"))
+				if door.name == "reboot" && suite == lab.Bullseye { // before systemd 251 it bypasses logind
+					door.extent = callbacksOnly
+				}
 				requireShutCalls(n, door.extent)
 				if door.exit == lab.Rebooted {
 					n.ClearServiceLog()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # libcssc: make, make check, make install PREFIX=… LIBDIR=… DESTDIR=…
-# Needs a C11 compiler with GNU extensions, pkg-config and libsystemd 252 or later.
+# Needs a C11 compiler with GNU extensions, pkg-config and libsystemd 249 or later.
 
 SHELL       := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c

@@ -56,7 +56,8 @@ logind. *cssc status* says if that is too short.
 
 Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
 *cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
-mount unit, the takeover then waits for _restart_grace_.
+mount unit, the takeover then waits for _restart_grace_. Before systemd 251, root's *reboot*, *poweroff* and *shutdown now* bypass logind
+too, so use *systemctl reboot* or *systemctl poweroff* there.
 
 ## The first election
 

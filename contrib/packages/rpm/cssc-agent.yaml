@@ -1,6 +1,6 @@
 depends:
   - cssc = @VERSION@
-  - systemd >= 252
+  - systemd >= 249
   - (dbus or dbus-1)
 recommends: [polkit]
 suggests: [resource-agents]

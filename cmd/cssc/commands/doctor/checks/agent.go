@@ -15,7 +15,7 @@ import (
 
 const (
 	// OldestSystemd is the oldest supported version of systemd.
-	OldestSystemd = 252
+	OldestSystemd = 249
 )
 
 // agent checks that the agent answers and that nothing needs attention.

@@ -174,7 +174,8 @@ func faultCases() []faultCase {
 			"quorum fail this node receives no packets from the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, " +
 				"starting with this node's firewall; details: cssc explain; firewalld is active on this node; to allow cluster traffic: firewall-cmd --permanent --add-service=cssc",
 		}},
-		{"old systemd", func(f *Facts) { f.Host.Systemd.Value = 249 }, []string{"versions fail systemd 249 is older than 252"}},
+		{"old systemd", func(f *Facts) { f.Host.Systemd.Value = 248 }, []string{"versions fail systemd 248 is older than 249"}},
+		{"oldest systemd", func(f *Facts) { f.Host.Systemd.Value = 249 }, nil},
 		{"other cssc", func(f *Facts) { f.CLI = "1.3.0" }, []string{"versions warn cssc is version 1.3.0, but the running agent is 1.2.3 → after an upgrade"}},
 		{"upgrade half done", func(f *Facts) { node(f, "n3").Version = "1.1.0" }, []string{"versions warn the agents have different versions: 1.1.0 on n3; 1.2.3 on n1, n2"}},
 		{"outdated adapters", func(f *Facts) {

@@ -327,10 +327,7 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 // perform gives a time limit only to the tasks that can be repeated without a loss.
 func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
 	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
-	if task.Voter != "" {
-		_ = changeRecord(func(r *record) { r.Voter = task.Voter }) // a full root disk must not prevent a takeover
-	}
-	switch task.Kind {
+	switch recordVoter(task.Voter); task.Kind {
 	case replica.Inspect:
 		result.Data, err = s.inspect(ctx)
 	case replica.StartPrimary, replica.StartStandby:
@@ -376,6 +373,12 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	}
 
 	return err
+}
+
+func recordVoter(voter string) {
+	if voter != "" {
+		_ = changeRecord(func(r *record) { r.Voter = voter }) // a full root disk must not prevent a takeover
+	}
 }
 
 func (s *server) takeSample(ctx context.Context, isHeartbeat bool, result *replica.Finished) (err error) {

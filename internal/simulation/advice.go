@@ -103,8 +103,7 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 		if next.step.Kind == "unlock" && len(fields) == 1 {
 			next.step.Words = []string{"on=" + next.machine.name}
 		}
-		isChoice := slices.Contains(candidates, next.machine) || len(candidates) == 0 && len(s.candidates) > 0 && !s.hasLocked(next.machine.name)
-		if next.step.Kind != "failover" || len(fields) > 1 && (isChoice || s.isSentTo(next.machine)) {
+		if next.step.Kind != "failover" || len(fields) > 1 && s.mayChoose(next.machine, candidates) {
 			list = append(list, next.inGroup(match[3] != ""))
 		}
 	}
@@ -288,4 +287,9 @@ func (s *session) undoesLock(a advice) bool {
 
 func (s *session) hasLocked(node string) bool {
 	return strings.Contains(strings.Join(s.tried, "\n"), "force on="+node+": done")
+}
+
+// mayChoose reports whether the operator would type a failover on the machine.
+func (s *session) mayChoose(m *machine, unlocked []*machine) bool {
+	return slices.Contains(unlocked, m) || len(unlocked) == 0 && len(s.candidates) > 0 && !s.hasLocked(m.name) || s.isSentTo(m)
 }

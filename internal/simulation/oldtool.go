@@ -187,7 +187,8 @@ func (j *judge) checkOldTool() {
 		j.unseenUntil = w.now() + j.calmTime()
 	}
 	old := w.find((*machine).holdsByOldTool)
-	if old != nil && ours != nil && !j.except("hidden-old-tool", w.now() < j.unseenUntil) && !j.limit("unnoticed-restore", j.awaitsRecall(old)) {
+	if old != nil && ours != nil && !j.except("hidden-old-tool", w.now() < j.unseenUntil) &&
+		!j.limit("unnoticed-restore", j.awaitsRecall(old)) {
 		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
 		j.report(InvariantOnePlace, old, text, "old-tool")
 	}

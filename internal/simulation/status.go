@@ -62,20 +62,16 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if stopped := m.system.run.settings["stopped"]; m.system.systemd.unit(unitOf(stopped)).isActive() && !j.world.operator.mayBePaused() {
 		return "stopped"
 	}
-	if status.Master == "" && !m.system.isPreparing && !namesReason(status) {
-		return claimNoReason
-	}
-	if status.Master == "" && j.hearsOfMaster(m) && namesStatement(status) {
-		return "statement"
-	}
-	if j.hidesAdapter(m, status) {
-		return "adapter"
-	}
-	if m.misreportsGroup(status) {
-		return "group"
-	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
+	case status.Master == "" && !m.system.isPreparing && !namesReason(status):
+		return claimNoReason
+	case status.Master == "" && j.hearsOfMaster(m) && namesStatement(status):
+		return "statement"
+	case j.hidesAdapter(m, status):
+		return "adapter"
+	case m.misreportsGroup(status):
+		return "group"
 	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, j.world.side):
 		return "serving"
 	case status.IsServing() && named.hasLease() && named.lacksSharedUnit(func(u *unit) bool { return u.state == unitFailed }):

@@ -62,7 +62,7 @@ func (s *story) restoredMaster() {
 	s.master.Kill()
 	s.Writer.Forget()
 	s.standby.PowerOn(s.t)
-	s.standby.Await(s.t, "cssc failover --accept-data-loss --yes")
+	s.standby.Await(s.t, "cssc failover --accept-data-loss --yes --timeout 2m") // the lease is longer than the default limit
 	s.AwaitWrites("after the accepted loss", s.standby)
 	s.master.PowerOn(s.t)
 	s.Logf("DRBD's own verdict: %s", s.master.Await(s.t, "dmesg | grep uuid_compare"))

@@ -199,7 +199,9 @@ func (s shell) failover(ctx context.Context) error {
 		return err
 	}
 	for _, own := range s.concerned() {
-		own.noteStatement(string(request.Fenced))
+		if err == nil || !strings.Contains(err.Error(), "group "+own.world.group+": refused") { // earlier statements stay in force there
+			own.noteStatement(string(request.Fenced))
+		}
 	}
 	if request.AcceptsDataLoss {
 		j.ledger.acceptedOn, j.ledger.members = m, nil

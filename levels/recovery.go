@@ -240,7 +240,7 @@ func (m *Machine) recoveryView() RecoveryView {
 			view.SparedUnit = fault.unit
 		}
 	}
-	if next := m.planMove(faults); next.isDamped {
+	if next := m.planMove(faults); next.isDamped && !m.state.IsPaused {
 		view.DampedUntil, view.DampedTarget = m.dampedUntil(), next.to
 	}
 

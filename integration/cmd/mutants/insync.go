@@ -19,7 +19,8 @@ func inSyncSets() []mutant {
 			"cssc failover --fenced promotes a node that was removed while it was cut off",
 		},
 		{
-			"insync-loss-stays-accepted", file, "m.loss = dataLoss{usedIn: m.lease.Term}", "m.loss.usedIn = m.lease.Term",
+			"insync-loss-stays-accepted", file, "m.loss = dataLoss{usedIn: m.lease.Term, chosenIn: m.lease.Term}",
+			"m.loss.usedIn, m.loss.chosenIn = m.lease.Term, m.lease.Term",
 			"one --accept-data-loss wins a second election",
 		},
 		{

@@ -75,7 +75,8 @@ func (s *server) primaryConnectionString(node string) string {
 	return s.connectionString(s.agent.HostOf(node)) + " target_session_attrs=primary"
 }
 
-func (s *server) rewind(ctx context.Context, task *replica.Action) error {
+func (s *server) rewind(ctx context.Context, task *replica.Action) (err error) {
+	defer func() { s.lastRewind = rewindResult{hasFailed: err != nil} }()
 	// pg_rewind of version 15 reads the primary's timeline from its last checkpoint.
 	if _, err := s.askRemote(ctx, task.Node, "checkpoint"); err != nil {
 		return fmt.Errorf("make a checkpoint on %s: %w", task.Node, err)

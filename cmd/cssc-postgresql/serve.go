@@ -362,7 +362,6 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		result.Position, err = s.vouch(ctx)
 	case replica.Rewind:
 		err = s.rewind(ctx, task)
-		s.lastRewind = rewindResult{hasFailed: err != nil}
 	case replica.Copy:
 		err = s.copyData(ctx, task)
 	case replica.Confirm:

@@ -206,7 +206,7 @@ func (m *Machine) configuredPolicy(participant *ParticipantState) (policy Policy
 func (m *Machine) effectiveTimeout(participant *ParticipantState) time.Duration {
 	run := m.state.Run
 	sequence := m.state.Config.Sequences[run.Sequence]
-	if participant.Kind == KindMember && m.mayWait() {
+	if participant.Kind == KindMember && m.getsOwnTime(participant) {
 		sequence.Timeout = m.sequenceLimit(run.Sequence)
 	}
 

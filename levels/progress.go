@@ -118,11 +118,14 @@ func (m *Machine) runningMember(id TaskID, unit string) *ParticipantState {
 // mayExtend reports whether the run has time for slow units.
 func (m *Machine) mayExtend() bool { return m.mayWait() && m.state.Run.Phase != PhaseCancelling }
 
-// mayWait reports whether the run has time for slow units. A reboot by the operating system has.
-func (m *Machine) mayWait() bool {
+// mayWait reports whether the run has time for slow units.
+func (m *Machine) mayWait() bool { return !m.state.Run.LostLease && !m.isHurried() }
+
+// isHurried reports whether an operator has forced a shutdown. A reboot by the operating system has time.
+func (m *Machine) isHurried() bool {
 	op := m.state.Operation
 
-	return !m.state.Run.LostLease && (op == nil || op.Kind != OperationShutdown || !op.Forced || op.BySystem)
+	return op != nil && op.Kind == OperationShutdown && op.Forced && !op.BySystem
 }
 
 // extend lets a participant and its task take at least so long from now on.

@@ -18,6 +18,12 @@ func (m *Machine) sequenceLimit(sequence Sequence) time.Duration {
 	return m.state.Config.Sequences[sequence].Timeout
 }
 
+// getsOwnTime reports whether the default time limit spares a member. A stop after a lost lease needs none: the end of the lease kills the
+// unit, and until then no other node can start it. In a pair, that end may never come.
+func (m *Machine) getsOwnTime(p *ParticipantState) bool {
+	return m.mayWait() || p.Stop && !m.isHurried()
+}
+
 // hasHadItsTime reports whether an overdue unit is given up. A resource repeats a failed stop without end, and one of the next attempts may
 // succeed.
 func (m *Machine) hasHadItsTime(unit string, since Instant) bool {
@@ -62,5 +68,5 @@ func (m *Machine) isOutOfTime(p *ParticipantState, shutdownTimeout time.Duration
 	op := m.state.Operation
 	isLimited := op != nil && op.Kind == OperationShutdown && m.state.Config.Recovery.HasShutdownTimeout
 
-	return !m.mayWait() && m.now >= p.Started.Add(defaultTimeout) || isLimited && m.now >= op.Started.Add(shutdownTimeout)
+	return !m.getsOwnTime(p) && m.now >= p.Started.Add(defaultTimeout) || isLimited && m.now >= op.Started.Add(shutdownTimeout)
 }

@@ -131,7 +131,7 @@ Likewise, a service must be stopped before one that it requires, and started aft
 
 A unit gets the time that it asks for, because a database may load or save for an hour. The agent ends it sooner only in these cases:
 
-- The master loses its lease. The unit is killed, because another node is about to start it.
+- The master's lease runs out. The unit is killed, because another node is about to start it.
 - cssc.toml has a *timeout* for the unit, its level, its sequence or the shutdown.
 - *cssc shutdown --force* ends it after 90 s, since a battery may be running out.
 - Its check gets no answer, it neither uses CPU time nor waits for a disk, and it asks for no time to stop. It is killed at once, because it

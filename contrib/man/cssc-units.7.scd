@@ -206,7 +206,7 @@ by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 If a service sends no STATUS= and you lower its time limit, lower its timeout as well. Units of the same level that wait for such a
 service get their whole time limit after it.
 
-After a lost lease and with *cssc shutdown --force*, a unit has the time limit of its level, and nothing extends that.
+With *cssc shutdown --force*, a unit has the time limit of its level. Nothing extends a time limit then, or after a lost lease.
 *cssc switchover* still waits only for the configured time limits of the next master, whose promote then continues.
 
 # AFTER THE START

@@ -99,43 +99,56 @@ func (m *Machine) carryStops(run *RunState) {
 	}
 	recovery := m.state.Recovery
 	if op := m.operationOf(run); op != nil && !isRecoveryRequest(op.By) {
-		recovery.CarriedStops = nil
+		recovery.CarriedStops, recovery.CarriedUpgrades = nil, nil
 
 		return
 	}
 	for _, member := range m.state.Ended {
 		restart := m.restartOf(member.Unit)
-		isSideEffect := restart.IsInUpgrade || restart.StopsAlong
-		isByHand := member.Outcome == OutcomeDone && restart.IsStopped && !isSideEffect
-		if isByHand && !isOfAllRoles(member.Target) && !m.isStopIgnored(member.Unit) {
-			recovery.CarriedStops = append(recovery.CarriedStops, serverOf(member.Unit))
+		isStopped := member.Outcome == OutcomeDone && restart.IsStopped
+		switch server := serverOf(member.Unit); {
+		case !isStopped || isOfAllRoles(member.Target) || m.isStopIgnored(member.Unit):
+		case restart.IsInUpgrade:
+			recovery.CarriedUpgrades = append(recovery.CarriedUpgrades, server)
+		case !restart.StopsAlong:
+			recovery.CarriedStops = append(recovery.CarriedStops, server)
 		}
 	}
 	recovery.CarriedStops = slices.Compact(slices.Sorted(slices.Values(recovery.CarriedStops)))
+	recovery.CarriedUpgrades = slices.Compact(slices.Sorted(slices.Values(recovery.CarriedUpgrades)))
 }
 
 // resumeStop lists a unit as stopped instead of starting it, if its stop was carried into this run. It reports whether it did.
 func (m *Machine) resumeStop(target Target, unit string) bool {
-	if m.isAtRest() || !slices.Contains(m.state.Recovery.CarriedStops, serverOf(unit)) {
+	member := Member{Unit: unit}
+	switch {
+	case m.isAtRest():
+		return false
+	case slices.Contains(m.state.Recovery.CarriedStops, serverOf(unit)):
+	case slices.Contains(m.state.Recovery.CarriedUpgrades, serverOf(unit)):
+		member.Packages = PackagesChanging // until the next observation
+	default:
 		return false
 	}
 	m.markActive(target)
 
-	return m.listStopped(target, Member{Unit: unit})
+	return m.listStopped(target, member)
 }
 
 // dropCarriedStops forgets a stop when its unit is observed again, or when other nodes have all roles that run the unit. In the second case
 // the status could not show the stop and no operator could end it, so it would block a later failover by surprise.
 func (m *Machine) dropCarriedStops() {
 	recovery := m.state.Recovery
-	if recovery == nil || len(recovery.CarriedStops) == 0 || !m.isAtRest() {
+	if recovery == nil || len(recovery.CarriedStops)+len(recovery.CarriedUpgrades) == 0 || !m.isAtRest() {
 		return
 	}
 	hasOtherMaster := m.state.MasterKnown && m.state.Master != "" && m.state.Master != m.state.Config.Node
-	recovery.CarriedStops = slices.Concat(slices.DeleteFunc(recovery.CarriedStops, func(server string) bool {
+	isOver := func(server string) bool {
 		isObserved := m.hasMember(func(target Target, unit string) bool { return m.activeTargets[target] && serverOf(unit) == server })
 		runsElsewhere := hasOtherMaster && (m.hasOtherVice() || !m.wantedBy(RoleVice, server))
 
 		return isObserved || runsElsewhere
-	}))
+	}
+	recovery.CarriedStops = slices.Concat(slices.DeleteFunc(recovery.CarriedStops, isOver))
+	recovery.CarriedUpgrades = slices.Concat(slices.DeleteFunc(recovery.CarriedUpgrades, isOver))
 }

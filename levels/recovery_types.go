@@ -119,6 +119,8 @@ type RecoveryState struct {
 	Interruption Interruption  `json:"interruption,omitzero"`
 	// CarriedStops are the units that somebody had stopped when the node lost or changed its role.
 	CarriedStops []string `json:"carried_stops,omitempty"`
+	// CarriedUpgrades are those that a package manager had stopped.
+	CarriedUpgrades []string `json:"carried_upgrades,omitempty"`
 	// FailedStarts are the units of the master whose last start on this node has failed. A change replaces the slice.
 	FailedStarts []string `json:"failed_starts,omitempty"`
 
@@ -147,7 +149,7 @@ type RecoveryState struct {
 func (r *RecoveryState) clone() *RecoveryState {
 	if r = clone(r); r != nil {
 		r.Peers, r.Restarts, r.Interruption.Units = slices.Clone(r.Peers), slices.Clone(r.Restarts), slices.Clone(r.Interruption.Units)
-		r.CarriedStops = slices.Clone(r.CarriedStops)
+		r.CarriedStops, r.CarriedUpgrades = slices.Clone(r.CarriedStops), slices.Clone(r.CarriedUpgrades)
 	}
 
 	return r

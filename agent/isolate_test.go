@@ -11,8 +11,11 @@ import (
 )
 
 // TestLevelsStartAgainAfterIsolate stops targets from outside. The agent starts them only if all have stopped and it stays itself.
+// One target may return before the sync, as it does when the recovery restarts a member.
 func TestLevelsStartAgainAfterIsolate(t *testing.T) {
-	for _, c := range []struct{ areAllLost, agentStays bool }{{true, true}, {true, false}, {false, true}} {
+	for _, c := range []struct{ areAllLost, agentStays, oneReturns bool }{
+		{true, true, false}, {true, true, true}, {true, false, false}, {false, true, false},
+	} {
 		runTest(t, func(w *testEnv) {
 			w.addMember("init-1", "a.service")
 			r := w.startAgent()
@@ -29,35 +32,16 @@ func TestLevelsStartAgainAfterIsolate(t *testing.T) {
 				}
 			})
 			w.changed <- struct{}{}
+			if c.oneReturns {
+				w.waitStatus("the loss", func(s *levels.Status) bool { return len(s.LostTargets) == 3 })
+				w.set(func() { w.lost = w.lost[:2] })
+			}
 			time.Sleep(3 * resync.BusyInterval)
 			if got := w.isActive("a.service"); got != (c.areAllLost && c.agentStays) {
 				t.Errorf("%+v: the service is active: %t", c, got)
 			}
 		})
 	}
-}
-
-// TestIsolateIsRemembered lets one target return before the sync, as it does when the recovery restarts a member.
-func TestIsolateIsRemembered(t *testing.T) {
-	runTest(t, func(w *testEnv) {
-		w.addMember("init-1", "a.service")
-		r := w.startAgent()
-		defer r.end()
-		w.waitUp()
-		time.Sleep(3 * resync.BusyInterval)
-		w.set(func() {
-			delete(w.active, "a.service")
-			w.lost = []levels.Target{levels.PlainTarget("master"), {Group: "init", Level: 1}, levels.ReadyTarget()}
-			w.active[names.AgentUnit] = w.now()
-		})
-		w.changed <- struct{}{}
-		w.waitStatus("the loss", func(s *levels.Status) bool { return len(s.LostTargets) == 3 })
-		w.set(func() { w.lost = w.lost[1:] })
-		time.Sleep(3 * resync.BusyInterval)
-		if !w.isActive("a.service") {
-			t.Error("the service stays stopped")
-		}
-	})
 }
 
 // TestMasterStoppedWithItsLevelsReleasesItsTerm stops the agent of the master as an isolate does. The vice takes over at once, unless a

@@ -197,6 +197,11 @@ func (c *client) isUnserved() bool {
 	return outage > statusGrace && time.Since(c.lastAnswer) > 2*patience
 }
 
+// endsUnserved reports whether requests have failed for a second or more since the last answer.
+func (c *client) endsUnserved() bool {
+	return slices.ContainsFunc(c.failed, func(sent time.Time) bool { return sent.Sub(c.lastAnswer) >= patience })
+}
+
 // logOutages joins the failed requests to periods.
 func (c *client) logOutages(begin time.Time) {
 	slices.SortFunc(c.failed, time.Time.Compare)

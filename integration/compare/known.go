@@ -1,15 +1,31 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
 
-// Known has the ceilings of the known losses, by row and measure.
-type Known map[string]map[string]float64
+// The kinds of known losses. Only a failure breaks the promise of cssc-safety(7).
+const (
+	kindFailure   = "failure"
+	kindGuarantee = "guarantee"
+	kindBeyond    = "beyond"
+	kindChance    = "chance"
+)
 
-// ParseKnown reads known-failures.txt. Each of its rows must exist.
+// Known has the lines of known-losses.txt by their rows.
+type Known map[string]knownLoss
+
+type knownLoss struct {
+	kind string
+	// ceilings has the most that the row may cost, by measure.
+	ceilings map[string]float64
+}
+
+// ParseKnown reads known-losses.txt. Each of its rows must exist.
 func ParseKnown(text string, rows []Row) (Known, error) {
 	known := Known{}
 	for i, line := range strings.Split(text, "\n") {
@@ -19,29 +35,28 @@ func ParseKnown(text string, rows []Row) (Known, error) {
 		}
 		var err error
 		switch {
-		case len(words) < 3:
-			err = fmt.Errorf("%q lacks the ceilings or the cause", line)
-		case known[words[0]] != nil:
+		case len(words) < 4:
+			err = fmt.Errorf("%q lacks the kind, the ceilings or the cause", line)
+		case known[words[0]].kind != "":
 			err = fmt.Errorf("%s is listed twice", words[0])
 		case !slices.ContainsFunc(rows, func(r Row) bool { return r.String() == words[0] }):
 			err = fmt.Errorf("there is no row %s", words[0])
 		default:
-			known[words[0]], err = parseFigures(strings.Split(words[1], ","), "status")
+			known[words[0]], err = parseLoss(words[1], words[2])
 		}
 		if err != nil {
-			return nil, fmt.Errorf("known-failures.txt, line %d: %w", i+1, err)
+			return nil, fmt.Errorf("known-losses.txt, line %d: %w", i+1, err)
 		}
 	}
 
 	return known, nil
 }
 
-// New returns the losses that break the promise, and are no known failure.
-func (k Known) New(row Row, losses []Loss) []Loss {
-	return slices.DeleteFunc(row.failures(losses), func(l Loss) bool { return l.Value <= k[row.String()][l.Measure] })
-}
+func parseLoss(kind, figures string) (knownLoss, error) {
+	ceilings, err := parseFigures(strings.Split(figures, ","), "status", "unserved")
+	if kind != kindFailure { // data, one holder and a true status are promised under any number of faults
+		err = cmp.Or(err, oneOf(slices.Sorted(maps.Keys(ceilings)), "outage", "broken", "moves", "unserved"))
+	}
 
-// MayBeNoise reports whether the load of the machine could explain all the losses. It never explains lost data or two holders.
-func MayBeNoise(losses []Loss) bool {
-	return !slices.ContainsFunc(losses, func(l Loss) bool { return l.Measure == "lost" || l.Measure == "two" })
+	return knownLoss{kind, ceilings}, cmp.Or(oneOf([]string{kind}, kindFailure, kindGuarantee, kindBeyond, kindChance), err)
 }

@@ -35,11 +35,12 @@ func TestMistakesInAMoveAreRefused(t *testing.T) {
 
 func TestMovesAreSummedApart(t *testing.T) {
 	row := load(t, "cluster three"+moveTail+"x")
+	other := load(t, "cluster hold\nservice nginx\n+1s end")
 	sums := Table{
-		"other/three": {{System: Current, Outage: 1}, {System: Keepalived, Outage: 2}},
-		row.String():  {{System: Current, Outage: 10}, {System: Keepalived, Outage: 20}},
-	}.Sums([]Row{row})
-	for _, want := range []string{"| keepalived | 1 | 1 : 2 |", "or a witness | 1 | 1 : 2 |", "| keepalived, before a move | 1 | 10 : 20 |"} {
+		other.String(): {{System: Current, Outage: 1}, {System: Keepalived, Outage: 2}},
+		row.String():   {{System: Current, Outage: 10}, {System: Keepalived, Outage: 20}},
+	}.Summary([]Row{row, other})
+	for _, want := range []string{"| keepalived | 1 : 2 |", "| keepalived before a migration | 10 : 20 |"} {
 		if !strings.Contains(sums, want) {
 			t.Errorf("%q is missing in\n%s", want, sums)
 		}

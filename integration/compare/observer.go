@@ -148,6 +148,9 @@ func (o *observer) result(ctx context.Context) Result {
 		c.logOutages(o.begin)
 		r.Outage += (time.Duration(len(c.failed)) * interval).Seconds()
 		r.Broken += c.broken
+		if c.endsUnserved() {
+			r.Unserved++
+		}
 		if c.service.isDatabase() {
 			r.Lost += o.lostWrites(ctx, c)
 		}

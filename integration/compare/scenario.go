@@ -41,12 +41,8 @@ type Scenario struct {
 	spared  string
 	without []string
 	limits  map[string]float64
-	// tradeoffs has the marks by the kind of cluster.
-	tradeoffs map[string]tradeoff
-	// faults are set if several are present at once, so that no service is promised.
-	faults []string
-	steps  []step
-	files  map[string]string
+	steps   []step
+	files   map[string]string
 }
 
 // Row is a scenario on one kind of cluster.
@@ -85,12 +81,12 @@ func Load(files fs.FS) (rows []Row, err error) {
 	}
 	slices.SortFunc(rows, func(a, b Row) int { return strings.Compare(a.String(), b.String()) })
 
-	return rows, errors.Join(err, checkOpposites(rows))
+	return rows, err
 }
 
 func parse(name string, text []byte) (*Scenario, error) {
 	archive := txtar.Parse(text)
-	s := &Scenario{Name: name, networks: "one", limits: map[string]float64{}, tradeoffs: map[string]tradeoff{}, files: map[string]string{}}
+	s := &Scenario{Name: name, networks: "one", limits: map[string]float64{}, files: map[string]string{}}
 	for _, file := range archive.Files {
 		if !path.IsAbs(file.Name) && file.Name != "setup" && file.Name != "cssc.toml" {
 			return nil, fmt.Errorf("file %q is neither an absolute path, setup nor cssc.toml", file.Name)
@@ -149,12 +145,6 @@ func (s *Scenario) parseLine(line string) error {
 		maps.Copy(s.limits, limits)
 
 		return err
-	case "tradeoff":
-		return s.addTradeoff(rest)
-	case "beyond":
-		if s.faults = strings.Split(rest, "; "); len(s.faults) < 2 {
-			return errors.New("one fault is within the promise; want the faults that are present at once, as FAULT; FAULT")
-		}
 	case "active-active":
 		s.spared, s.without = strings.TrimPrefix(rest, "spares "), []string{Third, Fourth}
 

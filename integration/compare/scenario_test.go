@@ -24,7 +24,7 @@ func repository(t *testing.T) ([]Row, Known) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	known, err := ParseKnown(read(t, "known-failures.txt"), rows)
+	known, err := ParseKnown(read(t, "known-losses.txt"), rows)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,10 +61,6 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 		head + "service backup.timer once":              "has no option once",
 		head + "+1s power-cut? n1":                      "no manager can refuse",
 		head + "expect outage=nan\n+1s end":             "no number",
-		head + "tradeoff fence guarantee: one place":    "with a KIND from",
-		head + "tradeoff opposite power-cut":            "SCENARIO: CURE",
-		head + "tradeoff guarantee lost=1: why":         `"lost" is not one of`,
-		head + "beyond a power cut":                     "one fault is within",
 		head + "+1s heal":                               "must be end",
 		head + "+1s end\n+1s end":                       "must be end",
 		head + "1s end":                                 "line 3",
@@ -95,16 +91,5 @@ func TestSystemsOfARow(t *testing.T) {
 		if got := strings.Join(load(t, text+"\n+1s end").Systems(), " "); got != want {
 			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
-	}
-}
-
-func TestManualHasTheSumsOfTheLastRun(t *testing.T) {
-	table, err := ParseData(read(t, "results.tsv"))
-	if err != nil || len(table) == 0 {
-		t.Fatalf("results.tsv has %d rows: %v", len(table), err)
-	}
-	rows, _ := repository(t)
-	if sums := table.Sums(rows); !strings.Contains(read(t, "../../docs/performance.md"), sums) {
-		t.Errorf("docs/performance.md lacks these sums:\n%s", sums)
 	}
 }

@@ -19,7 +19,7 @@ func tableScenarios() map[string][]string {
 }
 
 func TestEachCellOfTheTableForTwoNodesIsARow(t *testing.T) {
-	rows, _ := repository(t)
+	rows, known := repository(t)
 	_, table, _ := strings.Cut(read(t, "../../docs/two-nodes.md"), "\n| two masters |")
 	table, _, _ = strings.Cut("| two masters |"+table, "\n\n")
 	lines := strings.Split(table, "\n")
@@ -33,7 +33,7 @@ func TestEachCellOfTheTableForTwoNodesIsARow(t *testing.T) {
 		}
 		for i, kind := range []string{hold, witnessed, available, fenced} {
 			plays := func(r Row) bool {
-				return r.Cluster == kind && slices.Contains(tableScenarios()[cells[0]], r.Name) && r.demands(cells[i+1])
+				return r.Cluster == kind && slices.Contains(tableScenarios()[cells[0]], r.Name) && r.demands(cells[i+1], known[r.String()])
 			}
 			if !slices.ContainsFunc(rows, plays) {
 				t.Errorf("%s, with %s: none of the scenarios %q demands %q", cells[0], kind, tableScenarios()[cells[0]], cells[i+1])
@@ -43,7 +43,7 @@ func TestEachCellOfTheTableForTwoNodesIsARow(t *testing.T) {
 }
 
 // demands reports whether the limits and steps of the row fit the first words of a cell.
-func (r Row) demands(cell string) bool {
+func (r Row) demands(cell string, listed knownLoss) bool {
 	begins := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(front string) bool { return strings.HasPrefix(cell, front) })
 	}
@@ -57,6 +57,9 @@ func (r Row) demands(cell string) bool {
 		length += st.delay.Seconds()
 	}
 	outage, isLimited := r.limit("outage")
+	if !isLimited && listed.kind == kindGuarantee {
+		outage, isLimited = listed.ceilings["outage"]
+	}
 	serves := isLimited && outage < length
 	hasOperator := slices.ContainsFunc(r.steps, func(st step) bool { return st.verb == "confirm" || st.verb == "follow" })
 	switch {

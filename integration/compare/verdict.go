@@ -2,7 +2,6 @@ package compare
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,7 +19,9 @@ type Result struct {
 	// Outage is the seconds without service, added up over the clients. TwoHolders is in seconds, too.
 	Outage, TwoHolders  float64
 	Broken, Lost, Moves int
-	Status              string
+	// Unserved counts the clients that had no service at the end. Their outage is only as long as the scenario.
+	Unserved int
+	Status   string
 }
 
 func statusOf(disagreements int) string {
@@ -62,8 +63,7 @@ type measure struct {
 	slack float64
 }
 
-func (r Row) measures() []measure {
-	clients := 0.0
+func (r Row) clients() (clients float64) {
 	for _, v := range r.services {
 		for _, n := range r.clientNetworks() {
 			if v.hasClient && v.isBehind(n.home) {
@@ -72,10 +72,23 @@ func (r Row) measures() []measure {
 		}
 	}
 
+	return clients
+}
+
+// margin returns the seconds within which two outages count as equal: one for each client, because the timers have random phases.
+func (r Row) margin() float64 { return r.clients() }
+
+// exceeds compares two figures without their rounding errors.
+func exceeds(value, limit float64) bool { return value > limit+interval.Seconds()/2 }
+
+func (r Row) measures() []measure {
+	clients := r.clients()
+
 	return []measure{
 		{"outage", func(r Result) float64 { return r.Outage }, 2 + clients},
 		{"broken", func(r Result) float64 { return float64(r.Broken) }, 1 + clients},
 		{"moves", func(r Result) float64 { return float64(r.Moves) }, 0},
+		{"unserved", func(r Result) float64 { return float64(r.Unserved) }, 0},
 		{"lost", func(r Result) float64 { return float64(r.Lost) }, 0},
 		{"two", func(r Result) float64 { return r.TwoHolders }, 3},
 	}
@@ -88,9 +101,6 @@ func (m measure) isWorse(one, other Result) bool {
 // limit returns what a right result stays within.
 func (r Row) limit(name string) (limit float64, exists bool) {
 	if limit, exists = r.limits[name]; exists {
-		return limit, true
-	}
-	if limit, exists = r.tradeoff().bounds[name]; exists {
 		return limit, true
 	}
 
@@ -116,7 +126,7 @@ func Losses(row Row, outcome Outcome) (losses []Loss) {
 	}
 	for _, m := range row.measures() {
 		value := m.value(own)
-		if limit, exists := row.limit(m.name); exists && value > limit+interval.Seconds()/2 {
+		if limit, exists := row.limit(m.name); exists && exceeds(value, limit) {
 			losses = append(losses, Loss{m.name, value, fmt.Sprintf("%s %.4g, limit %g", m.name, value, limit)})
 		}
 		for _, other := range outcome {
@@ -130,14 +140,4 @@ func Losses(row Row, outcome Outcome) (losses []Loss) {
 	}
 
 	return losses
-}
-
-// serviceMeasures are promised only under one fault. The other measures hold under any number.
-func serviceMeasures() []string { return []string{"outage", "broken", "moves"} }
-
-// failures returns the losses that break the promise of cssc-safety(7). The others are only scored.
-func (r Row) failures(losses []Loss) []Loss {
-	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool {
-		return r.isBeyond() && slices.Contains(serviceMeasures(), l.Measure) || l.Value <= r.tradeoff().bounds[l.Measure]
-	})
 }

@@ -37,49 +37,46 @@ func TestLosses(t *testing.T) {
 	}
 }
 
-func TestVerdictFollowsThePromise(t *testing.T) {
-	const beyond, bound = "beyond a typo; a power cut", "tradeoff guarantee outage=20s: the unit's stop time"
+func TestVerdict(t *testing.T) {
+	const listed = "case/three guarantee outage=20 the stop time of the unit"
+	row := load(t, "cluster three\nservice nginx\n+1s end")
+	last := Table{row.String(): {{System: Current, Outage: 1.6, Moves: 1}}}
 	for _, c := range []struct {
-		mark       string
+		line       string
 		own, rival Result
 		want       string
 	}{
-		{beyond, Result{Outage: 30}, Result{}, "beyond the promise: outage 30, keepalived 0"},
-		{beyond, Result{Outage: 30, Lost: 1}, Result{}, "NEW FAILURE: lost 1, limit 0"},
-		{beyond, Result{TwoHolders: 1}, Result{}, "NEW FAILURE: two 1, limit 0"},
-		{beyond, Result{Status: statusWrong}, Result{}, "NEW FAILURE: status 1"},
-		{bound, Result{Outage: 20}, Result{}, "as guaranteed: outage 20, keepalived 0"},
-		{bound, Result{Outage: 21}, Result{Outage: 21}, "NEW FAILURE: outage 21, limit 20"},
-		{bound, Result{Outage: 20, Broken: 9}, Result{}, "NEW FAILURE: broken 9, keepalived 0"},
-		{"tradeoff guarantee: no bound", Result{Outage: 20}, Result{}, "NEW FAILURE: outage 20, keepalived 0"},
+		{"", Result{Outage: 2.6, Moves: 1}, Result{Outage: 30}, "ok"},
+		{"", Result{Outage: 2.7}, Result{Outage: 30}, "NEW FAILURE: outage 2.7, ceiling 2.6"},
+		{"", Result{Moves: 2}, Result{Moves: 2}, "NEW FAILURE: moves 2, ceiling 1"},
+		{"", Result{Outage: 2, Unserved: 1}, Result{}, "NEW FAILURE: unserved 1, ceiling 0"},
+		{listed, Result{}, Result{}, "ok, although listed"},
+		{listed, Result{Outage: 20}, Result{}, "known (guarantee): outage 20, keepalived 0"},
+		{listed, Result{Outage: 21}, Result{Outage: 21}, "NEW FAILURE: outage 21, ceiling 20"},
+		{listed, Result{Outage: 20, Broken: 9}, Result{}, "NEW FAILURE: broken 9, keepalived 0"},
+		{listed, Result{Outage: 20, Lost: 1}, Result{}, "NEW FAILURE: lost 1, limit 0"},
+		{listed, Result{TwoHolders: 1}, Result{}, "NEW FAILURE: two 1, limit 0"},
+		{"case/three failure status=1 why", Result{Status: statusOf(1)}, Result{}, "known (failure): status 1"},
+		{"case/three failure status=1 why", Result{Status: statusOf(2)}, Result{}, "NEW FAILURE: status 2"},
 	} {
-		row := load(t, "cluster three\nservice nginx\n"+c.mark+"\n+1s end")
+		known, err := ParseKnown("# comment\n"+c.line, []Row{row})
 		c.own.System, c.rival.System = Current, Keepalived
-		if got := (Table{row.String(): {c.own, c.rival}}).Verdict(row, nil); got != c.want {
-			t.Errorf("%s, with %v: got %q, want %q", c.mark, c.own, got, c.want)
+		if got := (Judge{known, last}).Verdict(row, Outcome{c.own, c.rival}); got != c.want || err != nil {
+			t.Errorf("%s, with %v: got %q and %v, want %q", c.line, c.own, got, err, c.want)
 		}
+	}
+	if MayBeNoise([]Loss{{Measure: "outage"}, {Measure: "lost"}}) {
+		t.Error("lost data gets a second attempt")
 	}
 }
 
-func TestKnownFailureExcusesOnlyItsFigures(t *testing.T) {
-	row := load(t, "cluster three\nservice redis-server\nexpect outage=1s\n+1s end")
-	known, err := ParseKnown("# comment\ncase/three outage=10 it is slow\n", []Row{row})
-	if err != nil {
-		t.Fatal(err)
-	}
-	fresh := known.New(row, Losses(row, Outcome{{System: Current, Outage: 9, Lost: 1}}))
-	if len(fresh) != 1 || fresh[0].Measure != "lost" || MayBeNoise(fresh) {
-		t.Errorf("new losses: %v; want only the data, and no second attempt", fresh)
-	}
-	if fresh = known.New(row, Losses(row, Outcome{{System: Current, Outage: 11}})); len(fresh) != 1 {
-		t.Errorf("new losses above the ceiling: %v; want the outage", fresh)
-	}
-	known[row.String()]["status"] = 1
-	if fresh = known.New(row, Losses(row, Outcome{{System: Current, Status: statusOf(2)}})); len(fresh) != 1 {
-		t.Errorf("new losses with a second wrong statement: %v; want the status", fresh)
-	}
-	for _, line := range []string{"case/hold outage=1 why", "case/three outage why", "case/three outage=1", "case/three outage=inf why"} {
-		if _, err = ParseKnown(line, []Row{row}); err == nil {
+func TestMistakesInTheKnownLossesAreRefused(t *testing.T) {
+	rows := []Row{load(t, "cluster three\nservice nginx\n+1s end")}
+	for _, line := range []string{
+		"case/hold failure outage=1 why", "case/three failure outage why", "case/three failure outage=1", "case/three failure outage=inf why",
+		"case/three other outage=1 why", "case/three beyond lost=1 why", "case/three guarantee two=1 why", "case/three chance status=1 why",
+	} {
+		if _, err := ParseKnown(line, rows); err == nil {
 			t.Errorf("%q is accepted", line)
 		}
 	}
@@ -88,21 +85,12 @@ func TestKnownFailureExcusesOnlyItsFigures(t *testing.T) {
 func TestDataFileKeepsAllFigures(t *testing.T) {
 	row := load(t, "cluster three\nservice nginx\n+1s end")
 	table := Table{row.String(): {
-		{System: Current, Outage: 2.5, TwoHolders: 0.3, Broken: 4, Lost: 5, Moves: 6, Status: statusWrong},
+		{System: Current, Outage: 2.5, TwoHolders: 0.3, Broken: 4, Lost: 5, Moves: 6, Unserved: 1, Status: statusWrong},
 		{System: Keepalived, Status: noStatus},
 	}}
 	var text strings.Builder
 	table.WriteData(&text, []Row{row})
 	if got, err := ParseData(text.String()); err != nil || !reflect.DeepEqual(got, table) {
 		t.Errorf("got %#v and %v from\n%s", got, err, &text)
-	}
-}
-
-func TestMergeKeepsWhatWasNotPlayedAgain(t *testing.T) {
-	old, fresh, rival := Result{System: Current, Outage: 9}, Result{System: Current, Outage: 1}, Result{System: Keepalived}
-	table := Table{"a/three": {old, rival}, "b/three": {old}}
-	table.Merge(Table{"a/three": {fresh}, "b/three": nil, "c/three": {fresh}})
-	if want := (Table{"a/three": {fresh, rival}, "b/three": {old}, "c/three": {fresh}}); !reflect.DeepEqual(table, want) {
-		t.Errorf("got %v, want %v", table, want)
 	}
 }

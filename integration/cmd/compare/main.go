@@ -1,13 +1,12 @@
 // Command compare plays scenarios against cssc, its releases and its rivals, and prints one table. "make compare" runs it, and
 // docs/internals/compare.md describes it.
 //
-// Its arguments are folders, scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv; -merge writes
-// some rows into it. It fails if a row cannot be played, or if cssc loses one that is no known failure.
+// Its arguments are folders, scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv.
+// It fails if a row cannot be played, if cssc loses one that is no known loss, or if a figure is above its ceiling.
 package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,7 +15,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -31,17 +29,18 @@ import (
 const (
 	folder  = "integration/compare"
 	results = folder + "/results.tsv"
+	losses  = folder + "/known-losses.txt"
 	logs    = "build/compare"
 )
 
 type run struct {
-	systems                            string
-	jobs                               int
-	isImportant, isOnlyShown, isMerged bool
+	systems                  string
+	jobs                     int
+	isImportant, isOnlyShown bool
+	// isFull means that all rows are played with all systems, so that the run is published.
+	isFull bool
 
-	// allRows includes those that are not selected.
-	allRows []compare.Row
-	known   compare.Known
+	judge compare.Judge
 	// settingUp admits one row at a time, so that the machines that boot do not starve those that are measured.
 	settingUp sync.Mutex
 
@@ -58,7 +57,6 @@ func main() {
 	flag.IntVar(&r.jobs, "jobs", 2*runtime.NumCPU(), "rows that are played at the same time")
 	flag.BoolVar(&r.isImportant, "important", false, "only the rows of the release check")
 	flag.BoolVar(&r.isOnlyShown, "show", false, "play nothing, and print the last full run")
-	flag.BoolVar(&r.isMerged, "merge", false, "write the played rows into results.tsv, and keep its other rows")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := r.run(ctx, flag.Args())
@@ -74,18 +72,19 @@ func (r *run) run(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
+	r.isFull = len(names) == 0 && r.systems == "" && !r.isImportant
 	if r.isOnlyShown {
-		r.table, _, err = readData()
-	} else {
-		err = r.playAll(ctx, rows, len(names) == 0 && r.systems == "" && !r.isImportant)
-	}
-	if err != nil {
+		r.table = r.judge.Published
+	} else if err = r.playAll(ctx, rows); err != nil {
 		return err
 	}
-	r.table.Print(os.Stdout, rows, r.known)
-	fmt.Printf("\n%s", r.table.Sums(r.allRows))
-	if fresh := slices.DeleteFunc(rows, func(row compare.Row) bool { return len(r.newLosses(row)) == 0 }); len(fresh) > 0 {
-		r.err = errors.Join(r.err, fmt.Errorf("cssc loses %v; see %s, and fix that or list it in %s/known-failures.txt", fresh, logs, folder))
+	r.table.Print(os.Stdout, rows, r.judge)
+	if r.isFull {
+		fmt.Printf("\n%s\n%s\n", r.table.Summary(rows), r.table.Headline(rows))
+	}
+	fresh := slices.DeleteFunc(rows, func(row compare.Row) bool { return len(r.judge.NewLosses(row, r.table[row.String()])) == 0 })
+	if len(fresh) > 0 {
+		r.err = errors.Join(r.err, fmt.Errorf("cssc loses %v; see %s, and fix that or list it in %s", fresh, logs, losses))
 	}
 
 	return r.err
@@ -98,11 +97,10 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 		return nil, err
 	}
 	rows, err := compare.Load(os.DirFS(filepath.Join(folder, "scenarios")))
-	text, readErr := os.ReadFile(filepath.Join(folder, "known-failures.txt"))
-	if err = errors.Join(err, readErr); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	if r.known, err = compare.ParseKnown(string(text), rows); err != nil {
+	if r.judge, err = readJudge(rows); err != nil {
 		return nil, err
 	}
 	for _, name := range names {
@@ -115,8 +113,6 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 			return nil, fmt.Errorf("there is no system %q; choose among cssc, 0.3, 0.4 and rival", system)
 		}
 	}
-
-	r.allRows = slices.Clone(rows)
 
 	return slices.DeleteFunc(rows, func(row compare.Row) bool {
 		isNamed := len(names) == 0 || slices.ContainsFunc(names, row.IsSelectedBy)
@@ -135,11 +131,7 @@ func (r *run) selected(systems []string) []string {
 	})
 }
 
-func (r *run) newLosses(row compare.Row) []compare.Loss {
-	return r.known.New(row, compare.Losses(row, r.table[row.String()]))
-}
-
-func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) error {
+func (r *run) playAll(ctx context.Context, rows []compare.Row) error {
 	fmt.Fprintln(os.Stderr, "preparing the root file system and the versions of cssc")
 	version, err := exec.CommandContext(ctx, "contrib/packages/version.sh").Output()
 	if err = errors.Join(err, compare.Prepare(ctx, r.selected([]string{compare.Current, compare.Third, compare.Fourth}))); err != nil {
@@ -159,21 +151,14 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) erro
 		})
 	}
 	playing.Wait()
-	if !isFull && !r.isMerged || ctx.Err() != nil {
+	if !r.isFull || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	circumstances := fmt.Sprintf("%s, cssc %s, %d cores, %d rows at a time",
-		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs)
-	if isFull {
-		return r.writeData(r.table, "# make compare, "+circumstances+"\n")
-	}
-	table, comments, err := readData()
-	if err != nil {
-		return err
-	}
-	table.Merge(r.table)
+	data := bytes.NewBufferString(fmt.Sprintf("# make compare, %s, cssc %s, %d cores, %d rows at a time\n%s",
+		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs, &r.comments))
+	r.table.WriteData(data, rows)
 
-	return r.writeData(table, fmt.Sprintf("%s# played again with %s, %s: %v\n", comments, cmp.Or(r.systems, "all systems"), circumstances, rows))
+	return os.WriteFile(results, data.Bytes(), 0o644)
 }
 
 // raisePriority keeps the clients on time. Where the kernel schedules by sessions, each service of a node is one, and gets as much
@@ -187,17 +172,17 @@ func raisePriority() (restore func()) {
 	return func() { _ = os.WriteFile(file, former, 0) }
 }
 
-// play repeats a row once if the load of the machine may have spoiled it. The first attempt's logs stay.
+// play repeats a row once if the load of the machine may have spoiled it. The first attempt's logs stay. A full run repeats only a row
+// that was not played as written, because second attempts after the losses of cssc would favor it in the published figures.
 func (r *run) play(ctx context.Context, row compare.Row, position string) {
 	for _, logFolder := range []string{logs, logs + "/repeated"} {
 		r.settingUp.Lock()
 		outcome, err := compare.Play(ctx, row, r.selected(row.Systems()), logFolder, r.settingUp.Unlock)
-		losses := compare.Losses(row, outcome)
-		hasFailed := err != nil || len(r.known.New(row, losses)) > 0
-		isRepeated := hasFailed && compare.MayBeNoise(losses) && logFolder == logs && r.systems == "" && ctx.Err() == nil
+		hasFailed := err != nil || !r.isFull && len(r.judge.NewLosses(row, outcome)) > 0
+		isRepeated := hasFailed && compare.MayBeNoise(compare.Losses(row, outcome)) && logFolder == logs && r.systems == "" && ctx.Err() == nil
 		r.mutex.Lock()
 		r.table[row.String()] = outcome
-		summary := fmt.Sprintf("%s %q: %s", row, outcome, r.table.Verdict(row, r.known))
+		summary := fmt.Sprintf("%s %q: %s", row, outcome, r.judge.Verdict(row, outcome))
 		if isRepeated {
 			fmt.Fprintln(&r.comments, "# repeated after", summary)
 		} else {
@@ -217,19 +202,14 @@ func (r *run) play(ctx context.Context, row compare.Row, position string) {
 	}
 }
 
-func readData() (table compare.Table, comments string, err error) {
-	text, err := os.ReadFile(results)
-	if err != nil {
-		return nil, "", err
+func readJudge(rows []compare.Row) (compare.Judge, error) {
+	list, listErr := os.ReadFile(losses)
+	data, dataErr := os.ReadFile(results)
+	if err := errors.Join(listErr, dataErr); err != nil {
+		return compare.Judge{}, err
 	}
-	table, err = compare.ParseData(string(text))
+	known, listErr := compare.ParseKnown(string(list), rows)
+	published, dataErr := compare.ParseData(string(data))
 
-	return table, strings.Join(regexp.MustCompile(`(?m)^#.*\n`).FindAllString(string(text), -1), ""), err
-}
-
-func (r *run) writeData(table compare.Table, comments string) error {
-	data := bytes.NewBufferString(comments + r.comments.String())
-	table.WriteData(data, r.allRows)
-
-	return os.WriteFile(results, data.Bytes(), 0o644)
+	return compare.Judge{Known: known, Published: published}, errors.Join(listErr, dataErr)
 }

@@ -13,7 +13,7 @@ import (
 const (
 	knownHistories = "internal/simulation/testdata/known"
 	knownPlans     = "serfcmm/election/sim/testdata/known"
-	knownRows      = "integration/compare/known-failures.txt"
+	knownRows      = "integration/compare/known-losses.txt"
 )
 
 // knownTrials has the texts of the known failures by the names of their trials.
@@ -72,7 +72,10 @@ func countKnown(top fs.FS) (knownCounts, error) {
 		err = nil
 	}
 
-	counts := knownCounts{len(files), len(dataLines(string(text))), len(regexp.MustCompile(`(?m)^[^#\s]+ \S*\b(lost|two)=`).FindAll(text, -1))}
+	countRows := func(ceilings string) int {
+		return len(regexp.MustCompile(`(?m)^[^#\s]+\s+failure\s+`+ceilings).FindAll(text, -1))
+	}
+	counts := knownCounts{len(files), countRows(""), countRows(`\S*\b(lost|two)=`)}
 	for _, file := range files {
 		history, readErr := fs.ReadFile(top, file)
 		if err = errors.Join(err, readErr); regexp.MustCompile(`(?m)^(violates (nothing-lost|one-place)|# S\d)`).Match(history) {

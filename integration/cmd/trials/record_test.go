@@ -57,7 +57,7 @@ func TestKnownFailuresAreReadAndCounted(t *testing.T) {
 	t.Parallel()
 	top := fstest.MapFS{
 		"internal/simulation/testdata/known/one.history": {Data: []byte("violates nothing-lost\n")},
-		"integration/compare/known-failures.txt":         {Data: []byte("# a comment\n\none outage=9 two=slow\ntwo outage=9,lost=1 why\n")},
+		knownRows: {Data: []byte("# a comment\n\none failure outage=9 two=slow\ntwo failure outage=9,lost=1 why\nthree beyond outage=9 why\n")},
 	}
 	if counts, err := countKnown(top); counts != (knownCounts{1, 2, 2}) || err != nil {
 		t.Errorf("got %+v (%v)", counts, err)

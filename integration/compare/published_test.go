@@ -1,0 +1,58 @@
+package compare
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func published(t *testing.T) Table {
+	t.Helper()
+	table, err := ParseData(read(t, "results.tsv"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return table
+}
+
+// A scenario that is newer than the run has no result yet.
+func TestPublishedRunIsOfOneCommitAndHasAllSystems(t *testing.T) {
+	text := read(t, "results.tsv")
+	if versions := regexp.MustCompile(`, cssc \S+`).FindAllString(text, -1); len(versions) != 1 || strings.Contains(versions[0], "dirty") {
+		t.Errorf("results.tsv is of %q; want one run of a clean work tree", versions)
+	}
+	rows, _ := repository(t)
+	table := published(t)
+	for _, row := range rows {
+		if outcome := table[row.String()]; outcome != nil && len(outcome) != len(row.Systems()) {
+			t.Errorf("%s has the results %v; want one of each of %v", row, outcome, row.Systems())
+		}
+	}
+}
+
+func TestManualAndREADMEFollowThePublishedRun(t *testing.T) {
+	rows, _ := repository(t)
+	table := published(t)
+	unwrapped := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for _, c := range [][2]string{
+		{"README.md", table.Headline(rows)}, {"docs/performance.md", table.Summary(rows)},
+	} {
+		if !strings.Contains(unwrapped(read(t, "../../"+c[0])), unwrapped(c[1])) {
+			t.Errorf("%s lacks:\n%s", c[0], c[1])
+		}
+	}
+}
+
+func TestListedCeilingsAreCloseToThePublishedRun(t *testing.T) {
+	rows, known := repository(t)
+	table := published(t)
+	for _, row := range rows {
+		usual, listed := Judge{Published: table}.ceilings(row), known[row.String()]
+		for name, ceiling := range usual {
+			if listed.kind != kindChance && exceeds(listed.ceilings[name], ceiling) {
+				t.Errorf("%s may cost %s=%g, which would hide a regression; want at most %.4g", row, name, listed.ceilings[name], ceiling)
+			}
+		}
+	}
+}

@@ -368,7 +368,7 @@ bench: lab ## the figures that matter, each beside a reference in the same run, 
 	$(GO) run ./integration/cmd/bench $(BENCH)
 
 .PHONY: compare
-compare: lab ## the same faults against cssc, its releases, keepalived and Pacemaker, as root; COMPARE has the arguments
+compare: lab ## the same faults against cssc, keepalived and Pacemaker, as root; COMPARE has the arguments
 	$(GO) run ./integration/cmd/compare $(COMPARE)
 
 # $(call play_demo,STORY): the demo prepares the rest itself.

@@ -17,7 +17,7 @@ func published(t *testing.T) Table {
 }
 
 // A scenario that is newer than the run has no result yet.
-func TestPublishedRunIsOfOneCommitAndHasAllSystems(t *testing.T) {
+func TestPublishedRunIsOfOneCommitAndHasBothSides(t *testing.T) {
 	text := read(t, "results.tsv")
 	if versions := regexp.MustCompile(`, cssc \S+`).FindAllString(text, -1); len(versions) != 1 || strings.Contains(versions[0], "dirty") {
 		t.Errorf("results.tsv is of %q; want one run of a clean work tree", versions)
@@ -25,8 +25,8 @@ func TestPublishedRunIsOfOneCommitAndHasAllSystems(t *testing.T) {
 	rows, _ := repository(t)
 	table := published(t)
 	for _, row := range rows {
-		if outcome := table[row.String()]; outcome != nil && len(outcome) != len(row.Systems()) {
-			t.Errorf("%s has the results %v; want one of each of %v", row, outcome, row.Systems())
+		if outcome := table[row.String()]; outcome != nil && len(outcome) != 2 {
+			t.Errorf("%s has the results %v; want those of cssc and its rival", row, outcome)
 		}
 	}
 }

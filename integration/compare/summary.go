@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -36,7 +35,6 @@ func (t Table) matches(rows []Row) []match {
 	return []match{
 		t.match("keepalived", Keepalived, plain), t.match("Pacemaker", Pacemaker, plain),
 		t.match("keepalived before a migration", Keepalived, lists.Filter(rows, Row.isMove)),
-		t.match("cssc 0.3", Third, plain), t.match("cssc 0.4", Fourth, plain),
 	}
 }
 
@@ -80,7 +78,7 @@ func (m measure) sum(results []Result) (sum float64) {
 // Summary returns the part of docs/performance.md that has the figures: the counts of rows, the sums, and the scenarios that make a sum.
 func (t Table) Summary(rows []Row) string {
 	counts := []string{
-		"| compared with | rows | cssc is better | level | cssc is worse | end without service | have a wrong status |",
+		"| compared with | rows | cssc is better | level | cssc is worse | end without service | cssc shows a wrong status |",
 		"|---|---|---|---|---|---|---|",
 	}
 	headings := lists.Map(summed(), func(figure measure) string { return figure.name })
@@ -103,16 +101,10 @@ func (t Table) Summary(rows []Row) string {
 func (m match) countLine() string {
 	better, level, worse := m.count()
 	unserved := func(all []Result) int { return len(lists.Filter(all, func(r Result) bool { return r.Unserved > 0 })) }
-	wrong := func(all []Result) string {
-		if all[0].Status == noStatus {
-			return "not asked"
-		}
+	wrong := lists.Filter(m.own, func(r Result) bool { return r.disagreements() > 0 })
 
-		return strconv.Itoa(len(lists.Filter(all, func(r Result) bool { return r.disagreements() > 0 })))
-	}
-
-	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d : %d | %s : %s |",
-		m.name, len(m.rows), better, level, worse, unserved(m.own), unserved(m.other), wrong(m.own), wrong(m.other))
+	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d : %d | %d |",
+		m.name, len(m.rows), better, level, worse, unserved(m.own), unserved(m.other), len(wrong))
 }
 
 // notes names a scenario that makes more than half of the larger sum, or without which the other sum would be the larger one.

@@ -16,12 +16,12 @@ func TestSummaryCountsRowsAndNamesTheOneThatMakesASum(t *testing.T) {
 		"endless": {{Outage: 5, Unserved: 1}, {Outage: 9}},
 	} {
 		row := load(t, "cluster three\nservice nginx\n+1s end")
-		row.Name, outcome[0].System, outcome[1].System, outcome[1].Status = name, Current, Keepalived, noStatus
+		row.Name, outcome[0].System, outcome[1].System = name, Current, Keepalived
 		rows, table[row.String()] = append(rows, row), outcome
 	}
 	got := table.Summary(rows) + table.Headline(rows)
 	for _, want := range []string{
-		"| keepalived | 5 | 1 | 1 | 3 | 1 : 0 | 0 : not asked |",
+		"| keepalived | 5 | 1 | 1 | 3 | 1 : 0 | 0 |",
 		"| keepalived | 63 : 93 | 6 : 0 | 0 : 7 | 0 : 0 |\n\n" +
 			"- Against keepalived, `huge` alone has 2 : 40 seconds without service.\n" +
 			"- Against keepalived, `huge` alone has 0 : 7 lost writes.\n**cssc is behind keepalived:**",

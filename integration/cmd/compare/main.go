@@ -31,13 +31,16 @@ const (
 	results = folder + "/results.tsv"
 	losses  = folder + "/known-losses.txt"
 	logs    = "build/compare"
+
+	// usualSystems leaves the releases out. They would double the time and the load, and the ceilings show a regression more exactly.
+	usualSystems = "cssc,rival"
 )
 
 type run struct {
 	systems                  string
 	jobs                     int
 	isImportant, isOnlyShown bool
-	// isFull means that all rows are played with all systems, so that the run is published.
+	// isFull means that all rows are played with the usual systems, so that the run is published.
 	isFull bool
 
 	judge compare.Judge
@@ -53,7 +56,7 @@ type run struct {
 
 func main() {
 	r := &run{table: compare.Table{}}
-	flag.StringVar(&r.systems, "systems", "", "only these systems, with commas between them: cssc, 0.3, 0.4, rival")
+	flag.StringVar(&r.systems, "systems", usualSystems, "the systems that play, with commas between them: cssc, 0.3, 0.4, rival")
 	flag.IntVar(&r.jobs, "jobs", 2*runtime.NumCPU(), "rows that are played at the same time")
 	flag.BoolVar(&r.isImportant, "important", false, "only the rows of the release check")
 	flag.BoolVar(&r.isOnlyShown, "show", false, "play nothing, and print the last full run")
@@ -72,7 +75,7 @@ func (r *run) run(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
-	r.isFull = len(names) == 0 && r.systems == "" && !r.isImportant
+	r.isFull = len(names) == 0 && r.systems == usualSystems && !r.isImportant
 	if r.isOnlyShown {
 		r.table = r.judge.Published
 	} else if err = r.playAll(ctx, rows); err != nil {
@@ -109,7 +112,7 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 		}
 	}
 	for system := range strings.SplitSeq(r.systems, ",") {
-		if !slices.Contains([]string{compare.Current, compare.Third, compare.Fourth, "rival"}, system) && r.systems != "" {
+		if !slices.Contains([]string{compare.Current, compare.Third, compare.Fourth, "rival"}, system) {
 			return nil, fmt.Errorf("there is no system %q; choose among cssc, 0.3, 0.4 and rival", system)
 		}
 	}
@@ -127,7 +130,7 @@ func (r *run) selected(systems []string) []string {
 			system = "rival"
 		}
 
-		return r.systems != "" && !slices.Contains(strings.Split(r.systems, ","), system)
+		return !slices.Contains(strings.Split(r.systems, ","), system)
 	})
 }
 
@@ -179,7 +182,7 @@ func (r *run) play(ctx context.Context, row compare.Row, position string) {
 		r.settingUp.Lock()
 		outcome, err := compare.Play(ctx, row, r.selected(row.Systems()), logFolder, r.settingUp.Unlock)
 		hasFailed := err != nil || !r.isFull && len(r.judge.NewLosses(row, outcome)) > 0
-		isRepeated := hasFailed && compare.MayBeNoise(compare.Losses(row, outcome)) && logFolder == logs && r.systems == "" && ctx.Err() == nil
+		isRepeated := hasFailed && compare.MayBeNoise(compare.Losses(row, outcome)) && logFolder == logs && ctx.Err() == nil
 		r.mutex.Lock()
 		r.table[row.String()] = outcome
 		summary := fmt.Sprintf("%s %q: %s", row, outcome, r.judge.Verdict(row, outcome))

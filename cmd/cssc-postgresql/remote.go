@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strconv"
@@ -47,7 +48,10 @@ func (i *installation) connectRemote(ctx context.Context, host replicated.Host, 
 		"application_name": "cssc-postgresql", "replication": string(kind), "statement_timeout": "0",
 	}
 	connection, err := pgconn.ConnectConfig(ctx, settings)
-	if failure, ok := errors.AsType[*pgconn.ConnectError](err); ok { // its long beginning would push the cause out of the status
+	// The long beginning of the error would push the cause out of the status.
+	if refusal, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		err = refusal
+	} else if failure, ok := errors.AsType[*pgconn.ConnectError](err); ok {
 		err = failure.Unwrap()
 	}
 

@@ -196,3 +196,17 @@ func TestMasterDoesNotContinueAfterDemote(t *testing.T) {
 		}
 	}
 }
+
+func TestLateMasterWithAnEndlessLeaseBlamesNoVoter(t *testing.T) {
+	t.Parallel()
+	config := Config{Self: "n1", Nodes: []Node{{"n1", true, true}}, Hash: "h", Lease: 2 * time.Second, DriftPermille: 10}.DefaultTimes()
+	now := Instant(10 * time.Second)
+	m := NewFast(Options{
+		Config: config, State: Formed{config, 5, "n1"}.State(), Lease: Lease{Term: 5, From: now, Until: Forever},
+		Serving: true, DemoteStarted: true, Now: now, FirstRound: 10,
+	})
+	m.Step(now, Ticked{})
+	if cause, text := m.why(); cause != CauseRestoring || !m.quorate() {
+		t.Errorf("it says %q, and has a quorum: %t; want only that its services still stop", text, m.quorate())
+	}
+}

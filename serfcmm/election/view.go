@@ -181,12 +181,15 @@ func (m *Machine) isDispensable() bool {
 	})
 }
 
+// lacksAnswers reports whether the master ceases for want of a majority. One with an endless lease does so because its agent was late.
+func (m *Machine) lacksAnswers() bool { return m.ceasing && m.lease.Until != Forever }
+
 // quorate reports whether a quorum of voters is known to be reachable.
 func (m *Machine) quorate() bool {
 	switch {
-	case m.away, m.ceasing:
+	case m.away, m.lacksAnswers():
 		return false
-	case m.knowsMaster():
+	case m.knowsMaster() && !m.ceasing:
 		return true
 	default:
 		return m.isQuorum(m.sumVotes(m.isPresent))
@@ -202,9 +205,9 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNoVote, "this node waits for a vote from " + string(m.masterID)
 	case phase == PhaseForming:
 		return CauseNoVote, m.formingText()
-	case phase == PhaseCeasing:
+	case m.lacksAnswers():
 		return CauseNoQuorum, "no majority of voters answers"
-	case phase == PhaseRestoring:
+	case phase == PhaseRestoring, phase == PhaseCeasing:
 		return CauseRestoring, "the mastership was lost, and its services have not stopped yet"
 	case m.knowsMaster():
 		return CauseNone, ""

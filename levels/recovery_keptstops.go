@@ -64,7 +64,8 @@ func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
 }
 
 // sparedBelow returns the units that a start must not pull in as dependencies: the services of the lower levels, and those of all nodes. No
-// unit is observed during a run, so the start could otherwise undo a stop that the machine has not seen.
+// unit is observed during a run, so the start could otherwise undo a stop that the machine has not seen. Units of the same level are
+// spared if their stop was carried into the run.
 func (m *Machine) sparedBelow(target Target) (units []string) {
 	if !m.obeysStops() || !slices.ContainsFunc(m.members[target], isService) {
 		return nil
@@ -74,7 +75,8 @@ func (m *Machine) sparedBelow(target Target) (units []string) {
 		isBelow := isOfLowerLevel || isOfAllRoles(key.target) && !isOfAllRoles(target)
 		hasRun := m.activeTargets[key.target] && (succeededToStart(last.Outcome) || m.restartOf(key.unit).IsStopped)
 		isManaged := !isOfAllRoles(key.target) || m.isListed(startOf(key.target, key.unit))
-		if isBelow && hasRun && isManaged {
+		isStoppedBeside := key.target == target && m.restartOf(key.unit).IsStopped && m.isCarried(key.unit)
+		if isBelow && hasRun && isManaged || isStoppedBeside {
 			units = append(units, key.unit)
 		}
 	}
@@ -118,17 +120,18 @@ func (m *Machine) carryStops(run *RunState) {
 	recovery.CarriedUpgrades = slices.Compact(slices.Sorted(slices.Values(recovery.CarriedUpgrades)))
 }
 
+func (m *Machine) isCarried(unit string) bool {
+	return slices.Contains(m.state.Recovery.CarriedStops, serverOf(unit)) || slices.Contains(m.state.Recovery.CarriedUpgrades, serverOf(unit))
+}
+
 // resumeStop lists a unit as stopped instead of starting it, if its stop was carried into this run. It reports whether it did.
 func (m *Machine) resumeStop(target Target, unit string) bool {
+	if m.isAtRest() || !m.isCarried(unit) {
+		return false
+	}
 	member := Member{Unit: unit}
-	switch {
-	case m.isAtRest():
-		return false
-	case slices.Contains(m.state.Recovery.CarriedStops, serverOf(unit)):
-	case slices.Contains(m.state.Recovery.CarriedUpgrades, serverOf(unit)):
+	if !slices.Contains(m.state.Recovery.CarriedStops, serverOf(unit)) {
 		member.Packages = PackagesChanging // until the next observation
-	default:
-		return false
 	}
 	m.markActive(target)
 

@@ -26,6 +26,8 @@ type TaskProgressed struct {
 	Queued []string `json:",omitempty"`
 	// ShutdownTimeout bounds all extensions in a shutdown, from its start on.
 	ShutdownTimeout time.Duration
+	// HasLease means that no other node can be master yet, even if this one has had to give the role up.
+	HasLease bool `json:",omitempty"`
 }
 
 // UnitProgress describes a service that is starting or stopping, and that systemd has not timed out.

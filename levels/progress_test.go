@@ -17,6 +17,10 @@ func (s *scenarioRunner) progress(plain []string, named map[string]string) TaskP
 			event.InTime = append(event.InTime, unit)
 
 			continue
+		case "held": // lease=held
+			event.HasLease = true
+
+			continue
 		case "overdue":
 			event.Overdue = append(event.Overdue, unit)
 

@@ -18,8 +18,8 @@ func (m *Machine) sequenceLimit(sequence Sequence) time.Duration {
 	return m.state.Config.Sequences[sequence].Timeout
 }
 
-// getsOwnTime reports whether the default time limit spares a member. A stop after a lost lease needs none: the end of the lease kills the
-// unit, and until then no other node can start it. In a pair, that end may never come.
+// getsOwnTime reports whether a member begins without the default time limit. A stop after a lost lease does, because no other node can
+// start the unit before the end of the lease. In a pair, that end may never come.
 func (m *Machine) getsOwnTime(p *ParticipantState) bool {
 	return m.mayWait() || p.Stop && !m.isHurried()
 }
@@ -49,7 +49,7 @@ func (m *Machine) followUntimed(ev TaskProgressed) {
 	for i := range run.Participants {
 		switch p := &run.Participants[i]; {
 		case !p.Busy || p.Task != ev.Task || p.Deadline != 0 && !p.IsOverdue:
-		case !isStalled && !isOverdue(p.Name) && !m.isOutOfTime(p, ev.ShutdownTimeout):
+		case !isStalled && !isOverdue(p.Name) && !m.isOutOfTime(p, ev):
 			p.Deadline, p.IsOverdue = 0, false
 		case isStalled && !isOverdue(p.Name) && run.Phase == PhaseCancelling && p.Outcome == OutcomeRunning: // it may not have saved yet
 			m.finishParticipant(i, OutcomePassed, reasonCanceled)
@@ -64,9 +64,10 @@ func (m *Machine) followUntimed(ev TaskProgressed) {
 }
 
 // isOutOfTime reports whether a lost lease, a forced shutdown or shutdown.timeout ends the wait for a member that had no limit at first.
-func (m *Machine) isOutOfTime(p *ParticipantState, shutdownTimeout time.Duration) bool {
+func (m *Machine) isOutOfTime(p *ParticipantState, ev TaskProgressed) bool {
 	op := m.state.Operation
 	isLimited := op != nil && op.Kind == OperationShutdown && m.state.Config.Recovery.HasShutdownTimeout
+	hasTime := m.mayWait() || m.getsOwnTime(p) && ev.HasLease // a stop command may have begun after the kill at the end of the lease
 
-	return !m.getsOwnTime(p) && m.now >= p.Started.Add(defaultTimeout) || isLimited && m.now >= op.Started.Add(shutdownTimeout)
+	return !hasTime && m.now >= p.Started.Add(defaultTimeout) || isLimited && m.now >= op.Started.Add(ev.ShutdownTimeout)
 }

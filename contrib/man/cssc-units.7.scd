@@ -206,7 +206,7 @@ by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 If a service sends no STATUS= and you lower its time limit, lower its timeout as well. Units of the same level that wait for such a
 service get their whole time limit after it.
 
-With *cssc shutdown --force*, a unit has the time limit of its level. Nothing extends a time limit then, or after a lost lease.
+After the lease has run out and with *cssc shutdown --force*, a unit has the time limit of its level, and nothing extends that.
 *cssc switchover* still waits only for the configured time limits of the next master, whose promote then continues.
 
 # AFTER THE START

@@ -47,6 +47,8 @@ type Units struct {
 	scripts map[string]levels.Member
 	// waits holds what the tasks have last reported.
 	waits map[levels.TaskID]wait
+	// hasLease is for the loop only.
+	hasLease func() bool
 	// Begun counts the tasks on units.
 	Begun int
 	// context ends when systemd stops all units itself; then IsLeftToSystemd is true and no unit is touched.
@@ -74,10 +76,10 @@ type delayedStart struct {
 }
 
 // New returns units that the agent manages.
-func New(c *core.Core, units port.Units) *Units {
+func New(c *core.Core, units port.Units, hasLease func() bool) *Units {
 	u := &Units{
 		Core: c, Port: units, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{},
-		waits: map[levels.TaskID]wait{},
+		waits: map[levels.TaskID]wait{}, hasLease: hasLease,
 	}
 	u.Manage()
 

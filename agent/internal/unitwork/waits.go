@@ -51,7 +51,7 @@ func (u *Units) watchProgress(ctx context.Context, id levels.TaskID, isStop bool
 			now.Unit, now.IsQueued = progress.Queued[len(progress.Queued)-1], true
 		}
 		u.Tasks.Send(ctx, func() {
-			u.waits[id] = now
+			u.waits[id], progress.HasLease = now, u.hasLease()
 			u.Push(progress)
 		})
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
@@ -34,7 +35,7 @@ func prepareFor02(ctx context.Context, s settings, out io.Writer) error {
 		return fmt.Errorf("%s: %w; a node without state needs no preparation", failed, err)
 	case errors.Is(err, syscall.EWOULDBLOCK):
 		marker := filepath.Join(s.runDir, downgradeMarker)
-		if err := os.WriteFile(marker, nil, 0o600); err != nil {
+		if err := errors.Join(keepConfigUnit(s), os.WriteFile(marker, nil, 0o600)); err != nil {
 			return fmt.Errorf("%s: %w", failed, err)
 		}
 		_, _ = fmt.Fprintf(out, "The agent drops its copy of the cluster state when it next stops.\n"+
@@ -51,6 +52,20 @@ func prepareFor02(ctx context.Context, s settings, out io.Writer) error {
 	_, _ = fmt.Fprintln(out, "This node has no copy of the cluster state any more. Install version 0.2 before you start the agent.")
 
 	return nil
+}
+
+// keepConfigUnit writes the unit by which the running agent knows that systemd has its configuration. The generator of 0.2 does not, so
+// a vice would give up its role if the installation took more than a few seconds. The empty unit stays until the next boot.
+func keepConfigUnit(s settings) error {
+	if !isSystemAgent(s) {
+		return nil
+	}
+	c, err := activeconfig.Load(s.runDir, s.configDir)
+	if err != nil {
+		return err
+	}
+
+	return os.WriteFile("/run/systemd/system/"+activeconfig.Marker(&c), []byte("[Unit]\nDefaultDependencies=no\n"), 0o644)
 }
 
 func convertState(s settings) error {

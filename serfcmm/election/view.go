@@ -22,7 +22,7 @@ const (
 	PhasePreVoting         // the node asks whether it would win an election
 	PhaseCampaigning       // the node asks for votes
 	PhaseLeading           // the node is master
-	PhaseCeasing           // the node is master, but no quorum answers
+	PhaseCeasing           // the node is master, but no quorum answers or its agent has returned too late
 	PhaseRestoring         // the node was master, and its services have not stopped yet
 )
 

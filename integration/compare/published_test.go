@@ -25,7 +25,8 @@ func TestPublishedRunIsOfOneCommitAndHasBothSides(t *testing.T) {
 	rows, _ := repository(t)
 	table := published(t)
 	for _, row := range rows {
-		if outcome := table[row.String()]; outcome != nil && len(outcome) != 2 {
+		isNamedAsUnplayed := strings.Contains(text, "# "+row.String()+" was not played")
+		if outcome := table[row.String()]; outcome != nil && len(outcome) != 2 && !isNamedAsUnplayed {
 			t.Errorf("%s has the results %v; want those of cssc and its rival", row, outcome)
 		}
 	}

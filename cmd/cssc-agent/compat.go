@@ -34,8 +34,11 @@ func prepareFor02(ctx context.Context, s settings, out io.Writer) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s: %w; a node without state needs no preparation", failed, err)
 	case errors.Is(err, syscall.EWOULDBLOCK):
+		if err := keepConfigUnit(s); err != nil {
+			return fmt.Errorf("%s: %w", failed, err)
+		}
 		marker := filepath.Join(s.runDir, downgradeMarker)
-		if err := errors.Join(keepConfigUnit(s), os.WriteFile(marker, nil, 0o600)); err != nil {
+		if err := os.WriteFile(marker, nil, 0o600); err != nil {
 			return fmt.Errorf("%s: %w", failed, err)
 		}
 		_, _ = fmt.Fprintf(out, "The agent drops its copy of the cluster state when it next stops.\n"+

@@ -144,6 +144,9 @@ func TestTrialUpgradeFromSecondRelease(t *testing.T) {
 	requireLocked(t, spare)
 	fixture.RequireUnitOwnsAddress(master, harness.SharedAddress)
 	master.Run(t, "truncate", "--size=0", fixture.MonitorFile)
+	t.Log("a preparation that fails does not make the agent drop its state")
+	u.Expect(spare, 1, "unshare --mount sh -ec 'mount --bind -o ro /run/systemd/system /run/systemd/system; cssc-agent downgrade'", "read-only")
+	spare.Run(t, "test", "!", "-e", "/run/cssc/downgrade")
 	for _, node := range u.MasterFirst(before) {
 		u.Fault("%s is downgraded", node.Name)
 		node.Run(t, "cssc-agent", "downgrade")

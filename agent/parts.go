@@ -57,7 +57,7 @@ func newLoop(options Options, group string, family *host.Family) *loop {
 	l.Election = voting.New(l.Core, voting.Records{Master: ports.Lease, Vice: ports.ViceLease, FenceRight: ports.FenceRight}, l.stepElection)
 	l.Register = register.New(l.Election)
 	l.Roster = roster.New(l.Register, func() levels.Problem { return l.Role.Reason() }, l.annotate)
-	l.Units = unitwork.New(l.Core, ports.Units, func() bool { return l.Election.Machine != nil && l.Election.HasLease() })
+	l.Units = unitwork.New(l.Core, ports.Units, l.Election.HasLease)
 	l.Role = role.New(l.Election, l.Units, l.Roster, ports.RoleFiles, l.addHolds)
 	l.Restart = restart.New(l.Election, l.Role, l.restartPorts(), func() bool { return l.Facts.HasLeft && !l.Facts.IsLeaving })
 	l.Add(host.Hooks{Hold: l.Restart.Hold})

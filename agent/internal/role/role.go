@@ -65,7 +65,7 @@ func (r *Role) readFacts() mastership.Facts {
 
 	return mastership.Facts{
 		Now: r.Clock(), View: r.View, HasQueuedEvents: len(r.Queue) > 0, Lease: c.Mastership.Lease,
-		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
+		HasLease: r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
 		CannotSave: !r.Disk.CanSaveVote(), IsFencedPair: c.Mastership.TwoNode == config.TwoNodeFence && len(c.Nodes) == 2,
 		VerdictDelay: vacancy.VerdictDelay(r.View.Checks, c.Mastership.Lease),

@@ -111,7 +111,7 @@ func (e *Election) followSave(event election.Event, savesAgain bool) {
 }
 
 // HasLease reports whether this node has the lease of a master.
-func (e *Election) HasLease() bool { return e.Machine.Lease().Term != 0 }
+func (e *Election) HasLease() bool { return e.Machine != nil && e.Machine.Lease().Term != 0 }
 
 // Master returns the master that this node knows, or "".
 func (e *Election) Master() levels.NodeID { return levels.NodeID(e.Machine.Master()) }

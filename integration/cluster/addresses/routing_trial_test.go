@@ -81,7 +81,10 @@ func TestTrialRoutesFollowTheMaster(t *testing.T) {
 
 	t.Log("an IPv6 route gets its source back, and leaves although the kernel has merged it with the node's own")
 	const addSource = "ip address add 2001:db8::7/128 dev host0 nodad"
-	harness.Shell(t, third, addSource+"; ip route add 2001:db8:8::/48 via fe80::2 dev host0")
+	for _, node := range c.Members() {
+		harness.Shell(t, node, addSource)
+	}
+	harness.Shell(t, third, "ip route add 2001:db8:8::/48 via fe80::2 dev host0")
 	apply(third, `[routing]
 routes = ["2001:db8:8::/48 via fe80::1 dev host0", "2001:db8:7::/48 via fe80::1 dev host0 src 2001:db8::7"]
 rules = ["inet6 fwmark 2 table 7"]

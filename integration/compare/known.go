@@ -13,7 +13,6 @@ const (
 	kindFailure   = "failure"
 	kindGuarantee = "guarantee"
 	kindBeyond    = "beyond"
-	kindChance    = "chance"
 )
 
 // Known has the lines of known-losses.txt by their rows.
@@ -58,5 +57,5 @@ func parseLoss(kind, figures string) (knownLoss, error) {
 		err = cmp.Or(err, oneOf(slices.Sorted(maps.Keys(ceilings)), "outage", "broken", "moves", "unserved"))
 	}
 
-	return knownLoss{kind, ceilings}, cmp.Or(oneOf([]string{kind}, kindFailure, kindGuarantee, kindBeyond, kindChance), err)
+	return knownLoss{kind, ceilings}, cmp.Or(oneOf([]string{kind}, kindFailure, kindGuarantee, kindBeyond), err)
 }

@@ -51,7 +51,7 @@ func TestListedCeilingsAreCloseToThePublishedRun(t *testing.T) {
 	for _, row := range rows {
 		usual, listed := Judge{Published: table}.ceilings(row), known[row.String()]
 		for name, ceiling := range usual {
-			if listed.kind != kindChance && exceeds(listed.ceilings[name], ceiling) {
+			if exceeds(listed.ceilings[name], ceiling) {
 				t.Errorf("%s may cost %s=%g, which would hide a regression; want at most %.4g", row, name, listed.ceilings[name], ceiling)
 			}
 		}

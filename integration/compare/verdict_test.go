@@ -74,7 +74,7 @@ func TestMistakesInTheKnownLossesAreRefused(t *testing.T) {
 	rows := []Row{load(t, "cluster three\nservice nginx\n+1s end")}
 	for _, line := range []string{
 		"case/hold failure outage=1 why", "case/three failure outage why", "case/three failure outage=1", "case/three failure outage=inf why",
-		"case/three other outage=1 why", "case/three beyond lost=1 why", "case/three guarantee two=1 why", "case/three chance status=1 why",
+		"case/three other outage=1 why", "case/three beyond lost=1 why", "case/three guarantee two=1 why", "case/three beyond status=1 why",
 	} {
 		if _, err := ParseKnown(line, rows); err == nil {
 			t.Errorf("%q is accepted", line)

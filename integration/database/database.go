@@ -115,9 +115,9 @@ func New(t lab.TB, config Config) *Database {
 }
 
 // NewFenced sets up two nodes that fence each other, and starts the clients. Only the cluster differs from that of the page.
-func NewFenced(t lab.TB) *Database {
+func NewFenced(t lab.TB) (*Database, []*lab.Board) {
 	t.Helper()
-	cluster, _ := lab.NewFencedCluster(t, lab.ClusterConfig{
+	cluster, boards := lab.NewFencedCluster(t, lab.ClusterConfig{
 		Size: 2, Extra: lab.WithFencedPostgreSQL, Mastership: "flap_limit = 0\ntwo_node = \"fence\"\n",
 	})
 	d := &Database{Lab: cluster.Lab, Servers: cluster.Members(), t: t, port: defaultPort, Version: versionOf(lab.Trixie)}
@@ -129,7 +129,7 @@ func NewFenced(t lab.TB) *Database {
 	reader.TypeUntil(moveHeading)
 	d.Writers = StartWriters(t, d.Lab, d.port, address)
 
-	return d
+	return d, boards
 }
 
 func (d *Database) boot(config Config) {

@@ -5,6 +5,7 @@ package postgresql_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 // TestTrialPostgreSQLOnTwoNodes checks that without a witness the vice takes over only while it has every acknowledged row.
 func TestTrialPostgreSQLOnTwoNodes(t *testing.T) {
 	t.Parallel()
-	d := database.NewFenced(t)
+	d, boards := database.NewFenced(t)
 	settle := func(when string) (master, vice *lab.Node) {
 		master, vice = d.Settle(when)
 		lab.Eventually(t, harness.SettleLimit, "the right to take over "+when, func() error {
@@ -35,9 +36,17 @@ func TestTrialPostgreSQLOnTwoNodes(t *testing.T) {
 	master, vice := settle("after the return")
 
 	vice.PowerCut(t)
+	d.AwaitWrites("after the device has reported that the vice is off")
+	vice.Boot(t)
+	master, vice = settle("after the boot of the vice")
+
+	board := boards[slices.Index(d.Servers, vice)]
+	board.Hang(t)
+	vice.PowerCut(t)
 	harness.AwaitSuccess(t, master, "cssc status | grep '^attention.*commits wait for the removal of "+vice.Name+"'")
 	hasNoWrites(d, 10*time.Second)
 	d.AwaitWrites("after the end of the vice's right")
+	board.Recover(t)
 	vice.Boot(t)
 	master, vice = settle("after the return of the vice")
 

@@ -59,7 +59,7 @@ func (i *installation) spoolUnarchived(ctx context.Context, fork replica.Positio
 		return err
 	}
 	err := i.owner.do(func() error {
-		files, err := os.ReadDir(i.path("pg_wal"))
+		files, err := listData(i.path("pg_wal"))
 		for _, file := range files {
 			if err == nil && i.needsArchive(file, fork) {
 				err = i.spool(file.Name())
@@ -119,7 +119,7 @@ func (i *installation) markArchived(name string) error {
 // disownUnarchived follows a rewind, which brings the status of the files that the primary has yet to archive.
 func (i *installation) disownUnarchived() error {
 	return i.owner.do(func() error {
-		files, err := os.ReadDir(i.archiveStatus(""))
+		files, err := listData(i.archiveStatus(""))
 		for _, file := range files {
 			if name, isReady := strings.CutSuffix(file.Name(), ".ready"); isReady {
 				err = errors.Join(err, i.markArchived(name))
@@ -131,7 +131,7 @@ func (i *installation) disownUnarchived() error {
 }
 
 func copyFile(from, to string) error {
-	source, err := os.Open(from)
+	source, err := openData(from)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (s *spooler) describe(row *replica.Row) {
 
 func (s *spooler) run(ctx context.Context) {
 	for delay := spoolInterval; async.Sleep(ctx, delay); {
-		files, _ := os.ReadDir(s.spoolDirectory()) // it exists only after its first use
+		files, _ := listData(s.spoolDirectory()) // it exists only after its first use
 		files = slices.DeleteFunc(files, func(file fs.DirEntry) bool { return file.IsDir() || strings.HasSuffix(file.Name(), partSuffix) })
 		if s.waiting.Store(int64(len(files))); len(files) == 0 {
 			s.failure.Store(nil)

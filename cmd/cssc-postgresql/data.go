@@ -224,7 +224,7 @@ func (i *installation) makeStandby() error {
 		if err != nil {
 			return err
 		}
-		slots, err := os.ReadDir(i.path("pg_replslot"))
+		slots, err := listData(i.path("pg_replslot"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -31,13 +31,6 @@ func (i *installation) lockFileLine(index int) string {
 	return lineOf(i.readFile(lockFileName), index)
 }
 
-// readFile returns a file of the data directory, or nothing.
-func (i *installation) readFile(name string) []byte {
-	text, _ := asOwner(&i.owner, func() ([]byte, error) { return os.ReadFile(i.path(name)) })
-
-	return text
-}
-
 // runningServer returns the process of a server on the data directory, or 0. After a boot, the lock file may name any process.
 func (i *installation) runningServer() int {
 	pid, _ := strconv.Atoi(i.lockFileLine(0))
@@ -68,7 +61,7 @@ func (i *installation) disownLockFile() (environment []string, err error) {
 // language and with every log destination. The server deletes it at its end, so this keeps it open.
 func (i *installation) awaitEnd(pid int, ended <-chan struct{}) (hasBegunRecovery bool) {
 	for {
-		if file, err := asOwner(&i.owner, func() (*os.File, error) { return os.Open(i.path(lockFileName)) }); err == nil {
+		if file, err := asOwner(&i.owner, func() (*os.File, error) { return openData(i.path(lockFileName)) }); err == nil {
 			line := func(index int) string {
 				text, _ := io.ReadAll(io.NewSectionReader(file, 0, int64(os.Getpagesize())))
 

@@ -126,7 +126,7 @@ func (i *installation) buildStage() (string, error) {
 	}
 
 	return stage, i.owner.do(func() error {
-		entries, err := os.ReadDir(i.DataDirectory)
+		entries, err := listData(i.DataDirectory)
 		for _, entry := range entries {
 			switch name := entry.Name(); {
 			case slices.Contains([]string{"pg_wal", "current_logfiles", "backup_label"}, name), strings.HasPrefix(name, "postmaster."):

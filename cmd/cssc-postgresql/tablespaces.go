@@ -17,7 +17,7 @@ func (i *installation) tablespacePrefix() string { return "PG_" + strconv.Itoa(i
 func (i *installation) lostTablespace() (lost string, err error) {
 	var present, absent []string
 	for _, link := range tablespaceLinks(i.DataDirectory) {
-		entries, _ := os.ReadDir(link) // an unreadable one is absent
+		entries, _ := listData(link) // an unreadable one is absent
 		if slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return strings.HasPrefix(entry.Name(), i.tablespacePrefix()) }) {
 			present = append(present, linkTarget(link))
 		} else {
@@ -37,7 +37,7 @@ func (i *installation) lostTablespace() (lost string, err error) {
 
 func tablespaceLinks(dataDirectory string) []string {
 	var links []string
-	entries, _ := os.ReadDir(filepath.Join(dataDirectory, "pg_tblspc")) // an empty data directory has none
+	entries, _ := listData(filepath.Join(dataDirectory, "pg_tblspc")) // an empty data directory has none
 	for _, entry := range entries {
 		if entry.Type()&os.ModeSymlink != 0 {
 			links = append(links, filepath.Join(dataDirectory, "pg_tblspc", entry.Name()))

@@ -49,6 +49,8 @@ func TestTrialPostgreSQLWithLockedCatalogs(t *testing.T) {
 		}},
 		databaseCase{"dead-disk", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			lockOut(t, d, master)
+			// Each read now changes the access time, as the first one does after the server has written the file.
+			master.Run(t, "touch", "-m", "--date=tomorrow", d.Data+"/postmaster.pid")
 			serveSteadily(d)
 			stallPrimary(t, d, master, vice)
 		}},

@@ -104,7 +104,7 @@ func TestTrialSkippedServiceIsStartedOnRequest(t *testing.T) {
 	c, nodes := newCluster(t, 2)
 	n1 := nodes[0]
 	n1.WriteFile(t, "/etc/systemd/system/once@db.service", onceUnit+"[Unit]\nConditionPathExists=/etc/allowed\n")
-	c.apply(n1, 0, twoGroups)
+	c.apply(n1, 0, twoGroups+"[compat]\nallow_skipped_services = true\n")
 	c.awaitWhole()
 	c.run(n1, 0, "cssc switchover --group db --to n1 --yes")
 	c.run(n1, 1, "cssc service restart once@db", "does not run on n1")

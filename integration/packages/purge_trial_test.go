@@ -3,6 +3,7 @@
 package packages_test
 
 import (
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -26,4 +27,34 @@ func TestTrialPurgeOnAllNodesAtOnce(t *testing.T) {
 		})
 	}
 	removals.Wait()
+}
+
+// TestTrialRemovalLeavesEachServiceInOnePlace removes the package where no agent can hand a role over.
+func TestTrialRemovalLeavesEachServiceInOnePlace(t *testing.T) {
+	const unit = `stand\x2dby.service`
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, Packages: lab.NewerVersion}, 4*time.Second)
+	for _, node := range c.Members() {
+		node.WriteFile(t, "/etc/systemd/system/"+unit, "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=cssc-vice-1.target\n")
+		if err := lab.Enable(node, unit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.Boot(t)
+	roles := c.WaitStable()
+	master, vice := roles.Master, roles.Vice
+	master.Run(t, "cssc", "pause")
+	if output, code, _ := master.Exec(master.Apt("remove", "cssc-agent")...); code == 0 || !strings.Contains(output, "cssc resume") {
+		t.Fatalf("removal on a paused master: status %d, want a refusal:\n%s", code, output)
+	}
+	master.Run(t, "systemctl", "is-active", "cssc-master.target")
+	master.Run(t, "cssc", "resume", "--yes")
+
+	c.Fault("the package is removed from a vice without an agent")
+	vice.Run(t, "systemctl", "stop", harness.AgentUnit)
+	vice.Run(t, "systemctl", "is-active", unit)
+	vice.Run(t, vice.Apt("remove", "cssc-agent")...)
+	if harness.NodeOf(t, vice).Active(unit) {
+		t.Errorf("%s still runs on the former vice", unit)
+	}
+	master.Run(t, master.Apt("remove", "cssc-agent")...)
 }

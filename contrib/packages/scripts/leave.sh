@@ -3,9 +3,12 @@
 # nothing is removed, because without agent and guard a master's services would outlast its lease.
 leave_cluster() {
 	if systemctl --quiet is-active cssc-agent.service; then
-		case $(busctl --timeout=5 get-property org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager State 2>/dev/null) in
+		case $(property_of org.cssc.Agent1 State) in
 		*'"down"'*) ;;
-		*) shut_down || stays "cssc shutdown --noboot did not end well" ;;
+		*)
+			refuse_paused_master
+			shut_down || stays "cssc shutdown --noboot did not end well"
+			;;
 		esac
 		await_stop "services of a group's master still run" 'cssc-master*@*.target'
 	elif systemctl --quiet is-active cssc-guard.service 'cssc-guard@*.service'; then
@@ -13,7 +16,33 @@ leave_cluster() {
 		await_stop "services of the master run, and no agent does: systemctl start cssc-agent" 'cssc-master*.target'
 	fi
 	systemctl --quiet stop cssc-agent.service cssc-guard.service 'cssc-guard@*.service' || stays "cssc-agent.service does not stop"
+	stop_vice || stays "the services of the vice do not stop"
 	systemctl --quiet stop cssc-address.service || true
+}
+
+# property_of prints the property $2 of the group with the bus name $1.
+property_of() {
+	busctl --timeout=5 get-property "$1" /org/cssc/Agent1 org.cssc.Agent1.Manager "$2" 2>/dev/null
+}
+
+# In a pause, a shutdown hands nothing over. Each group has its own master and its own pause.
+refuse_paused_master() {
+	for name in $(busctl --timeout=5 --acquired --full --no-legend list | grep -o '^org\.cssc\.Agent1[^ ]*'); do
+		case "$(property_of "$name" Role) $(property_of "$name" PausedUntilUSec)" in
+		's "master" t '[1-9]*)
+			stays "this node is master in a pause, so no node would take over; run \"cssc resume\", or end the service with \"cssc shutdown --noboot\""
+			;;
+		esac
+	done
+}
+
+# stop_vice stops what is left of that role if no agent ran. No lease ends these services, and the next vice starts them too.
+# systemctl quotes a name that has a backslash.
+stop_vice() {
+	for target in $(systemctl list-units --state=active --full --plain --no-legend 'cssc-vice*.target' | cut -d' ' -f1); do
+		echo "$target"
+		systemctl show --value --property Wants "$target" | tr -d '"' | sed 's/\\\\/\\/g' | grep -o '[^ ]*' || true
+	done | xargs -r -d '\n' systemctl --quiet stop --
 }
 
 # await_stop fails with the reason $1 if a unit that matches $2 is still active after a minute.

@@ -28,6 +28,7 @@ type Family struct {
 
 	mu      sync.Mutex
 	members map[string]Member
+	units   map[string][]string
 }
 
 // Agreed is what the groups need of the cluster state.
@@ -100,7 +101,39 @@ func (f *Family) Drop(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.members, name)
+	delete(f.units, name)
 	f.Cluster.Wake()
+}
+
+// SetUnits publishes the units that the role of this node in a group wants.
+func (f *Family) SetUnits(group string, units []string) {
+	f.mu.Lock()
+	if f.units == nil {
+		f.units = map[string][]string{}
+	}
+	hasChanged := !slices.Equal(f.units[group], units)
+	f.units[group] = units
+	f.mu.Unlock()
+	if hasChanged {
+		f.WakeGroups()
+	}
+	if hasChanged && group != "" {
+		f.Cluster.Wake()
+	}
+}
+
+// UnitsOfOthers returns what all other groups have passed to SetUnits.
+func (f *Family) UnitsOfOthers(group string) (units []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for other, wanted := range f.units {
+		if other != group {
+			units = append(units, wanted...)
+		}
+	}
+	slices.Sort(units)
+
+	return units
 }
 
 // WakeGroups makes the loop of each named group run a batch.

@@ -10,15 +10,15 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// releasePart lets the levels forget the former members that a reload has stopped, or that another group lists. The next demote would
-// otherwise stop them under their new owner.
+// releasePart lets the levels forget the former members that a reload has stopped, or that another group lists or runs. The next demote
+// would otherwise stop them under their new owner.
 type releasePart struct {
 	*Feature
 
 	// stopped are the units that reloads have stopped. They wait for a resync, because the levels may still take them for members.
 	stopped []string
-	// cluster is the configuration of the cluster at the last batch.
-	cluster *config.Config
+	// moved are the former members that belonged to another group at the last batch.
+	moved []string
 }
 
 func (p *releasePart) noteStopped(units []string) {
@@ -31,10 +31,15 @@ func (p *releasePart) formerMembers() []string {
 }
 
 func (p *releasePart) follow(levels.Instant) {
-	if c := p.Family.Cluster.Config(); c != p.cluster {
-		if p.cluster = c; len(p.formerMembers()) > 0 {
-			p.Resync.Request()
-		}
+	var own []string
+	for _, target := range p.Units.TargetsOf(p.View.Role) {
+		own = append(own, p.Units.Members[target]...)
+	}
+	p.Family.SetUnits(p.Group, resync.Union(own))
+	before := p.moved
+	p.moved = lists.Filter(p.formerMembers(), func(unit string) bool { return slices.Contains(p.foreignUnits(), unit) })
+	if len(p.moved) > 0 && !slices.Equal(p.moved, before) {
+		p.Resync.Request()
 	}
 }
 
@@ -57,8 +62,10 @@ func (p *releasePart) joinResync(query *resync.Query) host.Resync {
 	}}
 }
 
-// foreignUnits returns the units of the other groups. checkOwners has ensured that this group had stopped them.
-func (p *releasePart) foreignUnits() (units []string) {
+// foreignUnits returns the units of the other groups. checkOwners has ensured that this group had stopped the listed ones. A unit that is
+// only enabled, like that of an adapter, counts while the role of the other group wants it here, because that role will stop it.
+func (p *releasePart) foreignUnits() []string {
+	units := p.Family.UnitsOfOthers(p.Group)
 	for _, other := range p.Family.Cluster.Config().WithGroups() {
 		if other.Group != p.Group {
 			units = slices.Concat(units, lists.Map(other.Services, func(s config.Service) string { return s.Unit }),

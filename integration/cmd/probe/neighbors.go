@@ -46,8 +46,20 @@ func neighbors(ctx context.Context, name, address string) error {
 }
 
 // usersOf asks once, and returns the hardware addresses that answer within 10 ms.
-func usersOf(client *arp.Client, ip netip.Addr) (users []string, err error) {
-	err = errors.Join(client.SetDeadline(time.Now().Add(10*time.Millisecond)), client.Request(ip))
+func usersOf(client *arp.Client, ip netip.Addr) ([]string, error) {
+	if err := client.Request(ip); err != nil {
+		return nil, err
+	}
+	if users, err := answersFor(client, ip, 10*time.Millisecond); err != nil || len(users) > 0 {
+		return users, err
+	}
+
+	// If this process had no CPU until the deadline, the read has failed although an answer waits.
+	return answersFor(client, ip, time.Millisecond)
+}
+
+func answersFor(client *arp.Client, ip netip.Addr, wait time.Duration) (users []string, err error) {
+	err = client.SetReadDeadline(time.Now().Add(wait))
 	for err == nil {
 		var answer *arp.Packet
 		answer, _, err = client.Read()

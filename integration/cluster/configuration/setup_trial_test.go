@@ -120,6 +120,9 @@ func TestTrialJoinRepairsASecondCluster(t *testing.T) {
 			}
 			f.Expect(n3, 0, "cssc join "+n2.Address+" --token "+fixture.FoundCluster(f, n2, fixture.InitLine("web", n2, n1, n3)))
 			f.Heal(t)
+			for _, node := range []*lab.Node{n2, n3} { // a search by ARP that began during the cut may still fail
+				harness.AwaitSuccess(t, node, "bash -c ': </dev/tcp/"+n1.Address+"/7946'")
+			}
 			fixture.ExpectNoChange(f, n2, 4, join, `n2 is the master of the cluster web`, `--force`)
 			fixture.ExpectNoChange(f, n3, 4, "cssc join "+n1.Address, `--force`)
 			if hasSameKey {

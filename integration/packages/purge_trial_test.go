@@ -34,7 +34,7 @@ func TestTrialRemovalLeavesEachServiceInOnePlace(t *testing.T) {
 	const unit = `stand\x2dby.service`
 	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, Packages: lab.NewerVersion}, 4*time.Second)
 	for _, node := range c.Members() {
-		node.WriteFile(t, "/etc/systemd/system/"+unit, "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=cssc-vice-1.target\n")
+		node.WriteFile(t, "/etc/systemd/system/"+unit, "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nRequiredBy=cssc-vice-1.target\n")
 		if err := lab.Enable(node, unit); err != nil {
 			t.Fatal(err)
 		}
@@ -56,5 +56,6 @@ func TestTrialRemovalLeavesEachServiceInOnePlace(t *testing.T) {
 	if harness.NodeOf(t, vice).Active(unit) {
 		t.Errorf("%s still runs on the former vice", unit)
 	}
+	harness.Shell(t, vice, "test ! -e /run/cssc/role/vice && test ! -e /run/cssc/role.env")
 	master.Run(t, master.Apt("remove", "cssc-agent")...)
 }

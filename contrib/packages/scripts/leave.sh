@@ -5,10 +5,7 @@ leave_cluster() {
 	if systemctl --quiet is-active cssc-agent.service; then
 		case $(property_of org.cssc.Agent1 State) in
 		*'"down"'*) ;;
-		*)
-			refuse_paused_master
-			shut_down || stays "cssc shutdown --noboot did not end well"
-			;;
+		*) shut_down || stays "cssc shutdown --noboot did not end well" ;;
 		esac
 		await_stop "services of a group's master still run" 'cssc-master*@*.target'
 	elif systemctl --quiet is-active cssc-guard.service 'cssc-guard@*.service'; then
@@ -17,6 +14,9 @@ leave_cluster() {
 	fi
 	systemctl --quiet stop cssc-agent.service cssc-guard.service 'cssc-guard@*.service' || stays "cssc-agent.service does not stop"
 	stop_vice || stays "the services of the vice do not stop"
+	# Without an agent, the files that scripts read still name the role.
+	rm -f /run/cssc/role/* /run/cssc/groups/*/role/*
+	grep -lsE '^CSSC_ROLE="(master|vice)"' /run/cssc/role.env /run/cssc/groups/*/role.env | xargs -r rm -f
 	systemctl --quiet stop cssc-address.service || true
 }
 
@@ -41,7 +41,7 @@ refuse_paused_master() {
 stop_vice() {
 	for target in $(systemctl list-units --state=active --full --plain --no-legend 'cssc-vice*.target' | cut -d' ' -f1); do
 		echo "$target"
-		systemctl show --value --property Wants "$target" | tr -d '"' | sed 's/\\\\/\\/g' | grep -o '[^ ]*' || true
+		systemctl show --value --property Wants,Requires,BindsTo,Upholds "$target" | tr -d '"' | sed 's/\\\\/\\/g' | grep -o '[^ ]*' || true
 	done | xargs -r -d '\n' systemctl --quiet stop --
 }
 
@@ -58,7 +58,7 @@ await_stop() {
 # shut_down waits for its turn: the cluster runs one operation at a time, and other nodes may be removing the package too.
 shut_down() {
 	end=$(($(date +%s) + 600))
-	until { errors=$(timeout 600 cssc shutdown --noboot --yes --reason "the package cssc-agent is removed" 2>&1 >&4); } 4>&1; do
+	until refuse_paused_master && { errors=$(timeout 600 cssc shutdown --noboot --yes --reason "the package cssc-agent is removed" 2>&1 >&4); } 4>&1; do
 		case $errors in
 		*"operation in progress"*) test "$(date +%s)" -ge "$end" || { sleep 1 && continue; } ;;
 		esac

@@ -33,7 +33,7 @@ func TestTrialPostgreSQLOnTwoNodes(t *testing.T) {
 	master, _ := settle("at the beginning")
 	master.PowerCut(t)
 	d.AwaitWrites("after the power cut of the master") // the new one switches it on again
-	master, vice := settle("after the return")
+	_, vice := settle("after the return")
 
 	vice.PowerCut(t)
 	d.AwaitWrites("after the device has reported that the vice is off")

@@ -31,6 +31,9 @@ func (p *releasePart) formerMembers() []string {
 }
 
 func (p *releasePart) follow(levels.Instant) {
+	if len(p.Family.Members()) == 0 {
+		return
+	}
 	var own []string
 	for _, target := range p.Units.TargetsOf(p.View.Role) {
 		own = append(own, p.Units.Members[target]...)

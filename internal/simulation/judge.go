@@ -315,7 +315,15 @@ func (j *judge) followTrouble(m *machine) {
 	}
 	hasRival := m.hasLease() && w.find(func(other *machine) bool { return other != m && other.isMaster() }) != nil
 	hearsNobody := w.has(faultSilentGateway) && m.isCutOff() // as with a dead port
-	if isFaulty || hasRival || hearsNobody || w.has(faultStranger) || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
+	if isFaulty || m.lacksServiceOfAllNodes() || hasRival || hearsNobody || w.has(faultStranger) || !m.isRunning() ||
+		m.agent() != nil && record.lostMajorityAt == w.now() {
 		record.troubledAt = w.now()
 	}
+}
+
+// lacksServiceOfAllNodes reports a fault of every group, although only the default group has the unit.
+func (h *hardware) lacksServiceOfAllNodes() bool {
+	s := h.views[0].system
+
+	return s != nil && slices.ContainsFunc(s.systemd.units, func(u *unit) bool { return u.isOutOfOrder() && s.systemd.isOf("init", u.name) })
 }

@@ -142,7 +142,7 @@ func (s *server) checkFork(ctx context.Context, fork replica.Position) error {
 	if err != nil || fork.LSN == 0 {
 		return err
 	}
-	files, err := os.ReadDir(s.path("pg_wal"))
+	files, err := listData(s.path("pg_wal"))
 	if err != nil {
 		return err
 	}
@@ -299,7 +299,7 @@ func linksOf(dataDirectory string) []string {
 
 // entriesOf returns the paths in a directory that belong to the data. A tablespace may also hold those of other versions.
 func (i *installation) entriesOf(directory string, isTablespace bool) ([]string, error) {
-	entries, err := os.ReadDir(directory)
+	entries, err := listData(directory)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

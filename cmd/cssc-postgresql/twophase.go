@@ -12,7 +12,7 @@ import (
 // has those. A rewind, a copy or an interrupted checkpoint leaves such files; version 17 fails to delete them, and then skips the record.
 func (i *installation) dropFutureTwoPhaseFiles(ctx context.Context) error {
 	const xidDigits = 8
-	files, _ := os.ReadDir(i.path("pg_twophase")) // the server reports a missing directory
+	files, _ := listData(i.path("pg_twophase")) // the server reports a missing directory
 	if len(files) == 0 {
 		return nil
 	}

@@ -25,9 +25,9 @@ CollectMode=inactive-or-failed
 [Service]
 Type=notify
 # keepalived reports a dead real server only once. After a stop, it has to begin anew to find the fault that caused it.
-# A script may have killed that process too, so it also starts if a reached level wants it.
-ExecStartPre=-sh -c 'test -e ` + names.RunDir + `-stand-in && systemctl -q is-active $$0 $$(systemctl show -P WantedBy $$0) && \
-	systemctl --no-block restart $$0' ` + names.IPVSUnit + `
+# A script may have killed that process too, so it also starts if a reached level wants it and nobody has stopped it.
+ExecStartPre=-sh -c 'test -e ` + names.RunDir + `-stand-in && ! test -e /run/cssc-ipvs.stopped && \
+	systemctl -q is-active $$0 $$(systemctl show -P WantedBy $$0) && systemctl --no-block restart $$0' ` + names.IPVSUnit + `
 ExecStart=@` + names.ProgramDir + "/" + names.CheckProgram + ` keepalived stand-in
 Environment=GOMAXPROCS=1
 PIDFile=/run/keepalived.pid

@@ -199,7 +199,7 @@ func (d *directors) failHealthCheck(command string) {
 //
 // Goal: an unchanged file moves with a short gap, keepalived goes on balancing and checking, and it never speaks VRRP again.
 // Method: two directors route to two real servers. The move, a dead real server, the package's script for an upgrade, a restart by hand,
-// two scripts that end keepalived, a power cut, the boot and the way back follow each other.
+// a stop that must last, two scripts that end keepalived, a power cut, the boot and the way back follow each other.
 func TestTrialMoveWithVirtualServer(t *testing.T) {
 	d := newDirectors(t)
 	d.addRealServer("r1")
@@ -217,6 +217,9 @@ func TestTrialMoveWithVirtualServer(t *testing.T) {
 	d.awaitServers(d.n1, "r1")
 	harness.Shell(t, second, "systemctl start nginx")
 	d.n2.Run(t, "DPKG_MAINTSCRIPT_PACKAGE=keepalived /var/lib/dpkg/info/keepalived.postinst configure 1; systemctl restart keepalived")
+	d.n2.Await(t, "systemctl is-active cssc-keepalived && test -z \"$(systemctl list-jobs --no-legend)\"")
+	d.n2.Run(t, "systemctl stop cssc-ipvs && systemctl restart keepalived cssc-keepalived && "+
+		"test \"$(systemctl show -P Job,ActiveState cssc-ipvs | xargs)\" = inactive && systemctl start cssc-ipvs")
 	d.n1.Run(t, "systemctl reload cssc-ipvs")
 	d.awaitServers(d.n1, "r1", "r2")
 	d.requireNoVRRP(d.n1, d.n2)

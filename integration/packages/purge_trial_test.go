@@ -59,3 +59,16 @@ func TestTrialRemovalLeavesEachServiceInOnePlace(t *testing.T) {
 	harness.Shell(t, vice, "test ! -e /run/cssc/role/vice && test ! -e /run/cssc/role.env")
 	master.Run(t, master.Apt("remove", "cssc-agent")...)
 }
+
+// TestTrialRemovalFromAPausedClusterOfOne
+//
+// Goal: a pause refuses the removal only where it prevents a handover.
+// Method: the package is removed from the only node of a paused cluster.
+func TestTrialRemovalFromAPausedClusterOfOne(t *testing.T) {
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 1, Packages: lab.NewerVersion}, 4*time.Second)
+	c.Boot(t)
+	master := c.WaitStable().Master
+	master.Run(t, "cssc", "pause")
+	master.Run(t, master.Apt("remove", "cssc-agent")...)
+	harness.Shell(t, master, "! systemctl is-active cssc-master.target")
+}

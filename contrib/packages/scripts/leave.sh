@@ -20,18 +20,22 @@ leave_cluster() {
 	systemctl --quiet stop cssc-address.service || true
 }
 
-# property_of prints the property $2 of the group with the bus name $1.
+# property_of prints properties of the group with the bus name $1, one in each line.
 property_of() {
-	busctl --timeout=5 get-property "$1" /org/cssc/Agent1 org.cssc.Agent1.Manager "$2" 2>/dev/null
+	bus_name=$1
+	shift
+	busctl get-property "$bus_name" /org/cssc/Agent1 org.cssc.Agent1.Manager "$@" 2>/dev/null
 }
 
 # In a pause, a shutdown hands nothing over. Each group has its own master and its own pause.
 refuse_paused_master() {
 	for name in $(busctl --timeout=5 --acquired --full --no-legend list | grep -o '^org\.cssc\.Agent1[^ ]*'); do
-		case "$(property_of "$name" Role) $(property_of "$name" PausedUntilUSec)" in
-		's "master" t '[1-9]*)
+		case "$(property_of "$name" Role Voters PausedUntilUSec | tr '\n' ' ')" in
+		's "master" u '[01]' '*) ;; # nobody could take over anyway
+		's "master" u '*' t '[1-9]*)
 			stays "this node is master in a pause, so no node would take over; run \"cssc resume\", or end the service with \"cssc shutdown --noboot\""
 			;;
+		'') stays "the agent does not say whether this node is master" ;;
 		esac
 	done
 }

@@ -36,8 +36,8 @@ func TestTrialDist(t *testing.T) {
 	harness.RunOnHost(t, "make", "-s", "-C", harness.SourcePath(t), "dist", "BUILD="+build, "VERSION="+version, "ARCHITECTURES=amd64 arm64 arm")
 	dist := filepath.Join(build, "dist")
 
-	// Each kind has five packages for each architecture and three for all. The sources and the bare witnesses follow.
-	const files = 2*(5*3+3) + 1 + 3
+	// Each kind has seven packages for each architecture and three for all. The sources and the bare witnesses follow.
+	const files = 2*(7*3+3) + 1 + 3
 	checked := harness.RunOnHost(t, "sh", "-ec", `cd "$1"; sha256sum --check --strict SHA256SUMS`, "-", dist)
 	if entries, err := os.ReadDir(dist); err != nil || len(entries) != files+1 || strings.Count(checked, ": OK\n") != files {
 		t.Errorf("got %v (%v) and\n%s\nwant %d files and their checksums", entries, err, checked, files)

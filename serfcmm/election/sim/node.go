@@ -44,7 +44,7 @@ type node struct {
 	old, keptOff, retired bool
 	// isRelease2 reports that its agent is version 0.2, wantsRelease2 that the next one is.
 	isRelease2, wantsRelease2 bool
-	// hasLeft reports that it has ever begun to leave, wasRemoved that an operator has removed it.
+	// hasLeft reports that it has ever begun to leave, wasRemoved that an operator has removed it, or told a master that it is off.
 	hasLeft, wasRemoved bool
 	// master is the master that it knows. waiting are the exchanges that it has not answered, commands its clients that may
 	// need a caretaker.

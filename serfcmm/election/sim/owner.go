@@ -301,6 +301,9 @@ func (w *simulation) accepted(n *node, event election.Event) {
 		w.noteStatement(n)
 		for _, id := range event.Nodes {
 			n.declaredOff |= 1 << w.index(id)
+			if n.goesAlone {
+				w.nodes[w.index(id)].wasRemoved = true
+			}
 		}
 		promises := &w.truth.voters[n.voter].promises
 		for i := range w.nodes {

@@ -117,7 +117,8 @@ type Reader struct {
 }
 
 // OpenReader opens the file for reading. It returns fs.ErrNotExist if no writer has created the
-// file yet, and ErrDamaged if the file does not have the size of a record.
+// file yet, and ErrDamaged if the file does not have the size of a record. For an empty file the
+// error is also ErrNone, because a writer sets the size after it has created the file.
 func OpenReader(path string) (*Reader, error) {
 	file, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -137,6 +138,9 @@ func mapRecord(file *os.File) (page, error) {
 	info, err := file.Stat()
 	if err != nil {
 		return page{}, fmt.Errorf("open lease record: %w", err)
+	}
+	if info.Size() == 0 {
+		return page{}, fmt.Errorf("%w, or %w", ErrNone, ErrDamaged)
 	}
 	if info.Size() != pageSize {
 		return page{}, fmt.Errorf("%w: it has %d bytes, want %d", ErrDamaged, info.Size(), pageSize)

@@ -260,6 +260,12 @@ func TestFileModeAndSize(t *testing.T) {
 	if _, err := Open(path + ".link"); err == nil {
 		t.Error("a link was followed for writing")
 	}
+	if err := os.Truncate(path, 0); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := OpenReader(path); !errors.Is(err, ErrNone) || !errors.Is(err, ErrDamaged) {
+		t.Errorf("a file that is being created gives a reader %v, want ErrNone and ErrDamaged", err)
+	}
 	if err := os.Truncate(path, 100); err != nil {
 		t.Fatal(err)
 	}

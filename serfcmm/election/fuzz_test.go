@@ -116,6 +116,11 @@ func FuzzReceived(f *testing.F) {
 			if m.state.Record.Compare(before.RecordNumber) < 0 {
 				t.Fatalf("record %v after %v\n%s", m.state.Record.RecordNumber, before.RecordNumber, m.Describe())
 			}
+			// A newer record may name this node alone, which then takes it and is elected in the same step.
+			if message.Record.Compare(before.RecordNumber) > 0 && len(message.Votes) == 1 && message.Votes[0].ID == 1 &&
+				len(m.state.Record.Voters) == 1 {
+				before = m.state.Record
+			}
 			term := m.lease.Term
 			votes, all := 0, 0
 			for _, v := range before.Voters {

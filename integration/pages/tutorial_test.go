@@ -24,20 +24,26 @@ func TestTutorialCommandsWork(t *testing.T) {
 	reader := manual.Open(t, l, "docs/tutorial.md")
 	reader.TypeUntil("4. A switchover")
 	client := l.StartWebClient(t.Context(), t, "http://"+harness.SharedAddress+":8000/", 100*time.Millisecond)
-	lab.Eventually(t, harness.SettleLimit, "the client's first page", func() error {
-		if client.Last().Node == "" {
-			return errors.New("no answer")
-		}
+	awaitPage := func() {
+		since := lab.Now()
+		lab.Eventually(t, harness.SettleLimit, "the client's next page", func() error {
+			if client.Last().Sent < since {
+				return errors.New("no answer")
+			}
 
-		return nil
-	})
+			return nil
+		})
+	}
+	awaitPage()
 	reader.TypeUntil("5. A power cut")
+	awaitPage()
 	master := l.Nodes()[1]
 	master.PowerCut(t)
 	reader.TypeUntil("6. The log")
 	master.Boot(t)
 	reader.TypeRest()
 	manual.Open(t, l, "docs/levels.md").TypeRest()
+	awaitPage()
 	client.Stop()
 
 	var pages []string

@@ -1,5 +1,7 @@
 package levels
 
+import "math"
+
 // startTarget starts a target. An empty plain target is started later and without a wait, because
 // it only shows the node's state in systemd.
 func (m *Machine) startTarget(target Target) {
@@ -28,6 +30,10 @@ func (m *Machine) startUnblocked(target Target) {
 	}
 }
 
+// emptiedTargetTask stops a target that has lost its last member, without a wait. It takes no number of its own, because the boot log of an
+// earlier release has no such task, and its replay must give the others their numbers again.
+const emptiedTargetTask TaskID = math.MaxInt32 - 1
+
 // stopTarget stops a target if it may be active.
 func (m *Machine) stopTarget(stage Stage) {
 	run, target := m.state.Run, stage.Target
@@ -44,6 +50,8 @@ func (m *Machine) stopTarget(stage Stage) {
 		m.stopMembers(target, Task{Target: target, Keep: m.roleTargets(stage.RetainedRole), Kill: run.Fenced})
 	case started && target.Plain:
 		m.emit(StopUnits{Task: m.nextTask(), Target: target})
+	case started:
+		m.emit(StopUnits{Task: emptiedTargetTask, Target: target, Keep: m.roleTargets(stage.RetainedRole)})
 	}
 }
 

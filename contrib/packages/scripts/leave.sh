@@ -17,7 +17,8 @@ leave_cluster() {
 	# Without an agent, the files that scripts read still name the role.
 	rm -f /run/cssc/role/* /run/cssc/groups/*/role/*
 	grep -lsE '^CSSC_ROLE="(master|vice)"' /run/cssc/role.env /run/cssc/groups/*/role.env | xargs -r rm -f
-	systemctl --quiet stop cssc-address.service || true
+	# The last two would keep the real keepalived from starting.
+	systemctl --quiet stop cssc-address.service cssc-keepalived.service cssc-ipvs.service || true
 }
 
 # property_of prints properties of the group with the bus name $1, one in each line.

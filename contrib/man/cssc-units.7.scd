@@ -363,7 +363,7 @@ the Docker daemon restarts by itself needs the restart policy _no_.
 cssc-ipvs.service runs *keepalived --check*, which keeps the kernel's IPVS table for the _virtual_server_ blocks of keepalived.conf, and
 ignores its VRRP instances. *cssc migrate keepalived* adds it as a service of all nodes. It stops keepalived.service when it starts, and
 keepalived.service cannot start while it runs. After a script has stopped or killed keepalived, *systemctl start keepalived* starts
-cssc-ipvs.service anew, unless you have stopped that unit itself.
+cssc-ipvs.service anew, unless you have stopped that unit with *cssc service stop*, or with *systemctl stop* while it ran.
 
 # DEPENDENCIES
 

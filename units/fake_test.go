@@ -3,6 +3,7 @@ package units
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -204,10 +205,9 @@ func (f *fake) byNames(names []string) []any {
 }
 
 func (f *fake) unitAt(path dbus.ObjectPath) *fakeUnit {
-	for name, unit := range f.units {
-		if busPath(name) == string(path) {
-			return unit
-		}
+	name, err := url.PathUnescape(strings.ReplaceAll(strings.TrimPrefix(string(path), systemdObject+"/unit/"), "_", "%"))
+	if unit := f.units[name]; err == nil && unit != nil {
+		return unit
 	}
 
 	return &fakeUnit{state: state{loadState: "not-found", activeState: "inactive", conditionMet: true, assertMet: true}}

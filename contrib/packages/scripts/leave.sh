@@ -17,6 +17,8 @@ leave_cluster() {
 	# Without an agent, the files that scripts read still name the role.
 	rm -f /run/cssc/role/* /run/cssc/groups/*/role/*
 	grep -lsE '^CSSC_ROLE="(master|vice)"' /run/cssc/role.env /run/cssc/groups/*/role.env | xargs -r rm -f
+	# After a new installation, this file would say that a script has stopped keepalived.
+	if systemctl --quiet is-active cssc-keepalived.service; then rm -f /run/cssc-stand-in; fi
 	# The last two would keep the real keepalived from starting.
 	systemctl --quiet stop cssc-address.service cssc-keepalived.service cssc-ipvs.service || true
 }

@@ -1,7 +1,5 @@
 package levels
 
-import "math"
-
 // startTarget starts a target. An empty plain target is started later and without a wait, because
 // it only shows the node's state in systemd.
 func (m *Machine) startTarget(target Target) {
@@ -32,7 +30,7 @@ func (m *Machine) startUnblocked(target Target) {
 
 // emptiedTargetTask stops a target that has lost its last member, without a wait. It takes no number of its own, because the boot log of an
 // earlier release has no such task, and its replay must give the others their numbers again.
-const emptiedTargetTask TaskID = math.MaxInt32 - 1
+const emptiedTargetTask TaskID = 1<<31 - 2
 
 // stopTarget stops a target if it may be active.
 func (m *Machine) stopTarget(stage Stage) {

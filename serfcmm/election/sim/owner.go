@@ -298,12 +298,9 @@ func (w *simulation) accepted(n *node, event election.Event) {
 	switch event := event.(type) {
 	case election.FencingConfirmed:
 		w.rare.met(RareFenced)
-		w.noteStatement(n)
+		w.noteStatement(n, event.Nodes)
 		for _, id := range event.Nodes {
 			n.declaredOff |= 1 << w.index(id)
-			if n.goesAlone {
-				w.nodes[w.index(id)].wasRemoved = true
-			}
 		}
 		promises := &w.truth.voters[n.voter].promises
 		for i := range w.nodes {

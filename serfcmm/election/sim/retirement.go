@@ -97,9 +97,14 @@ func (w *simulation) confirmFencing(n *node, statement election.FencingConfirmed
 }
 
 // noteStatement records a statement that the node has accepted.
-func (w *simulation) noteStatement(n *node) {
+func (w *simulation) noteStatement(n *node, off []election.NodeID) {
 	if n.goesAlone = !n.founds && n.machine.Lease().Term != 0; w.careful && n.founds {
 		w.fencedBy = n
+	}
+	if n.goesAlone {
+		for _, id := range off {
+			w.nodes[w.index(id)].wasRemoved = true
+		}
 	}
 }
 

@@ -384,11 +384,24 @@ func (s *setup) activate(ctx context.Context, i *installation) error {
 	if err := s.client.Reload(ctx); err != nil {
 		return fmt.Errorf("reload the agent: %w", err)
 	}
-	if err := s.client.Sync(ctx); err != nil {
+	if err := s.whenIdle(ctx, s.client.Sync); err != nil {
 		return fmt.Errorf("start %s: %w; try again", mainUnit, err)
 	}
 
 	return s.await(ctx, func() bool { return true })
+}
+
+// whenIdle repeats a request until no sequence runs. The join of another server causes one here, because that server becomes the vice.
+func (s *setup) whenIdle(ctx context.Context, request func(context.Context) error) error {
+	err := request(ctx)
+	if errors.Is(err, levels.ErrBusy) {
+		s.say("waiting for a sequence of this node to end; see: cssc status")
+	}
+	for errors.Is(err, levels.ErrBusy) && async.Sleep(ctx, waitInterval) {
+		err = request(ctx)
+	}
+
+	return err
 }
 
 // requireMounts keeps the units from taking an empty mount point for lost data.

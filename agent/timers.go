@@ -26,7 +26,7 @@ func (l *loop) timerTable() []timers.Timer {
 		},
 		{
 			Deadline: func() instant { return timers.If(!l.Role.IsDecided(), l.Role.NoMasterAt()) },
-			Run:      func(instant) { l.Role.DecideNoMaster(levels.Term(l.Election.Machine.View().Term)) },
+			Run:      func(instant) { l.Role.DecideNoMaster(levels.Term(l.Election.Machine.Summary().Term)) },
 		},
 		{Deadline: func() instant { return timers.If(l.wake != 0, l.wake) }, Run: func(instant) { l.Push(levels.Ticked{}) }},
 		// A renewal makes the status stale without a batch, so each pass must read this deadline. The batch then publishes.

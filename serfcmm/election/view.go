@@ -134,13 +134,20 @@ func (m *Machine) Master() NodeID { return m.masterID }
 
 // View returns a copy of the state.
 func (m *Machine) View() View {
+	v := m.Summary()
+	v.Cause, v.Why = m.why()
+
+	return v
+}
+
+// Summary returns the View without Cause and Why. Those are costly while there is no master, because the advice in them is tried first.
+func (m *Machine) Summary() View {
 	v := View{
 		Phase: m.phase(), Role: m.lastRole.Role, Term: m.state.Record.Term, Master: m.masterID, Vice: m.vice,
 		Progress: m.masterProgress, Quorate: m.quorate(), Lease: m.Lease(), MayVote: m.isVoter(),
 		Dropped: m.dropped, Stale: m.stale, Record: m.state.Record.clone(), Voter: m.state.Voter, Cluster: m.state.Cluster,
 		MayLeave: m.isDispensable(), CanElect: !m.knowsMaster() && m.hasVotes() && m.deafVoters() == nil,
 	}
-	v.Cause, v.Why = m.why()
 	if m.followsTable() && m.isMaster() {
 		v.OldNodes = m.oldNodes()
 	}

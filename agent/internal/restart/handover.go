@@ -77,7 +77,7 @@ func (r *Restart) Hold() (hold mastership.Hold) {
 }
 
 func (r *Restart) hasHandoverEnded() bool {
-	isVoteNeeded := r.Hold().Blocks != 0 && !r.Election.Machine.View().MayLeave
+	isVoteNeeded := r.Hold().Blocks != 0 && !r.Election.Machine.Summary().MayLeave
 
 	return !r.isDemoting() && !slices.ContainsFunc(r.View.Operations, core.IsRunning) && !isVoteNeeded
 }

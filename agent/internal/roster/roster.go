@@ -109,7 +109,7 @@ func (r *Roster) StillServing() map[levels.NodeID]string { return r.stillServing
 
 // IsHeard reports whether a message of the node has arrived within the last lease, which proves that it has power.
 func (r *Roster) IsHeard(node levels.NodeID) bool {
-	return slices.ContainsFunc(r.election.Machine.View().Peers, func(other election.PeerView) bool {
+	return slices.ContainsFunc(r.election.Machine.Summary().Peers, func(other election.PeerView) bool {
 		return levels.NodeID(other.Node) == node && other.LastMessageAt != 0 &&
 			r.LeaseClock().Sub(other.LastMessageAt) < r.Config().Mastership.Lease
 	})
@@ -117,7 +117,7 @@ func (r *Roster) IsHeard(node levels.NodeID) bool {
 
 // Unheard returns the nodes whose messages the election misses. Followers send each other none.
 func (r *Roster) Unheard() []levels.NodeID {
-	return lists.FilterMap(r.election.Machine.View().Peers, func(other election.PeerView) (levels.NodeID, bool) {
+	return lists.FilterMap(r.election.Machine.Summary().Peers, func(other election.PeerView) (levels.NodeID, bool) {
 		return levels.NodeID(other.Node), !other.Alive
 	})
 }

@@ -30,7 +30,7 @@ const (
 
 // HasVote reports whether the voter record lists the node.
 func (e *Election) HasVote(node levels.NodeID) bool {
-	return slices.ContainsFunc(e.Machine.View().Record.Voters, func(v election.Voter) bool { return v.Node == election.NodeID(node) })
+	return slices.ContainsFunc(e.Machine.Summary().Record.Voters, func(v election.Voter) bool { return v.Node == election.NodeID(node) })
 }
 
 // RemoveVoters takes the votes of other nodes, if this one is the master.
@@ -42,7 +42,7 @@ func (e *Election) RemoveVoters(nodes []levels.NodeID) error {
 
 // KeepVoters adds the nodes of the active configuration that still vote.
 func (e *Election) KeepVoters(next config.Config) config.Config {
-	return WithVoters(next, *e.Config(), &election.State{Record: e.Machine.View().Record})
+	return WithVoters(next, *e.Config(), &election.State{Record: e.Machine.Summary().Record})
 }
 
 // WithVoters keeps unlisted nodes that still vote.

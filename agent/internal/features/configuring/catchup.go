@@ -70,7 +70,7 @@ func (p *catchUpPart) follow(now levels.Instant) {
 
 		return
 	}
-	seen, isUpgrade := p.Election.Machine.View(), !p.Register.Exists()
+	seen, isUpgrade := p.Election.Machine.Summary(), !p.Register.Exists()
 	nodes := p.unreachedNodes(&seen)
 	if isUpgrade {
 		nodes = p.oldSources(&seen)
@@ -175,7 +175,7 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	if err := f.Tasks.Do(ctx, func() {
 		c := f.Config()
 		outdatedBy = f.Election.Machine.State().OutdatedBy
-		answer = peerwire.FileResponse{Generation: f.files.generation(), Cluster: store.HexID(f.Election.Machine.View().Cluster), Hash: c.Hash}
+		answer = peerwire.FileResponse{Generation: f.files.generation(), Cluster: store.HexID(f.Election.Machine.Summary().Cluster), Hash: c.Hash}
 		switch text, isKnown := f.files.installedText(); {
 		case request.Joining:
 			answer.Compat = compatfiles.Complete(c.CompatFiles)

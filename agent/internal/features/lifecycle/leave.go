@@ -140,7 +140,7 @@ func (p *leavePart) isVoteNeeded() bool {
 	master := p.Election.Master()
 	switch {
 	case !p.pending.KeepVoting:
-		return p.Clock() < p.leaveAt && !p.Election.Machine.View().MayLeave
+		return p.Clock() < p.leaveAt && !p.Election.Machine.Summary().MayLeave
 	case p.shutdown.announced, p.Clock() >= p.leaveAt:
 		return false
 	case !p.Role.IsDecided(): // the agent has just started, and will hear of a master if there is one

@@ -29,7 +29,7 @@ func (f *Feature) refreshClusterState(now levels.Instant) {
 }
 
 func (f *Feature) ownPart() localState {
-	seen := f.Election.Machine.View()
+	seen := f.Election.Machine.Summary()
 	_, awaitsStandbys := f.Levels.StandbyWait()
 
 	return localState{

@@ -101,7 +101,7 @@ func (p *lockPart) facts() nodelock.Facts {
 		IsCurrent: p.Election.Machine.IsCurrent(), WasCurrent: p.wasCurrent,
 	}
 	if !facts.IsCurrent {
-		seen := p.Election.Machine.View()
+		seen := p.Election.Machine.Summary()
 		facts.LagsBehindMaster = slices.ContainsFunc(seen.Peers, func(other election.PeerView) bool {
 			return levels.NodeID(other.Node) == master && other.Stamp.Compare(seen.Stamp) > 0 && !other.Stamp.IsSameWrite(seen.Stamp)
 		})

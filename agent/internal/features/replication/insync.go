@@ -145,7 +145,7 @@ func (p *inSyncPart) checkAdded(change levels.InSyncChange) error {
 	if change.Verb != levels.InSyncAdd {
 		return nil
 	}
-	table, peers := p.Config().Election().Nodes, p.Election.Machine.View().Peers
+	table, peers := p.Config().Election().Nodes, p.Election.Machine.Summary().Peers
 	for _, node := range change.Nodes {
 		id := election.NodeID(node)
 		switch at := slices.IndexFunc(table, func(n election.Node) bool { return n.ID == id }); {

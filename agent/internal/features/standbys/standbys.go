@@ -47,7 +47,7 @@ func (f *feature) isUnconfirmed(master levels.NodeID) bool {
 }
 
 func (f *feature) follow(now levels.Instant) {
-	seen := f.Election.Machine.View()
+	seen := f.Election.Machine.Summary()
 	if master := levels.NodeID(seen.Master); f.isUnconfirmed(master) && now >= f.askAt {
 		f.askAt = now.Add(peer.RequestTimeout)
 		f.Register.Fetch(master) // every release dials this node for its response, even for a refusal

@@ -102,7 +102,7 @@ func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) 
 	if len(g.names) == 0 {
 		return nil
 	}
-	g.nodes = lists.Map(p.Election.Machine.View().Peers, func(other election.PeerView) levels.NodeID { return levels.NodeID(other.Node) })
+	g.nodes = lists.Map(p.Election.Machine.Summary().Peers, func(other election.PeerView) levels.NodeID { return levels.NodeID(other.Node) })
 
 	return g.wait
 }

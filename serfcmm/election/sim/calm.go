@@ -216,11 +216,28 @@ func (w *simulation) whyNoVote(n *node, record *election.Record) (RareState, boo
 		return RareExceptNotAdded, true
 	case n.hasLeft:
 		return RareExceptLeft, true
-	case n.wasRemoved || w.hasTableChanged:
+	case w.isRemoved(n, record) || w.hasTableChanged:
 		return RareExceptUnlisted, true
 	}
 
 	return 0, false
+}
+
+// isRemoved reports whether an operator has taken the node's vote, and no record before this one has given it back.
+func (w *simulation) isRemoved(n *node, record *election.Record) bool {
+	founding, wasOut := w.holderOf(record).founding, false
+	for _, r := range w.truth.records[n.removedAfter:] {
+		if r.founding != founding || r.number.Compare(record.RecordNumber) >= 0 {
+			continue
+		}
+		isOut := r.voters>>n.voter&1 == 0
+		if wasOut && !isOut {
+			return false
+		}
+		wasOut = isOut
+	}
+
+	return n.removedAfter > 0
 }
 
 // holderOf returns the running node whose record this is.

@@ -44,8 +44,10 @@ type node struct {
 	old, keptOff, retired bool
 	// isRelease2 reports that its agent is version 0.2, wantsRelease2 that the next one is.
 	isRelease2, wantsRelease2 bool
-	// hasLeft reports that it has ever begun to leave, wasRemoved that an operator has removed it, or told a master that it is off.
-	hasLeft, wasRemoved bool
+	// removedAfter is the number of records when an operator last removed it, or told a master that it is off; otherwise 0.
+	removedAfter int
+	// hasLeft reports that it has ever begun to leave.
+	hasLeft bool
 	// master is the master that it knows. waiting are the exchanges that it has not answered, commands its clients that may
 	// need a caretaker.
 	master   election.NodeID

@@ -335,7 +335,7 @@ func (w *simulation) accepted(n *node, event election.Event) {
 	case election.RemovalRequested:
 		for _, id := range event.Nodes {
 			n.removed |= 1 << w.index(id)
-			w.nodes[w.index(id)].wasRemoved = true
+			w.nodes[w.index(id)].removedAfter = len(w.truth.records)
 		}
 	case election.Proposed:
 		w.noteProposed(n, event)

@@ -103,7 +103,7 @@ func (w *simulation) noteStatement(n *node, off []election.NodeID) {
 	}
 	if n.goesAlone {
 		for _, id := range off {
-			w.nodes[w.index(id)].wasRemoved = true
+			w.nodes[w.index(id)].removedAfter = len(w.truth.records)
 		}
 	}
 }

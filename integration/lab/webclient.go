@@ -2,6 +2,7 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -97,6 +98,19 @@ func (c *WebClient) Last() history.Answer {
 	}
 
 	return history.Answer{}
+}
+
+// AwaitAnswer waits for the answer to a request that is sent from now on.
+func (c *WebClient) AwaitAnswer(t TB, limit time.Duration) {
+	t.Helper()
+	since := Now()
+	Eventually(t, limit, "the client's next page", func() error {
+		if c.Last().Sent < since {
+			return errors.New("no answer")
+		}
+
+		return nil
+	})
 }
 
 // ServedSince returns the time from which answers have arrived at most maxGap apart until now. Without a recent answer it

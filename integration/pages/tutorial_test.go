@@ -3,7 +3,6 @@
 package pages_test
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -24,26 +23,16 @@ func TestTutorialCommandsWork(t *testing.T) {
 	reader := manual.Open(t, l, "docs/tutorial.md")
 	reader.TypeUntil("4. A switchover")
 	client := l.StartWebClient(t.Context(), t, "http://"+harness.SharedAddress+":8000/", 100*time.Millisecond)
-	awaitPage := func() {
-		since := lab.Now()
-		lab.Eventually(t, harness.SettleLimit, "the client's next page", func() error {
-			if client.Last().Sent < since {
-				return errors.New("no answer")
-			}
-
-			return nil
-		})
-	}
-	awaitPage()
+	client.AwaitAnswer(t, harness.SettleLimit)
 	reader.TypeUntil("5. A power cut")
-	awaitPage()
+	client.AwaitAnswer(t, harness.SettleLimit)
 	master := l.Nodes()[1]
 	master.PowerCut(t)
 	reader.TypeUntil("6. The log")
 	master.Boot(t)
 	reader.TypeRest()
 	manual.Open(t, l, "docs/levels.md").TypeRest()
-	awaitPage()
+	client.AwaitAnswer(t, harness.SettleLimit)
 	client.Stop()
 
 	var pages []string

@@ -133,20 +133,10 @@ func (d *directors) move(line string, want ...string) time.Duration {
 	d.t.Helper()
 	client := d.StartWebClient(d.t.Context(), d.t, virtualURL, 250*time.Millisecond)
 	defer client.Stop()
-	awaitAnswer := func() {
-		since := lab.Now()
-		lab.Eventually(d.t, directorLimit, "an answer", func() error {
-			if client.Last().Sent < since {
-				return fmt.Errorf("%s does not answer", virtualURL)
-			}
-
-			return nil
-		})
-	}
-	awaitAnswer()
+	client.AwaitAnswer(d.t, directorLimit)
 	d.t.Log(d.n2.Run(d.t, line))
 	d.awaitServers(d.n1, want...)
-	awaitAnswer()
+	client.AwaitAnswer(d.t, directorLimit)
 	longest, _ := longestGap(client)
 	d.t.Logf("%s: clients have waited for %v", line, longest)
 

@@ -107,19 +107,9 @@ func (s *site) longestWait(do func()) time.Duration {
 	defer client.Stop()
 	control := s.StartWebClient(s.T.Context(), s.T, "http://"+s.n1.Address+"/", 100*time.Millisecond) // shows a busy machine
 	defer control.Stop()
-	awaitAnswer := func() {
-		since := lab.Now()
-		lab.Eventually(s.T, harness.SettleLimit, "an answer", func() error {
-			if client.Last().Sent < since {
-				return fmt.Errorf("%s does not answer", address)
-			}
-
-			return nil
-		})
-	}
-	awaitAnswer()
+	client.AwaitAnswer(s.T, harness.SettleLimit)
 	do()
-	awaitAnswer()
+	client.AwaitAnswer(s.T, harness.SettleLimit)
 	longest, at := longestGap(client)
 	idle, idleAt := longestGap(control)
 	s.T.Logf("the longest wait for %s began at %v; that for the own address of n1 was %v, at %v", address, at, idle, idleAt)

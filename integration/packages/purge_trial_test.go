@@ -42,11 +42,7 @@ func TestTrialRemovalLeavesEachServiceInOnePlace(t *testing.T) {
 	c.Boot(t)
 	roles := c.WaitStable()
 	master, vice := roles.Master, roles.Vice
-	master.Run(t, "cssc", "pause")
-	if output, code, _ := master.Exec(master.Apt("remove", "cssc-agent")...); code == 0 || !strings.Contains(output, "cssc resume") {
-		t.Fatalf("removal on a paused master: status %d, want a refusal:\n%s", code, output)
-	}
-	master.Run(t, "systemctl", "is-active", "cssc-master.target")
+	requireRefusalInPause(t, master)
 	master.Run(t, "cssc", "resume", "--yes")
 
 	c.Fault("the package is removed from a vice without an agent")
@@ -71,4 +67,26 @@ func TestTrialRemovalFromAPausedClusterOfOne(t *testing.T) {
 	master.Run(t, "cssc", "pause")
 	master.Run(t, master.Apt("remove", "cssc-agent")...)
 	harness.Shell(t, master, "! systemctl is-active cssc-master.target")
+}
+
+// TestTrialRemovalFromAPausedSoleVoter
+//
+// Goal: a master with the only vote is not taken for a cluster of one.
+// Method: the other node of a pair has shut down, and so given up its vote.
+func TestTrialRemovalFromAPausedSoleVoter(t *testing.T) {
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2, Packages: lab.NewerVersion}, 4*time.Second)
+	c.Boot(t)
+	roles := c.WaitStable()
+	roles.Vice.Run(t, "cssc", "shutdown", "--noboot", "--yes")
+	harness.AwaitOutput(t, roles.Master, "voters=1 ", "cssc", "status")
+	requireRefusalInPause(t, roles.Master)
+}
+
+func requireRefusalInPause(t *testing.T, master *lab.Node) {
+	t.Helper()
+	master.Run(t, "cssc", "pause")
+	if output, code, _ := master.Exec(master.Apt("remove", "cssc-agent")...); code == 0 || !strings.Contains(output, "cssc resume") {
+		t.Fatalf("removal on a paused master: status %d, want a refusal:\n%s", code, output)
+	}
+	master.Run(t, "systemctl", "is-active", "cssc-master.target")
 }

@@ -30,12 +30,18 @@ property_of() {
 	busctl get-property "$bus_name" /org/cssc/Agent1 org.cssc.Agent1.Manager "$@" 2>/dev/null
 }
 
+# is_only_node counts nodes and not voters, because the master of a pair may have the only vote.
+is_only_node() {
+	test "$(busctl call "$1" /org/cssc/Agent1 org.cssc.Agent1.Manager ListNodes t 0 | cut -d' ' -f2)" = 1
+}
+
 # In a pause, a shutdown hands nothing over. Each group has its own master and its own pause.
 refuse_paused_master() {
-	for name in $(busctl --timeout=5 --acquired --full --no-legend list | grep -o '^org\.cssc\.Agent1[^ ]*'); do
-		case "$(property_of "$name" Role Voters PausedUntilUSec | tr '\n' ' ')" in
-		's "master" u '[01]' '*) ;; # nobody could take over anyway
-		's "master" u '*' t '[1-9]*)
+	bus_names=$(busctl --timeout=5 --acquired --full --no-legend list) || stays "D-Bus does not say which groups run here"
+	for name in $(echo "$bus_names" | grep -o '^org\.cssc\.Agent1[^ ]*'); do
+		case "$(property_of "$name" Role PausedUntilUSec | tr '\n' ' ')" in
+		's "master" t '[1-9]*)
+			if is_only_node "$name"; then continue; fi
 			stays "this node is master in a pause, so no node would take over; run \"cssc resume\", or end the service with \"cssc shutdown --noboot\""
 			;;
 		'') stays "the agent does not say whether this node is master" ;;

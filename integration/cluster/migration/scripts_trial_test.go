@@ -314,3 +314,22 @@ func TestTrialRemovalOfKeepalivedKeepsAnEarlierStop(t *testing.T) {
 	harness.Shell(t, s.n1, "systemctl start keepalived")
 	fixture.AwaitPage(t, s.Lab, s.n1)
 }
+
+// TestTrialStandInEndsWithThePackage
+//
+// Goal: the removal of cssc-agent ends the stand-in, and a new installation does not take that for a script's stop of keepalived.
+// Method: the preferred node loses the package and gets it again in the same boot.
+func TestTrialStandInEndsWithThePackage(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 2)
+	s.n1.InstallPackages(t, lab.NewerVersion, "cssc", "cssc-agent")
+	s.withScripts(":", "interval 1", "")
+	s.Expect(s.n1, 0, moveLine, "cssc has taken over")
+	harness.AwaitSuccess(t, s.n1, "pidof keepalived")
+	s.n1.Run(t, s.n1.Apt("remove", "cssc-agent")...)
+	fixture.AwaitPage(t, s.Lab, s.n2)
+	s.Expect(s.n1, 1, "pidof keepalived")
+	s.n1.InstallPackages(t, lab.NewerVersion, "cssc-agent")
+	harness.Shell(t, s.n1, "systemctl start cssc-agent")
+	fixture.AwaitPage(t, s.Lab, s.n1)
+}

@@ -39,7 +39,14 @@ func serveCommand() *cobra.Command {
 	var isSpare bool
 	command := &cobra.Command{
 		Use: "serve", Short: "Run the server; only the package's units call this", Args: cobra.NoArgs,
-		RunE: func(command *cobra.Command, _ []string) error { return serve(command.Context(), isSpare) },
+		RunE: func(command *cobra.Command, _ []string) error {
+			// serve fails only before the server runs. So a stop that interrupts it leaves nothing behind, and is no failure of the unit.
+			if err := serve(command.Context(), isSpare); command.Context().Err() == nil {
+				return err
+			}
+
+			return nil
+		},
 	}
 	command.Flags().BoolVar(&isSpare, "spare", false, "run only a standby")
 

@@ -24,6 +24,25 @@ func TestTrialPostgreSQLSetUp(t *testing.T) {
 	)
 }
 
+// TestTrialPostgreSQLStopDuringTheStart
+//
+// Goal: a unit that is stopped before it is ready does not count as failed. A change of roles can cause that at any time.
+// Method: the test holds the lock for which the start waits.
+func TestTrialPostgreSQLStopDuringTheStart(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{})
+	_, vice := d.Settle("at the beginning")
+	const lock = "/run/cssc-postgresql/lock"
+	vice.Run(t, "cssc", "pause")
+	vice.Run(t, "systemctl", "stop", database.Unit, database.SpareUnit)
+	vice.Run(t, "systemd-run", "--unit=holder", "flock", lock, "sleep", "infinity")
+	harness.AwaitSuccess(t, vice, "! flock -n "+lock+" true")
+	vice.Run(t, "systemctl", "start", "--no-block", database.Unit)
+	harness.AwaitSuccess(t, vice, "readlink /proc/$(systemctl show -P MainPID "+database.Unit+")/fd/* | grep -x "+lock)
+	vice.Run(t, "systemctl", "stop", database.Unit)
+	harness.Shell(t, vice, "! systemctl is-failed "+database.Unit)
+}
+
 // endReplication follows cssc-postgresql(8), and removes the settings. The data stay.
 func endReplication(t *testing.T, master, vice *lab.Node) {
 	t.Helper()

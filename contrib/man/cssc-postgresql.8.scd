@@ -258,8 +258,9 @@ reboot.
 # READERS
 
 A standby serves readers while its data are no older than *max_read_lag*. It also serves them while it is in sync with a synchronous primary
-that is stopped, because no newer data exist. Otherwise, and while a lock on a catalog keeps it from learning its lag, it gives up the
-vice's addresses, and /replica answers 503. Sessions to the node's own address are not ended.
+that does not answer, because it has every commit that has waited for a standby. It may then lack the last commits of a session with
+synchronous_commit = off or local. Otherwise, and while a lock on a catalog keeps it from learning its lag, it gives up the vice's
+addresses, and /replica answers 503. Sessions to the node's own address are not ended.
 
 A standby whose replay only waits for a reader keeps the addresses, so that a long query can finish. All its readers then get older data,
 for up to max_standby_streaming_delay (30 s). hot_standby_feedback = on avoids most such waits.

@@ -106,11 +106,15 @@ func (w *Writers) StartReader(t *testing.T) *Reader {
 	return r
 }
 
-// lastBefore returns the last number that was acknowledged before a time, or 0.
+// lastBefore returns the last number that was acknowledged before a time, or 0. It skips asynchronous commits: while the primary's disk
+// stalls, they exist only in its memory, and no standby can learn of them.
 func (w *Writers) lastBefore(limit time.Time) (int64, time.Time) {
 	w.lock.Lock()
 	defer w.lock.Unlock()
 	i, _ := slices.BinarySearchFunc(w.times, limit, time.Time.Compare)
+	for i > 0 && slices.Contains(w.asynchronous, w.numbers[i-1]) {
+		i--
+	}
 	if i == 0 {
 		return 0, limit
 	}

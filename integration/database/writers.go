@@ -43,6 +43,8 @@ type Writers struct {
 	times   []time.Time
 	// prepared are the numbers whose transactions were prepared.
 	prepared []int64
+	// asynchronous are those whose commits have waited for nothing.
+	asynchronous []int64
 }
 
 // StartWriters starts the clients of the database shop. They try the hosts in turn, and end with the test.
@@ -136,6 +138,9 @@ func (w *Writers) write(ctx context.Context, attempt int, prelude string) {
 		if _, err := connection.Exec(bounded, fmt.Sprintf("%sinsert into numbers values (%d)", prelude, number)).ReadAll(); err == nil {
 			w.lock.Lock()
 			w.numbers, w.times = append(w.numbers, number), append(w.times, time.Now())
+			if prelude != "" {
+				w.asynchronous = append(w.asynchronous, number)
+			}
 			w.lock.Unlock()
 		} else {
 			_ = connection.Close(bounded)

@@ -69,7 +69,8 @@ func (s *databaseSequence) restartWithout(master, late *lab.Node) {
 func (s *databaseSequence) rebootAll(master *lab.Node) { s.rebootEach(master, func(*lab.Node) {}) }
 
 func (s *databaseSequence) rebootEach(master *lab.Node, whileOff func(*lab.Node)) {
-	s.insist(master, "cssc reboot --rolling --yes --no-wait")
+	const command = "cssc reboot --rolling --yes --no-wait"
+	s.insist(master, command)
 	waiting := slices.Clone(s.d.Nodes())
 	lab.Eventually(s.t, 3*harness.SettleLimit, "the reboot of each node", func() error {
 		waiting = slices.DeleteFunc(waiting, func(node *lab.Node) bool {
@@ -84,6 +85,12 @@ func (s *databaseSequence) rebootEach(master *lab.Node, whileOff func(*lab.Node)
 
 			return true
 		})
+		if len(waiting) == 1 && s.hasStalledStop.Load() && hasUndoneHandover(master) {
+			s.hasStalledStop.Store(false)
+			s.d.Settle("after the handover that was undone")
+			s.insist(master, command)
+			waiting = slices.Clone(s.d.Nodes())
+		}
 		if len(waiting) > 0 {
 			return errors.New(waiting[0].Name + " has not rebooted")
 		}
@@ -113,4 +120,12 @@ func (s *databaseSequence) upgradeAll(master *lab.Node) {
 		}
 	}
 	s.insist(master, "cssc switchover --yes")
+}
+
+// hasUndoneHandover reports a rolling reboot that has ended to keep the last rows. A stall can break the replication, and a primary that
+// shuts down accepts no new connection.
+func hasUndoneHandover(master *lab.Node) bool {
+	_, code, err := master.Exec("sh", "-c", "journalctl -b -u cssc-agent | grep 'kind=rolling-reboot.*may lack the last transactions'")
+
+	return err == nil && code == 0
 }

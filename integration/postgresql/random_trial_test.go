@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -32,6 +33,8 @@ type databaseSequence struct {
 	operations sync.WaitGroup
 	// hasLostLog is set if the primary's files were deleted before they were archived. That needs a new backup.
 	hasLostLog bool
+	// hasStalledStop is set if the master's disk has stalled while its server stopped.
+	hasStalledStop atomic.Bool
 }
 
 // TestTrialPostgreSQLRandomFaults
@@ -128,6 +131,7 @@ func (s *databaseSequence) drawDelays(master *lab.Node) (end func()) {
 			for async.Sleep(ctx, 5*time.Millisecond) {
 				if text, _ := os.ReadFile(node.Root() + s.d.Data + "/postmaster.pid"); strings.Contains(string(text), phase) {
 					s.t.Logf("%s %s: the server is %s, and its disk stalls for %v", time.Now().Format("15:04:05.000"), node.Name, phase, length)
+					s.hasStalledStop.CompareAndSwap(false, node == master && phase == "stopping")
 					node.StallVolume()
 					async.Sleep(s.t.Context(), length)
 					node.HealVolume()

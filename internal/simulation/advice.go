@@ -26,7 +26,7 @@ const maxAdvice = 16
 var commandPattern = regexp.MustCompile(`(?:(on n\d|there|with the best copy of the data): )?` +
 	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|` +
 	`fence on|join|merge)` +
-	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort| --to n\d| n\d)*)`)
+	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort| promote| --to n\d| n\d)*)`)
 
 var nodePattern = regexp.MustCompile(`\bn\d\b`)
 

@@ -339,7 +339,7 @@ func (s shell) startService(ctx context.Context) error {
 // sequence retries, skips or aborts the run of the node. A skip leaves a unit to the operator, as on_failure = "continue" does.
 func (s shell) sequence(ctx context.Context) error {
 	a, sequence := s.process.agent, levels.Promote
-	if status := a.Status(); status != nil && status.Run != nil {
+	if status := a.Status(); status != nil && status.Run != nil && !s.step.Has("promote") {
 		sequence = status.Run.Sequence
 	}
 	method := a.Retry

@@ -53,7 +53,7 @@ const (
 	OfOtherCluster        = "it belongs to another cluster; to see what to do: cssc status"
 	ForgetFirst           = "first run here: cssc voter forget; then "
 	RemovedByTwin         = "%s has removed this node; to add it again, " + ForgetFirst + "run there: cssc node add %s=ADDRESS"
-	Refounded             = "an operator has founded a new cluster while this node was off; to join it, run on %s: cssc merge"
+	Refounded             = "an operator has founded a new cluster while this node was off; to join it, see that it has a master, then on %s: cssc merge"
 	RefoundedAndLeft      = "another cluster has replaced that of this node, and %s has left it since"
 	MasterBehindCut       = "this node does not hear the master %s, but %s still does; repair the network between this node and %[1]s; to see whether it serves, run on %[1]s: cssc status"
 	LossNotNeeded         = "%s is in sync and can take over without a loss; if it does not, run there: cssc status"

@@ -91,7 +91,7 @@ func searches() []trial {
 		{"random-postgresql", "SEQUENCES", 5, 40},
 		{"random-drbd", "SEQUENCES", 10, 5},
 		{"sim", "SEEDS", 2, 125_000},
-		{"simulate", "STOP=true HISTORIES", 5, 4000},
+		{"simulate", "STOP=true HISTORIES", 40, 500},
 	} {
 		for piece := range search.pieces {
 			all = append(all, trial{

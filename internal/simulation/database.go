@@ -64,7 +64,8 @@ func (p *primary) step(ctx context.Context) {
 			}
 		}
 	}
-	if !p.isConfirmed {
+	members := s.savedState().InSync[database].Nodes()
+	if !p.isConfirmed || slices.ContainsFunc(p.awaited, func(node levels.NodeID) bool { return !slices.Contains(members, node) }) {
 		p.isConfirmed = p.change(ctx, levels.InSyncAdd, p.awaited)
 	}
 }

@@ -330,6 +330,6 @@ func TestTrialStandInEndsWithThePackage(t *testing.T) {
 	fixture.AwaitPage(t, s.Lab, s.n2)
 	s.Expect(s.n1, 1, "pidof keepalived")
 	s.n1.InstallPackages(t, lab.NewerVersion, "cssc-agent")
-	harness.Shell(t, s.n1, "systemctl start cssc-agent")
+	harness.Shell(t, s.n1, "systemctl start cssc-agent; cssc start")
 	fixture.AwaitPage(t, s.Lab, s.n1)
 }

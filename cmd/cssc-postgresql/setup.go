@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -384,24 +385,42 @@ func (s *setup) activate(ctx context.Context, i *installation) error {
 	if err := s.client.Reload(ctx); err != nil {
 		return fmt.Errorf("reload the agent: %w", err)
 	}
-	if err := s.whenIdle(ctx, s.client.Sync); err != nil {
-		return fmt.Errorf("start %s: %w; try again", mainUnit, err)
+	if err := s.start(ctx); err != nil {
+		return fmt.Errorf("start %s: %w; the server is set up but may be stopped; to start it: cssc sync", mainUnit, err)
 	}
 
 	return s.await(ctx, func() bool { return true })
 }
 
-// whenIdle repeats a request until no sequence runs. The join of another server causes one here, because that server becomes the vice.
-func (s *setup) whenIdle(ctx context.Context, request func(context.Context) error) error {
-	err := request(ctx)
-	if errors.Is(err, levels.ErrBusy) {
-		s.say("waiting for a sequence of this node to end; see: cssc status")
-	}
-	for errors.Is(err, levels.ErrBusy) && async.Sleep(ctx, waitInterval) {
-		err = request(ctx)
+// start asks the agent to start the unit of this node's role. The agent does not do that during a sequence, which the join of another
+// server can cause here. Just after one, it may not have seen the unit's stop yet, so the request is repeated.
+func (s *setup) start(ctx context.Context) error {
+	const maxRequests = 3
+	note := sync.OnceFunc(func() { s.say("waiting for a sequence of this node; the server stays stopped until that ends, see: cssc status") })
+	err := s.client.Sync(ctx)
+	for requests := 1; requests < maxRequests && (err == nil || errors.Is(err, levels.ErrBusy)); {
+		if !async.Sleep(ctx, repairInterval) {
+			return errors.New("interrupted")
+		}
+		if !areUnitsInactive(ctx) {
+			return nil
+		}
+		if status, statusErr := s.client.Status(ctx); statusErr == nil && status.Run != nil {
+			note()
+		} else {
+			err = s.client.Sync(ctx)
+			requests++
+		}
 	}
 
 	return err
+}
+
+// areUnitsInactive is also true if systemd does not answer.
+func areUnitsInactive(ctx context.Context) bool {
+	states, _ := output(exec.CommandContext(ctx, "systemctl", "show", "--value", "--property=ActiveState", mainUnit, spareUnit))
+
+	return !slices.ContainsFunc(strings.Fields(states), func(state string) bool { return state != "inactive" })
 }
 
 // requireMounts keeps the units from taking an empty mount point for lost data.

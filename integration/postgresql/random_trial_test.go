@@ -33,7 +33,7 @@ type databaseSequence struct {
 	operations sync.WaitGroup
 	// hasLostLog is set if the primary's files were deleted before they were archived. That needs a new backup.
 	hasLostLog bool
-	// hasStalledStop is set if the master's disk has stalled while its server stopped.
+	// hasStalledStop is set if the master's disk has stalled while its server stopped, and for so long that a standby gives up.
 	hasStalledStop atomic.Bool
 }
 
@@ -80,6 +80,9 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	restoreAll(t, d, master)
 	t.Logf("%d sequences passed, with %d acknowledged rows and %d reads from a standby", count, d.Writers.Count(), reads)
 }
+
+// receiverTimeout is the wal_receiver_timeout that cssc-postgresql sets.
+const receiverTimeout = 5 * time.Second
 
 const backupCommand = "pgbackrest --stanza=main --start-fast --compress-type=lz4 backup"
 
@@ -131,7 +134,7 @@ func (s *databaseSequence) drawDelays(master *lab.Node) (end func()) {
 			for async.Sleep(ctx, 5*time.Millisecond) {
 				if text, _ := os.ReadFile(node.Root() + s.d.Data + "/postmaster.pid"); strings.Contains(string(text), phase) {
 					s.t.Logf("%s %s: the server is %s, and its disk stalls for %v", time.Now().Format("15:04:05.000"), node.Name, phase, length)
-					s.hasStalledStop.CompareAndSwap(false, node == master && phase == "stopping")
+					s.hasStalledStop.CompareAndSwap(false, node == master && phase == "stopping" && length >= receiverTimeout-time.Second)
 					node.StallVolume()
 					async.Sleep(s.t.Context(), length)
 					node.HealVolume()

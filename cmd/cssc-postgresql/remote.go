@@ -103,7 +103,7 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 	source := replica.Source{Local: local, Received: received}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if err := s.readSource(ctx, node, &source); err != nil {
+	if err := cmp.Or(s.readSource(ctx, node, &source), s.includeSwitch(ctx, node, &source)); err != nil {
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
 	switch {
@@ -117,6 +117,22 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 	}
 
 	return source, nil
+}
+
+// includeSwitch keeps a standby from seeming to be ahead of its primary. Once it has replayed a switch of the log file, its position is
+// the end of that file, while the primary may still be flushing the unused rest. The primary's insert position includes that rest.
+func (s *server) includeSwitch(ctx context.Context, node string, source *replica.Source) error {
+	const minFileSize = 1 << 20
+	local, flushed := source.Local, source.Position
+	if local.Timeline != flushed.Timeline || local.LSN <= flushed.LSN || local.LSN%minFileSize != 0 {
+		return nil
+	}
+	rows, err := s.askRemote(ctx, node, "select pg_current_wal_insert_lsn()")
+	if len(rows) == 1 {
+		source.Position.LSN = min(parseLSN(rows[0][0]), local.LSN)
+	}
+
+	return err
 }
 
 // localPosition reads the timeline last. A later one can only hide a divergence until the next probe, and never invent one.

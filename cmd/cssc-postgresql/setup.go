@@ -396,7 +396,9 @@ func (s *setup) activate(ctx context.Context, i *installation) error {
 // server can cause here. Just after one, it may not have seen the unit's stop yet, so the request is repeated.
 func (s *setup) start(ctx context.Context) error {
 	const maxRequests = 3
-	note := sync.OnceFunc(func() { s.say("waiting for a sequence of this node; the server stays stopped until that ends, see: cssc status") })
+	note := sync.OnceFunc(func() {
+		s.say("waiting for a sequence of this node; the server stays stopped until that ends, see: cssc status")
+	})
 	err := s.client.Sync(ctx)
 	for requests := 1; requests < maxRequests && (err == nil || errors.Is(err, levels.ErrBusy)); {
 		if !async.Sleep(ctx, repairInterval) {

@@ -124,7 +124,7 @@ func TestNodeOfAReplacedClusterRetires(t *testing.T) {
 				winner = ""
 			}
 			p.requireMaster(winner, 5*pairLease)
-			if why := p.machines["n1"].View().Why; strings.Contains(why, "run on n3: cssc merge") != c.isRetired {
+			if why := p.machines["n1"].View().Why; strings.Contains(why, "then on n3: cssc merge") != c.isRetired {
 				t.Errorf("%+v: n1 says %q", c, why)
 			}
 		}
@@ -139,7 +139,7 @@ func TestPauseOfAReplacedClusterEnds(t *testing.T) {
 	p.switchOff("n1")
 	p.boot("n2")
 	p.mustStep("n2", election.Rejected{By: "n1", Cluster: 99, Record: election.RecordNumber{Term: 1 << 31, Version: 1}})
-	if n2 := p.machines["n2"]; n2.IsPaused() || !strings.Contains(n2.View().Why, "run on n1: cssc merge") {
+	if n2 := p.machines["n2"]; n2.IsPaused() || !strings.Contains(n2.View().Why, "then on n1: cssc merge") {
 		t.Errorf("n2 is paused: %t, and says %q", n2.IsPaused(), n2.View().Why)
 	}
 	p.requireMaster("", 5*pairLease)

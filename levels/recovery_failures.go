@@ -250,7 +250,8 @@ func (m *Machine) retryOrForget(sequence Sequence) error {
 	if run := m.state.Run; m.isStalled() && run.Phase == PhaseWaiting && run.Sequence == sequence {
 		return m.sync(SyncRequested{})
 	}
-	if sequence != Promote || m.state.Run != nil || !m.forgetRecovery(true) {
+	isBusy := m.state.Run != nil && m.state.Run.Sequence != Init // init may wait for a master, which the marks keep this node from becoming
+	if sequence != Promote || isBusy || !m.forgetRecovery(true) {
 		return m.retry(sequence)
 	}
 	m.repeatPromote()

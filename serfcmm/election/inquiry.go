@@ -204,10 +204,10 @@ func (m *Machine) rejectionText() string {
 	return fmt.Sprintf(advice.OutdatedKeys, by, wayOut)
 }
 
-// presentReplacer returns a node that answers for the cluster which has replaced this one, or "". The node that has told of that cluster
-// may have left it since.
+// presentReplacer returns an eligible node that answers for the cluster which has replaced this one, or "". The node that has told of that
+// cluster may have left it since, or be a witness that has outlived its servers.
 func (m *Machine) presentReplacer() (found NodeID) {
-	m.eachNode(func(node Node) bool { return m.isPresent(node.ID) }, func(id NodeID) {
+	m.eachNode(func(node Node) bool { return node.Eligible && m.isPresent(node.ID) }, func(id NodeID) {
 		isMember := m.peers[id].cluster != 0 || id == m.Twin() && !m.peers[id].isUnproven
 		if isMember && (found == "" || id == m.state.ReplacedBy) {
 			found = id
@@ -219,6 +219,8 @@ func (m *Machine) presentReplacer() (found NodeID) {
 
 func (m *Machine) replacedText() string {
 	switch by := m.state.ReplacedBy; {
+	case m.isPresent(by) && m.presentReplacer() == "" && m.peers[by].cluster != 0:
+		return fmt.Sprintf(advice.Refounded, "that master")
 	case m.isPresent(by) && m.presentReplacer() == "":
 		return fmt.Sprintf(advice.RefoundedAndLeft, by)
 	case by == m.Twin() && m.peers[by].cluster == 0:

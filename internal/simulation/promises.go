@@ -57,7 +57,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 		return
 	}
 	isOfMaster := u.isOfMaster && u.system.systemd.isOf("master", u.name) // else a change has asked for the stop
-	if j.checkPause(u, "stops"); (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) {
+	if j.checkPause(u, "stops"); (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) && !j.followsSlowStop(u) {
 		j.fail(InvariantLeftAlone, "needless-stop", m, "stops %s without a fault or a command", u.name)
 	}
 	if now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
@@ -74,6 +74,15 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	}
 	j.noteHarm(m, by, now, false, func(service string) bool {
 		return slices.Contains(needs(u.system.run.settings, service), u.name) && j.isHealthy(m, service) && !m.has(faultAgentStopped)
+	})
+}
+
+// followsSlowStop reports whether the unit lies below a service whose stop had a reason. The demote continues however long that took.
+func (j *judge) followsSlowStop(u *unit) bool {
+	troubledAt := j.node(u.system.machine).troubledAt
+
+	return u.name == resourceUnit && slices.ContainsFunc(u.system.systemd.units, func(above *unit) bool {
+		return above.isService() && above.isOfMaster && !above.isRunning() && above.stoppedAt <= troubledAt+j.calmTime()
 	})
 }
 

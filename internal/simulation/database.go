@@ -64,8 +64,7 @@ func (p *primary) step(ctx context.Context) {
 			}
 		}
 	}
-	members := s.savedState().InSync[database].Nodes()
-	if !p.isConfirmed || slices.ContainsFunc(p.awaited, func(node levels.NodeID) bool { return !slices.Contains(members, node) }) {
+	if !p.isConfirmed {
 		p.isConfirmed = p.change(ctx, levels.InSyncAdd, p.awaited)
 	}
 }

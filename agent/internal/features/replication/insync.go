@@ -136,8 +136,16 @@ func (p *inSyncPart) change(change levels.InSyncChange, canceled <-chan struct{}
 	write.Edit = func(state *agreed.State) error {
 		state.InSync.DropReplaced(p.Election.Machine.IdentityOf)
 
-		return state.ChangeInSync(change, p.self(), p.Election.Machine.IdentityOf)
+		return state.ChangeInSync(change, p.self(), p.answeringIdentity)
 	}
+}
+
+// answeringIdentity knows no node that misses renewals. That one may return as a new voter after a restore, and would be dropped just after
+// the service has added it.
+func (p *inSyncPart) answeringIdentity(id election.NodeID) (election.Identity, bool) {
+	identity, isKnown := p.Election.Machine.IdentityOf(id)
+
+	return identity, isKnown && (identity == p.self() || !p.Election.Machine.IsUnheardBy(id))
 }
 
 // checkAdded refuses to add a node that can never be master.

@@ -439,3 +439,18 @@ func TestFailedMemberIsReportedAndRestarted(t *testing.T) {
 		r.end()
 	})
 }
+
+// TestSyncStartsAUnitThatHasJustStopped checks that a sync does not depend on the signal of a stop.
+func TestSyncStartsAUnitThatHasJustStopped(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		w.addMember("master-1", "web.service")
+		r := w.startAgent()
+		w.waitUp()
+		w.set(func() { w.ended["web.service"] = "stopped" })
+		if err := r.agent.Sync(w.t.Context()); err != nil {
+			w.t.Fatal(err)
+		}
+		w.waitStatus("the second start", func(*levels.Status) bool { return strings.Count(w.serviceLog(), "start web.service") == 2 })
+		r.end()
+	})
+}

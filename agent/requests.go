@@ -60,8 +60,8 @@ func (a *Agent) Abort(ctx context.Context, sequence levels.Sequence) error {
 	return a.send(ctx, levels.AbortRequested{Sequence: sequence})
 }
 
-// Sync starts the missing units of reached levels. It reads the members first, which includes units that were enabled
-// just before the call.
+// Sync starts the missing units of reached levels. It reads the members and their states first, which includes units that were enabled
+// or stopped just before the call.
 func (a *Agent) Sync(ctx context.Context) error {
 	asking, cancel := context.WithTimeout(ctx, core.QueryTimeout)
 	defer cancel()
@@ -71,6 +71,9 @@ func (a *Agent) Sync(ctx context.Context) error {
 	}
 	if err := a.send(ctx, levels.MembersObserved{Members: members}); err != nil {
 		return err
+	}
+	if err := a.loop.features.services.ReadUnits(asking); err != nil {
+		return fmt.Errorf("%w: sync: systemd has not told which units run: %s", levels.ErrTryAgain, err.Error())
 	}
 
 	return a.send(ctx, levels.SyncRequested{})

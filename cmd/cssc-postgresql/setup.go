@@ -393,36 +393,32 @@ func (s *setup) activate(ctx context.Context, i *installation) error {
 }
 
 // start asks the agent to start the unit of this node's role. The agent does not do that during a sequence, which the join of another
-// server can cause here. Just after one, it may not have seen the unit's stop yet, so the request is repeated.
+// server can cause here. The sequence itself may start the unit, or else the request is repeated after it.
 func (s *setup) start(ctx context.Context) error {
-	const maxRequests = 3
 	note := sync.OnceFunc(func() {
 		s.say("waiting for a sequence of this node; the server stays stopped until that ends, see: cssc status")
 	})
-	err := s.client.Sync(ctx)
-	for requests := 1; requests < maxRequests && (err == nil || errors.Is(err, levels.ErrBusy)); {
+	hasRun := func() bool {
+		status, err := s.client.Status(ctx)
+
+		return err == nil && status.Run != nil
+	}
+	wasRunning, err := hasRun(), s.client.Sync(ctx)
+	for errors.Is(err, levels.ErrBusy) || err == nil && wasRunning { // a stalled run accepts the request, but starts only failed units
 		if !async.Sleep(ctx, repairInterval) {
 			return errors.New("interrupted")
 		}
-		if !areUnitsInactive(ctx) {
+		if systemctl(ctx, "is-active", mainUnit, spareUnit) == nil {
 			return nil
 		}
-		if status, statusErr := s.client.Status(ctx); statusErr == nil && status.Run != nil {
+		if wasRunning = hasRun(); wasRunning {
 			note()
 		} else {
 			err = s.client.Sync(ctx)
-			requests++
 		}
 	}
 
 	return err
-}
-
-// areUnitsInactive is also true if systemd does not answer.
-func areUnitsInactive(ctx context.Context) bool {
-	states, _ := output(exec.CommandContext(ctx, "systemctl", "show", "--value", "--property=ActiveState", mainUnit, spareUnit))
-
-	return !slices.ContainsFunc(strings.Fields(states), func(state string) bool { return state != "inactive" })
 }
 
 // requireMounts keeps the units from taking an empty mount point for lost data.

@@ -79,7 +79,7 @@ func (f *Feature) logEntry(requester context.Context, node levels.NodeID, reques
 }
 
 func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request startRequest) (none struct{}, _ error) {
-	if err := f.readUnits(ctx); err != nil {
+	if err := f.ReadUnits(ctx); err != nil {
 		return none, err
 	}
 	result, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { f.begin(ctx, request, reply) })
@@ -134,7 +134,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 // unit rest meanwhile, so that their next verdict is on the new process.
 func (f *Feature) restart(ctx context.Context, unit string) error {
 	err := f.Units.Port.Restart(ctx, unit)
-	_ = f.readUnits(ctx) // else the next resync shows the result
+	_ = f.ReadUnits(ctx) // else the next resync shows the result
 
 	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() {
 		f.Facts.Restarting = ""
@@ -153,7 +153,7 @@ func (f *Feature) start(ctx context.Context, unit string) error {
 			return err
 		}
 		if !isSyncing {
-			return f.readUnits(ctx)
+			return f.ReadUnits(ctx)
 		}
 		async.Sleep(ctx, pollInterval)
 	}
@@ -161,8 +161,8 @@ func (f *Feature) start(ctx context.Context, unit string) error {
 
 const pollInterval = 50 * time.Millisecond
 
-// readUnits returns when the levels know the present state of their units.
-func (f *Feature) readUnits(ctx context.Context) error {
+// ReadUnits returns when the levels know the present state of their units.
+func (f *Feature) ReadUnits(ctx context.Context) error {
 	_, err := tasks.Query(ctx, f.Tasks, func(reply chan<- struct{}) {
 		f.readers = append(f.readers, reply)
 		f.Resync.Request()
@@ -171,11 +171,17 @@ func (f *Feature) readUnits(ctx context.Context) error {
 	return err
 }
 
-func (f *Feature) joinResync(*resync.Query) host.Resync {
+func (f *Feature) joinResync(query *resync.Query) host.Resync {
 	readers := f.readers
 	f.readers = nil
 
 	return host.Resync{Apply: func() {
+		if observed := f.Levels.ObservedUnits(); len(readers) > 0 && len(query.Observed) == 0 && len(observed) > 0 { // a run has ended since
+			f.readers = append(f.readers, readers...)
+			f.Resync.Request()
+
+			return
+		}
 		for _, reader := range readers {
 			close(reader)
 		}

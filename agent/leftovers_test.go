@@ -45,8 +45,15 @@ func TestUnstoppedUnitKeepsTheNodeServing(t *testing.T) {
 		if status := n1.agent.Status(); status.Role.Leads() || !record.record.Held {
 			t.Errorf("after a restart: role %v, record %+v", status.Role, record.record)
 		}
+		hasState := func(state levels.ServiceState) func(*levels.Status) bool {
+			return func(s *levels.Status) bool {
+				return slices.ContainsFunc(s.Services, func(v levels.ServiceView) bool { return v.Unit == "lead.service" && v.State == state })
+			}
+		}
+		n1.waitStatus("the failed stop", hasState(levels.ServiceFailed))
 		n1.set(func() { delete(n1.busy, "lead.service") })
 		c.waitRole("n1", levels.RoleSpare)
+		n1.waitStatus("the stopped unit", hasState(levels.ServiceStopped))
 		for id, w := range c.nodes {
 			w.waitStatus("no alarm on "+string(id), func(s *levels.Status) bool { return !alarm(s) })
 		}

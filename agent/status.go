@@ -41,7 +41,7 @@ func (l *loop) describe() *host.Report {
 		Quorate: shown.Quorate, LeaseRemaining: uint64(shown.LeaseRemaining.Microseconds()), Nodes: shown.Nodes,
 		Election: shown.Phase, Why: shown.Why, WhyKind: shown.WhyKind, Voters: shown.Voters, VotersHeard: shown.VotersHeard,
 		Votes: shown.Votes, MessageVersion: shown.MessageVersion, OldNodes: shown.OldNodes, Clusters: shown.Clusters,
-		Services:     clusterview.NameServices(l.Levels.Services(), c, l.Election.Machine.ViceLease().Valid(l.Election.Now)),
+		Services:     clusterview.NameServices(l.Role.Services(), c, l.Election.Machine.ViceLease().Valid(l.Election.Now)),
 		RecoveryPlan: l.Levels.RecoveryPlan(),
 	}}
 	l.Role.Describe(view, report.Found)

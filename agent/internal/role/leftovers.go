@@ -131,6 +131,21 @@ func (r *Role) logFoundRunning(members []levels.Member, wereKilled bool) {
 	}
 }
 
+// Services returns those of the levels, which know only that the demote has failed to stop a unit. Its end as a leftover shows here.
+func (r *Role) Services() []levels.ServiceView {
+	services := r.Levels.Services()
+	if r.Levels.MayRunUnitsOf(levels.RoleMaster) || r.HasLeftovers() || r.HasMounts() {
+		return services
+	}
+	for i := range services {
+		if s := &services[i]; s.State == levels.ServiceFailed && !s.Wanted && s.Target.Group == levels.RoleMaster.String() {
+			s.State, s.Reason, s.Optional = levels.ServiceStopped, "", false
+		}
+	}
+
+	return services
+}
+
 // allLeftovers describes what this node and the others could not stop.
 func (r *Role) allLeftovers() map[levels.NodeID]string {
 	all := r.roster.StillServing()

@@ -83,6 +83,8 @@ type Database struct {
 	Servers []*lab.Node
 	// Version is the major version, and Data the data directory.
 	Version, Data string
+	// RetriesFailedStarts lets Settle type the command that the status names for a node on which a start has failed.
+	RetriesFailedStarts bool
 
 	t     lab.TB
 	port  int
@@ -355,6 +357,11 @@ func (d *Database) checkServer(master, server *lab.Node) error {
 		return errors.Join(fmt.Errorf("%+v", replica), err)
 	}
 	if output, code, err := server.Exec("cssc", "status", "--check"); code != 0 || err != nil {
+		if d.RetriesFailedStarts && strings.Contains(output, server.Name+" is unhealthy: "+Unit+" did not start there") {
+			d.t.Logf("%s# cssc sequence retry promote", server.Name)
+			_, _, err = server.Exec("cssc", "sequence", "retry", "promote")
+		}
+
 		return errors.Join(fmt.Errorf("cssc status --check on %s: exit status %d:\n%s", server.Name, code, output), err)
 	}
 	if text, err := d.TryQuery(server, "select pg_is_in_recovery()"); err != nil || (text == "f") != (server == master) {

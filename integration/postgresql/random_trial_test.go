@@ -63,7 +63,9 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	for number := range count {
 		s := &databaseSequence{t: t, d: d, random: rand.New(rand.NewPCG(seed, uint64(number)))}
 		begin, endDelays := time.Now(), s.drawDelays(master)
-		if s.random.IntN(3) == 0 {
+		isPlanned := s.random.IntN(3) == 0
+		d.RetriesFailedStarts = !isPlanned // a kill beside a stalled disk can make a start fail
+		if isPlanned {
 			s.playPlanned(master)
 		} else {
 			s.play(master)

@@ -119,12 +119,12 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 	return source, nil
 }
 
-// includeSwitch keeps a standby from seeming to be ahead of its primary. Once it has replayed a switch of the log file, its position is
-// the end of that file, while the primary may still be flushing the unused rest. The primary's insert position includes that rest.
+// includeSwitch keeps a standby from seeming to be ahead of its primary. Once it has replayed a switch of the WAL segment, its position is
+// the end of that segment, while the primary may still be flushing the unused rest. The primary's insert position includes that rest.
 func (s *server) includeSwitch(ctx context.Context, node string, source *replica.Source) error {
-	const minFileSize = 1 << 20
+	const minSegmentSize = 1 << 20
 	local, flushed := source.Local, source.Position
-	if local.Timeline != flushed.Timeline || local.LSN <= flushed.LSN || local.LSN%minFileSize != 0 {
+	if local.Timeline != flushed.Timeline || local.LSN <= flushed.LSN || local.LSN%minSegmentSize != 0 {
 		return nil
 	}
 	rows, err := s.askRemote(ctx, node, "select pg_current_wal_insert_lsn()")

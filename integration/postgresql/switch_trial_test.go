@@ -12,11 +12,11 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialPostgreSQLSwitchOfTheLogFile
+// TestTrialPostgreSQLSwitchOfTheWALSegment
 //
 // Goal: a standby keeps its data although it seems to be ahead of the primary, as it can at the start of any backup.
-// Method: the standby replays a switch of the log file, and the primary's disk stalls before the rest of that file is flushed.
-func TestTrialPostgreSQLSwitchOfTheLogFile(t *testing.T) {
+// Method: the standby replays a switch of the WAL segment, and the primary's disk stalls before the rest of that segment is flushed.
+func TestTrialPostgreSQLSwitchOfTheWALSegment(t *testing.T) {
 	t.Parallel()
 	const untilNextProbe = 12 * time.Second
 	d := database.New(t, database.Config{HasVolumes: true})

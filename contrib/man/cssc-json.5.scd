@@ -24,8 +24,8 @@ problem for each text in _attention_.
 ## cssc status
 
 _services_, _checks_, _faults_ and _recovery_ describe this node, _cluster\_services_ and _cluster\_checks_ the
-whole cluster. _master\_ready_ is false while _outage_ is set. The _kind_ of _outage\_cause_ is failure, stopped, check, ping or doubt. The
-kind doubt means that a check has no result yet. The _state_ of a node that is not _alive_ is the last known one. Of two nodes, the one with
+whole cluster. _master\_ready_ is false while _outage_ is set. The _kind_ of _outage\_cause_ is failure, stopped, upgrade, check, ping or doubt.
+The kind doubt means that a check has no result yet. The _state_ of a node that is not _alive_ is the last known one. Of two nodes, the one with
 the lower _handicap_ would serve better. The _failure_ of a failing check is busy, command, answer or backend. The field is missing if the
 unit does not answer at all.
 

@@ -68,6 +68,9 @@ type node struct {
 	call           replica.Call
 	// cutUntil ends a silent cut of its replication, slowUntil a slow link.
 	cutUntil, slowUntil time.Duration
+	// misledUntil ends the effect of an answer from a primary that a late guard has left running beside the next master, or
+	// that lacks commits which an override then brings back.
+	misledUntil time.Duration
 }
 
 func (w *world) record(n *node) commit {
@@ -356,6 +359,9 @@ func (w *world) stop(n *node, isClean bool) {
 func (w *world) probe(n, source *node, isUp bool, answer *replica.Source) bool {
 	if !w.answers(source, n) || source.server.effective.Term == 0 {
 		return false
+	}
+	if source.killAt != 0 && source.server.effective.Term < w.term {
+		n.misledUntil = w.now + w.config.MaxReadLag
 	}
 	settings := source.server.effective
 	*answer = replica.Source{

@@ -315,8 +315,9 @@ func (w *world) isBehind(n *node) bool {
 }
 
 // checkReaders requires that a standby which serves them has the last commit of that age, unless the primary has lost it.
+// Unlike the safety of commits, this promise depends on the guard.
 func (w *world) checkReaders(n *node) {
-	if !w.servesReaders(n) || w.master == nil {
+	if !w.servesReaders(n) || w.master == nil || w.now < n.misledUntil {
 		return
 	}
 	commits := w.safe
@@ -408,6 +409,7 @@ func (w *world) isQuiet() bool {
 // override is an operator who accepts the loss of what a node lacks, after all members have lost their power.
 func (w *world) override(n *node) {
 	for _, other := range w.nodes {
+		other.misledUntil = w.now + w.config.MaxReadLag
 		if w.isMember(other) || other.killAt != 0 {
 			w.kill(other, 2*time.Second)
 		}

@@ -188,6 +188,9 @@ func (w *world) repair(i int) {
 	case 2:
 		h.isBroken = false
 	default:
+		if !h.isOn { // DRBD's ping finds a dead link in less time than a boot takes
+			w.notice(h.peer)
+		}
 		h.isOn = true
 	}
 }

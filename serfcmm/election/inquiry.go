@@ -204,10 +204,11 @@ func (m *Machine) rejectionText() string {
 	return fmt.Sprintf(advice.OutdatedKeys, by, wayOut)
 }
 
-// presentReplacer returns an eligible node that answers for the cluster which has replaced this one, or "". The node that has told of that
-// cluster may have left it since, or be a witness that has outlived its servers.
+// presentReplacer returns a node that answers for the cluster which has replaced this one, or "". The node that has told of that cluster
+// may have left it since. One that only votes counts only while a silent node may be its master.
 func (m *Machine) presentReplacer() (found NodeID) {
-	m.eachNode(func(node Node) bool { return node.Eligible && m.isPresent(node.ID) }, func(id NodeID) {
+	mayHaveMaster := len(m.SilentNodes()) > 0
+	m.eachNode(func(node Node) bool { return m.isPresent(node.ID) && (node.Eligible || mayHaveMaster) }, func(id NodeID) {
 		isMember := m.peers[id].cluster != 0 || id == m.Twin() && !m.peers[id].isUnproven
 		if isMember && (found == "" || id == m.state.ReplacedBy) {
 			found = id
@@ -218,8 +219,9 @@ func (m *Machine) presentReplacer() (found NodeID) {
 }
 
 func (m *Machine) replacedText() string {
+	replacer, _ := m.config.node(cmp.Or(m.presentReplacer(), m.state.ReplacedBy))
 	switch by := m.state.ReplacedBy; {
-	case m.isPresent(by) && m.presentReplacer() == "" && m.peers[by].cluster != 0:
+	case m.isPresent(replacer.ID) && !replacer.Eligible && m.peers[replacer.ID].cluster != 0:
 		return fmt.Sprintf(advice.Refounded, "that master")
 	case m.isPresent(by) && m.presentReplacer() == "":
 		return fmt.Sprintf(advice.RefoundedAndLeft, by)

@@ -72,9 +72,7 @@ func (a *Agent) Sync(ctx context.Context) error {
 	if err := a.send(ctx, levels.MembersObserved{Members: members}); err != nil {
 		return err
 	}
-	if err := a.loop.features.services.ReadUnits(asking); err != nil {
-		return fmt.Errorf("%w: sync: systemd has not told which units run: %s", levels.ErrTryAgain, err.Error())
-	}
+	_ = a.loop.features.services.ReadUnits(asking) // a logind that hangs delays that, and must not keep the known units from starting
 
 	return a.send(ctx, levels.SyncRequested{})
 }

@@ -398,8 +398,10 @@ func (s *setup) start(ctx context.Context) error {
 	note := sync.OnceFunc(func() {
 		s.say("waiting for a sequence of this node; the server stays stopped until that ends, see: cssc status")
 	})
+	hasFailed := false
 	hasRun := func() bool {
 		status, err := s.client.Status(ctx)
+		hasFailed = err == nil && slices.ContainsFunc(status.Faults, isOwnFault)
 
 		return err == nil && status.Run != nil
 	}
@@ -408,13 +410,15 @@ func (s *setup) start(ctx context.Context) error {
 		if !async.Sleep(ctx, repairInterval) {
 			return errors.New("interrupted")
 		}
-		if systemctl(ctx, "is-active", mainUnit, spareUnit) == nil {
+		switch wasRunning = hasRun(); {
+		case systemctl(ctx, "is-active", mainUnit, spareUnit) == nil:
 			return nil
-		}
-		if wasRunning = hasRun(); wasRunning {
-			note()
-		} else {
+		case !wasRunning:
 			err = s.client.Sync(ctx)
+		case hasFailed: // the run may be waiting for this unit, and await reports why
+			return nil
+		default:
+			note()
 		}
 	}
 

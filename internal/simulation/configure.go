@@ -60,6 +60,9 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 	})
 	if err == nil && result.Generation > result.Base {
 		j.ledger.edits[next["edit"]], j.ledger.applyBegin, j.ledger.applyEnd = s.world.now(), begin, s.world.now()
+		for _, w := range s.world.worlds {
+			w.judge.ledger.applied = next.Of(w.group)
+		}
 	}
 	if !hadNoEffect(err) && next.WitnessID() != hadID {
 		s.world.noteEver("witness-changed")

@@ -108,11 +108,11 @@ func (j *judge) isRecoveryForbidden(m *machine) bool {
 }
 
 // lacksServiceByHand reports whether an edit, or a statement that has lost an apply, has left a node with a file that lacks the service.
-// A takeover under two_node = "available" is like a statement, but is excused only for an apply that was never acknowledged.
+// A takeover under two_node = "available" is like a statement, but is excused only for a service that no acknowledged file has.
 func (j *judge) lacksServiceByHand(service string) bool {
-	_, isAcknowledged := j.ledger.edits[j.reference()["edit"]]
+	isUnpromised := j.reference().Has("available") && !isWanted(j.ledger.applied, service)
 
-	return (j.ever["edit-by-hand"] || j.ledger.epoch > 0 || j.ever["available"] && !isAcknowledged) && j.world.find(func(m *machine) bool {
+	return (j.ever["edit-by-hand"] || j.ledger.epoch > 0 || isUnpromised) && j.world.find(func(m *machine) bool {
 		return m.isRunning() && j.reference().Lists(m.name) && m.settings() != nil && !isWanted(m.system.run.settings, service)
 	}) != nil
 }

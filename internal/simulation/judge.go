@@ -130,7 +130,7 @@ func (j *judge) init(w *world, settings history.Settings) {
 	for _, service := range history.Services() {
 		j.clients = append(j.clients, &client{service: service})
 	}
-	j.ledger.edits = map[string]time.Duration{"": 0}
+	j.ledger.edits, j.ledger.applied = map[string]time.Duration{"": 0}, settings
 }
 
 func (j *judge) node(m *machine) *nodeRecord { return &j.nodes[m.index] }

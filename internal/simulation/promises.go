@@ -82,7 +82,9 @@ func (j *judge) followsSlowStop(u *unit) bool {
 	troubledAt := j.node(u.system.machine).troubledAt
 
 	return u.name == resourceUnit && slices.ContainsFunc(u.system.systemd.units, func(above *unit) bool {
-		return above.isService() && above.isOfMaster && !above.isRunning() && above.stoppedAt <= troubledAt+j.calmTime()
+		hasJustEnded := above.stopsSlowly && !above.isRunning() && j.world.now() <= above.endedAt+j.calmTime()
+
+		return above.isService() && above.isOfMaster && hasJustEnded && above.stoppedAt <= troubledAt+j.calmTime()
 	})
 }
 

@@ -32,6 +32,8 @@ type ledger struct {
 	// edits has the time at which each version of cssc.toml was acknowledged. The last such apply ran from applyBegin to applyEnd.
 	edits                map[string]time.Duration
 	applyBegin, applyEnd time.Duration
+	// applied are the group's settings of that apply, or the first ones.
+	applied history.Settings
 }
 
 // forgetClusterState follows a step after which the cluster may continue with an older state.

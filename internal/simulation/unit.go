@@ -86,6 +86,8 @@ type unit struct {
 	stopsSlowly, startsSlowly bool
 	// hasOutlastedStop reports that it has not started since a stop that took all its time.
 	hasOutlastedStop bool
+	// endedAt is the end of its last stop.
+	endedAt time.Duration
 	// hasPassed reports that a check has passed since the start.
 	hasPassed bool
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
@@ -284,7 +286,8 @@ func (u *unit) kill(by stopper) {
 
 func (u *unit) finishStop() {
 	if u.isSaving = false; !u.has(faultStuck) {
-		u.hasOutlastedStop = u.system.world.now() >= u.stoppedAt+stopTimeout
+		u.endedAt = u.system.world.now()
+		u.hasOutlastedStop = u.endedAt >= u.stoppedAt+stopTimeout
 		if u.enter(unitInactive); u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {
 			u.start()
 		}

@@ -262,6 +262,9 @@ that does not answer, because it has every commit that has waited for a standby.
 synchronous_commit = off or local. Otherwise, and while a lock on a catalog keeps it from learning its lag, it gives up the vice's
 addresses, and /replica answers 503. Sessions to the node's own address are not ended.
 
+The age is measured against the primary that the standby knows. So it can be exceeded for one more *max_read_lag* after
+*--accept-data-loss*, and while a former primary still answers because its guard is late.
+
 A standby whose replay only waits for a reader keeps the addresses, so that a long query can finish. All its readers then get older data,
 for up to max_standby_streaming_delay (30 s). hot_standby_feedback = on avoids most such waits.
 

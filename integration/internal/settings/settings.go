@@ -304,7 +304,10 @@ func (s Choice) Text(nodes []string) string {
 	}
 	text.WriteString(s.checks())
 	fmt.Fprintf(&text, "[[service]]\n%s", s.Table("service"))
-	fmt.Fprintf(&text, "[[hook]]\n%s", s.Table("hook", "node"))
+	fmt.Fprintf(&text, "[[hook]]\n%s", s.Table("hook", "node", "address"))
+	if ip := strings.Trim(s["hook.address"], `"`); ip != "" && strings.Contains(s["address.ip"], ip+"/") {
+		fmt.Fprintf(&text, "address = %q\n", ip) // cssc apply refuses an address that no node has
+	}
 	if node := strings.Trim(s["hook.node"], `"`); slices.Contains(nodes, node) && s["node.eligible"] != node && s["node.vote"] != node {
 		fmt.Fprintf(&text, "node = %q\n", node) // cssc apply refuses any other
 	}

@@ -125,7 +125,7 @@ func (m *Machine) servesByNode(faults []localFault) bool {
 func (v *View) nodeOutage() Outage {
 	for _, u := range v.NodeHealth.Units {
 		if u.Outage != "" {
-			return Outage{u.Outage, v.Node, u.Unit, u.OutageText}
+			return Outage{Kind: u.Outage, Node: v.Node, Name: u.Unit, Text: u.OutageText}
 		}
 	}
 

@@ -26,6 +26,8 @@ type Outage struct {
 	Name string `json:"name,omitempty"`
 	// Text has no output of a check, so it lasts as long as the cause.
 	Text string `json:"-"`
+	// IsWait reports that Node is elected and waits before it starts. Unlike a failure, that holds only while Node reports it.
+	IsWait bool `json:"-"`
 }
 
 // Impairment says why services that this node has started cannot be used: a member has failed, restarts or was stopped, or a
@@ -41,7 +43,9 @@ func (v *View) OwnOutage() Outage { return v.outageOf(func(Target) bool { return
 func (v *View) outageOf(counts func(Target) bool) Outage {
 	var stopped, deferred Outage
 	for _, member := range slices.Concat(v.MissingMembers, v.EndedMembers) {
-		outage := func(kind OutageKind, text string) Outage { return Outage{kind, v.Node, member.Name(), text} }
+		outage := func(kind OutageKind, text string) Outage {
+			return Outage{Kind: kind, Node: v.Node, Name: member.Name(), Text: text}
+		}
 		switch {
 		case member.Optional || !counts(member.Target):
 		case member.Unstarted && !member.Ended: // the cause says more
@@ -66,7 +70,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 	var unanswered, doubt Outage
 	for _, check := range v.Checks {
 		outage := func(kind OutageKind, state string) Outage {
-			return Outage{kind, v.Node, check.Name, "check " + check.Name + state}
+			return Outage{Kind: kind, Node: v.Node, Name: check.Name, Text: "check " + check.Name + state}
 		}
 		isOwner := func(member MemberView) bool { return member.Unit == check.Unit }
 		isCounted := func(member MemberView) bool { return isOwner(member) && counts(member.Target) }

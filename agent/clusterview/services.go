@@ -2,7 +2,6 @@ package clusterview
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
@@ -91,7 +90,7 @@ func NextOutage(status *levels.Status, before, reported levels.Outage, isReporte
 		return levels.Outage{}
 	case slices.ContainsFunc(status.Nodes, isLost):
 		return levels.Outage{Kind: levels.OutageFailure, Node: before.Node, Text: "no master has served since the loss of " + string(before.Node)}
-	case strings.HasPrefix(before.Text, string(before.Node)+" waits "): // the master no longer reports it, so its advice would be refused
+	case before.IsWait: // the master no longer reports it, so its advice would be refused
 		return levels.Outage{Kind: levels.OutageFailure, Node: before.Node, Text: "no master serves yet"}
 	default:
 		return before

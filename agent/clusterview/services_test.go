@@ -116,6 +116,17 @@ func TestOutageSaysWhatStillHolds(t *testing.T) {
 	}
 }
 
+func TestWaitEndsWithItsReport(t *testing.T) {
+	standby := &levels.Status{View: levels.View{Node: "n2", State: levels.StateUp}, Nodes: []levels.NodeView{{Node: "n1", Alive: true}}}
+	wait := levels.Outage{Kind: levels.OutageFailure, Node: "n1", Text: "n1 waits until n3 has stopped", IsWait: true}
+	if got := NextOutage(standby, wait, wait, true); got != wait {
+		t.Errorf("while n1 reports the wait: got %+v", got)
+	}
+	if got, want := NextOutage(standby, wait, levels.Outage{}, false).Text, "no master serves yet"; got != want {
+		t.Errorf("afterwards: got %q, want %q", got, want)
+	}
+}
+
 func TestOutageNamesWhatBlocksTheNextMaster(t *testing.T) {
 	faults := []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service", Text: "exit status 1"}}
 	held := &levels.Status{View: levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", Faults: faults}}

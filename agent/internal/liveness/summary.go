@@ -22,8 +22,10 @@ import (
 const (
 	// flagComplete means that each node without an entry is Up.
 	flagComplete = 1
-	headSize     = 2
-	entrySize    = 5
+	// flagWait is levels.Outage.IsWait. Releases up to 0.5 neither set nor read it.
+	flagWait  = 2
+	headSize  = 2
+	entrySize = 5
 	// maxEntries and maxOutage keep a renewal far below the size of a datagram.
 	maxEntries = 32
 	maxOutage  = 160
@@ -80,6 +82,9 @@ func (s *summary) encode() (text, cause string) {
 	if s.isComplete {
 		data[0] = flagComplete
 	}
+	if s.outage.IsWait {
+		data[0] |= flagWait
+	}
 	for _, entry := range s.entries {
 		data = append(binary.BigEndian.AppendUint32(data, entry.digest), byte(entry.verdict))
 	}
@@ -106,6 +111,7 @@ func decodeSummary(data, cause string) (summary, bool) {
 	s.outage.Text = plaintext.Line(rest[:min(len(rest), maxOutage)])
 	if parts := strings.SplitN(plaintext.Line(cause), " ", 3); len(parts) == 3 && rest != "" {
 		s.outage.Kind, s.outage.Node, s.outage.Name = levels.OutageKind(parts[0]), levels.NodeID(parts[1]), parts[2]
+		s.outage.IsWait = data[0]&flagWait != 0
 	}
 
 	return s, true

@@ -171,6 +171,18 @@ func TestOutageIsThatOfTheNewestRenewal(t *testing.T) {
 	}
 }
 
+func TestRenewalTellsAWaitFromAFailure(t *testing.T) {
+	n := newNetwork(2)
+	for _, isWait := range []bool{true, false} {
+		want := levels.Outage{Kind: levels.OutageFailure, Node: "n1", Text: "no service", IsWait: isWait}
+		n.trackers["n1"].SetOutage(want)
+		n.renew(1, interval)
+		if got, _ := n.trackers["n2"].Outage("n1"); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}
+
 func TestAnySummaryDecodesToValidValues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, _ := decodeSummary(string(rapid.SliceOf(rapid.Byte()).Draw(t, "summary")), rapid.String().Draw(t, "cause"))

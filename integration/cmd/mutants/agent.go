@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -27,16 +25,10 @@ const (
 )
 
 // measureAgent builds the simulation once with all bugs, plays the random histories with each, and returns the exit status.
-func measureAgent(ctx context.Context, o options, bugs []mutant, out io.Writer) int {
-	dir, err := os.MkdirTemp("", "mutant-")
-	if err != nil {
-		say(out, "%v\n", err)
-
-		return 2
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	p, binary := planted{options: o, dir: dir}, ""
-	if p.overlay, err = plantSwitched(dir, agentBugs()); err == nil { // any selection then gets the same build from the cache
+func measureAgent(ctx context.Context, p planted, bugs []mutant, out io.Writer) int {
+	var binary string
+	var err error
+	if p.overlay, err = plantSwitched(p.dir, agentBugs()); err == nil { // any selection then gets the same build from the cache
 		binary, err = p.buildTests(ctx, simulation)
 	}
 	if err != nil {
@@ -51,10 +43,10 @@ func measureAgent(ctx context.Context, o options, bugs []mutant, out io.Writer) 
 		return commandWith(limited, []string{bugVariable + "=" + bug}, simulation, binary, append(p.historyFlags(first, count), "-stop")...)
 	}
 
-	return playBugs(bugs, o.most, play, out)
+	return playBugs(bugs, p.most, play, out)
 }
 
-// plantSwitched writes an overlay with all bugs. It adds a file that reads bugVariable to each of their packages.
+// plantSwitched writes an overlay with all bugs.
 func plantSwitched(dir string, bugs []mutant) (string, error) {
 	files := alteredFiles{}
 	for _, m := range bugs {
@@ -63,9 +55,7 @@ func plantSwitched(dir string, bugs []mutant) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		folder := filepath.Dir(path)
-		files[filepath.Join(folder, "plantedbug.go")] = fmt.Sprintf("package %s\n\nimport \"os\"\n\nvar plantedBug = os.Getenv(%q)\n",
-			filepath.Base(folder), bugVariable)
+		files.addSwitch(path)
 	}
 
 	return files.write(dir)

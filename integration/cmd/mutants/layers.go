@@ -31,7 +31,7 @@ type layer struct {
 }
 
 func layerNames() []string {
-	return []string{"tests", "scenarios", "explorer", "simulator", "simulation"}
+	return []string{"scenarios", "tests", "explorer", "simulator", "simulation"}
 }
 
 const (
@@ -115,9 +115,16 @@ func (p planted) runPackage(ctx context.Context, r *result, folder string, list 
 	if r.err = err; err != nil {
 		return
 	}
+	runLayers(ctx, r, folder, binary, list...)
+}
+
+// runLayers runs the layers of a built package with the bug of the result switched on, until one fails.
+func runLayers(ctx context.Context, r *result, folder, binary string, list ...layer) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(len(list))*testTimeout+time.Minute)
+	defer cancel()
 	for _, l := range list {
 		args := append([]string{"-test.failfast", "-test.timeout", testTimeout.String()}, l.args...)
-		if out, failed := command(ctx, folder, binary, args...); failed != nil {
+		if out, failed := commandWith(ctx, []string{bugVariable + "=" + r.mutant.name}, folder, binary, args...); failed != nil {
 			r.layer, r.by = l.name, failedTest(out)
 
 			return
@@ -125,12 +132,22 @@ func (p planted) runPackage(ctx context.Context, r *result, folder string, list 
 	}
 }
 
-// runTests runs the tests of the election, the fast ones first.
+// electionLayers returns the tests of the election, the fast ones first.
+func electionLayers() []layer {
+	return []layer{
+		{"scenarios", []string{"-rapid.nofailfile", "-test.run", "Scenario"}},
+		{"tests", []string{"-rapid.nofailfile", "-test.skip", "Scenario|Explore"}},
+		{"explorer", []string{"-rapid.nofailfile", "-test.run", "Explore"}},
+	}
+}
+
+// runTests runs the tests of the election.
 func runTests(ctx context.Context, p planted, r *result) {
-	p.runPackage(ctx, r, election,
-		layer{"tests", []string{"-rapid.nofailfile", "-test.skip", "Scenario|Explore"}},
-		layer{"scenarios", []string{"-rapid.nofailfile", "-test.run", "Scenario"}},
-		layer{"explorer", []string{"-rapid.nofailfile", "-test.run", "Explore"}})
+	if p.shared.has[r.mutant.name] {
+		runLayers(ctx, r, election, p.shared.binary, electionLayers()...)
+	} else {
+		p.runPackage(ctx, r, election, electionLayers()...)
+	}
 }
 
 // runOwnTests runs the tests of the package that has the bug.

@@ -2,7 +2,7 @@
 // of the tests finds each, and after what time. It changes no file of the tree: the compiler gets the altered
 // file by an overlay.
 //
-// The fast layers come first: tests and properties, golden scenarios, the explorer, the election's simulator with a
+// The fast layers come first: golden scenarios, tests and properties, the explorer, the election's simulator with a
 // growing number of histories, and the simulation of whole clusters. The exit status is 1 if a bug survives all
 // layers, and 2 if one could not be planted or built.
 //
@@ -34,6 +34,8 @@ type options struct {
 	list     bool
 	simOnly  bool
 	agent    bool
+	// shared is no flag, and is set before the first bug runs.
+	shared sharedTests
 }
 
 func parse(args []string, out io.Writer) (options, error) {
@@ -85,12 +87,32 @@ func run(ctx context.Context, args []string, out io.Writer) int {
 
 		return 0
 	}
-	if o.agent {
-		return measureAgent(ctx, o, chosen, out)
-	}
-	results := all(ctx, o, chosen, out)
+	dir, err := os.MkdirTemp("", "mutant-")
+	if err != nil {
+		say(out, "%v\n", err)
 
-	return summary(results, out)
+		return 2
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	if o.agent {
+		return measureAgent(ctx, planted{options: o, dir: dir}, chosen, out)
+	}
+
+	return measureElection(ctx, o, dir, chosen, out)
+}
+
+// measureElection runs the layers with each bug, and returns the exit status.
+func measureElection(ctx context.Context, o options, dir string, bugs []mutant, out io.Writer) int {
+	if !o.simOnly {
+		var err error
+		if o.shared, err = buildShared(ctx, dir, bugs); err != nil {
+			say(out, "%v\n", err)
+
+			return 2
+		}
+	}
+
+	return summary(all(ctx, o, bugs, out), out)
 }
 
 // say writes to the terminal. Errors are ignored, because they could not be reported.

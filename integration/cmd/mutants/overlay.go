@@ -23,24 +23,39 @@ func plant(dir string, m mutant) (string, error) {
 
 // alter adds a bug, and returns the path of its file.
 func (files alteredFiles) alter(m mutant) (string, error) {
-	path, err := filepath.Abs(filepath.Join(election, m.file))
-	if err != nil {
-		return "", err
+	path, text, err := files.read(m)
+	if err == nil {
+		files[path] = strings.Replace(text, m.old, m.new, 1)
+	}
+
+	return path, err
+}
+
+// read returns the file of a bug, with the alterations so far.
+func (files alteredFiles) read(m mutant) (path, text string, err error) {
+	if path, err = filepath.Abs(filepath.Join(election, m.file)); err != nil {
+		return "", "", err
 	}
 	text, isAltered := files[path]
 	if !isAltered {
 		original, err := os.ReadFile(path)
 		if err != nil {
-			return "", fmt.Errorf("plant a bug: %w; run this at the top of the project", err)
+			return "", "", fmt.Errorf("plant a bug: %w; run this at the top of the project", err)
 		}
 		text = string(original)
 	}
 	if n := strings.Count(text, m.old); n != 1 {
-		return "", fmt.Errorf("the old text occurs %d times in %s, want once: %.60q", n, m.file, m.old)
+		return "", "", fmt.Errorf("the old text occurs %d times in %s, want once: %.60q", n, m.file, m.old)
 	}
-	files[path] = strings.Replace(text, m.old, m.new, 1)
 
-	return path, nil
+	return path, text, nil
+}
+
+// addSwitch lets the package of a file read bugVariable, as plantedBug.
+func (files alteredFiles) addSwitch(path string) {
+	folder := filepath.Dir(path)
+	files[filepath.Join(folder, "plantedbug.go")] = fmt.Sprintf("package %s\n\nimport \"os\"\n\nvar plantedBug = os.Getenv(%q)\n",
+		filepath.Base(folder), bugVariable)
 }
 
 // write saves the texts in dir, and returns the overlay by which the compiler uses them.

@@ -138,8 +138,8 @@ func (m *Machine) resumeStop(target Target, unit string) bool {
 	return m.listStopped(target, member)
 }
 
-// dropCarriedStops forgets a stop when its unit is observed again, or when other nodes have all roles that run the unit. In the second case
-// the status could not show the stop and no operator could end it, so it would block a later failover by surprise.
+// dropCarriedStops forgets a stop when its unit is observed again in any role, or when other nodes have all roles that run the unit. In the
+// second case the status could not show the stop and no operator could end it, so it would block a later failover by surprise.
 func (m *Machine) dropCarriedStops() {
 	recovery := m.state.Recovery
 	if recovery == nil || len(recovery.CarriedStops)+len(recovery.CarriedUpgrades) == 0 || !m.isAtRest() {
@@ -147,10 +147,13 @@ func (m *Machine) dropCarriedStops() {
 	}
 	hasOtherMaster := m.state.MasterKnown && m.state.Master != "" && m.state.Master != m.state.Config.Node
 	isOver := func(server string) bool {
-		isObserved := m.hasMember(func(target Target, unit string) bool { return m.activeTargets[target] && serverOf(unit) == server })
-		runsElsewhere := hasOtherMaster && (m.hasOtherVice() || !m.wantedBy(RoleVice, server))
+		for target, units := range m.members {
+			if m.activeTargets[target] && slices.ContainsFunc(units, func(unit string) bool { return serverOf(unit) == server }) {
+				return true
+			}
+		}
 
-		return isObserved || runsElsewhere
+		return hasOtherMaster && (m.hasOtherVice() || !m.wantedBy(RoleVice, server))
 	}
 	recovery.CarriedStops = slices.Concat(slices.DeleteFunc(recovery.CarriedStops, isOver))
 	recovery.CarriedUpgrades = slices.Concat(slices.DeleteFunc(recovery.CarriedUpgrades, isOver))

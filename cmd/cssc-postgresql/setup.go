@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -20,18 +19,8 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/base/async"
-	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
-)
-
-const (
-	componentPath = names.PostgreSQLDropIn
-	componentText = "# Written by cssc-postgresql(8).\n[[component]]\nname = \"" + mainUnit + "\"\nrestart_on_demote = true\n"
-
-	waitInterval = 100 * time.Millisecond
 )
 
 func initCommand() *cobra.Command {
@@ -192,7 +181,7 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		return errors.New("the cluster runs no PostgreSQL; on the node with the data, run: cssc-postgresql init")
 	}
 	if s.status.Role == levels.RoleMaster || s.status.Role == levels.RoleNone || !s.status.Qualified {
-		return fmt.Errorf("%s has the role %v, but a standby runs only on the vice or a spare; see: cssc status", self, s.status.Role)
+		return wrongRole(self, s.status.Role)
 	}
 	where.version = t.Version
 	i, err := where.locate(ctx)
@@ -230,6 +219,10 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 	return nil
 }
 
+func wrongRole(node levels.NodeID, role levels.Role) error {
+	return fmt.Errorf("%s has the role %v, but a standby runs only on the vice or a spare; see: cssc status", node, role)
+}
+
 // checkExclusion keeps the last standby of the strict mode, for which all commits would wait.
 func (s *setup) checkExclusion(i *installation) error {
 	isOther := func(member levels.NodeID) bool { return member != s.status.Node && member != s.status.Master }
@@ -251,7 +244,8 @@ func (s *setup) keepOptions(options standbyOptions) standbyOptions {
 	return options
 }
 
-// reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
+// reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout. The role may move
+// meanwhile, also to this node, whose server must then keep running.
 func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	const admissionTimeout, invalidPassword = 15 * time.Second, "28P01"
 	master, host := s.status.Master, replicated.HostsOf(s.status)[string(s.status.Master)]
@@ -262,7 +256,14 @@ func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	for end := time.Now().Add(admissionTimeout); ; <-time.After(time.Second) {
 		_, err := i.confirm(ctx, host)
 		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
+		if status, statusErr := s.client.Status(ctx); statusErr == nil {
+			s.status = status
+		}
 		switch {
+		case s.status.Master == s.status.Node:
+			return wrongRole(s.status.Node, levels.RoleMaster)
+		case s.status.Master != master && s.status.Master != "":
+			return s.reachPrimary(ctx, i)
 		case err == nil:
 			return nil
 		case errors.Is(err, errOtherDatabase), isRefusal && refusal.Code == invalidPassword && time.Now().After(end):
@@ -369,107 +370,4 @@ func whileStopped(ctx context.Context, change func() error) error {
 			return err
 		}
 	}
-}
-
-// activate lets the agent start the unit with the saved configuration, and waits for its result.
-func (s *setup) activate(ctx context.Context, i *installation) error {
-	if err := replaceFile(componentPath, []byte(componentText+i.Group.Line()), publicMode, true); err != nil {
-		return err
-	}
-	if err := errors.Join(i.requireMounts(), i.keepEnvironment(ctx), redirectUnits(i.Group)); err != nil {
-		return err
-	}
-	if err := systemctl(ctx, "enable", mainUnit, spareUnit); err != nil {
-		return err
-	}
-	if err := s.client.Reload(ctx); err != nil {
-		return fmt.Errorf("reload the agent: %w", err)
-	}
-	if err := s.start(ctx); err != nil {
-		return fmt.Errorf("start %s: %w; the server is set up but may be stopped; to start it: cssc sync", mainUnit, err)
-	}
-
-	return s.await(ctx, func() bool { return true })
-}
-
-// start asks the agent to start the unit of this node's role. The agent does not do that during a sequence, which the join of another
-// server can cause here. The sequence itself may start the unit, or else the request is repeated after it.
-func (s *setup) start(ctx context.Context) error {
-	note := sync.OnceFunc(func() {
-		s.say("waiting for a sequence of this node; the server stays stopped until that ends, see: cssc status")
-	})
-	hasFailed := false
-	hasRun := func() bool {
-		status, err := s.client.Status(ctx)
-		hasFailed = err == nil && slices.ContainsFunc(status.Faults, isOwnFault)
-
-		return err == nil && status.Run != nil
-	}
-	wasRunning, err := hasRun(), s.client.Sync(ctx)
-	for errors.Is(err, levels.ErrBusy) || err == nil && wasRunning { // a stalled run accepts the request, but starts only failed units
-		if !async.Sleep(ctx, repairInterval) {
-			return errors.New("interrupted")
-		}
-		switch wasRunning = hasRun(); {
-		case systemctl(ctx, "is-active", mainUnit, spareUnit) == nil:
-			return nil
-		case !wasRunning:
-			err = s.client.Sync(ctx)
-		case hasFailed: // the run may be waiting for this unit, and await reports why
-			return nil
-		default:
-			note()
-		}
-	}
-
-	return err
-}
-
-// requireMounts keeps the units from taking an empty mount point for lost data.
-func (i *installation) requireMounts() error {
-	r, err := loadRecord()
-	if err != nil {
-		return err
-	}
-	text := []byte("[Unit]\n")
-	for _, path := range append(i.places(r.WALDirectory, nil), i.ConfigFile) {
-		text = fmt.Appendf(text, "RequiresMountsFor=%q\n", path)
-	}
-
-	return writeDropIns("50-mounts.conf", string(text))
-}
-
-// await shows the state of this node until it runs the primary, or a standby that has caught up. Reports count only once isCurrent holds.
-func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
-	for shown := ""; ; {
-		if !async.Sleep(ctx, waitInterval) {
-			return errors.New("interrupted; the set-up continues, see: cssc insync list")
-		}
-		status, err := s.client.Status(ctx)
-		if err != nil || status.ReplicationOf(component) == nil {
-			continue
-		}
-		own, isListed := lists.Find(status.ReplicationOf(component).Replicas, func(r levels.ReplicaView) bool { return r.Node == status.Node })
-		if !isListed {
-			return errors.New("this node is no longer eligible; see: cssc status")
-		}
-		hasCaughtUp := own.InSync != own.IsExcluded && own.Freshness != levels.FreshnessStale && strings.HasPrefix(own.State, "streaming")
-		if (hasCaughtUp || own.InSync && strings.HasPrefix(own.State, "primary")) && isCurrent() {
-			return nil
-		}
-		if fault := slices.IndexFunc(status.Faults, isOwnFault); fault >= 0 {
-			return fmt.Errorf("%s; see: journalctl -u 'cssc-postgresql*'", status.Faults[fault])
-		}
-		if own.State != shown && own.State != "" {
-			shown = own.State
-			s.say("%s: %s", own.Node, own.State)
-		}
-	}
-}
-
-// isOwnFault omits a stop, which is that of the set-up itself: the status may still show it after the next start. It also omits a
-// long recovery, as from a backup.
-func isOwnFault(f levels.Fault) bool {
-	return f.Kind != levels.FaultStopped && !strings.Contains(f.Text, replica.Recovering) &&
-		(f.Name == component || f.Name == mainUnit || f.Name == spareUnit)
 }

@@ -3,6 +3,7 @@
 package postgresql_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -29,6 +30,49 @@ func TestTrialPostgreSQLJoinDuringASequence(t *testing.T) {
 		databaseCase{"interrupted", interruptWaitingJoin},
 		databaseCase{"held", joinDuringHold},
 	)
+}
+
+// TestTrialPostgreSQLJoinWhileTheRoleMoves
+//
+// Goal: a join leaves the server alone if its node becomes master, and names the retry if the failure of that server holds a sequence.
+func TestTrialPostgreSQLJoinWhileTheRoleMoves(t *testing.T) {
+	t.Parallel()
+	playDatabaseCases(t, database.Config{},
+		databaseCase{"elected", joinWhileElected},
+		databaseCase{"held by the server", joinDuringOwnHold},
+	)
+}
+
+// joinWhileElected keeps the join in its first step, because root cannot reach the primary from the standby.
+func joinWhileElected(t *testing.T, _ *database.Database, master, vice *lab.Node) {
+	token := master.Run(t, "cssc-postgresql", "token")
+	rule := fmt.Sprintf("to %s ipproto tcp dport 5432 uidrange 0-0 blackhole", master.Address)
+	harness.Shell(t, vice, "ip rule add "+rule)
+	join := startJoin(t, vice, token, "connecting to the primary")
+	harness.AwaitSuccess(t, master, "cssc switchover --yes")
+	server := vice.Run(t, "systemctl", "show", "-P", "MainPID", database.Unit)
+	harness.Shell(t, vice, "ip rule del "+rule)
+	if _, code := join.Wait(t); code != 1 {
+		t.Errorf("join: status %d, want 1", code)
+	}
+	vice.Run(t, "grep", "has the role master", "/run/join.log")
+	if now := vice.Run(t, "systemctl", "show", "-P", "MainPID", database.Unit); now != server {
+		t.Errorf("the primary had the PID %s, and now %s", server, now)
+	}
+}
+
+func joinDuringOwnHold(t *testing.T, _ *database.Database, master, vice *lab.Node) {
+	master.WriteFile(t, "/etc/systemd/system/"+database.Unit+".d/broken.conf", "[Service]\nExecStartPre=test ! -e /run/broken\n")
+	master.Run(t, "sh", "-ec", "touch /run/broken; systemctl daemon-reload")
+	master.WriteFile(t, "/run/held.toml", master.Run(t, "cat", "/etc/cssc/cssc.toml")+"\n[sequence.promote]\non_failure = \"hold\"\n")
+	master.Run(t, "cssc", "apply", "--yes", "/run/held.toml")
+	harness.AwaitSuccess(t, master, "cssc switchover --yes --no-wait")
+	harness.AwaitSuccess(t, master, "cssc status | grep 'cssc sequence retry'")
+	join := startJoin(t, master, vice.Run(t, "cssc-postgresql", "token"), "cssc sequence retry promote")
+	if _, code := join.Wait(t); code != 1 {
+		t.Errorf("join: status %d, want 1", code)
+	}
+	master.Run(t, "sh", "-ec", "rm /run/broken; cssc sequence retry promote")
 }
 
 func joinDuringPromote(t *testing.T, _ *database.Database, master, vice *lab.Node) {
@@ -71,10 +115,16 @@ func switchOverToGate(t *testing.T, master *lab.Node) {
 // startWaitingJoin returns when the join has printed its note.
 func startWaitingJoin(t *testing.T, primary, standby *lab.Node) *lab.Process {
 	t.Helper()
+
+	return startJoin(t, standby, primary.Run(t, "cssc-postgresql", "token"), sequenceNote)
+}
+
+// startJoin returns when the join has printed the text.
+func startJoin(t *testing.T, standby *lab.Node, token, text string) *lab.Process {
+	t.Helper()
 	standby.Run(t, "rm", "-f", "/run/join.log")
-	join := standby.Background(t, "sh", "-c", `echo $$ >/run/join.pid; exec cssc-postgresql join --token "$0" >/run/join.log 2>&1`,
-		primary.Run(t, "cssc-postgresql", "token"))
-	harness.AwaitOutput(t, standby, sequenceNote, "cat", "/run/join.log")
+	join := standby.Background(t, "sh", "-c", `echo $$ >/run/join.pid; exec cssc-postgresql join --token "$0" >/run/join.log 2>&1`, token)
+	harness.AwaitOutput(t, standby, text, "cat", "/run/join.log")
 
 	return join
 }

@@ -259,6 +259,24 @@ func TestLateRenewalOfAnOlderTerm(t *testing.T) {
 	}
 }
 
+// Goal: only a newer renewal gives back the long promise for a planned restart. An older one may be a delayed one of the restart before.
+func TestLateRenewalKeepsTheLongPromise(t *testing.T) {
+	t.Parallel()
+	for round, want := range map[election.Round]election.Refusal{4: election.RefusalPromised, 6: election.RefusalNone} {
+		machine := newVoter(t)
+		long, back := question(election.KindRenew, "n1", 7), question(election.KindRenew, "n1", 7)
+		long.Round, long.Lease = 5, 20*time.Second
+		back.Round, back.Released = round, back.Term
+		machine.Step(2*second, election.Received{Message: long})
+		machine.Step(2*second+1, election.Received{Message: back})
+		other := question(election.KindVote, "n3", 8)
+		other.Record.Term = 7
+		if got := replies(machine.Step(12*second, election.Received{Message: other})); len(got) != 1 || got[0].Refusal != want {
+			t.Errorf("after round %d: got %+v, want the refusal %v", round, got, want)
+		}
+	}
+}
+
 // Goal: the lease is no longer valid at the exact time of its end, both in MayAct and in Step.
 func TestMasterStopsAtTheEndOfItsLease(t *testing.T) {
 	t.Parallel()

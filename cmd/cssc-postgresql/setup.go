@@ -198,13 +198,7 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 	if err = i.stopOtherUnits(ctx); err != nil {
 		return err
 	}
-	if err = whileStopped(ctx, func() error {
-		if err := i.keepForeignData(ctx); err != nil {
-			return err
-		}
-
-		return saveConfig(i.config, i.password)
-	}); err != nil {
+	if err = s.saveStandby(ctx, i); err != nil {
 		return err
 	}
 	if err = s.activate(ctx, i); err != nil {
@@ -214,6 +208,39 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		s.say("%s is current, and excluded from the in-sync set.", self)
 	} else {
 		s.say("%s is in sync.", self)
+	}
+
+	return nil
+}
+
+// saveStandby stops the server and saves its settings. A standby that is in sync with the same settings keeps running, because it may be
+// elected at any moment.
+func (s *setup) saveStandby(ctx context.Context, i *installation) error {
+	if err := s.followMaster(ctx); err != nil {
+		return err
+	}
+	own, _ := ownReplica(s.status)
+	old, password, err := loadConfig()
+	if err == nil && old == i.config && password == i.password && own.InSync && strings.HasPrefix(own.State, "streaming") {
+		return nil
+	}
+
+	return whileStopped(ctx, func() error {
+		if err := i.keepForeignData(ctx); err != nil {
+			return err
+		}
+
+		return saveConfig(i.config, i.password)
+	})
+}
+
+// followMaster reads the status again. It fails if this node has become master, whose server a join must not stop.
+func (s *setup) followMaster(ctx context.Context) error {
+	if status, err := s.client.Status(ctx); err == nil {
+		s.status = status
+	}
+	if s.status.Master == s.status.Node {
+		return wrongRole(s.status.Node, levels.RoleMaster)
 	}
 
 	return nil
@@ -244,8 +271,7 @@ func (s *setup) keepOptions(options standbyOptions) standbyOptions {
 	return options
 }
 
-// reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout. The role may move
-// meanwhile, also to this node, whose server must then keep running.
+// reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
 func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	const admissionTimeout, invalidPassword = 15 * time.Second, "28P01"
 	master, host := s.status.Master, replicated.HostsOf(s.status)[string(s.status.Master)]
@@ -256,12 +282,9 @@ func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	for end := time.Now().Add(admissionTimeout); ; <-time.After(time.Second) {
 		_, err := i.confirm(ctx, host)
 		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
-		if status, statusErr := s.client.Status(ctx); statusErr == nil {
-			s.status = status
-		}
-		switch {
-		case s.status.Master == s.status.Node:
-			return wrongRole(s.status.Node, levels.RoleMaster)
+		switch roleErr := s.followMaster(ctx); {
+		case roleErr != nil:
+			return roleErr
 		case s.status.Master != master && s.status.Master != "":
 			return s.reachPrimary(ctx, i)
 		case err == nil:

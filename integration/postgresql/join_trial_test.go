@@ -34,13 +34,31 @@ func TestTrialPostgreSQLJoinDuringASequence(t *testing.T) {
 
 // TestTrialPostgreSQLJoinWhileTheRoleMoves
 //
-// Goal: a join leaves the server alone if its node becomes master, and names the retry if the failure of that server holds a sequence.
+// Goal: a join leaves the server alone if nothing changes or its node becomes master. It names the retry if the failure of that server
+// holds a sequence.
 func TestTrialPostgreSQLJoinWhileTheRoleMoves(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{},
+		databaseCase{"unchanged", joinWithoutAChange},
 		databaseCase{"elected", joinWhileElected},
 		databaseCase{"held by the server", joinDuringOwnHold},
 	)
+}
+
+func joinWithoutAChange(t *testing.T, _ *database.Database, master, vice *lab.Node) {
+	token, server := master.Run(t, "cssc-postgresql", "token"), serverProcess(t, vice)
+	if vice.Run(t, "cssc-postgresql", "join", "--token", token); serverProcess(t, vice) != server {
+		t.Error("the same settings have restarted the standby")
+	}
+	if vice.Run(t, "cssc-postgresql", "join", "--token", token, "--max-read-lag", "7s"); serverProcess(t, vice) == server {
+		t.Error("other settings have not restarted the standby")
+	}
+}
+
+func serverProcess(t *testing.T, node *lab.Node) string {
+	t.Helper()
+
+	return node.Run(t, "systemctl", "show", "-P", "MainPID", database.Unit)
 }
 
 // joinWhileElected keeps the join in its first step, because root cannot reach the primary from the standby.
@@ -50,13 +68,13 @@ func joinWhileElected(t *testing.T, _ *database.Database, master, vice *lab.Node
 	harness.Shell(t, vice, "ip rule add "+rule)
 	join := startJoin(t, vice, token, "connecting to the primary")
 	harness.AwaitSuccess(t, master, "cssc switchover --yes")
-	server := vice.Run(t, "systemctl", "show", "-P", "MainPID", database.Unit)
+	server := serverProcess(t, vice)
 	harness.Shell(t, vice, "ip rule del "+rule)
 	if _, code := join.Wait(t); code != 1 {
 		t.Errorf("join: status %d, want 1", code)
 	}
 	vice.Run(t, "grep", "has the role master", "/run/join.log")
-	if now := vice.Run(t, "systemctl", "show", "-P", "MainPID", database.Unit); now != server {
+	if now := serverProcess(t, vice); now != server {
 		t.Errorf("the primary had the PID %s, and now %s", server, now)
 	}
 }

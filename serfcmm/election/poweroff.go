@@ -63,6 +63,12 @@ func (m *Machine) isAttempting() bool { return m.powerOff.attempt.ID != 0 }
 // delayFirstAttempt gives a new process one lease to hear the other nodes.
 func (m *Machine) delayFirstAttempt() { m.powerOff.attemptAt = m.now.Add(m.config.Lease) }
 
+// listenAfterRepair gives a repaired successor the time to hear the master, and its checks the time for a verdict. The silence so far
+// proves nothing, because the fault may have been this node's own cable.
+func (m *Machine) listenAfterRepair() {
+	m.powerOff.attemptAt = max(m.powerOff.attemptAt, m.now.Add(max(m.config.Lease, m.verdictDelay)))
+}
+
 // resetAttempts forgets the failures and delays of earlier attempts, because the master has renewed.
 func (m *Machine) resetAttempts() {
 	m.powerOff.attemptAt, m.powerOff.failedAttempts, m.powerOff.hasListened = 0, 0, false
@@ -176,6 +182,11 @@ func (m *Machine) dampingEnd() Instant {
 // servesAsWell reports whether clients would get from this one of two voters what they got from the other.
 func (m *Machine) servesAsWell() bool {
 	return m.readiness.servesAnything() && !m.readiness.servesWorseThan(m.peers[m.otherVoter().Node].readiness)
+}
+
+// isUnfitSuccessor reports whether this node could power off the other one of two voters, but would serve worse.
+func (m *Machine) isUnfitSuccessor() bool {
+	return m.mayTakeOver() && m.config.isFenceable(m.otherVoter().Node) && !m.servesAsWell()
 }
 
 // attemptTime returns when maintainPowerOff has work to do, or Forever.

@@ -323,3 +323,33 @@ func TestPowerOffWaitsForTheVerdictOnThePort(t *testing.T) {
 		t.Errorf("it waits without an end:\n%s", p.machines["n2"].Describe())
 	}
 }
+
+// Goal: a vice whose cable returns after a long time first listens for the master. If that stays silent, it is still powered off.
+// Method: the repair comes just before the second time that the unfit vice would ask the fence device.
+func TestRepairedViceListensBeforeAPowerOff(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	n2, readiness := p.machines["n2"], election.Readiness{Up: true, Qualified: true, Faults: 64}
+	powersOffWithin := func(limit time.Duration) bool {
+		for end := p.now.Add(limit); p.now < end; p.run(pairTick) {
+			if attempt := n2.Attempt(); attempt.OnlyIfOff {
+				p.mustStep("n2", election.AttemptEnded{Attempt: attempt})
+			} else if attempt.ID != 0 {
+				return true
+			}
+		}
+
+		return false
+	}
+	p.mustStep("n2", election.ReadinessChanged{Readiness: readiness})
+	if p.isLost = func(election.Message) bool { return true }; powersOffWithin(5*time.Second + pairLease/2) {
+		t.Fatalf("the unfit vice powers off the master:\n%s", n2.Describe())
+	}
+	readiness.Faults = 0
+	if p.mustStep("n2", election.ReadinessChanged{Readiness: readiness}); powersOffWithin(pairLease - pairTick) {
+		t.Fatalf("it does not listen:\n%s", n2.Describe())
+	}
+	if !powersOffWithin(pairLease) {
+		t.Errorf("it waits without an end:\n%s", n2.Describe())
+	}
+}

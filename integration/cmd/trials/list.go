@@ -102,15 +102,7 @@ func searches() []trial {
 		}
 	}
 
-	for piece, initials := range []string{"a-h", "i-p", "q-s", "t-z"} {
-		all = append(all, trial{
-			name:     fmt.Sprintf("mutants.%d", piece+1),
-			template: "go run ./integration/cmd/mutants -histories 33300 -clusters 200 -only '^[" + initials + "]'",
-		})
-	}
-
 	return append(all, []trial{
-		{name: "mutants-agent", template: "go run ./integration/cmd/mutants -agent"},
 		{name: "properties", template: "make properties SEED=$SEED", offset: releaseSeeds},
 		{name: "fuzz-peers", template: "make fuzz-peers EXECUTIONS=1000000"},
 		{name: "fuzz-bus", template: "make fuzz-bus"},

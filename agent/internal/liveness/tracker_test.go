@@ -192,7 +192,7 @@ func TestAnySummaryDecodesToValidValues(t *testing.T) {
 			}
 		}
 		if !utf8.ValidString(s.outage.Text + s.outage.Name) {
-			t.Errorf("outage %q", s.outage)
+			t.Errorf("outage %q of %q", s.outage.Text, s.outage.Name)
 		}
 	})
 }

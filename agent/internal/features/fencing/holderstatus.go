@@ -157,7 +157,8 @@ func (p *holderPart) describe(report *host.Report) {
 	if p.complete(report.Status); !p.isHeldTooLong() {
 		return
 	}
-	report.Wait = levels.Outage{Kind: levels.OutageFailure, Node: report.Node, Text: string(report.Node) + " " + p.peerProblem().Text, IsWait: true}
+	text := string(report.Node) + " " + p.peerProblem().Text
+	report.Wait = levels.Outage{Kind: levels.OutageFailure, Node: report.Node, Text: text, IsWait: true}
 	report.WaitElsewhere = report.Wait
 	if silent := p.silentWaits(p.plan.Waits); len(silent) > 0 { // this node has the command in its problem
 		condition, command := p.statement(silent)

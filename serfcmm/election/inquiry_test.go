@@ -105,6 +105,27 @@ func TestRejectionProlongsTheInquiry(t *testing.T) {
 	p.requireMaster("n2", 6*time.Second)
 }
 
+// Goal: a sole voter that a listed node rejects elects no other node either, because that one may have been removed together with it.
+func TestRejectedSoleVoterDoesNotVote(t *testing.T) {
+	t.Parallel()
+	for _, isRejected := range []bool{false, true} {
+		p := newSoleVoter(t)
+		p.boot("n2")
+		if p.lock("n2"); isRejected {
+			p.mustStep("n2", election.Rejected{By: "n1"})
+		}
+		p.run(10 * pairLease)
+		state := p.machines["n2"].State()
+		p.mustStep("n2", election.Received{Message: election.Message{
+			Kind: election.KindVote, Wire: election.Wire2, From: "n1", To: "n2", Voter: 1, Cluster: state.Cluster, Term: state.Term + 1,
+			Round: 1, Serial: uint64(p.now), Lease: pairLease, Record: state.Record.RecordNumber, Stamp: state.Value.Stamp, Readiness: fit(),
+		}})
+		if hasVoted := p.machines["n2"].State().Vote.Node == "n1"; hasVoted == isRejected {
+			t.Errorf("rejected %t: voted %t:\n%s", isRejected, hasVoted, p.machines["n2"].Describe())
+		}
+	}
+}
+
 // Goal: a node that learns after its boot that an operator has replaced its cluster neither stands nor votes, also after the next boot.
 func TestNodeOfAReplacedClusterRetires(t *testing.T) {
 	t.Parallel()

@@ -260,6 +260,7 @@ func TestLateRenewalOfAnOlderTerm(t *testing.T) {
 }
 
 // Goal: only a newer renewal gives back the long promise for a planned restart. An older one may be a delayed one of the restart before.
+// Method: the voter leaves and joins again, because it drops all older renewals as long as it follows the master.
 func TestLateRenewalKeepsTheLongPromise(t *testing.T) {
 	t.Parallel()
 	for round, want := range map[election.Round]election.Refusal{4: election.RefusalPromised, 6: election.RefusalNone} {
@@ -268,7 +269,9 @@ func TestLateRenewalKeepsTheLongPromise(t *testing.T) {
 		long.Round, long.Lease = 5, 20*time.Second
 		back.Round, back.Released = round, back.Term
 		machine.Step(2*second, election.Received{Message: long})
-		machine.Step(2*second+1, election.Received{Message: back})
+		machine.Step(2*second+1, election.LeaveRequested{})
+		machine.Step(2*second+2, election.JoinRequested{})
+		machine.Step(2*second+3, election.Received{Message: back})
 		other := question(election.KindVote, "n3", 8)
 		other.Record.Term = 7
 		if got := replies(machine.Step(12*second, election.Received{Message: other})); len(got) != 1 || got[0].Refusal != want {

@@ -28,7 +28,7 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
 		j.except("stuck-change", j.awaitsStuckStop(service)) ||
-		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service))
+		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service) || j.keepsCloneByHand())
 }
 
 // awaitsStuckStop reports whether the master has not started a service, because a change must first stop another that survives SIGKILL.
@@ -115,6 +115,16 @@ func (j *judge) lacksServiceByHand(service string) bool {
 	return (j.ever["edit-by-hand"] || j.ledger.epoch > 0 || isUnpromised) && j.world.find(func(m *machine) bool {
 		return m.isRunning() && j.reference().Lists(m.name) && m.settings() != nil && !isWanted(m.system.run.settings, service)
 	}) != nil
+}
+
+// keepsCloneByHand reports whether an edit has missed a node, which still runs as a clone what the master's file allows only once.
+func (j *judge) keepsCloneByHand() bool {
+	hasResource := func(m *machine, kind string) bool {
+		return m.isRunning() && m.settings() != nil && m.system.run.settings["resource"] == kind
+	}
+
+	return j.ever["edit-by-hand"] && j.world.find(func(m *machine) bool { return hasResource(m, "yes") && m.hasLease() }) != nil &&
+		j.world.find(func(m *machine) bool { return hasResource(m, "all") && j.reference().Lists(m.name) }) != nil
 }
 
 // hasLatentFault reports whether the machine could not serve, for a reason that shows only when it tries, or never.

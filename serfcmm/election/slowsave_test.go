@@ -1,0 +1,74 @@
+package election_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Goal: after a slow save, a voter keeps its pre-vote as long for a candidate without a vote, whose disk may be as slow.
+// Method: n4 has no vote, and n1 has one. The other of the two asks when the usual reservation has ended.
+func TestPreVoteOutlastsTheSaveOfACandidate(t *testing.T) {
+	t.Parallel()
+	formed := election.Formed{Config: askedConfig()}
+	stagger := formed.Config.Stagger
+	for name, test := range map[string]struct {
+		first, rival election.NodeID
+		saveTime     time.Duration
+		want         election.Refusal
+	}{
+		"a slow disk":             {"n4", "n1", 2 * stagger, election.RefusalPromised},
+		"a fast disk":             {"n4", "n1", stagger / 4, election.RefusalNone},
+		"a candidate with a vote": {"n1", "n4", 2 * stagger, election.RefusalNone},
+	} {
+		voter := election.New(election.Options{
+			Config: formed.Config, State: formed.State(), KnewMaster: true, SavesInBackground: true, Now: 1, FirstRound: 1, FirstSerial: 1,
+		})
+		ask := func(at election.Instant, kind election.Kind, from election.NodeID, term election.Term) []election.Message {
+			return replies(voter.Step(at, election.Received{Message: formed.Message(election.Message{
+				Kind: kind, From: from, To: "n2", Term: term, Round: election.Round(term), Serial: uint64(term),
+				Hash: "a", Lease: time.Second, Readiness: fit(),
+			})}))
+		}
+		ask(second, election.KindVote, "n1", 6)
+		voter.Step(second.Add(test.saveTime), election.Persisted{})
+		later := second.Add(time.Minute)
+		if got := ask(later, election.KindPreVote, test.first, 7); len(got) != 1 || got[0].Refusal != election.RefusalNone {
+			t.Fatalf("%s: the first candidate got %+v", name, got)
+		}
+		if got := ask(later.Add(stagger+stagger/8), election.KindPreVote, test.rival, 7); len(got) != 1 || got[0].Refusal != test.want {
+			t.Errorf("%s: the rival got %+v, want %v", name, got, test.want)
+		}
+	}
+}
+
+// Goal: the first record replaces the node table only when a quorum has saved the master's term. A promise in version 1 does not say that.
+// Method: two upgraded nodes elect n1 again by the table. The disk of n2 hangs after its vote, which covers its promises.
+func TestTableStaysUntilTheTermIsSaved(t *testing.T) {
+	t.Parallel()
+	p := &smallCluster{t: t, now: 1, machines: map[election.NodeID]*election.Machine{}, isSaving: map[election.NodeID]bool{}}
+	p.config = election.Config{Nodes: []election.Node{parseNode("n1"), parseNode("n2")}, Lease: pairLease, DriftPermille: 10}.DefaultTimes()
+	for i, node := range p.config.Nodes {
+		table := election.Record{Voters: []election.Voter{{Node: "n1", Votes: 1}, {Node: "n2", Votes: 1}}}
+		table.Term = 1
+		p.start(node.ID, election.Options{NewCluster: 7, State: &election.State{
+			Voter: election.VoterID(i + 1), Term: 1, Record: table,
+			Promised: election.Identity{Node: "n1", Voter: 1}, PromisedTerm: 1, PromiseLength: pairLease,
+		}})
+	}
+	master := p.machines["n1"]
+	for end := p.now.Add(10 * pairLease); master.State().Record.Term == 1; p.run(pairTick) {
+		if p.now > end {
+			t.Fatalf("n1 is not elected:\n%s", master.Describe())
+		}
+	}
+	p.hanging = "n2"
+	if p.requireMaster("n1", 2*pairLease); master.State().Record.Version != 0 {
+		t.Errorf("the table is replaced before n2 has saved the term:\n%s", master.Describe())
+	}
+	p.hanging = ""
+	if p.requireMaster("n1", 2*pairLease); master.State().Record.Version == 0 {
+		t.Errorf("the table stays after the save:\n%s", master.Describe())
+	}
+}

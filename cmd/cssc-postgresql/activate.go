@@ -113,7 +113,7 @@ func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 		if err != nil || status.ReplicationOf(component) == nil {
 			continue
 		}
-		own, isListed := ownReplica(status)
+		own, isListed := lists.Find(status.ReplicationOf(component).Replicas, func(r levels.ReplicaView) bool { return r.Node == status.Node })
 		if !isListed {
 			return errors.New("this node is no longer eligible; see: cssc status")
 		}
@@ -129,15 +129,6 @@ func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 			s.say("%s: %s", own.Node, own.State)
 		}
 	}
-}
-
-func ownReplica(status *levels.Status) (own levels.ReplicaView, isListed bool) {
-	set := status.ReplicationOf(component)
-	if set == nil {
-		return own, false
-	}
-
-	return lists.Find(set.Replicas, func(r levels.ReplicaView) bool { return r.Node == status.Node })
 }
 
 // isOwnFault omits a stop, which is that of the set-up itself: the status may still show it after the next start. It also omits a

@@ -213,16 +213,10 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 	return nil
 }
 
-// saveStandby stops the server and saves its settings. A standby that is in sync with the same settings keeps running, because it may be
-// elected at any moment.
+// saveStandby stops the server and saves its settings. It does so even if they are the same, because the server may have loaded others.
 func (s *setup) saveStandby(ctx context.Context, i *installation) error {
 	if err := s.followMaster(ctx); err != nil {
 		return err
-	}
-	own, _ := ownReplica(s.status)
-	old, password, err := loadConfig()
-	if err == nil && old == i.config && password == i.password && own.InSync && strings.HasPrefix(own.State, "streaming") {
-		return nil
 	}
 
 	return whileStopped(ctx, func() error {
@@ -234,12 +228,13 @@ func (s *setup) saveStandby(ctx context.Context, i *installation) error {
 	})
 }
 
-// followMaster reads the status again. It fails if this node has become master, whose server a join must not stop.
+// followMaster reads the status again. It fails if this node may have become master, whose server a join must not stop.
 func (s *setup) followMaster(ctx context.Context) error {
-	if status, err := s.client.Status(ctx); err == nil {
-		s.status = status
+	status, err := s.client.Status(ctx)
+	if err != nil {
+		return fmt.Errorf("read the role of %s: %w; repeat the join when this answers: cssc status", s.status.Node, err)
 	}
-	if s.status.Master == s.status.Node {
+	if s.status = status; status.Master == status.Node {
 		return wrongRole(s.status.Node, levels.RoleMaster)
 	}
 

@@ -37,8 +37,7 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 
 *join*
 	Runs a standby on this node, and waits until that is in sync. It changes nothing unless the primary accepts the token. A standby
-	of the same database stays in use; if it is in sync, it is restarted only for other settings. Another database is moved to
-	_DIRECTORY_.kept-_TIME_.
+	of the same database is restarted and stays in use. Another database is moved to _DIRECTORY_.kept-_TIME_.
 
 *adopt*
 	Continues with data that you have restored or upgraded on the master, while its unit was stopped. This node becomes the only one in

@@ -34,25 +34,47 @@ func TestTrialPostgreSQLJoinDuringASequence(t *testing.T) {
 
 // TestTrialPostgreSQLJoinWhileTheRoleMoves
 //
-// Goal: a join leaves the server alone if nothing changes or its node becomes master. It names the retry if the failure of that server
-// holds a sequence.
+// Goal: a join leaves the server alone if its node becomes master, or if the agent cannot tell. It names the retry if the failure of
+// that server holds a sequence. Otherwise it restarts the standby, which then has the settings of its files.
 func TestTrialPostgreSQLJoinWhileTheRoleMoves(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{},
-		databaseCase{"unchanged", joinWithoutAChange},
+		databaseCase{"repeated", joinAgain},
+		databaseCase{"without the agent", joinWhileTheAgentIsGone},
 		databaseCase{"elected", joinWhileElected},
 		databaseCase{"held by the server", joinDuringOwnHold},
 	)
 }
 
-func joinWithoutAChange(t *testing.T, _ *database.Database, master, vice *lab.Node) {
+func joinAgain(t *testing.T, _ *database.Database, master, vice *lab.Node) {
 	token, server := master.Run(t, "cssc-postgresql", "token"), serverProcess(t, vice)
-	if vice.Run(t, "cssc-postgresql", "join", "--token", token); serverProcess(t, vice) != server {
-		t.Error("the same settings have restarted the standby")
+	if vice.Run(t, "cssc-postgresql", "join", "--token", token); serverProcess(t, vice) == server {
+		t.Error("the standby was not restarted")
 	}
-	if vice.Run(t, "cssc-postgresql", "join", "--token", token, "--max-read-lag", "7s"); serverProcess(t, vice) == server {
-		t.Error("other settings have not restarted the standby")
+}
+
+func joinWhileTheAgentIsGone(t *testing.T, _ *database.Database, master, vice *lab.Node) {
+	const dropIn = "/run/systemd/system/cssc-agent.service.d/later.conf"
+	vice.WriteFile(t, dropIn, "[Service]\nRestartSec=1h\n")
+	vice.Run(t, "systemctl", "daemon-reload")
+	join, admit := startHeldJoin(t, master, vice)
+	vice.Run(t, "systemctl", "kill", "-s", "KILL", "cssc-agent")
+	admit()
+	if _, code := join.Wait(t); code != 1 {
+		t.Errorf("join: status %d, want 1", code)
 	}
+	vice.Run(t, "grep", "read the role", "/run/join.log")
+	harness.Shell(t, vice, "rm "+dropIn+" && systemctl daemon-reload && systemctl restart cssc-agent")
+}
+
+// startHeldJoin keeps the join in its first step until admit is called, because root cannot reach the primary from the standby.
+func startHeldJoin(t *testing.T, master, vice *lab.Node) (join *lab.Process, admit func()) {
+	t.Helper()
+	rule := fmt.Sprintf("to %s ipproto tcp dport 5432 uidrange 0-0 blackhole", master.Address)
+	harness.Shell(t, vice, "ip rule add "+rule)
+	join = startJoin(t, vice, master.Run(t, "cssc-postgresql", "token"), "connecting to the primary")
+
+	return join, func() { harness.Shell(t, vice, "ip rule del "+rule) }
 }
 
 func serverProcess(t *testing.T, node *lab.Node) string {
@@ -61,15 +83,11 @@ func serverProcess(t *testing.T, node *lab.Node) string {
 	return node.Run(t, "systemctl", "show", "-P", "MainPID", database.Unit)
 }
 
-// joinWhileElected keeps the join in its first step, because root cannot reach the primary from the standby.
 func joinWhileElected(t *testing.T, _ *database.Database, master, vice *lab.Node) {
-	token := master.Run(t, "cssc-postgresql", "token")
-	rule := fmt.Sprintf("to %s ipproto tcp dport 5432 uidrange 0-0 blackhole", master.Address)
-	harness.Shell(t, vice, "ip rule add "+rule)
-	join := startJoin(t, vice, token, "connecting to the primary")
+	join, admit := startHeldJoin(t, master, vice)
 	harness.AwaitSuccess(t, master, "cssc switchover --yes")
 	server := serverProcess(t, vice)
-	harness.Shell(t, vice, "ip rule del "+rule)
+	admit()
 	if _, code := join.Wait(t); code != 1 {
 		t.Errorf("join: status %d, want 1", code)
 	}

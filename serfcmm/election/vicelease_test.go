@@ -58,3 +58,14 @@ func TestMasterStandsInForAnUnfitVice(t *testing.T) {
 		}
 	}
 }
+
+// Goal: the lease of a vice whose clock is slow ends before a master whose clock is fast gives it to another node.
+func TestViceLeaseAllowsForClockDrift(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2", "n3")
+	p.run(5 * pairLease)
+	const want = 2 * time.Second * 99 / 100 // the shortest lease of a vice, less 1 % of drift
+	if lease := p.machines["n2"].ViceLease(); !lease.Valid(p.now) || lease.Until.Sub(lease.From) != want {
+		t.Errorf("got the lease %+v at %d, want a valid one of %v", lease, p.now, want)
+	}
+}

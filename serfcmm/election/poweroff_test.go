@@ -353,3 +353,26 @@ func TestRepairedViceListensBeforeAPowerOff(t *testing.T) {
 		t.Errorf("it waits without an end:\n%s", n2.Describe())
 	}
 }
+
+// Goal: a successor that votes gives up its right, because the next master does not know of it.
+func TestVoteEndsTheRight(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	n2 := p.machines["n2"]
+	var request election.Message
+	p.isLost = func(message election.Message) bool {
+		if message.Kind == election.KindRenew {
+			request = message
+		}
+
+		return false
+	}
+	if p.run(pairLease); !n2.FenceRight().Valid(p.now) {
+		t.Fatalf("n2 has no right:\n%s", n2.Describe())
+	}
+	p.isCut = true
+	request.Kind, request.Term = election.KindVote, request.Term+1
+	if p.mustStep("n2", election.Received{Message: request}); n2.State().Term != request.Term || n2.FenceRight().Valid(p.now) {
+		t.Errorf("want a vote in term %d and no right:\n%s", request.Term, n2.Describe())
+	}
+}

@@ -72,3 +72,31 @@ func TestTableStaysUntilTheTermIsSaved(t *testing.T) {
 		t.Errorf("the table stays after the save:\n%s", master.Describe())
 	}
 }
+
+// Goal: a master has its value on disk. A candidate that gets a newer one gives up its ballot, although the votes then arrive.
+func TestFetchedValueEndsTheBallot(t *testing.T) {
+	t.Parallel()
+	for _, isFetched := range []bool{false, true} {
+		p := newSavingCluster(t, false, "n2", "n3")
+		var vote election.Message
+		p.isLost = func(message election.Message) bool {
+			if message.Kind == election.KindVoteReply {
+				vote = message
+			}
+
+			return message.Kind == election.KindVoteReply
+		}
+		p.switchOff("n1")
+		for end := p.now.Add(10 * pairLease); vote.To == "" && p.now < end; {
+			p.run(pairTick)
+		}
+		candidate := p.machines[vote.To]
+		if value := candidate.Value(); isFetched {
+			value.Serial++
+			p.mustStep(vote.To, election.ValueFetched{Cluster: candidate.State().Cluster, Value: value})
+		}
+		if p.mustStep(vote.To, election.Received{Message: vote}); candidate.MayAct(p.now) == isFetched {
+			t.Errorf("with a newer value: %t, the candidate is:\n%s", isFetched, candidate.Describe())
+		}
+	}
+}

@@ -66,6 +66,9 @@ func (m *Machine) delayFirstAttempt() { m.powerOff.attemptAt = m.now.Add(m.confi
 // listenAfterRepair gives a repaired successor the time to hear the master, and its checks the time for a verdict. The silence so far
 // proves nothing, because the fault may have been this node's own cable.
 func (m *Machine) listenAfterRepair() {
+	if m.powerOff.attempt.OnlyIfOff { // an open question to the device, whose failure would end the wait
+		m.cancelAttempt("this node is repaired")
+	}
 	m.powerOff.attemptAt = max(m.powerOff.attemptAt, m.now.Add(max(m.config.Lease, m.verdictDelay)))
 }
 

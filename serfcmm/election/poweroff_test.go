@@ -354,6 +354,28 @@ func TestRepairedViceListensBeforeAPowerOff(t *testing.T) {
 	}
 }
 
+// Goal: the vice also listens if its question to the fence device has hung on the dead cable, and ends just after the repair.
+func TestLateAnswerOfTheDeviceDoesNotEndTheListening(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	n2 := p.machines["n2"]
+	p.setFaults("n2", unreachable)
+	p.isCut = true
+	p.run(3 * pairLease)
+	question := n2.Attempt()
+	if !question.OnlyIfOff {
+		t.Fatalf("got %+v, want a question", question)
+	}
+	p.setFaults("n2", 0)
+	p.mustStep("n2", election.AttemptEnded{Attempt: question})
+	if p.run(pairLease - pairTick); n2.Attempt().ID != 0 {
+		t.Fatalf("it does not listen:\n%s", n2.Describe())
+	}
+	if p.run(2 * pairTick); n2.Attempt().ID == 0 || n2.Attempt().OnlyIfOff {
+		t.Errorf("it does not power off the silent master:\n%s", n2.Describe())
+	}
+}
+
 // Goal: a successor that votes gives up its right, because the next master does not know of it.
 func TestVoteEndsTheRight(t *testing.T) {
 	t.Parallel()

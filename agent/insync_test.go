@@ -107,8 +107,9 @@ func TestStalledRemovalIsShown(t *testing.T) {
 	}, withFiles)
 }
 
-// TestAvailablePairCanDeleteASet covers a set that was there when a reload set two_node. No probe has run, so the guarantee is that of "hold".
-func TestAvailablePairCanDeleteASet(t *testing.T) {
+// TestAvailablePairCanOnlyDeleteItsData covers a set or a checkpoint that was there when a reload set two_node. No probe has run, so the
+// guarantee is that of "hold".
+func TestAvailablePairCanOnlyDeleteItsData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, network: newNetwork(), nodes: map[levels.NodeID]*testEnv{}, lives: map[levels.NodeID]*agentProcess{}}
 		machines := c.machines()
@@ -130,6 +131,11 @@ func TestAvailablePairCanDeleteASet(t *testing.T) {
 			_, err := master.ChangeInSync(t.Context(), levels.InSyncChange{Verb: verb, Component: "db", Term: status.Term, By: "test"})
 			if errors.Is(err, agreed.ErrSetOfTwins) != isRefused {
 				t.Errorf("%v: got %v, want a refusal: %t", verb, err, isRefused)
+			}
+		}
+		for data, isRefused := range map[string]bool{"state": true, "": false} {
+			if _, err := master.SetCheckpoint(t.Context(), "app", status.Term, []byte(data)); errors.Is(err, levels.ErrRefused) != isRefused {
+				t.Errorf("the checkpoint %q: got %v, want a refusal: %t", data, err, isRefused)
 			}
 		}
 	})

@@ -35,6 +35,8 @@ type (
 		Failover bool
 		// Initial marks a call for Reconnect or NodeChange that describes the state at the registration, and no change.
 		Initial bool
+		// CatchUp marks a call for a level that the node had passed when the component registered.
+		CatchUp bool
 		// Peer is the subject of a call for NodeChange.
 		Peer PeerChange
 		Info Info
@@ -147,6 +149,8 @@ type (
 		Attempt int
 		Reason  string
 	}
+	// ReportMissed reports a callback that was not called at its level, and will not catch up.
+	ReportMissed struct{ Callback MissedCallback }
 	// ReportHeld reports that a run waits for an operator or for the failed component.
 	ReportHeld struct {
 		Run      RunNumber
@@ -199,6 +203,7 @@ func (ReportLevelReached) action()      {}
 func (ReportSequenceFinished) action()  {}
 func (ReportFailed) action()            {}
 func (ReportRestart) action()           {}
+func (ReportMissed) action()            {}
 func (ReportHeld) action()              {}
 func (ReportWaiting) action()           {}
 func (ReportMasterReady) action()       {}

@@ -42,11 +42,17 @@ const (
 // CompatKeepStoppedUnits keeps a behavior of version 0.4.
 const CompatKeepStoppedUnits CompatKey = "keep_stopped_units"
 
-// The keys that keep a behavior of version 0.5. Later versions add more keys.
+// The keys that keep a behavior of version 0.5.
 const (
 	CompatAllowSkippedServices CompatKey = "allow_skipped_services"
 	CompatHoldShutdowns        CompatKey = "hold_shutdowns"
 	CompatSeparateGroups       CompatKey = "separate_groups"
+)
+
+// The keys that keep a behavior of version 0.6. Later versions add more keys.
+const (
+	CompatSpareCallbackServices   CompatKey = "spare_callback_services"
+	CompatAllowUnreachedCallbacks CompatKey = "allow_unreached_callbacks"
 )
 
 // Compat lists the keys that are in effect, sorted.

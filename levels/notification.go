@@ -79,6 +79,7 @@ func (m *Machine) openMasterCall(id RegistrationID, call InvocationView) {
 func (c *MasterCall) invoke() Invoke {
 	return Invoke{
 		Tag: c.Tag, Registration: c.Registration, Position: c.Position, Failover: c.Failover, Initial: c.Initial, Peer: c.Peer, Info: c.Info,
+		CatchUp: c.CatchUp,
 	}
 }
 

@@ -18,6 +18,10 @@ type Registration struct {
 	// of the component and of the level take precedence.
 	Timeout   time.Duration `json:"timeout,omitempty"`
 	OnFailure Policy        `json:"on_failure,omitempty"`
+	// CatchUp asks for the call even if the node has passed the level on its way to its present role.
+	CatchUp bool `json:"catch_up,omitempty"`
+	// PID is the process of the client, or 0 if that is unknown. It tells a program that has reconnected from one that has restarted.
+	PID uint32 `json:"pid,omitempty"`
 }
 
 // Outcome is the result of one participant of a level. The zero value is waiting.

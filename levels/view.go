@@ -26,6 +26,8 @@ type View struct {
 	Operations    []OperationView `json:"operations"`
 	// Pending lists the open invocations.
 	Pending []InvocationView `json:"pending"`
+	// MissedCallbacks are the registered callbacks that have missed their level, or cannot be reached.
+	MissedCallbacks []MissedCallback `json:"missed_callbacks,omitempty"`
 	// Syncing means that missing units of completed levels are being started.
 	Syncing bool `json:"syncing,omitempty"`
 	// Barred is set while this node takes no role because promote has failed on it. The status
@@ -125,6 +127,17 @@ type MemberView struct {
 	IsInUpgrade bool `json:"-"`
 }
 
+// MissedCallback describes a callback that was not called at its level.
+type MissedCallback struct {
+	Component string   `json:"component"`
+	Position  Position `json:"position"`
+	Unit      string   `json:"unit,omitempty"`
+	// Reason says why, and names the cure if there is one.
+	Reason string `json:"reason"`
+	// IsUnreachable means that later runs will miss it too, because its unit does not run at that level.
+	IsUnreachable bool `json:"unreachable,omitempty"`
+}
+
 // InvocationView describes an open invocation, with the data that the client received.
 type InvocationView struct {
 	Tag          Tag          `json:"tag"`
@@ -133,6 +146,7 @@ type InvocationView struct {
 	Noboot       bool         `json:"noboot"`
 	Failover     bool         `json:"failover,omitempty"`
 	Initial      bool         `json:"initial,omitempty"`
+	CatchUp      bool         `json:"catch_up,omitempty"`
 	Peer         PeerChange   `json:"peer,omitzero"`
 	Info         Info         `json:"info"`
 	Started      Instant      `json:"started"`

@@ -15,6 +15,7 @@ const (
 	// faultNoAdapter lets the adapter exit before it registers, as without its kernel module. One that runs continues.
 	faultNoAdapter = "no-adapter"
 	adapterClient  = levels.ClientID(":1.1")
+	adapterUnit    = "cssc-drbd@r0.service"
 	// adapterRestartDelay is RestartSec= of its unit.
 	adapterRestartDelay = 300 * time.Millisecond
 )
@@ -37,7 +38,9 @@ func (p *process) registerAdapter() bool {
 	var err error
 	p.world.unlocked(func() {
 		for _, sequence := range []levels.Sequence{levels.Promote, levels.Init} {
-			registration := levels.Registration{Component: history.Adapter, Position: levels.Position{Sequence: sequence}, Client: adapterClient}
+			registration := levels.Registration{
+				Component: history.Adapter, Position: levels.Position{Sequence: sequence}, Client: adapterClient, Unit: adapterUnit,
+			}
 			if _, err = p.agent.Register(p.life, registration); err != nil {
 				return
 			}

@@ -70,6 +70,8 @@ type runFiles struct {
 	// roles are the files of the roles; nil before their folder exists.
 	roles      map[levels.Role]bool
 	isDemoting bool
+	// primaries are the units that callbacks may have made primary.
+	primaries []string
 	// term is CSSC_TERM in the environment file.
 	term    levels.Term
 	standby map[string]store.Standby

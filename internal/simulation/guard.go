@@ -107,7 +107,8 @@ func (g *guard) enforce(record lease.Record) {
 func (g *guard) isMember(u *unit) bool {
 	d := &g.system.systemd
 
-	return slices.Contains(g.members, u) && !d.isOf("init", u.name) || d.isOf("master", u.name)
+	return slices.Contains(g.members, u) && !d.isOf("init", u.name) || d.isOf("master", u.name) ||
+		slices.Contains(g.system.run.primaries, u.name)
 }
 
 func (g *guard) hasSurvivors() bool {

@@ -236,6 +236,14 @@ func (r roleFilesPort) SetDemoting(isDemoting bool) error {
 	})
 }
 
+func (r roleFilesPort) SetPrimaries(units []string) error {
+	return r.p.do(func() error {
+		r.p.run.primaries = slices.Clone(units)
+
+		return nil
+	})
+}
+
 // SetNonlocalBind does nothing, because no simulated service binds an address.
 func (roleFilesPort) SetNonlocalBind(string, bool) error { return nil }
 

@@ -26,7 +26,7 @@ func addCommand(a *cli.App) *cobra.Command {
 		Short: "Add a group of services and addresses that fails over by itself",
 		Long: "Add a [[group]] to the agreed cssc.toml, apply it as cssc apply does, and wait for its master. Every node " +
 			"must answer. If the group exists, the given options replace its settings, and an empty one removes it.",
-		Example: "  cssc group add db --prefer n2 --failback 5m\n  cssc service add mariadb --group db",
+		Example: "  cssc group add jobs --prefer n2 --failback 5m\n  cssc service add scheduler --group jobs",
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteGroups(a)),
 	}

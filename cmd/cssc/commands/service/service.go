@@ -33,7 +33,7 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 			"settings, and an empty --level, --check or --start-period removes that setting. The command " +
 			"waits until the unit runs and its checks pass.",
 		Example: "  cssc service add nginx --role all --check http://localhost/\n" +
-			"  cssc service add mariadb\n" +
+			"  cssc service add scheduler\n" +
 			"  cssc service add postgresql@17-main --role master,vice --level 1 \\\n    --check tcp://localhost:5432",
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),

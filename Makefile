@@ -214,7 +214,7 @@ lint: ## linters, vet and format, as configured in .golangci.yml
 	@$(LINT) run --allow-parallel-runners ./...
 
 # The releases whose exported Go API must keep working, and their simulators and test helpers, which may change.
-API_RELEASES := c99776e 31f96baa fc79fd5d 74ed70d5
+API_RELEASES := c99776e 31f96baa fc79fd5d 74ed70d5 9a996ca8
 API_PACKAGES := ./agent/... ./dbusapi/... ./levels/... ./serfcmm/... ./units/...
 API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim serfcmm/serfcmmtest
 

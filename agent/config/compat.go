@@ -12,7 +12,10 @@ import (
 // compatPaths returns the files in which an upgrade keeps the behavior of earlier releases; contrib/dist/compat has their texts. They are
 // read before all other files, which override them.
 func compatPaths(dir string) []string {
-	return []string{filepath.Join(dir, names.Compat05Name), filepath.Join(dir, names.Compat04Name), filepath.Join(dir, names.CompatName)}
+	return []string{
+		filepath.Join(dir, names.Compat06Name), filepath.Join(dir, names.Compat05Name),
+		filepath.Join(dir, names.Compat04Name), filepath.Join(dir, names.CompatName),
+	}
 }
 
 // noteCompatFile records the text of a file if it is one of compatPaths.
@@ -57,6 +60,8 @@ func compatKeys() levels.Compat {
 		levels.CompatAllowSkippedServices,
 		levels.CompatHoldShutdowns,
 		levels.CompatSeparateGroups,
+		levels.CompatSpareCallbackServices,
+		levels.CompatAllowUnreachedCallbacks,
 	}
 }
 

@@ -16,7 +16,8 @@ func upgraded(t *testing.T, release, main string) string {
 	t.Helper()
 	dir := t.TempDir()
 	files := map[string]string{mainFile: main}
-	for name, source := range map[string]string{names.CompatName: release, names.Compat04Name: "0.4", names.Compat05Name: "0.5"} {
+	sources := map[string]string{names.CompatName: release, names.Compat04Name: "0.4", names.Compat05Name: "0.5", names.Compat06Name: "0.6"}
+	for name, source := range sources {
 		kept, err := os.ReadFile("../../contrib/dist/compat/" + source + ".toml")
 		if err != nil {
 			t.Fatal(err)
@@ -28,6 +29,9 @@ func upgraded(t *testing.T, release, main string) string {
 	}
 	if release >= "0.5" {
 		delete(files, names.Compat04Name)
+	}
+	if release >= "0.6" {
+		delete(files, names.Compat05Name)
 	}
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -106,7 +110,7 @@ func TestManualNamesTheReleasesOfEachCompatKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, key := range compatKeys() {
-		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3", "0.4", "0.5"}, func(release string) bool {
+		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3", "0.4", "0.5", "0.6"}, func(release string) bool {
 			return !loadUpgraded(t, release, "").Levels.Compat.Has(key)
 		})
 		_, text, _ := strings.Cut(string(page), "\n*"+string(key)+"*\n")

@@ -6,6 +6,7 @@ cssc.toml - configuration of the cluster's agents
 
 # SYNOPSIS
 
+/etc/cssc/compat-0.6.toml++
 /etc/cssc/compat-0.5.toml++
 /etc/cssc/compat-0.4.toml++
 /etc/cssc/compat.toml++
@@ -718,6 +719,14 @@ the former defaults of other tables. The cluster agrees on these files, and *css
 
 While compat-0.4.toml exists, an explicit *on_failure* also has its meaning of 0.4: _continue_ for a whole sequence makes its units optional,
 and a master whose promote is held or retried keeps the role.
+
+*spare_callback_services*
+	Neither the agent nor the guard ends a service whose demote callback has not succeeded, so it can be primary beside the service of the next
+	master. The status reports that it may still be primary. Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
+
+*allow_unreached_callbacks*
+	A callback whose unit does not run at its level is not a problem of the status. *cssc registrations* still shows it as missed.
+	Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
 
 *allow_skipped_services*
 	A _[[service]]_ that systemd skips because of a condition has not failed, unless it was running and is being restarted. The status

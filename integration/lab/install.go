@@ -65,9 +65,10 @@ const (
 	ThirdRelease  = "31f96baa"
 	FourthRelease = "fc79fd5d"
 	FifthRelease  = "74ed70d5"
+	SixthRelease  = "9a996ca8"
 
 	// LastRelease is the only one that "make test" builds. The trials use the earlier ones.
-	LastRelease = FifthRelease
+	LastRelease = SixthRelease
 )
 
 // CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.

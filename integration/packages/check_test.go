@@ -21,7 +21,7 @@ import (
 
 func TestLastReleaseRefusesWhatTheCheckNames(t *testing.T) {
 	t.Parallel()
-	compareWithCheck(t, map[string]downgrade.Release{lab.LastRelease: downgrade.V05})
+	compareWithCheck(t, map[string]downgrade.Release{lab.LastRelease: downgrade.V06})
 }
 
 // compareWithCheck gives every key and value of the random tests to "cssc verify" of each released commit. The check before a

@@ -12,6 +12,6 @@ import (
 func TestTrialEarlierReleasesRefuseWhatTheCheckNames(t *testing.T) {
 	t.Parallel()
 	compareWithCheck(t, map[string]downgrade.Release{
-		lab.SecondRelease: downgrade.V02, lab.ThirdRelease: downgrade.V03, lab.FourthRelease: downgrade.V04,
+		lab.SecondRelease: downgrade.V02, lab.ThirdRelease: downgrade.V03, lab.FourthRelease: downgrade.V04, lab.FifthRelease: downgrade.V05,
 	})
 }

@@ -17,11 +17,13 @@ func TestUpgradeWritesOnlyTheCompatFilesThatTheReleaseLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for version, want := range map[string][]string{
-		"0.3.0-1~cssc1":                          {"compat-0.4.toml", "compat-0.5.toml", "compat.toml", "cssc.toml"},
-		"0.4.0-1~cssc1":                          {"compat-0.4.toml", "compat-0.5.toml", "cssc.toml"},
-		"0.5.0-1~cssc1":                          {"compat-0.5.toml", "cssc.toml"},
-		"0.5.0~20270101.124037.g74ed70d-1~cssc1": {"compat-0.5.toml", "cssc.toml"},
-		"0.6.0-1~cssc1":                          {"cssc.toml"},
+		"0.3.0-1~cssc1":                          {"compat-0.4.toml", "compat-0.5.toml", "compat-0.6.toml", "compat.toml", "cssc.toml"},
+		"0.4.0-1~cssc1":                          {"compat-0.4.toml", "compat-0.5.toml", "compat-0.6.toml", "cssc.toml"},
+		"0.5.0-1~cssc1":                          {"compat-0.5.toml", "compat-0.6.toml", "cssc.toml"},
+		"0.5.0~20270101.124037.g74ed70d-1~cssc1": {"compat-0.5.toml", "compat-0.6.toml", "cssc.toml"},
+		"0.6.0-1~cssc1":                          {"compat-0.6.toml", "cssc.toml"},
+		"0.6.0~20270103.144507.g9a996ca-1~cssc1": {"compat-0.6.toml", "cssc.toml"},
+		"0.7.0-1~cssc1":                          {"cssc.toml"},
 	} {
 		root := t.TempDir()
 		upgrade := exec.CommandContext(t.Context(), "sh", "-ec", `mkdir -p etc/cssc; touch etc/cssc/cssc.toml; sh -s upgrade "$0"; ls etc/cssc`, version)

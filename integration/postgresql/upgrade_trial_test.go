@@ -30,7 +30,7 @@ const (
 func TestTrialPostgreSQLUpgradeByThePages(t *testing.T) {
 	t.Parallel()
 	install := pageLine(t, "docs/packages.md", "apt install")
-	upgradeByThePages(t, lab.LastRelease, "0.5", func(t *testing.T, _ *database.Database, master, _ *lab.Node) {
+	upgradeByThePages(t, lab.LastRelease, "0.6", func(t *testing.T, _ *database.Database, master, _ *lab.Node) {
 		requireRefused(t, master, "remove is disabled", "sh", "-c", "cd /var/tmp; "+install)
 	})
 }
@@ -58,7 +58,7 @@ func pageLine(t *testing.T, page, text string) string {
 func upgradeByThePages(t *testing.T, release, number string, forgetAdapter func(*testing.T, *database.Database, *lab.Node, *lab.Node)) {
 	t.Helper()
 	upgrade, downgrade := pageLine(t, "docs/upgrade.md", "./new/"), pageLine(t, "docs/upgrade.md", "./old/")
-	check := strings.Replace(pageLine(t, "docs/upgrade.md", "sudo cssc-agent downgrade"), "0.5", number, 1)
+	check := strings.Replace(pageLine(t, "docs/upgrade.md", "sudo cssc-agent downgrade"), "0.6", number, 1)
 	playDatabaseCases(t, database.Config{UsesPackages: true, Release: release},
 		databaseCase{"upgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			for _, node := range d.Nodes() {

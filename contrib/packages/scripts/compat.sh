@@ -16,5 +16,8 @@ END
 	0.5) cat <<'END' ;;
 #INCLUDE ../../dist/compat/0.5.toml
 END
+	0.6) cat <<'END' ;;
+#INCLUDE ../../dist/compat/0.6.toml
+END
 	esac
 }

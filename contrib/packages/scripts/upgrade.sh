@@ -28,6 +28,8 @@ prepare_upgrade() {
 	runs_here "$release" || return 1
 	mkdir -p "$root/etc/cssc"
 	# A file that the release has read stays as the operator has left it.
+	write_compat 0.6 compat-0.6.toml || return 1
+	test "$release" != 0.6 || return 0
 	write_compat 0.5 compat-0.5.toml || return 1
 	test "$release" != 0.5 || return 0
 	write_compat 0.4 compat-0.4.toml || return 1

@@ -12,24 +12,28 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialUpgradeFromLastReleaseByApt is part of every release check. Only the compat file of 0.5 is written, and no prefix is lost.
+// TestTrialUpgradeFromLastReleaseByApt is part of every release check. Only the compat file of 0.6 is written, and no prefix is lost.
 func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
-	c := upgradeAndReturnByApt(t, lab.LastRelease, func(*harness.Cluster) {})
+	c := upgradeAndReturnByApt(t, lab.LastRelease, "allow_unreached_callbacks, spare_callback_services")
 	for _, node := range c.Members() {
-		c.Expect(node, 1, "ls /etc/cssc /run/cssc-address | grep -e compat.toml -e compat-0.4 -e no-prefix")
-		c.Expect(node, 0, "grep separate_groups /etc/cssc/compat-0.5.toml")
+		c.Expect(node, 1, "ls /etc/cssc /run/cssc-address | grep -e compat.toml -e compat-0.4 -e compat-0.5 -e no-prefix")
+		c.Expect(node, 0, "grep spare_callback_services /etc/cssc/compat-0.6.toml")
 	}
 }
 
-func TestTrialUpgradeFromFourthReleaseByApt(t *testing.T) {
-	upgradeAndReturnByApt(t, lab.FourthRelease, requireOldBehaviorAgreed)
+func TestTrialUpgradeFromFifthReleaseByApt(t *testing.T) {
+	upgradeAndReturnByApt(t, lab.FifthRelease, "hold_shutdowns, separate_groups, spare_callback_services")
 }
 
-// upgradeAndReturnByApt calls whenUpgraded between the two ways.
+func TestTrialUpgradeFromFourthReleaseByApt(t *testing.T) {
+	upgradeAndReturnByApt(t, lab.FourthRelease, "keep_stopped_units, separate_groups, spare_callback_services")
+}
+
+// upgradeAndReturnByApt expects, between the two ways, a list of compat keys that ends with keys.
 //
 // Goal: the upgrade from the packages of a release, and the way back, change no role, end no service and keep the address.
 // Method: apt changes one node after the other, the master first. Switchovers show that each mix of versions can hand over.
-func upgradeAndReturnByApt(t *testing.T, release string, whenUpgraded func(*harness.Cluster)) *harness.Cluster {
+func upgradeAndReturnByApt(t *testing.T, release, keys string) *harness.Cluster {
 	t.Helper()
 	config := lab.ClusterConfig{Size: 3, Packages: release, More: "[[address]]\nip = \"" + harness.SharedAddress + "/24\"\n"}
 	c := harness.NewStoppedCluster(t, config, 4*time.Second)
@@ -51,7 +55,7 @@ func upgradeAndReturnByApt(t *testing.T, release string, whenUpgraded func(*harn
 			c.WaitTakeover(before, c.Members())
 		}
 		if version != release {
-			whenUpgraded(c)
+			requireOldBehaviorAgreed(c, keys)
 		}
 		c.WaitSameState()
 	}
@@ -60,10 +64,10 @@ func upgradeAndReturnByApt(t *testing.T, release string, whenUpgraded func(*harn
 }
 
 // requireOldBehaviorAgreed waits until each node has installed the agreement on the file of the upgrade, and says that it is in force.
-func requireOldBehaviorAgreed(c *harness.Cluster) {
+func requireOldBehaviorAgreed(c *harness.Cluster, keys string) {
 	for _, node := range c.Members() {
 		harness.AwaitSuccess(c.T, node, "test -s /etc/cssc/.compat-agreed && test ! -e /etc/cssc/compat.toml")
-		c.Expect(node, 0, "cssc doctor | grep earlier.releases", `verdict=pass .*keep_stopped_units, separate_groups;.*end-compat`)
+		c.Expect(node, 0, "cssc doctor | grep earlier.releases", "verdict=pass .*"+keys+";.*end-compat")
 	}
 }
 

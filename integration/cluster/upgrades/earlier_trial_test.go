@@ -162,3 +162,8 @@ func TestTrialUpgradeFromFourthRelease(t *testing.T) {
 	t.Parallel()
 	upgradeAndReturn(t, lab.FourthRelease, "cssc-agent downgrade 0.4")
 }
+
+func TestTrialUpgradeFromFifthRelease(t *testing.T) {
+	t.Parallel()
+	upgradeAndReturn(t, lab.FifthRelease, "cssc-agent downgrade 0.5")
+}

@@ -107,7 +107,7 @@ func (u *upgradeCluster) change(node *lab.Node, tree string) {
 // TestUpgradeFromLastRelease also checks that the way back needs no preparation, which would take the prefix from the address.
 func TestUpgradeFromLastRelease(t *testing.T) {
 	t.Parallel()
-	upgradeAndReturn(t, lab.LastRelease, "cssc-agent downgrade 0.5 2>&1 | grep 'needs no preparation'")
+	upgradeAndReturn(t, lab.LastRelease, "cssc-agent downgrade 0.6 2>&1 | grep 'needs no preparation'")
 }
 
 // upgradeAndReturn upgrades the nodes in random order with a power cut in between, and then downgrades them after the command prepare,

@@ -16,6 +16,7 @@ const (
 	CompatName   = "compat.toml"
 	Compat04Name = "compat-0.4.toml"
 	Compat05Name = "compat-0.5.toml"
+	Compat06Name = "compat-0.6.toml"
 )
 
 // The state of a node.

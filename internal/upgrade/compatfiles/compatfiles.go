@@ -43,11 +43,25 @@ hold_shutdowns = true
 separate_groups = true
 `
 
+// text06 is contrib/dist/compat/0.6.toml.
+const text06 = `# An upgrade wrote this file, so that the cluster behaves as with cssc 0.6 and earlier. cssc.toml overrides it.
+# For the current behavior on all nodes, run: ` + advice.EndCompat + `
+# See [compat] in cssc.toml(5).
+
+[compat]
+# A service whose demote callback has not succeeded keeps running, although it may still be primary.
+spare_callback_services = true
+# A callback whose unit does not run at its level is not a problem of the status.
+allow_unreached_callbacks = true
+`
+
 // Texts has the text of each file by its name. A missing file has the empty text.
 type Texts = map[string]string
 
 // Names returns the names of the files.
-func Names() []string { return []string{names.CompatName, names.Compat04Name, names.Compat05Name} }
+func Names() []string {
+	return []string{names.CompatName, names.Compat04Name, names.Compat05Name, names.Compat06Name}
+}
 
 // Differing returns the names of the files whose texts differ.
 func Differing(a, b Texts) []string {
@@ -67,7 +81,7 @@ func Complete(texts Texts) Texts {
 // OfMember returns what a new node writes, given the texts that a member has sent. A member has an entry for each file that it knows. If
 // one is missing, it runs an earlier release, so the new node upgrades that cluster.
 func OfMember(sent Texts) Texts {
-	texts := Texts{names.Compat04Name: text04, names.Compat05Name: text05}
+	texts := Texts{names.Compat04Name: text04, names.Compat05Name: text05, names.Compat06Name: text06}
 	maps.Copy(texts, sent)
 
 	return texts

@@ -21,11 +21,14 @@ func TestNewNodeTakesTheFilesOfTheMember(t *testing.T) {
 	}
 	for name, test := range map[string]struct{ sent, want Texts }{
 		"new cluster": {Complete(nil), Texts{}},
+		"version 0.6": {Texts{names.CompatName: "", names.Compat04Name: "", names.Compat05Name: ""}, Texts{names.Compat06Name: packaged("0.6")}},
 		"version 0.5": {
 			Texts{names.CompatName: "", names.Compat04Name: "# theirs\n", "cssc.toml": "x"},
-			Texts{names.Compat04Name: "# theirs\n", names.Compat05Name: packaged("0.5")},
+			Texts{names.Compat04Name: "# theirs\n", names.Compat05Name: packaged("0.5"), names.Compat06Name: packaged("0.6")},
 		},
-		"version 0.4": {nil, Texts{names.CompatName: "# own\n", names.Compat04Name: packaged("0.4"), names.Compat05Name: packaged("0.5")}},
+		"version 0.4": {nil, Texts{
+			names.CompatName: "# own\n", names.Compat04Name: packaged("0.4"), names.Compat05Name: packaged("0.5"), names.Compat06Name: packaged("0.6"),
+		}},
 	} {
 		dir, got := t.TempDir(), Texts{}
 		for _, texts := range []Texts{{names.CompatName: "# own\n"}, OfMember(test.sent)} {

@@ -20,12 +20,13 @@ const (
 	V04 Release = "0.4"
 	V05 Release = "0.5"
 	V06 Release = "0.6"
+	V07 Release = "0.7"
 )
 
 // ParseRelease accepts the name of an earlier release.
 func ParseRelease(name string) (Release, error) {
-	if !slices.Contains([]Release{V01, V02, V03, V04, V05}, Release(name)) {
-		return "", fmt.Errorf("%q is not an earlier release; want %s, %s, %s, %s or %s", name, V01, V02, V03, V04, V05)
+	if !slices.Contains([]Release{V01, V02, V03, V04, V05, V06}, Release(name)) {
+		return "", fmt.Errorf("%q is not an earlier release; want %s, %s, %s, %s, %s or %s", name, V01, V02, V03, V04, V05, V06)
 	}
 
 	return Release(name), nil

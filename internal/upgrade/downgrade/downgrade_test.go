@@ -163,3 +163,14 @@ func TestAvailableDefaultGroupNeedsAnAddressInTheFifthRelease(t *testing.T) {
 		"[[group]]\nname = 'a'\n[[service]]\nunit = 'nginx'\nrole = 'all'\n[[address]]\nip = '192.0.2.100/24'\ngroup = 'a'\n"})
 	requireFindings(t, dir, Settings(dir, V05), `two_node = "available" needs an address in the default group`)
 }
+
+func TestSixthReleaseLacksTheKeysAndTheOptionOfCallbacks(t *testing.T) {
+	t.Parallel()
+	const text = "[compat]\nspare_callback_services = true\nallow_unreached_callbacks = true\n"
+	dir := directory(t, map[string]string{"compat-0.6.toml": text})
+	requireFindings(t, dir, Settings(dir, V06))
+	dir = directory(t, map[string]string{"cssc.toml": text})
+	requireFindings(t, dir, Settings(dir, V06), "cssc.toml:2: compat.spare_callback_services", "cssc.toml:3: compat.allow_unreached_callbacks")
+	registered := []levels.Registration{{Component: "store", CatchUp: true}, {Component: "porter"}}
+	requireFindings(t, dir, Registrations(registered, V06), "store is registered with the option catch-up")
+}

@@ -52,6 +52,8 @@ func additions() []addition {
 		{V06, `check\.one_node`, ""},
 		{V06, `limits\.port_check`, ""},
 		{V06, `compat\.(allow_skipped_services|hold_shutdowns|separate_groups)`, ""},
+
+		{V07, `compat\.(spare_callback_services|allow_unreached_callbacks)`, ""},
 	}
 }
 
@@ -63,7 +65,8 @@ func Settings(dir string, release Release) []string {
 	}
 	var found []string
 	firstReaders := map[string]Release{
-		filepath.Join(dir, names.CompatName): V04, filepath.Join(dir, names.Compat04Name): V05, filepath.Join(dir, names.Compat05Name): V06,
+		filepath.Join(dir, names.CompatName): V04, filepath.Join(dir, names.Compat04Name): V05,
+		filepath.Join(dir, names.Compat05Name): V06, filepath.Join(dir, names.Compat06Name): V07,
 	}
 	for _, name := range loaded.Files {
 		if release.lacks(firstReaders[name]) {

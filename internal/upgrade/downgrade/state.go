@@ -30,7 +30,7 @@ func State(state *agreed.State, release Release) (found []string) {
 	return found
 }
 
-// Registrations names the callbacks with which the release's agent could not resume.
+// Registrations names the callbacks with which the release's agent could not resume, or which it would refuse at their next registration.
 func Registrations(all []levels.Registration, release Release) (found []string) {
 	for _, r := range all {
 		var what string
@@ -40,6 +40,8 @@ func Registrations(all []levels.Registration, release Release) (found []string) 
 			what = "for " + sequence.String()
 		case release.lacks(V03) && r.OnFailure == levels.PolicyRetry:
 			what = "with the policy retry"
+		case release.lacks(V07) && r.CatchUp:
+			what = "with the option catch-up"
 		default:
 			continue
 		}

@@ -31,7 +31,9 @@ func TestTutorialCommandsWork(t *testing.T) {
 	reader.TypeUntil("6. The log")
 	master.Boot(t)
 	reader.TypeRest()
-	manual.Open(t, l, "docs/levels.md").TypeRest()
+	reader = manual.Open(t, l, "docs/levels.md")
+	reader.SkipUntil("A command at a level")
+	reader.TypeRest()
 	client.AwaitAnswer(t, harness.SettleLimit)
 	client.Stop()
 
@@ -41,7 +43,14 @@ func TestTutorialCommandsWork(t *testing.T) {
 			pages = append(pages, answer.Node)
 		}
 	}
-	if want := []string{"Hello from n1", "Hello from n2", "Hello again from n2 in term 4"}; !slices.Equal(pages, want) {
+	if want := []string{"Hello from n1", "Hello from n2"}; !slices.Equal(pages, want) {
 		t.Errorf("the client got the pages %q, want %q", pages, want)
 	}
+}
+
+func TestLevelsPageBeginsOnOneMachine(t *testing.T) {
+	t.Parallel()
+	l := lab.New(t)
+	manual.Boot(t, l, []lab.NodeConfig{{Name: "pc"}})
+	manual.OpenSection(t, l, "docs/levels.md", "On one machine").TypeRest()
 }

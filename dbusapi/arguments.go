@@ -131,12 +131,13 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	if err = checkComponent(component); err != nil {
 		return registration, err
 	}
-	values, err := decodeOptions(given, []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}})
+	values, err := decodeOptions(given, []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}, {"catch-up", "b"}})
 	if err != nil {
 		return registration, err
 	}
 	registration = levels.Registration{Component: component, Position: position}
 	registration.Cookie, _ = values["cookie"].(uint64)
+	registration.CatchUp, _ = values["catch-up"].(bool)
 	if micros, found := values["timeout-usec"].(uint64); found {
 		if micros == 0 || micros > MaxTimeoutUSec {
 			return registration, fmt.Errorf("%w: option timeout-usec is %d, want 1…%d", levels.ErrInvalid, micros, MaxTimeoutUSec)

@@ -113,8 +113,8 @@ func Connect(ctx context.Context, options ClientOptions) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the connection and its registrations. It cancels the contexts of running handlers and
-// waits for them.
+// Close ends the connection. It does not unregister, so the agent waits for a service that restarts.
+// It cancels the contexts of running handlers and waits for them.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if c.closed {

@@ -142,6 +142,7 @@ func newInvocation(row invocationRow, entry func(key string) (text string, numbe
 		Noboot:    row.Flags&FlagNoboot != 0,
 		Failover:  row.Flags&FlagFailover != 0,
 		Initial:   row.Flags&FlagInitial != 0,
+		CatchUp:   row.Flags&FlagCatchUp != 0,
 		Peer: levels.PeerChange{
 			Node: levels.NodeID(text("peer")), Address: text("peer-address"), Event: levels.PeerEvent(text("peer-event")),
 		},
@@ -168,7 +169,7 @@ func (c *Client) queueInvocation(link *clientLink, call Invocation) {
 		return
 	}
 	for tag, older := range c.openInvocations {
-		if older.key == key && !older.answering {
+		if key.replaces(older.key) && !older.answering {
 			c.discardInvocation(tag, older) // the agent accepts only an answer to the newest one
 		}
 	}
@@ -179,6 +180,16 @@ func (c *Client) queueInvocation(link *clientLink, call Invocation) {
 			r.handler(ctx, call)
 		}
 	})
+}
+
+// replaces reports whether a call for k makes an open call for older void. No SequenceCanceled arrives for a promote that has
+// timed out, or was canceled while the bus was down. Its work could otherwise make the component primary after its demote.
+func (k registrationKey) replaces(older registrationKey) bool {
+	was, is := older.position.Sequence, k.position.Sequence
+	stops := (was == levels.Init || was == levels.Promote) && (is == levels.Demote || is == levels.Shut)
+	resumes := was == levels.Demote && is == levels.Promote
+
+	return k == older || k.component == older.component && (stops || resumes)
 }
 
 // discardInvocation closes an invocation that the agent no longer waits for. The caller must hold

@@ -33,7 +33,7 @@ func (r *OperationRequest) arguments() []any {
 		options["mode"] = dbus.MakeVariant(r.Mode.String())
 	}
 
-	return []any{r.Kind.String(), string(r.Node), flagsOf(r.Mode == levels.ModeNoboot, false, false), options}
+	return []any{r.Kind.String(), string(r.Node), flagIf(r.Mode == levels.ModeNoboot, FlagNoboot), options}
 }
 
 // RequestOperation starts an operation and returns its number as soon as the agent has accepted it.

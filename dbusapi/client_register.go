@@ -30,6 +30,9 @@ type Registration struct {
 	// Timeout and OnFailure override the configuration if they are not zero.
 	Timeout   time.Duration
 	OnFailure levels.Policy
+	// CatchUp asks for the call even if the node has passed the level on its way to its present role. Set it on all registrations
+	// of a component, and register demote and shut first, then init, then the others. See CATCH-UP in org.cssc.Agent1(5).
+	CatchUp bool
 }
 
 // Invocation is one call of a registered component.
@@ -44,6 +47,9 @@ type Invocation struct {
 	Failover bool
 	// Initial reports, for levels.Reconnect and levels.NodeChange, that the call describes the state at the registration.
 	Initial bool
+	// CatchUp reports that the node had passed the level when the component registered. A program that has lost its
+	// data in a restart can fail the call, and the master then fails over.
+	CatchUp bool
 	// Peer is, for levels.NodeChange, the node that has joined or left.
 	Peer levels.PeerChange
 	// Resume reports that a restarted agent repeats an earlier invocation.
@@ -55,7 +61,8 @@ type Invocation struct {
 
 // Handler receives the invocations one after another. It should start the work and return; the work
 // may call Done from any goroutine. ctx ends when the invocation is canceled or replaced, or the
-// client is closed.
+// client is closed. Work in another goroutine must have ended before the component answers its next
+// invocation, or a canceled promote could make it primary after its demote.
 //
 // The work must be idempotent by term, sequence and level, because a restart of the bus repeats an
 // invocation under another tag.
@@ -255,6 +262,9 @@ func (c *Client) ensureRegistered(ctx context.Context, link *clientLink, r *desi
 	}
 	if r.registration.OnFailure != levels.PolicyInherit {
 		options["on-failure"] = dbus.MakeVariant(r.registration.OnFailure.String())
+	}
+	if r.registration.CatchUp { // an agent before 0.7 refuses the option
+		options["catch-up"] = dbus.MakeVariant(true)
 	}
 	var path dbus.ObjectPath
 	err := link.manager(ctx, "RegisterCallback", []any{

@@ -96,7 +96,7 @@ func pendingRows(now *snapshot, c *call) any {
 			addPeer(info, open.Peer)
 			rows = append(rows, invocationRow{
 				uint64(open.Tag), open.Registration.Component, RegistrationPath(open.Registration.ID),
-				open.Position.Sequence.String(), int32(open.Position.Level), flagsOf(open.Noboot, open.Failover, open.Initial), info,
+				open.Position.Sequence.String(), int32(open.Position.Level), flagsOf(open.Noboot, open.Failover, open.Initial, open.CatchUp), info,
 			})
 		}
 	}
@@ -104,8 +104,8 @@ func pendingRows(now *snapshot, c *call) any {
 	return rows
 }
 
-func flagsOf(noboot, failover, initial bool) uint64 {
-	return flagIf(noboot, FlagNoboot) | flagIf(failover, FlagFailover) | flagIf(initial, FlagInitial)
+func flagsOf(noboot, failover, initial, catchUp bool) uint64 {
+	return flagIf(noboot, FlagNoboot) | flagIf(failover, FlagFailover) | flagIf(initial, FlagInitial) | flagIf(catchUp, FlagCatchUp)
 }
 
 func flagIf(isSet bool, flag uint64) uint64 {

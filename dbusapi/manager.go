@@ -115,7 +115,7 @@ func (s *Server) prepareRegister(c *call) (preparedCall, error) {
 				}
 			}
 			client.hasRegistered, client.awaitsSubscription = true, false
-			registration.Unit = callerUnit(ctx)
+			registration.Unit, registration.PID = callerUnit(ctx), client.pid
 			id, err := s.backend.Register(ctx, registration)
 
 			return result(RegistrationPath(id), err)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -186,7 +187,8 @@ func TestEveryMethodReachesTheAgent(t *testing.T) {
 		t.Fatalf("history is %v", got)
 	}
 	want := []string{
-		"Register {ID:0 Component:naming@1 Position:shut:last Client:" + conn.Names()[0] + " Unit: Cookie:5 Timeout:0s OnFailure:inherit}",
+		"Register {ID:0 Component:naming@1 Position:shut:last Client:" + conn.Names()[0] + " Unit: Cookie:5 Timeout:0s OnFailure:inherit CatchUp:false PID:" +
+			strconv.Itoa(os.Getpid()) + "}",
 		"SubscribeCancellation " + conn.Names()[0],
 		fmt.Sprintf("Done {Tag:%d Client:%s OK:true Message:}", tag, conn.Names()[0]),
 		"ReportHealth {Client:" + conn.Names()[0] + " Component:naming@1 OK:false Reason:no disk}",

@@ -31,6 +31,8 @@ const (
 	FlagFailover uint64 = 2
 	// FlagInitial says, in a call for reconnect or node-change, that it describes the state at the registration.
 	FlagInitial uint64 = 4
+	// FlagCatchUp says that the node had passed the level when the component registered.
+	FlagCatchUp uint64 = 8
 )
 
 // The states of Done.

@@ -109,6 +109,12 @@ func (s *pythonEnv) runCommand(words []string) string {
 		if err := s.server.Invoke(levels.Invoke{Tag: 99, Registration: r, Position: r.Position, Peer: lostPeer(), Initial: true}); err != nil {
 			s.t.Error(err)
 		}
+	case "catch-up": // calls each registration, as a catch-up if it has asked for that
+		for _, r := range agent.now().Registrations {
+			if err := s.server.Invoke(levels.Invoke{Tag: levels.Tag(r.ID), Registration: r, Position: r.Position, CatchUp: r.CatchUp}); err != nil {
+				s.t.Error(err)
+			}
+		}
 	case "answer":
 		done := receive(s.t, "an answer", agent.done)
 

@@ -103,7 +103,7 @@ func encodeCallback(invoke *levels.Invoke) (encodedMessage, error) {
 	w.text(r.Component)
 	w.text(invoke.Position.Sequence.String())
 	w.uint32(uint32(int32(invoke.Position.Level)))
-	w.uint64(flagsOf(invoke.Noboot, invoke.Failover, invoke.Initial))
+	w.uint64(flagsOf(invoke.Noboot, invoke.Failover, invoke.Initial, invoke.CatchUp))
 	w.uint32(0)
 	size := len(w.data)
 	w.align(8) // the padding before the first entry does not count

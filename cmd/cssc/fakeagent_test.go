@@ -167,6 +167,7 @@ func (f *fakeAgent) invoke(component string, position levels.Position) error {
 		call := levels.InvocationView{
 			Tag: levels.Tag(f.id()), Registration: known, Position: position,
 			Noboot: position.Sequence == levels.Shut, Failover: position.Sequence == levels.MasterChange,
+			CatchUp: known.CatchUp && position.Sequence == levels.Init,
 			Info: levels.Info{
 				Node: f.status.Node, Cluster: f.status.Cluster, State: f.status.State,
 				Role: f.status.Role, Term: f.status.Term, Master: f.status.Master,
@@ -179,7 +180,7 @@ func (f *fakeAgent) invoke(component string, position levels.Position) error {
 
 		return f.server.Invoke(levels.Invoke{
 			Tag: call.Tag, Registration: known, Position: position, Noboot: call.Noboot, Failover: call.Failover, Info: call.Info,
-			Initial: call.Initial, Peer: call.Peer,
+			Initial: call.Initial, Peer: call.Peer, CatchUp: call.CatchUp,
 		})
 	}
 

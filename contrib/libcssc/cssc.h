@@ -34,6 +34,9 @@ extern "C" {
 /** In a callback of CSSC_RECONNECT or CSSC_NODE_CHANGE: the state at the registration, and no change. */
 #define CSSC_FLAG_INITIAL 0x004U
 
+/** In a callback of cssc_register_catch_up(): the node had passed the level at the registration. */
+#define CSSC_FLAG_CATCH_UP 0x008U
+
 /** Status values of cssc_done(). */
 #define CSSC_STATUS_DONE 0
 #define CSSC_STATUS_ERROR (-1)
@@ -122,7 +125,7 @@ typedef void *cssc_call_tag_t;
 typedef struct {
     cssc_sequence_t sequence;
     int level;          /* 0 and up, or CSSC_LAST_LEVEL */
-    unsigned int flags; /* CSSC_FLAG_NOBOOT, CSSC_FLAG_FAILOVER, CSSC_FLAG_INITIAL */
+    unsigned int flags; /* CSSC_FLAG_NOBOOT, CSSC_FLAG_FAILOVER, CSSC_FLAG_INITIAL, CSSC_FLAG_CATCH_UP */
     void *client_data;
     const cssc_node_info_t *node_info; /* this node at the start of the run */
 } cssc_callparam_t;
@@ -221,6 +224,7 @@ typedef void (*cssc_checkpoint_func_t)(const char *component_name, void *client_
 
 /* Levels. */
 cssc_error_t cssc_register(const cssc_regparam_t *reg_args);
+cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args);
 cssc_error_t cssc_unregister(const char *component_name, cssc_sequence_t sequence, int level);
 cssc_error_t cssc_done(cssc_call_tag_t call_tag, int status);
 cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);

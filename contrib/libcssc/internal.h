@@ -64,6 +64,7 @@ struct registration {
     void *client_data;
     uint64_t timeout_usec;
     cssc_policy_t on_failure;
+    bool catch_up;
     bool busy;         /* a thread registers or unregisters it */
     bool acknowledged; /* by the agent, on this connection */
     bool expected;     /* acknowledged before the list was requested, so the list must have it */

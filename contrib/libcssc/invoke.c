@@ -118,7 +118,7 @@ static struct invocation *invocation_new(struct cssc *c, const struct announced 
     i->client_data = r != NULL ? r->client_data : NULL;
     i->sequence = a->sequence;
     i->level = a->level;
-    i->flags = (unsigned int)(a->flags & (CSSC_FLAG_NOBOOT | CSSC_FLAG_FAILOVER | CSSC_FLAG_INITIAL));
+    i->flags = (unsigned int)(a->flags & (CSSC_FLAG_NOBOOT | CSSC_FLAG_FAILOVER | CSSC_FLAG_INITIAL | CSSC_FLAG_CATCH_UP));
     i->info = a->info;
     i->peer = a->peer;
     return i;

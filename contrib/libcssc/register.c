@@ -93,6 +93,9 @@ int registration_message(struct cssc *c, const struct registration *r, sd_bus_me
     if (e >= 0 && r->on_failure != CSSC_POLICY_CONFIGURED) {
         e = sd_bus_message_append(*out, "{sv}", "on-failure", "s", policy_word(r->on_failure));
     }
+    if (e >= 0 && r->catch_up) {
+        e = sd_bus_message_append(*out, "{sv}", "catch-up", "b", 1);
+    }
     if (e >= 0) {
         e = sd_bus_message_close_container(*out);
     }
@@ -230,7 +233,7 @@ static struct registration *registration_add(struct cssc *c, const cssc_regparam
     return r;
 }
 
-PUBLIC cssc_error_t cssc_register(const cssc_regparam_t *reg_args)
+static cssc_error_t register_callback(const cssc_regparam_t *reg_args, bool catch_up)
 {
     struct registration *r;
     uint64_t generation;
@@ -251,6 +254,7 @@ PUBLIC cssc_error_t cssc_register(const cssc_regparam_t *reg_args)
     if (r == NULL) {
         return context_leave(c, set_error(CSSC_ENOTSUP, "register %s: out of memory", reg_args->component_name));
     }
+    r->catch_up = catch_up;
     generation = c->generation;
     error = retry_until_done(c, attempt_register, r);
     if (c->generation != generation) {
@@ -264,6 +268,10 @@ PUBLIC cssc_error_t cssc_register(const cssc_regparam_t *reg_args)
     }
     return context_leave(c, error);
 }
+
+PUBLIC cssc_error_t cssc_register(const cssc_regparam_t *reg_args) { return register_callback(reg_args, false); }
+
+PUBLIC cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args) { return register_callback(reg_args, true); }
 
 /* One attempt to unregister. */
 static struct outcome attempt_unregister(struct cssc *c, void *subject)

@@ -83,6 +83,8 @@ registrations[].unit                           string, optional
 registrations[].cookie                         number, optional
 registrations[].timeout                        duration, optional
 registrations[].on_failure                     string, optional
+registrations[].catch_up                       boolean, optional
+registrations[].pid                            number, optional
 members[]                                      object
 members[].unit                                 string
 members[].target                               string
@@ -112,6 +114,7 @@ pending[].position.level                       string
 pending[].noboot                               boolean
 pending[].failover                             boolean, optional
 pending[].initial                              boolean, optional
+pending[].catch_up                             boolean, optional
 pending[].peer                                 object, optional
 pending[].peer.node                            string
 pending[].peer.address                         string
@@ -126,6 +129,14 @@ pending[].info.master                          string
 pending[].info.vice                            string
 pending[].started                              instant
 pending[].deadline                             instant
+missed_callbacks[]                             object, optional
+missed_callbacks[].component                   string
+missed_callbacks[].position                    object
+missed_callbacks[].position.sequence           string
+missed_callbacks[].position.level              string
+missed_callbacks[].unit                        string, optional
+missed_callbacks[].reason                      string
+missed_callbacks[].unreachable                 boolean, optional
 syncing                                        boolean, optional
 lost_targets[]                                 string, optional
 checks[]                                       object, optional

@@ -802,6 +802,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Register callbacks and run _COMMAND_ for each invocation, across restarts of the agent and the bus. Any exit status but 0 means failed,
 	with the last line on standard error as the reason. Run it as a service with *Type=notify*.
 
+	With *--demote*, cssc kills that service if the master's lease ends before the command has succeeded. This ends only what runs in the unit
+	of *run-callback*. A server that the command controls in another unit stays primary; see *cssc-safety*(7).
+
 	*--component* _NAME_
 		Register under this name.
 
@@ -810,6 +813,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	*--master-change*, *--reconnect* _LEVEL_, *--node-change*
 		Run the command for these *NOTIFICATIONS* of *org.cssc.Agent1*(5). *--reconnect* can be repeated.
+
+	*--catch-up*
+		After a late start or a restart, run the command for the levels that the node has passed on its way to its present role. If the
+		command fails, a master fails over. See *CATCH-UP* in *org.cssc.Agent1*(5).
 
 	*--cookie* _NUMBER_
 		A number for the command.
@@ -823,7 +830,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	*--grace* _TIME_
 		When a call is canceled or *run-callback* is terminated, the command's process group gets
-		SIGTERM and, after this time, SIGKILL. Default: 5 seconds.
+		SIGTERM and, after this time, SIGKILL. Default: 5 seconds. The command for the next level starts only when the canceled one has ended.
+		A call for demote or shut also cancels a command for init or promote that still runs, and a call for promote cancels a command for demote.
 
 	*--ready-fd* _DESCRIPTOR_
 		When all callbacks are registered, also write a line to this file descriptor and close it.
@@ -834,7 +842,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		The component, the sequence or notification, and the level: a number or _last_.
 
 	*CSSC_FLAGS*
-		The flags of the signal _Callback_ in *org.cssc.Agent1*(5): 1 for noboot, 2 for a failover, 4 for an initial call.
+		The flags of the signal _Callback_ in *org.cssc.Agent1*(5): 1 for noboot, 2 for a failover, 4 for an initial call, 8 for a catch-up.
+
+	*CSSC_CATCH_UP*
+		_1_ if the node had passed the level when *run-callback* started. Otherwise empty.
 
 	*CSSC_PEER*, *CSSC_PEER_ADDRESS*, *CSSC_PEER_EVENT*
 		For *--node-change*: the other node, its address without a port, and _joined_, _left_ or _lost_. Otherwise empty.

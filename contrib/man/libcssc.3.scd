@@ -17,7 +17,7 @@ cc $(pkg-config --cflags libcssc) … $(pkg-config --libs libcssc)
 With this library, a service registers callbacks for levels of sequences, through *org.cssc.Agent1*(5).
 
 [[ callbacks
-:< *cssc_register*(3), *cssc_unregister*(3), *cssc_done*(3), *cssc_fail*(3), *cssc_call_peer*(3), *cssc_notify_registration*(3)
+:< *cssc_register*(3), *cssc_register_catch_up*(3), *cssc_unregister*(3), *cssc_done*(3), *cssc_fail*(3), *cssc_call_peer*(3), *cssc_notify_registration*(3)
 |  event loop
 :  *cssc_fd*(3), *cssc_dispatch*(3), *cssc_set_wait*(3), *cssc_close*(3)
 |  health and replication
@@ -42,7 +42,8 @@ cssc_regparam_t at_init = {
     .sequence = CSSC_INIT, .level = 3,
 };
 
-if (cssc_register(&at_init) != CSSC_OK || cssc_fd(&watched.fd) != CSSC_OK) {
+if (cssc_register_catch_up(&at_init) != CSSC_OK ||
+    cssc_fd(&watched.fd) != CSSC_OK) {
     fprintf(stderr, "naming: %s\\n", cssc_error_text());
     return 1;
 }
@@ -71,11 +72,13 @@ After a restart of the *agent*, *cssc_dispatch*(3) restores registrations and he
 
 After a restart of the *message bus*, it reconnects within two seconds, and registers again. Open invocations are canceled, and the agent repeats the level.
 
+While the *service* restarts, a level waits for its callbacks, up to their time limit. With *cssc_register_catch_up*(3), the new process gets the calls that bring it to the node's role.
+
 # NOT GUARANTEED
 
 A callback may be repeated: its work must be idempotent by term, sequence and level.
 
-The library does not stop a service when its node loses its role. The agent does that through demote, and kills the units of the master's targets before the lease ends. Any other service must check the term itself.
+The library does not stop a service when its node loses its role. The agent does that through demote, and kills a system service whose demote callbacks have not succeeded when the lease ends. *cssc-safety*(7) lists the programs that are not killed, such as those of a login session. They must check the term themselves.
 
 # ERRORS
 

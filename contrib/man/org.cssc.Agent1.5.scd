@@ -33,11 +33,32 @@ A component calls _RegisterCallback_ and receives the signal _Callback_ when its
 
 _Callback_ and _SequenceCanceled_ are sent to one connection only. Clients should check that the sender owns the name.
 
-The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail.
+The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail. So a registration by *busctl call* ends with that command; scripts use *cssc run-callback*.
+
+The agent remembers the callbacks of a system service whose connection has ended. While the service or the bus restarts, a level waits for such a callback up to its time limit, and then the failure policy applies. So a service should not unregister when it exits. The agent forgets a callback when it is unregistered, when its service is removed or stopped on purpose, or when the restarted program does not register it within 5 s of its other callbacks.
+
+The work of a canceled invocation must have ended before the component answers its next one. Otherwise a canceled promote could make it primary after its demote.
 
 A component that registers late is not called for levels that have passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
 
 There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_) and shells (*cssc run-callback*).
+
+# CATCH-UP
+
+A program that starts late, or restarts, has missed the levels that gave the node its role. With the option _catch-up_, it gets those calls 0.2 s after its last registration, one level at a time and in ascending order:
+
+. the levels of init that the node has passed;
+. on a master or vice, the passed levels of promote; on a locked node, those of disqualify.
+
+Each call has flag 8, and the node's present role and term. While promote runs, the calls for init have the role spare, so that nothing becomes primary before its level. A component without callbacks for init also gets its calls for promote on a node that boots as master or vice.
+
+The component's calls of the running sequence wait for the catch-up. A sequence that begins cancels an open catch-up call with _SequenceCanceled_. A process that only reconnects after a restart of the bus gets no completed call again.
+
+A failed catch-up call makes the component unhealthy, so a master fails over. In this way a program that has lost its data can refuse to be primary. The agent repeats the call at growing intervals, and with the node's next role.
+
+Demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others. An agent before version 0.7 refuses the option with _InvalidArgs_.
+
+Without the option, nothing is replayed and the node stays healthy. *cssc registrations*, *cssc log* and *cssc doctor* show the missed calls.
 
 # NOTIFICATIONS
 
@@ -61,7 +82,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Methods
 
 *RegisterCallback(s component, s sequence, i level, a{sv} options, out o registration)*
-	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration. The signal may arrive before the reply.
+	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration; catch-up (b) asks for a level that the node has passed, see *CATCH-UP*. The signal may arrive before the reply.
 
 *UnregisterCallback(o registration)*
 	Removes one registration of the calling connection.
@@ -232,7 +253,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Signals
 
 *Callback(t tag, o registration, s component, s sequence, i level, t flags, a{sv} info)*
-	Invokes one registration, which has at most one unanswered invocation. Flag 1 is noboot: no reboot follows the shutdown. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Info: cookie (t); node, cluster, state, role, master, vice (s) and the fencing token term (t), as of the start of the run; resume (b) if a restarted agent resends the tag; for node-change, peer, peer-address and peer-event (s).
+	Invokes one registration, which has at most one unanswered invocation. Flag 1 is noboot: no reboot follows the shutdown. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Flag 8 is catch-up: the node had passed the level at the registration. Info: cookie (t); node, cluster, state, role, master, vice (s) and the fencing token term (t), as of the start of the run; resume (b) if a restarted agent resends the tag; for node-change, peer, peer-address and peer-event (s).
 
 *SequenceCanceled(s sequence, i last\_level, a{sv} info)*
 	A sequence was canceled; sent to each subscribed connection. Its open invocations are canceled. Last\_level is the level at which callbacks were last invoked. For reconnect, only connections with an open call get it.

@@ -27,7 +27,7 @@ static enum manner *manner_of(const char *word)
     return &manners[0];
 }
 
-/* register COMPONENT SEQUENCE LEVEL MANNER [TIMEOUT-USEC] */
+/* register|catch-up COMPONENT SEQUENCE LEVEL MANNER [TIMEOUT-USEC] */
 static void do_register(char **argv)
 {
     cssc_regparam_t args;
@@ -40,7 +40,7 @@ static void do_register(char **argv)
     args.client_data = manner_of(argv[4]);
     args.timeout_usec = argv[5] != NULL ? strtoull(argv[5], NULL, 10) : 0;
     args.on_failure = argv[5] != NULL && argv[6] != NULL ? (cssc_policy_t)atoi(argv[6]) : CSSC_POLICY_CONFIGURED;
-    say_result("register", cssc_register(&args));
+    say_result(argv[0], strcmp(argv[0], "catch-up") == 0 ? cssc_register_catch_up(&args) : cssc_register(&args));
 }
 
 static cssc_call_tag_t tag_of(const char *text)
@@ -303,7 +303,7 @@ bool obey(char *line)
     for (count = 0; count < 9 && next != NULL; count++) {
         argv[count] = strsep(&next, " ");
     }
-    if (strcmp(argv[0], "register") == 0) {
+    if (strcmp(argv[0], "register") == 0 || strcmp(argv[0], "catch-up") == 0) {
         do_register(argv);
     } else if (strcmp(argv[0], "unregister") == 0) {
         say_result("unregister", cssc_unregister(argv[1], sequence_number(argv[2]), atoi(argv[3])));

@@ -8,15 +8,19 @@
         if call.info.role == cssc.Role.MASTER:
             ...                                  # an exception reports a failure
 
+    def close_doors(call: cssc.Invocation) -> None:
+        ...
+
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
     with cssc.Client() as client:
-        client.register("porter", cssc.Sequence.INIT, 3, open_doors)
-        client.register("porter", cssc.Sequence.PROMOTE, cssc.LAST, open_doors)
+        client.register("porter", cssc.Sequence.DEMOTE, 0, close_doors, catch_up=True)
+        client.register("porter", cssc.Sequence.INIT, 3, open_doors, catch_up=True)
+        client.register("porter", cssc.Sequence.PROMOTE, cssc.LAST, open_doors, catch_up=True)
         cssc.notify("READY=1")
         signal.sigwait({signal.SIGTERM})
 
 A callback must return when its work is done, not when it has started. It may be called twice for one level of one
-term. Send the term with each message as a fencing token. A service that starts late reads status(). See
+term. Send the term with each message as a fencing token. With catch_up, a late service gets the calls it has missed. See
 contrib/examples/porter for a complete service, docs/levels.md for a tutorial, and org.cssc.Agent1(5) for the D-Bus
 interface.
 

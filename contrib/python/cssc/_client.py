@@ -42,7 +42,7 @@ class Client:
 
     *Not guaranteed.* A callback may be called again for the same level of the same term, with another tag: after a
     restart of the bus, and when a failed level is retried. So it must be idempotent by (term, sequence, level). A
-    service that starts late is not called for earlier levels: see status().
+    service that starts late is called for earlier levels only with ``catch_up``: see register().
     """
 
     def __init__(self, *, address: str | None = None, glib: bool = False, group: str | None = None) -> None:
@@ -75,7 +75,7 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Close the connection, which removes the registrations. Idempotent.
+        """Close the connection. It does not unregister, so the agent waits for a service that restarts. Idempotent.
 
         Invocations become void. A running callback is awaited, at most 30 seconds. An answer that was not sent yet is
         lost: wait for its future first.
@@ -100,13 +100,19 @@ class Client:
         cookie: int = 0,
         timeout: float | None = None,
         on_failure: Policy | str | None = None,
+        catch_up: bool = False,
         wait: float = DEFAULT_WAIT,
     ) -> None:
         """Register for one level of one sequence (LAST for the last one).
 
         ``component`` is the displayed name, the same on every node. The callback gets an Invocation. Its return
         reports success; an exception reports a failure, with the exception's text as the reason. A callback that
-        returns LATER answers by the invocation's done() or fail(), from any thread.
+        returns LATER answers by the invocation's done() or fail(), from any thread. Such work must have ended before the
+        component answers its next call, or a canceled promote could make it primary after its demote.
+
+        ``catch_up`` asks for the call even if the node has passed the level on its way to its present role. Set it on all
+        registrations of a component, and register demote and shut first, then init, then the others. See CATCH-UP in
+        org.cssc.Agent1(5).
 
         ``cookie`` is part of every invocation. ``timeout``, in seconds, and ``on_failure`` override the
         configuration. The agent may call before this method returns.
@@ -115,7 +121,7 @@ class Client:
         LimitsExceeded. Without an agent it waits at most ``wait`` seconds and then raises Timeout, and nothing is
         registered. With 0 it returns at once, and an error is only logged.
         """
-        options = options_of(cookie, timeout, on_failure)
+        options = options_of(cookie, timeout, on_failure, catch_up)
         registered = DesiredRegistration(self._key(component, sequence, level), callback, options)
         self._connection.add(registered)
         if wait <= 0:
@@ -200,7 +206,7 @@ class Client:
     def status(self) -> dict[str, Any]:
         """Return the document of "cssc status --json".
 
-        A service that starts late reads the state of its node from it: ``role``, ``term``, ``ready`` (init is
+        It has the state of this node: ``role``, ``term``, ``ready`` (init is
         complete), and ``run``, the active run, whose remaining levels will still be called.
         """
         found: dict[str, Any] = json.loads(self._request("GetStatus", "t", 0)[0])

@@ -337,7 +337,7 @@ class ConnectionManager(Dispatcher):
 
     def _register_now(self, link: Link, registered: DesiredRegistration) -> str:
         component, sequence, level = registered.key
-        kinds = {"cookie": dbus.UInt64, "timeout-usec": dbus.UInt64, "on-failure": dbus.String}
+        kinds = {"cookie": dbus.UInt64, "timeout-usec": dbus.UInt64, "on-failure": dbus.String, "catch-up": dbus.Boolean}
         options = {name: kinds[name](value, variant_level=1) for name, value in registered.options.items()}
         arguments = (component, sequence, dbus.Int32(level), dbus.Dictionary(options, signature="sv"))
         try:

@@ -131,6 +131,7 @@ def read_invocation(row: tuple[Any, ...], answer: Callable[[int, str | None], "F
             noboot=bool(flags & 1),
             failover=bool(flags & 2),
             initial=bool(flags & 4),
+            catch_up=bool(flags & 8),
             peer=Peer(str(info["peer"]), str(info.get("peer-address", "")), PeerEvent(info.get("peer-event", "")))
             if "peer" in info
             else None,
@@ -160,7 +161,7 @@ def message_of(reason: str) -> str:
     return cut.decode("utf-8", "ignore") + "…"
 
 
-def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | None) -> dict[str, Any]:
+def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | None, catch_up: bool) -> dict[str, Any]:
     """Return the options of a registration; raises ValueError for invalid ones."""
     options: dict[str, Any] = {}
     if not 0 <= cookie < 1 << 64:
@@ -173,4 +174,6 @@ def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | No
         options["timeout-usec"] = max(1, round(timeout * 1_000_000))
     if on_failure is not None:
         options["on-failure"] = str(Policy(on_failure))
+    if catch_up:  # an agent before 0.7 refuses the option
+        options["catch-up"] = True
     return options

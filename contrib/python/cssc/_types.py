@@ -150,6 +150,9 @@ class Invocation:
     ``initial`` (for RECONNECT and NODE_CHANGE) says that the call describes the state at the registration. ``peer`` is set
     for NODE_CHANGE. ``void`` is set when the answer is no longer needed: the sequence was canceled, the level is invoked
     again, or the client was closed. Long work should check it.
+
+    ``catch_up`` says that the node had passed the level when the component registered. A program that has lost its data
+    in a restart can fail such a call, and the master then fails over.
     """
 
     tag: int
@@ -164,6 +167,7 @@ class Invocation:
     failover: bool = False
     initial: bool = False
     peer: Peer | None = None
+    catch_up: bool = False
     _answer: Callable[[int, str | None], "Future[None]"] = field(repr=False, kw_only=True)
 
     @property

@@ -57,6 +57,12 @@ class Invocations(ClientCase):
         call = self.call()
         self.assertEqual((call.initial, call.peer), (True, cssc.Peer("n2", "2001:db8::2", cssc.PeerEvent.LOST)))
 
+    def test_catch_up(self) -> None:
+        self.register(catch_up=True)
+        self.client.register("web", Sequence.INIT, 3, self.later)
+        agent("catch-up")
+        self.assertEqual([self.call().catch_up, self.call().catch_up], [True, False])
+
     def test_called_with_everything_and_answers(self) -> None:
         self.register(cookie=42, timeout=60.0, on_failure="continue")
         self.assertEqual(agent("registrations"), "naming/init/3/42/1m0s/continue")

@@ -88,6 +88,11 @@ func environment(invoked dbusapi.Invocation) []string {
 	if invoked.Initial {
 		flags |= 4
 	}
+	catchUp := ""
+	if invoked.CatchUp {
+		flags |= 8
+		catchUp = "1"
+	}
 
 	return []string{
 		"CSSC_COMPONENT=" + invoked.Component,
@@ -95,6 +100,7 @@ func environment(invoked dbusapi.Invocation) []string {
 		"CSSC_LEVEL=" + invoked.Level.String(),
 		"CSSC_TAG=" + cli.Decimal(invoked.Tag),
 		"CSSC_FLAGS=" + strconv.Itoa(flags),
+		"CSSC_CATCH_UP=" + catchUp,
 		"CSSC_COOKIE=" + cli.Decimal(invoked.Cookie),
 		"CSSC_NODE=" + string(invoked.Info.Node),
 		"CSSC_CLUSTER=" + invoked.Info.Cluster,

@@ -33,6 +33,7 @@ type runOptions struct {
 	reconnect            []string
 	masterChange         bool
 	nodeChange           bool
+	catchUp              bool
 	cookie               uint64
 	limit, grace         time.Duration
 	readyFD              int
@@ -54,7 +55,7 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 			"command wrote to standard error is the reason. CSSC_SEQUENCE, CSSC_LEVEL, CSSC_ROLE, " +
 			"CSSC_TERM and other variables describe the call, see cssc(1). cssc run-callback runs " +
 			"until it is terminated; run it as a service with Type=notify.",
-		Example: "  cssc run-callback --component naming --init 0 --shut last \\\n    -- /usr/lib/naming/switch",
+		Example: "  cssc run-callback --component naming --init 0 --shut last --catch-up \\\n    -- /usr/lib/naming/switch",
 		Args:    cobra.ArbitraryArgs,
 
 		ValidArgsFunction: cli.CompleteFiles,
@@ -80,6 +81,8 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 		"run COMMAND when a new master has reached this `LEVEL` and the lower levels have reconnected; can be repeated")
 	flags.BoolVar(&options.nodeChange, "node-change", false,
 		"run COMMAND when another node joins or leaves; see CSSC_PEER, CSSC_PEER_ADDRESS and CSSC_PEER_EVENT")
+	flags.BoolVar(&options.catchUp, "catch-up", false,
+		"also run COMMAND for the levels that the node has passed on its way to its role; CSSC_CATCH_UP is then 1")
 	flags.Uint64Var(&options.cookie, "cookie", 0, "a `NUMBER` that is passed to COMMAND as CSSC_COOKIE")
 	flags.DurationVar(&options.limit, "limit", 0, "the time limit of one call, instead of the configured one")
 	flags.StringVar(&options.onFailure, "on-failure", "",
@@ -118,6 +121,7 @@ func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	return lists.Map(positions, func(at levels.Position) dbusapi.Registration {
 		return dbusapi.Registration{
 			Component: o.component, Sequence: at.Sequence, Level: at.Level, Cookie: o.cookie, Timeout: o.limit, OnFailure: policy,
+			CatchUp: o.catchUp,
 		}
 	}), nil
 }
@@ -128,11 +132,14 @@ func (o *runOptions) positions() ([]levels.Position, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.catchUp {
+		slices.SortFunc(positions, compareForRegistration)
+	}
 	reconnect, err := cli.ParsePositions(levels.Reconnect, o.reconnect)
 	if err != nil {
 		return nil, err
 	}
-	slices.SortFunc(reconnect, func(a, b levels.Position) int { return cmp.Compare(uint(a.Level), uint(b.Level)) }) // last is -1
+	slices.SortFunc(reconnect, compareForRegistration)
 	positions = append(positions, reconnect...)
 	if o.masterChange {
 		positions = append(positions, levels.Position{Sequence: levels.MasterChange})
@@ -142,6 +149,15 @@ func (o *runOptions) positions() ([]levels.Position, error) {
 	}
 
 	return positions, nil
+}
+
+// compareForRegistration puts demote and shut first, so that nothing becomes primary that the agent could not demote. Init
+// precedes the other sequences, whose calls rely on it.
+func compareForRegistration(a, b levels.Position) int {
+	order := []levels.Sequence{levels.Demote, levels.Shut, levels.Init, levels.Promote, levels.Disqualify, levels.Qualify}
+
+	return cmp.Or(cmp.Compare(slices.Index(order, a.Sequence), slices.Index(order, b.Sequence)),
+		cmp.Compare(uint(a.Level), uint(b.Level))) // last is -1
 }
 
 // runCallbacks registers the callbacks and serves them until ctx ends.
@@ -157,7 +173,7 @@ func runCallbacks(ctx context.Context, a *cli.App, options runOptions, wanted []
 	defer cancel()
 	for _, one := range wanted {
 		err := service.Register(register, one, func(call context.Context, invoked dbusapi.Invocation) {
-			runner.running.Go(func() { runner.answer(ctx, call, invoked) })
+			runner.start(ctx, call, invoked)
 		})
 		switch {
 		case ctx.Err() != nil:
@@ -195,13 +211,50 @@ func announceReady(options runOptions, count int) error {
 	return file.Close()
 }
 
-// callbackRunner runs the command for each invocation. It is safe for concurrent use.
+// callbackRunner runs the command for each invocation.
 type callbackRunner struct {
 	app     *cli.App
 	service *cli.Agent
 	command []string
 	grace   time.Duration
 	running sync.WaitGroup
+	// levelCalls may still have a command. Only start uses it, and the client runs one handler at a time.
+	levelCalls []levelCall
+}
+
+// levelCall is an invocation for a level of a sequence.
+type levelCall struct{ canceled, ended <-chan struct{} }
+
+// start answers an invocation in the background. The command for a level waits until the canceled ones have ended, because a
+// promote that ignores SIGTERM could otherwise make the service primary after its demote. Notifications take no part in that.
+func (r *callbackRunner) start(life, call context.Context, invoked dbusapi.Invocation) {
+	var earlier []levelCall
+	ended := make(chan struct{})
+	if slices.Contains(levels.Sequences(), invoked.Sequence) {
+		r.levelCalls = slices.DeleteFunc(r.levelCalls, func(c levelCall) bool { return isClosed(c.ended) })
+		earlier = slices.Clone(r.levelCalls)
+		r.levelCalls = append(r.levelCalls, levelCall{canceled: call.Done(), ended: ended})
+	}
+	r.running.Go(func() {
+		defer close(ended)
+		for _, c := range earlier {
+			if isClosed(c.canceled) {
+				<-c.ended
+			}
+		}
+		if life.Err() == nil && call.Err() == nil {
+			r.answer(life, call, invoked)
+		}
+	})
+}
+
+func isClosed(signal <-chan struct{}) bool {
+	select {
+	case <-signal:
+		return true
+	default:
+		return false
+	}
 }
 
 // answer runs the command for one invocation and reports its result. The command is stopped when

@@ -9,9 +9,11 @@
          reached the level and this node's lower levels have answered. For node-change, level 0, it comes
          when another node joins or leaves the cluster. Options: cookie (t) comes
          back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry)
-         override the configuration. A component may hold each level of each sequence once, else
+         override the configuration; catch-up (b) asks for the call even if the node has passed the level
+         on its way to its present role. A component may hold each level of each sequence once, else
          AlreadyRegistered. The signal may arrive before the reply: be ready to receive it before
-         calling. The registration ends with the connection. Action: register. -->
+         calling. The registration ends with the connection, but a level waits for a system service
+         that restarts. Action: register. -->
     <method name="RegisterCallback">
       <arg name="component" type="s" direction="in"/>
       <arg name="sequence" type="s" direction="in"/>
@@ -467,7 +469,8 @@
     <!-- Invokes one registration; sent to its connection alone, at most one unanswered per
          registration. Flag 1 is noboot: the shutdown will not be followed by a reboot. Flag 2 is
          failover: in a call for master-change or reconnect, the former master was lost. Flag 4 is
-         initial: a call for reconnect or node-change describes the state at the registration. Info: cookie
+         initial: a call for reconnect or node-change describes the state at the registration. Flag 8 is
+         catch-up: the node had passed the level at the registration. Info: cookie
          (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run,
          resume (b) when the agent restarted meanwhile and sends the same tag again. A call for node-change
          also has peer, peer-address and peer-event (s: joined, left, lost). -->

@@ -1,0 +1,29 @@
+cssc_register_catch_up(3)
+
+# NAME
+
+cssc_register_catch_up - register a callback, also for a level that has passed
+
+# SYNOPSIS
+
+```
+#include <cssc.h>
+
+cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args);
+```
+
+# DESCRIPTION
+
+*cssc_register_catch_up*() registers a callback like *cssc_register*(3). If the node has passed the level on its way to its present role, the callback is called all the same, with *CSSC_FLAG_CATCH_UP* in _flags_. So a program that starts late, or restarts, learns its role from its callbacks. CATCH-UP in *org.cssc.Agent1*(5) has the order of the calls.
+
+Use it for all callbacks of a component. Register *CSSC_DEMOTE* and *CSSC_SHUT* first, then *CSSC_INIT*, then the others.
+
+A program that has lost its data in a restart can refuse to be primary with *cssc_fail*(3). The master then fails over.
+
+# RETURN VALUE
+
+As for *cssc_register*(3). With an agent before version 0.7, it returns *CSSC_EINVAL*.
+
+# SEE ALSO
+
+*libcssc*(3), *cssc_register*(3), *cssc_fail*(3), *org.cssc.Agent1*(5)

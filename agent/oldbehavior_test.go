@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -146,6 +147,29 @@ func TestEndCompatHonorsRemoteOperations(t *testing.T) {
 		text := []byte("[security]\nremote_operations = []\n")
 		if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "own.toml"), text, 0o600)); err != nil {
 			c.t.Fatal(err)
+		}
+	})
+}
+
+// A node that joins a cluster of 0.6 finds such an agreement.
+func TestAgreementOfSixthReleaseKeepsTheFileThatItDoesNotKnow(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.requireCompat("n1 n2 n3", "", levels.CompatSpareCallbackServices)
+		if _, err := c.nodes["n1"].agent.loop.Register.Update(c.t.Context(), func(next *agreed.State) error {
+			next.Compat = agreed.Compat{ID: "OLD", Files: compatfiles.Texts{names.Compat05Name: "[compat]\nhold_shutdowns = true\n"}}
+
+			return nil
+		}); err != nil {
+			c.t.Fatal(err)
+		}
+		c.requireCompat("n1 n2 n3", "", levels.CompatHoldShutdowns, levels.CompatSpareCallbackServices)
+		if _, err := c.nodes["n2"].agent.EndCompat(c.t.Context(), "test", false); err != nil {
+			c.t.Fatal(err)
+		}
+		c.requireCompat("n1 n2 n3", "")
+	}, withFiles, func(c *cluster) {
+		for id := range c.nodes {
+			c.writeCompat(id, compatfiles.Texts{names.Compat06Name: "[compat]\nspare_callback_services = true\n"})
 		}
 	})
 }

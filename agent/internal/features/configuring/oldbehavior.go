@@ -27,6 +27,8 @@ const (
 	// compatInterval is the time between two attempts while this node's compat files are not the agreed ones.
 	compatInterval = 5 * time.Second
 	topicCompat    = "agreed compat files"
+	// compatIDPrefix marks an agreement whose author knows compat-0.6.toml. It is part of the ID, which an earlier release replaces.
+	compatIDPrefix = "0.7-"
 )
 
 // compatResponse has the compat files that a node has loaded.
@@ -149,14 +151,18 @@ func (f *Feature) installCompat(ctx context.Context, wanted agreed.Compat) error
 		return fmt.Errorf("%w: another configuration is being installed", levels.ErrTryAgain)
 	}
 	defer func() { <-f.installing }()
-	switch c, onDisk := f.Config(), f.ports.Digest(); {
-	case f.ports.Files.CompatMark() == wanted.ID, maps.Equal(c.CompatFiles, wanted.Files):
+	c, texts := f.Config(), compatfiles.Complete(wanted.Files)
+	if !strings.HasPrefix(wanted.ID, compatIDPrefix) { // or a node that joins a cluster of 0.6 would lose that release's behavior
+		texts[names.Compat06Name] = c.CompatFiles[names.Compat06Name]
+	}
+	switch onDisk := f.ports.Digest(); {
+	case f.ports.Files.CompatMark() == wanted.ID, len(compatfiles.Differing(c.CompatFiles, texts)) == 0:
 	case !c.Security.RemoteApply:
 		return peer.ErrApplyForbidden
 	case onDisk != "" && onDisk != c.Digest: // the reload would load an edit that nobody has asked for
 		return fmt.Errorf(advice.EditNotLoaded, levels.ErrTryAgain, names.ConfigDir)
 	default:
-		err := f.ports.Files.WriteCompat(compatfiles.Complete(wanted.Files))
+		err := f.ports.Files.WriteCompat(texts)
 		if err == nil {
 			_, err = f.reload(ctx)
 		}
@@ -199,7 +205,7 @@ func (f *Feature) adoptCompat(ctx context.Context, own compatfiles.Texts, base a
 }
 
 func newCompat(files compatfiles.Texts) agreed.Compat {
-	return agreed.Compat{ID: rand.Text(), Files: files}
+	return agreed.Compat{ID: compatIDPrefix + rand.Text(), Files: files}
 }
 
 func (p *oldBehaviorPart) describe(report *host.Report) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	older "github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 	"github.com/cssc-ha/cssc/levels"
@@ -22,7 +23,7 @@ func check(ctx context.Context, s settings, _ io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("check the downgrade: %w", err)
 	}
-	callbacks, err := registrations(ctx, s)
+	callbacks, err := registrations(ctx, s, names.DefaultGroup)
 	if err != nil {
 		return fmt.Errorf("check the downgrade: ask the agent for its callbacks: %w", err)
 	}
@@ -53,11 +54,11 @@ func clusterState(s settings) (agreed.State, error) {
 	return agreed.Decode(value)
 }
 
-// registrations returns nil if no agent runs.
-func registrations(ctx context.Context, s settings) ([]levels.Registration, error) {
+// registrations returns the callbacks of a group, and with the default group those of all others. It returns nil if no agent runs.
+func registrations(ctx context.Context, s settings, group string) ([]levels.Registration, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: s.bus})
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: s.bus, Group: group})
 	if err != nil {
 		return nil, nil // an image has no bus
 	}
@@ -68,7 +69,15 @@ func registrations(ctx context.Context, s settings) ([]levels.Registration, erro
 		return nil, nil
 	case err != nil:
 		return nil, err
-	default:
-		return status.Registrations, nil
 	}
+	all := status.Registrations
+	for _, other := range status.Groups {
+		more, err := registrations(ctx, s, other.Name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, more...)
+	}
+
+	return all, nil
 }

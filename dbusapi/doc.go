@@ -3,7 +3,7 @@
 // and org.cssc.Agent1(5) for the interface.
 //
 // A service calls [Connect] and [Client.Register]. Its [Handler] gets each invocation and answers with
-// [Client.Done]. A service that starts late reads [Client.Status]. A service that needs only the master
+// [Client.Done]. A service that starts late sets [Registration.CatchUp]. A service that needs only the master
 // calls [Client.MasterReady] and [Client.Events]. The examples of this package are complete services;
 // docs/levels.md explains how to write one.
 //

@@ -43,7 +43,7 @@ func ExampleClient_Register() {
 			ended <- client.Done(answer, call.Tag, failure)
 		}()
 	}
-	registration := dbusapi.Registration{Component: "naming", Sequence: levels.Init, Level: 3}
+	registration := dbusapi.Registration{Component: "naming", Sequence: levels.Init, Level: 3, CatchUp: true}
 	if err = client.Register(ctx, registration, work); err != nil {
 		log.Print(err)
 
@@ -88,6 +88,7 @@ func ExampleClient_Done() {
 	calls := make(chan dbusapi.Invocation, 1)
 	registration := dbusapi.Registration{
 		Component: "store", Sequence: levels.Promote, Level: levels.Last, Timeout: 20 * time.Second, OnFailure: levels.PolicyAbort,
+		CatchUp: true,
 	}
 	err := client.Register(ctx, registration, func(_ context.Context, call dbusapi.Invocation) { calls <- call })
 	if err != nil {
@@ -105,8 +106,7 @@ func ExampleClient_Done() {
 	// again: true
 }
 
-// A service that starts late is not invoked for levels that have passed, so it reads the state of
-// the node. It registers first, so that it misses no later level.
+// A program without callbacks reads the state of the node.
 func ExampleClient_Status() {
 	ctx := context.Background()
 	client, _, stop := connected()
@@ -117,7 +117,7 @@ func ExampleClient_Status() {
 
 		return
 	}
-	// During promote and demote no master is ready, and the service is invoked.
+	// During promote and demote no master is ready.
 	if now.MasterReady && now.Role == levels.RoleMaster {
 		fmt.Printf("%s serves in term %d\n", now.Node, now.Term)
 	}

@@ -49,6 +49,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"agent":      scriptAgent,
 			"group":      scriptGroup,
+			"missed":     scriptMissed,
 			"bus":        scriptBus,
 			"step":       scriptStep,
 			"switched":   scriptSwitched,

@@ -360,7 +360,8 @@ attention[]                                    string
 
 ## cssc nodes, registrations, members, operations
 
-These commands print the arrays _nodes_, _registrations_, _members_ and _operations_ of the status.
+These commands print the arrays _nodes_, _registrations_, _members_ and _operations_ of the status. The calls that
+a component has missed are in _missed\_callbacks_ of the status; _unreachable_ means that later runs will miss them too.
 *cssc sequence show* prints _run_ of the status, or null. *cssc service list* and *cssc address list* print elements of
 _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
 
@@ -376,7 +377,7 @@ _group_replication_ has the replicas of the others. In the status of a named gro
 ## cssc log
 
 *entries* has the oldest first. *kind* is _master_, _no-master_, _two-masters_, _outage_, _serving_, _node-lost_, _node-left_,
-_node-back_, _boot_, _failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
+_node-back_, _boot_, _failure_, _recovery_, _missed-call_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
 *time* is by the clock of the first node in *seen_by*. *operation* is the kind of an operation that has begun.
 *lost* is the master whose loss has caused an election, and *since* the time
 when the services were last known to work. *not_shown* has the nodes that did not answer, and *missing_until* the

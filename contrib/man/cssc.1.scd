@@ -423,7 +423,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	risk; *SKIP*, not checked; and *PASS*. The command changes nothing. It sees other nodes only through their agents, so run it on every node,
 	as root. The checks are:
 
-	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot
+	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot; each missed callback, as a pass that is
+	  always shown, because its program may read the role by itself
 	- *versions*: systemd, cssc, and the agents of all nodes
 	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; this node has what they name;
 	  the keys of _[compat]_ in force, as a pass
@@ -714,7 +715,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc registrations* [_COMPONENT_ ...]
 	List the callbacks that services registered on this node. INVOKED is the age of an invocation
-	that has not been answered yet.
+	that has not been answered yet. A warning on standard error names each callback that has missed its level or cannot be reached, in
+	any group, with the reason. It does not change the exit status.
 
 *cssc operations* [_OPERATION_ ...]
 	List running and recent operations: those of this node, and those that were requested

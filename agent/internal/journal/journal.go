@@ -64,6 +64,10 @@ func (w Writer) LogNotice(action levels.Action) {
 		w.Log(NoSuccessor, "operation", a.Operation.ID, "kind", a.Operation.Kind, "by", a.Operation.By, "reason", a.Reason)
 	case levels.ReportRestart:
 		w.Log(UnitRestarted, "unit", a.Unit, "attempt", a.Attempt, "reason", a.Reason)
+	case levels.ReportMissed:
+		c := a.Callback
+		w.Log(CallbackMissed, "component", c.Component, "sequence", c.Position.Sequence, "level", c.Position.Level,
+			"unit", c.Unit, "reason", c.Reason)
 	case levels.ReportTargetLost:
 		w.Log(TargetLost, "target", a.Target)
 	}

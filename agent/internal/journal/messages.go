@@ -38,6 +38,7 @@ var (
 	MemberFailed       = Message{"be896fb394e742ec89cf6cc2b97ab137", alarm, "member failed after its start"}
 	UnitRestarted      = Message{"5f2e9b7c41d64a0e8c3b6d1a97e4f085", warn, "unit is restarted in place"}
 	ComponentUnhealthy = Message{"edaa6e56f3094643944ef729d7d42743", alarm, "component reported a failure"}
+	CallbackMissed     = Message{"2e8509553d2e49cea020cf6b0b39df5f", info, "callback is not called at its level"}
 	Dropped            = Message{"eb1d3f5a7c9e4b20846a8c0e2f4d6b93", warn, "event ignored"}
 	Problem            = Message{"90a2c4e6f8b14d3f9152637485a6b7a4", warn, "problem"}
 	ProblemSolved      = Message{"24f6a8c0e2d44b6f83951a7c3e5d7fb5", info, "problem solved"}

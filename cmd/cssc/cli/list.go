@@ -27,6 +27,8 @@ type Listing[T any] struct {
 	Hint func(*levels.Status, string) string
 	// InGroup, if set, marks an entry with its group. The list then covers all groups.
 	InGroup func(entry *T, group string)
+	// Warn, if set, prints warnings after the list. It gets the arguments of the command.
+	Warn func(ctx context.Context, status *levels.Status, names []string)
 }
 
 // ListCommand returns the command for a Listing.
@@ -38,6 +40,9 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 		Example:           "  cssc " + l.Name + "\n  cssc " + l.Name + " --json",
 		ValidArgsFunction: CompleteFromStatus(a, l.Completions),
 		RunE: a.OnStatus(CallTimeout, func(ctx context.Context, _ *Agent, status *levels.Status, args []string) error {
+			if l.Warn != nil {
+				defer l.Warn(ctx, status, args)
+			}
 			entries, err := l.named(status, append(l.Entries(status), l.ofOtherGroups(ctx, a, status)...), args)
 			if err != nil {
 				return err

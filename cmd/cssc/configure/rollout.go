@@ -328,12 +328,14 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 		if !f.isUnchanged {
 			wait.Hints = []string{f.failureHint()}
 		}
+		unreachable := map[levels.MissedCallback]bool{}
 		for i := range last.nodes {
 			node := &last.nodes[i]
 			if node.State != levels.RolloutActive {
 				continue
 			}
 			wait.Judge = func(status *levels.Status) diagnose.Verdict {
+				f.warnOfUnreachable(status, unreachable)
 				verdict := diagnose.ServiceVerdict(status, func(subject string) bool { return slices.Contains(f.subjects, subject) })
 				if node.Node == last.status.Master && status.Role != levels.RoleMaster && len(status.Faults) > 0 {
 					verdict = diagnose.MasterVerdict(status)
@@ -351,4 +353,14 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 
 		return nil
 	})
+}
+
+// warnOfUnreachable prints each callback of the subjects that no run can reach, unless it is in printed.
+func (f *rolloutFollower) warnOfUnreachable(status *levels.Status, printed map[levels.MissedCallback]bool) {
+	for _, missed := range status.MissedCallbacks {
+		if missed.IsUnreachable && slices.Contains(f.subjects, missed.Unit) && !printed[missed] {
+			printed[missed] = true
+			f.PrintWarning(diagnose.MissedText(status.Node, missed))
+		}
+	}
 }

@@ -7,8 +7,12 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// logMissedCall is not levels.LogFailure, because the program may have read its role by itself.
+const logMissedCall levels.LogKind = "missed-call"
 
 // OfAction returns the entry for an action of the levels on a node, without its time. Most actions have none.
 func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, exists bool) {
@@ -18,6 +22,8 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 		entry.Unit, entry.Text = a.Participant.Name, fmt.Sprintf("%s has failed on %s: %s", a.Participant.Name, node, a.Participant.Reason)
 	case levels.ReportRestart:
 		entry.Kind, entry.Unit, entry.Text = levels.LogRecovery, a.Unit, fmt.Sprintf("%s restarts %s in place", node, a.Unit)
+	case levels.ReportMissed:
+		entry.Kind, entry.Unit, entry.Text = logMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component), diagnose.MissedText(node, a.Callback)
 	case levels.ReportSequenceFinished:
 		if a.Record.LostLease {
 			entry.Text = string(node) + " has lost its lease and given up the master role"

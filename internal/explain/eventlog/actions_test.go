@@ -17,6 +17,10 @@ func TestEntriesOfActions(t *testing.T) {
 		want   string // kind|by|text
 	}{
 		{levels.ReportFailed{Participant: levels.Participant{Name: "db.service", Reason: "killed"}}, "failure||db.service has failed on n1: killed"},
+		{
+			levels.ReportMissed{Callback: levels.MissedCallback{Component: "db", Position: levels.Position{Sequence: levels.Init, Level: 3}, Reason: "late"}},
+			"missed-call||db was not called at init level 3 on n1: late",
+		},
 		{levels.ReportRestart{Unit: "db.service"}, "recovery||n1 restarts db.service in place"},
 		{levels.ReportSequenceFinished{Record: levels.RunRecord{LostLease: true}}, "failure||n1 has lost its lease and given up the master role"},
 		{started(operation{Kind: levels.OperationSwitchover, To: "n2", By: "ada", Reason: "kernel"}), "operation|ada|switchover from n1 to n2: kernel"},

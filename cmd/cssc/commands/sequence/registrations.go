@@ -1,9 +1,13 @@
 package sequence
 
 import (
+	"context"
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -14,6 +18,14 @@ func registrationsCommand(a *cli.App) *cobra.Command {
 		Entries:     func(status *levels.Status) []levels.Registration { return status.Registrations },
 		NameOf:      func(r levels.Registration) string { return r.Component },
 		Completions: cli.ComponentOffers,
+		Warn: func(ctx context.Context, status *levels.Status, components []string) {
+			warnOfMissed(a, "", status, components)
+			for _, answer := range cli.GroupStatuses(ctx, a, a.OtherGroups(status)) {
+				if answer.Err == nil {
+					warnOfMissed(a.InGroup(answer.Group), "group "+answer.Group+": ", answer.Value, components)
+				}
+			}
+		},
 		Table: func(status *levels.Status, registrations []levels.Registration) *cli.Grid {
 			g := &cli.Grid{Header: []string{"ID", "COMPONENT", "SEQUENCE", "LEVEL", "CLIENT", "UNIT", "TIMEOUT", "ON-FAILURE", "INVOKED"}}
 			invoked := map[levels.RegistrationID]levels.Instant{}
@@ -28,4 +40,13 @@ func registrationsCommand(a *cli.App) *cobra.Command {
 			return g
 		},
 	})
+}
+
+// warnOfMissed prints the missed callbacks of the components, or of all if there are none.
+func warnOfMissed(a *cli.App, prefix string, status *levels.Status, components []string) {
+	for _, missed := range status.MissedCallbacks {
+		if len(components) == 0 || slices.Contains(components, missed.Component) {
+			a.PrintWarning(prefix + diagnose.MissedText(status.Node, missed))
+		}
+	}
 }

@@ -42,7 +42,7 @@ func agent(f Facts) []Result {
 		}
 	}
 
-	return results
+	return append(results, missedCallbacks(f)...)
 }
 
 // boot checks that the agent starts at boot.
@@ -335,4 +335,16 @@ func fitness(f Facts) []Result {
 	}
 
 	return results
+}
+
+// missedCallbacks returns a note for each missed call. It is no warning, because the program may have read its role by itself.
+// An unreachable callback is already among the problems.
+func missedCallbacks(f Facts) []Result {
+	a := &f.Agent.Value
+
+	return lists.FilterMap(a.MissedCallbacks, func(missed levels.MissedCallback) (Result, bool) {
+		isProblem := missed.IsUnreachable && !slices.Contains(a.Compat, levels.CompatAllowUnreachedCallbacks)
+
+		return Result{Verdict: Pass, IsNote: true, Text: diagnose.MissedText(a.Node, missed)}, !isProblem
+	})
 }

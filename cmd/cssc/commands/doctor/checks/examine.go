@@ -98,7 +98,7 @@ func examineGroup(f Facts, known []Result) (results []Result) {
 	for _, r := range examine(f, lists.Filter(checks(), func(c check) bool {
 		return slices.Contains([]string{"agent", "drift", "nodes", "quorum", "fitness", "limits", "guard", "state"}, c.name)
 	})) {
-		if r.Verdict != Pass && !slices.ContainsFunc(known, func(other Result) bool { return other.Text == r.Text }) {
+		if (r.Verdict != Pass || r.IsNote) && !slices.ContainsFunc(known, func(other Result) bool { return other.Text == r.Text }) {
 			r.Text, r.Do = "group "+f.Group+": "+reword(r.Text), lists.Map(r.Do, reword)
 			results = append(results, r)
 		}

@@ -26,7 +26,7 @@ func (w *worker) benchCallback(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = client.Close() }()
-	times := &callbackTimes{}
+	times := &callbackTimes{sequence: levels.Init}
 	for index := range allLevels {
 		level := levels.Level(index)
 		if index == allLevels-1 {
@@ -86,8 +86,10 @@ func answer(ctx context.Context, client *dbusapi.Client, wish dbusapi.Registrati
 	})
 }
 
-// callbackTimes has the time from the first invocation of an init to the last answer. Its handlers answer at once.
+// callbackTimes has the time from the first invocation of a run to the last answer. Its handlers answer at once.
 type callbackTimes struct {
+	sequence levels.Sequence // init or promote
+
 	mu    sync.Mutex
 	begin time.Time
 	open  int
@@ -95,7 +97,7 @@ type callbackTimes struct {
 }
 
 func (c *callbackTimes) register(ctx context.Context, client *dbusapi.Client, component string, level levels.Level) error {
-	wish := dbusapi.Registration{Component: component, Sequence: levels.Init, Level: level}
+	wish := dbusapi.Registration{Component: component, Sequence: c.sequence, Level: level}
 
 	return client.Register(ctx, wish, func(ctx context.Context, call dbusapi.Invocation) {
 		c.mu.Lock()
@@ -114,15 +116,19 @@ func (c *callbackTimes) register(ctx context.Context, client *dbusapi.Client, co
 	})
 }
 
-// timeCallbacks runs init, and returns the time that its callbacks took. Nobody subscribes to signals meanwhile.
+// timeCallbacks runs the sequence, and returns the time that its callbacks took. Nobody subscribes to signals meanwhile.
 func (w *worker) timeCallbacks(ctx context.Context, times *callbackTimes, callbacks int) (time.Duration, error) {
-	if _, err := w.operate(ctx, dbusapi.OperationRequest{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}); err != nil {
+	leave, enter := dbusapi.OperationRequest{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}, levels.OperationStart
+	if times.sequence == levels.Promote {
+		leave, enter = dbusapi.OperationRequest{Kind: levels.OperationDisqualify, Force: true}, levels.OperationQualify
+	}
+	if _, err := w.operate(ctx, leave); err != nil {
 		return 0, err
 	}
 	times.mu.Lock()
 	times.begin, times.open, times.took = time.Time{}, callbacks, make(chan time.Duration, 1)
 	times.mu.Unlock()
-	if _, err := w.client.RequestOperation(ctx, dbusapi.OperationRequest{Kind: levels.OperationStart}); err != nil {
+	if _, err := w.client.RequestOperation(ctx, dbusapi.OperationRequest{Kind: enter}); err != nil {
 		return 0, err
 	}
 	select {
@@ -142,8 +148,8 @@ const (
 
 // benchManyCallbacks measures a thousand callbacks on one level from twenty clients. The reference sends the
 // same messages over the bus without an agent.
-func (w *worker) benchManyCallbacks(ctx context.Context) error {
-	times := &callbackTimes{}
+func (w *worker) benchManyCallbacks(ctx context.Context, sequence levels.Sequence) error {
+	times := &callbackTimes{sequence: sequence}
 	for number := range manyClients {
 		client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{})
 		if err != nil {
@@ -170,7 +176,7 @@ func (w *worker) benchManyCallbacks(ctx context.Context) error {
 	}
 
 	return w.report(figure{
-		Name: "1,000 callbacks on one level, 20 clients", Value: value, Reference: reference,
+		Name: "1,000 " + sequence.String() + " callbacks on one level, 20 clients", Value: value, Reference: reference,
 		Against: "same messages bare", Unit: "ms", Goal: 1.3, Trials: trials,
 	})
 }

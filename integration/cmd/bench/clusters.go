@@ -37,6 +37,7 @@ type clusterBench struct {
 func clusterBenches() []clusterBench {
 	return []clusterBench{
 		{"takeover", benchTakeover},
+		{"release", benchRelease},
 		{"two-nodes", benchTwoNodes},
 		{"witness", benchWitness},
 		{"groups", benchGroups},

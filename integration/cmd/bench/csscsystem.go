@@ -10,7 +10,7 @@ import (
 )
 
 // releasedName is the system that compares the last release with cssc-default.
-const releasedName = "cssc-0.3"
+const releasedName = "cssc-released"
 
 // csscSystem is cssc with one of its profiles.
 type csscSystem struct {
@@ -41,11 +41,7 @@ func (c csscSystem) build(t lab.TB, size int) *lab.Lab {
 	})
 	for _, node := range cluster.Members() {
 		if c.isReleased {
-			tree, err := lab.CommitTree(lab.ThirdRelease)
-			if err != nil {
-				t.Fatalf("build %s: %v", releasedName, err)
-			}
-			node.InstallFrom(t, tree)
+			installLastRelease(t, node)
 		}
 		equip(t, node, "", "cssc-master-0.target")
 	}

@@ -75,7 +75,7 @@ func parseOptions() options {
 	var choice options
 	flag.BoolVar(&choice.all, "all", false, "every measurement of every system, in two hours")
 	flag.StringVar(&choice.suite, "suite", "", "only this suite (bookworm or trixie), and no clusters; default both")
-	flag.StringVar(&choice.only, "only", "", "only this measurement: idle, empty, callback, callbacks, units, shutdown, generator, start; "+
+	flag.StringVar(&choice.only, "only", "", "only this measurement: idle, empty, callback, callbacks, promote, units, shutdown, generator, start; "+
 		"of clusters: "+strings.Join(clusterNames(), ", "))
 	flag.StringVar(&choice.system, "system", "", "clusters: only this one: "+strings.Join(systemNames(), ", ")+
 		"; "+releasedName+" also runs cssc-default")
@@ -122,6 +122,14 @@ func runOnHost(ctx context.Context) error {
 func benchSuite(ctx context.Context, suite, only string) (figures []figure, err error) {
 	host := &hostTB{name: "bench-" + suite}
 	defer host.finish(&err)
+	node := newBenchNode(host, suite)
+	node.Boot(host)
+
+	return measure(ctx, node, only)
+}
+
+// newBenchNode returns a node that is off, and has cssc and this program.
+func newBenchNode(host lab.TB, suite string) *lab.Node {
 	program := lab.BuildProgram(host, "./integration/cmd/bench")
 	node := lab.New(host).Node(host, lab.NodeConfig{Name: "bench", Suite: suite})
 	node.Install(host)
@@ -131,14 +139,13 @@ func benchSuite(ctx context.Context, suite, only string) (figures []figure, err 
 	for path, text := range benchUnits() {
 		node.WriteFile(host, path, text)
 	}
-	node.Boot(host)
 
-	return measure(ctx, node, only)
+	return node
 }
 
-// measure runs the program in the node and returns the figures that it prints.
-func measure(ctx context.Context, node *lab.Node, only string) ([]figure, error) {
-	process := node.Command(ctx, 0, "/usr/local/bin/bench", "node", only)
+// measure runs the program in the node, through the wrapper command if there is one, and returns the figures that it prints.
+func measure(ctx context.Context, node *lab.Node, only string, wrapper ...string) ([]figure, error) {
+	process := node.Command(ctx, 0, append(wrapper, "/usr/local/bin/bench", "node", only)...)
 	var complaints bytes.Buffer
 	process.Stderr = &complaints
 	pipe, err := process.StdoutPipe()

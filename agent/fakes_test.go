@@ -269,6 +269,7 @@ func (f *fakeRoleFiles) Set(role levels.Role, exists bool) error {
 	return nil
 }
 
+func (*fakeRoleFiles) SetPrimaries([]string) error        { return nil }
 func (*fakeRoleFiles) SetDemoting(bool) error             { return nil }
 func (*fakeRoleFiles) SetNonlocalBind(string, bool) error { return nil }
 

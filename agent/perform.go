@@ -73,7 +73,11 @@ func (l *loop) performNodeActions(now levels.Instant, actions []levels.Action) {
 // invoke sends a callback. If the bus refuses it, it has failed at once.
 func (l *loop) invoke(call levels.Invoke) {
 	up := call.Position.Sequence == levels.Promote || call.Position.Sequence == levels.Init
-	err := l.Election.RequireLease(up && call.Info.Role == levels.RoleMaster, "call a component")
+	makesPrimary := up && call.Info.Role == levels.RoleMaster
+	err := l.Election.RequireLease(makesPrimary, "call a component")
+	if err == nil && makesPrimary {
+		err = l.Role.UnguardedError(call.Registration.Unit)
+	}
 	if err == nil && call.Registration.Client != groups.Client {
 		err = l.ports.Bus.Invoke(call)
 	}

@@ -24,6 +24,7 @@ func (l *loop) startResync(levels.Instant) {
 	c, known := l.Config(), l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	query.Expected, query.Observed = l.expected()
+	query.Clients.Units = l.Resync.Clients()
 	var shares []host.Resync
 	if query.IsFirst {
 		shares = append(shares, l.findClients())
@@ -70,6 +71,15 @@ func (l *loop) expected() ([]levels.Target, []string) {
 	default:
 		return nil, nil
 	}
+}
+
+// clientUnits returns the units with callbacks whose state the levels need, and may believe now.
+func (l *loop) clientUnits() []string {
+	if l.Role.MayBeEndingUnits() {
+		return nil
+	}
+
+	return l.Levels.ClientUnits()
 }
 
 type resyncResult struct {
@@ -131,6 +141,7 @@ func (l *loop) applyResync(found resyncResult) {
 		return
 	}
 	l.applyEnded(found)
+	l.applyClients(found)
 	l.Problems.Check("generated members", levels.ProblemStateUnwritable, found.recordErr)
 	l.Role.CheckFiles(found.mustReload)
 	if l.Startup.MustResume() {
@@ -166,6 +177,16 @@ func (l *loop) applyEnded(found resyncResult) {
 		l.Resync.Request()
 	case !sameEnded(found.Ended, l.View.EndedMembers, found.synced):
 		l.Push(levels.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
+	}
+}
+
+func (l *loop) applyClients(found resyncResult) {
+	switch {
+	case len(found.Clients.Units) == 0, l.Role.MayBeEndingUnits():
+	case found.Tasks != l.Units.Begun:
+		l.Resync.Request()
+	default:
+		l.Push(found.Clients)
 	}
 }
 

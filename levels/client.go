@@ -12,10 +12,12 @@ func (m *Machine) register(registration Registration) error {
 	}
 	registration.ID = m.state.NextRegistration
 	m.state.NextRegistration++
+	m.trackRegistration(&registration)
 	m.state.Registrations = append(m.state.Registrations, registration)
 	m.indexRegistration(registration)
 	m.result.ID = uint64(registration.ID)
 	m.updateUnwell()
+	m.refreshCatchUps()
 	switch sequence := registration.Position.Sequence; {
 	case !sequence.isNotification():
 		m.addToRunningLevel(registration)
@@ -110,6 +112,7 @@ func (m *Machine) unregister(ev Unregistered) error {
 		return fmt.Errorf("unregister %d: %w: only the client that registered it can unregister it", ev.ID, ErrNotYours)
 	}
 	m.removeRegistrations(func(r Registration) bool { return r.ID == ev.ID })
+	m.forgetCallback(registration.key())
 
 	return nil
 }
@@ -165,6 +168,7 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 	}
 	m.closeInvocation(i)
 	if ev.OK {
+		m.noteDemoted(participant.Registration.key())
 		m.finishParticipant(i, OutcomeDone, "")
 
 		return nil
@@ -182,6 +186,7 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 
 // clientVanished removes the client's registrations and fails its open invocations.
 func (m *Machine) clientVanished(client ClientID) {
+	m.rememberClients(func(r Registration) bool { return r.Client == client }, false)
 	m.removeRegistrations(func(r Registration) bool { return r.Client == client })
 	m.state.CancelSubscribers = slices.DeleteFunc(m.state.CancelSubscribers, func(c ClientID) bool { return c == client })
 	m.endMasterCalls(func(c *MasterCall) bool { return c.Registration.Client == client }, "client disconnected")
@@ -208,6 +213,7 @@ func (m *Machine) clientVanished(client ClientID) {
 // busLost removes all registrations. Invoked components may register again within their time
 // limits.
 func (m *Machine) busLost() {
+	m.rememberClients(func(Registration) bool { return true }, true)
 	m.removeRegistrations(func(Registration) bool { return true })
 	m.state.CancelSubscribers = nil
 	m.endMasterCalls(func(*MasterCall) bool { return true }, "") // a component that registers again is called again
@@ -222,6 +228,7 @@ func (m *Machine) busLost() {
 		m.closeInvocation(i)
 		if participant.Outcome == OutcomeRunning {
 			participant.Reason = "bus connection lost, waiting for the component to register again"
+			participant.IsAwaited = m.isTracked(&participant.Registration) && len(m.lastingTargets(participant.Registration.Unit)) > 0
 			if participant.Deadline == 0 {
 				m.setDeadline(i, max(m.state.Config.RegistrationTimeout, secondAttemptLimit))
 			}
@@ -231,6 +238,11 @@ func (m *Machine) busLost() {
 
 // invoke opens an invocation for a participant and closes an earlier one.
 func (m *Machine) invoke(i int, registration Registration) {
+	if m.mustCatchUp(&registration) {
+		m.await(i, registration, reasonCatchingUp)
+
+		return
+	}
 	run := m.state.Run
 	m.closeInvocation(i)
 	participant := &run.Participants[i]

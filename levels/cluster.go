@@ -29,6 +29,9 @@ func (m *Machine) roleChanged(ev RoleChanged) {
 	if m.desiredRole() != before {
 		m.state.Failed = nil
 	}
+	if ev.Lost && m.state.Role == RoleMaster {
+		m.planReturn(m.Primaries())
+	}
 	run := m.state.Run
 	if ev.Lost && run != nil && run.Sequence == Demote && !run.LostLease && !m.desiredRole().Leads() {
 		run.LostLease = true

@@ -26,6 +26,9 @@ type Config struct {
 	Compat Compat `json:",omitempty"`
 	// RegistrationTimeout bounds the wait of a level for its required components.
 	RegistrationTimeout time.Duration
+	// TracksCallbacks turns on the rules of callback.go. A configuration that version 0.6 has saved lacks it, so that the replay of its
+	// events decides as it did then.
+	TracksCallbacks bool `json:",omitempty"`
 	// MaxRegistrations applies to the node, MaxRegistrationsPerClient to each connection.
 	MaxRegistrations          int
 	MaxRegistrationsPerClient int
@@ -73,6 +76,7 @@ func DefaultConfig(node NodeID) Config {
 		OnMemberFailure:           map[Role]FailureAction{RoleMaster: FailureSwitchover, RoleVice: FailureRestart},
 		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute, KeepsStops: true},
 		RegistrationTimeout:       90 * time.Second,
+		TracksCallbacks:           true,
 		MaxRegistrations:          4096,
 		MaxRegistrationsPerClient: 1024,
 	}

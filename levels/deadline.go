@@ -12,7 +12,13 @@ import (
 
 // tick handles all deadlines that have passed.
 func (m *Machine) tick() {
-	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, "no answer within the time limit")
+	const reason = "no answer within the time limit"
+	for i := range m.state.MasterCalls {
+		if call := &m.state.MasterCalls[i]; m.now >= call.Deadline {
+			m.endCatchUp(call, reason)
+		}
+	}
+	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, reason)
 	m.settleNodes()
 	if m.now >= m.state.RegisterUntil {
 		m.state.RegisterUntil = 0
@@ -64,6 +70,8 @@ func (m *Machine) handleTimeout(i int) bool {
 	switch {
 	case participant.Kind == KindCallback && participant.Registration.ID == 0:
 		m.reportFailure(i, m.neverRegisteredReason())
+	case participant.IsAwaited:
+		m.reportFailure(i, fmt.Sprintf("timed out after %v: %s", limit, participant.Reason))
 	case participant.Kind == KindCallback:
 		m.reportFailure(i, fmt.Sprintf("timed out after %v", limit))
 	case m.state.Run.Phase == PhaseCancelling:

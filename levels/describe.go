@@ -68,6 +68,9 @@ func (m *Machine) Describe() string {
 		}
 		fmt.Fprintf(&text, "  %s: %s of %v, %v: %s\n", what, member.Name(), member.Target, member.Outcome, member.Reason)
 	}
+	for _, stray := range view.StrayPrimaries {
+		fmt.Fprintf(&text, "  may still be primary: %s\n", stray.Component)
+	}
 
 	return text.String()
 }

@@ -30,7 +30,8 @@
 // The role changes at the start of init and promote, and at the end of demote, disqualify and
 // qualify. The runs of a shutdown start no role targets.
 //
-// Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notification.go.
+// Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notification.go. callback.go says what
+// the machine knows of a program beyond its registrations.
 //
 // The machine also performs the recovery. The faults of a node, such as failed units and checks,
 // give it a [Handicap] (fitness.go). A master with a fault hands over to a node with a lower one.
@@ -49,7 +50,7 @@
 //
 //   - A callback may be invoked more than once for the same term, sequence and level: after a
 //     retry, after a new registration, and when init or demote starts again. It must be idempotent.
-//   - A registration for a level that has already passed takes effect in the next run.
+//   - A registration for a level that has already passed takes effect in the next run, unless it asks to catch up.
 //   - An empty level is not reported, and its targets are not started. Exceptions are the plain
 //     targets, which show the node's state in systemd. They start after the run, without a wait for
 //     the result.

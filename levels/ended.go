@@ -46,7 +46,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 		return // the units may have changed since they were read
 	}
 	isUnread := func(unit string) bool { return slices.Contains(ev.Synced, unit) || m.isSyncing(unit) }
-	ev.Members = m.withoutSynced(ev.Members, isUnread)
+	ev.Members = m.withReturning(m.withoutSynced(ev.Members, isUnread))
 	ended := m.keptEnded(ev.Members, isUnread)
 	ev.Members = m.observeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
@@ -210,5 +210,5 @@ func (m *Machine) endedMembers() []MemberView {
 		ended[i].OfMaster = m.wantedBy(RoleMaster, ended[i].Unit)
 	}
 
-	return append(ended, m.unwellMembers()...)
+	return append(append(ended, m.unwellMembers()...), m.unreadyComponents()...)
 }

@@ -32,6 +32,7 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 	switch run.Sequence {
 	case Init:
 		m.state.Ready = true
+		m.missPromote()
 		m.setStateAndRole(StateUp, m.state.Role)
 		m.clearBackoff()
 		m.reportReady()

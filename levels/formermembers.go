@@ -73,7 +73,8 @@ func (m *Machine) rememberUnstopped(record *RunRecord) {
 	}
 	for _, unit := range record.Unstopped() {
 		former := MemberView{Target: RoleTarget(record.From, 0), Unit: unit} // the last target that a demote stops
-		if !m.wantedBy(record.From, unit) && !slices.Contains(m.state.FormerMembers, former) {
+		isPrimary := slices.Contains(m.Primaries(), unit)                    // it has its own list
+		if !m.wantedBy(record.From, unit) && !isPrimary && !slices.Contains(m.state.FormerMembers, former) {
 			m.state.FormerMembers = append(m.state.FormerMembers, former)
 		}
 	}

@@ -37,7 +37,7 @@ func (m *Machine) isWaiting() bool {
 		}
 	} else {
 		run.WaitUntil, run.MissingComponents = 0, missingComponents
-		reason = cmp.Or(stall, m.gateReason())
+		reason = cmp.Or(stall, m.catchUpReason(), m.gateReason())
 	}
 	if reason == "" {
 		return false
@@ -120,7 +120,7 @@ func (m *Machine) servesEveryRole() bool {
 		return true
 	}
 
-	return slices.ContainsFunc(m.registrationsAt[position], func(id RegistrationID) bool {
+	return m.hasAbsent(position) || slices.ContainsFunc(m.registrationsAt[position], func(id RegistrationID) bool {
 		registration, _ := m.registration(id)
 		deciding := m.decidingRegistration(registration.Client, registration.Component)
 

@@ -139,7 +139,8 @@ func (m *Machine) servesClients() bool {
 		isOfClients := isService(unit) && unit != names.RoutesUnit && !names.IsInstance(unit, names.HooksUnit) &&
 			(hasAddress || !isOfAllRoles(target))
 		isUseless := slices.ContainsFunc(faults, func(f localFault) bool { return f.isSilent() && f.unit == unit }) ||
-			slices.ContainsFunc(m.state.Unwell, func(c UnwellComponent) bool { return c.Registration.Unit == unit })
+			slices.ContainsFunc(m.state.Unwell, func(c UnwellComponent) bool { return c.Registration.Unit == unit }) ||
+			slices.ContainsFunc(m.state.Callbacks.CatchUps, func(c catchUp) bool { return c.Unit == unit && c.Failure != "" })
 		awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
 
 		return isOfClients && m.runs(target, unit) && !isUseless && !awaitsPromote && isService(m.blocker(target, unit))

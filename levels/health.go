@@ -110,6 +110,8 @@ func (v *MemberView) FailureText() string {
 	switch {
 	case v.Unstarted:
 		return fmt.Sprintf("%s did not start: %s", v.Unit, v.Reason)
+	case v.IsUnready:
+		return fmt.Sprintf("component %s is not ready: %s", v.Component, v.Reason)
 	case v.Component == "":
 		return fmt.Sprintf("%s failed after its start: %s", v.Unit, v.Reason)
 	case v.Unit == "":

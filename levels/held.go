@@ -84,6 +84,11 @@ func (m *Machine) retryCallback(i int) {
 
 		return
 	}
+	if a := m.absent(registrationKey{participant.Name, participant.Position}); a != nil {
+		m.await(i, a.Registration, reasonAbsent)
+
+		return
+	}
 	m.closeInvocation(i)
 	participant.Registration = Registration{}
 	m.startParticipant(i, max(m.waitLimit(), secondAttemptLimit))

@@ -235,6 +235,7 @@ func (m *Machine) Step(now Instant, ev Event) Result {
 	if err == nil && changed {
 		m.expireRecovery()
 		m.advance()
+		m.advanceCatchUps()
 		m.trackFaults()
 		m.announceMaster()
 		m.advanceReconnect()
@@ -316,6 +317,7 @@ func (m *Machine) applyObservation(ev Event) {
 		m.noteStartedServices(ev.Config.Recovery.Stopped)
 		m.state.Config = ev.Config
 		m.indexConfig()
+		m.listPrimaries()
 	case RoleReleased:
 		m.roleReleased(ev)
 	case Ticked:
@@ -333,6 +335,8 @@ func (m *Machine) applyHealth(ev Event) {
 	switch ev := ev.(type) {
 	case ChecksObserved:
 		m.state.Checks, m.state.NodeHealth = slices.Clone(ev.Checks), ev.NodeHealth
+	case ClientUnitsObserved:
+		m.observeClientUnits(ev)
 	case PeersObserved:
 		m.observePeers(ev)
 	case NodesObserved:
@@ -369,5 +373,5 @@ func (m *Machine) wake() Instant {
 		at = at.Earlier(sync.Task.Deadline)
 	}
 
-	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake())
+	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake()).Earlier(m.callbackWake())
 }

@@ -10,7 +10,7 @@ import (
 // A notification is a call for MasterChange, Reconnect or NodeChange. It belongs to no run, so no run and no operation
 // waits for it. It has a time limit, and its failure is only reported.
 
-// MasterCall is an open notification.
+// MasterCall is an open notification, or a call that catches up.
 type MasterCall struct {
 	InvocationView
 }
@@ -70,6 +70,9 @@ func (m *Machine) openMasterCall(id RegistrationID, call InvocationView) {
 	call.Registration, _ = m.registration(id)
 	call.Tag, call.Position, call.Info = m.state.NextTag, call.Registration.Position, m.info()
 	call.Started, call.Deadline = m.now, m.now.Add(m.masterCallLimit(call.Registration))
+	if run := m.state.Run; call.Position.Sequence == Init && run != nil && run.Sequence == Promote {
+		call.Info.Role = RoleSpare // the program must not take the new role before its level of promote
+	}
 	m.state.NextTag++
 	opened := MasterCall{call}
 	m.state.MasterCalls = append(m.state.MasterCalls, opened)
@@ -92,11 +95,16 @@ func (c *MasterCall) failureText(reason string) string {
 	return fmt.Sprintf("%s (%s %s)", reason, c.Peer.Node, c.Peer.Event)
 }
 
-// masterCallLimit returns the time limit of a component, of the registration or of init.
+// masterCallLimit returns the time limit of a call. For a notification, the default is that of init.
 func (m *Machine) masterCallLimit(registration Registration) time.Duration {
 	config := &m.state.Config
+	sequence := SequenceConfig{Timeout: config.Sequences[Init].Timeout}
+	if !registration.Position.Sequence.isNotification() {
+		sequence = config.Sequences[registration.Position.Sequence]
+	}
+	level := sequence.Levels[registration.Position.Level]
 
-	return cmp.Or(config.Components[registration.Component].Timeout, registration.Timeout, config.Sequences[Init].Timeout)
+	return cmp.Or(config.Components[registration.Component].Timeout, level.Timeout, registration.Timeout, sequence.Timeout)
 }
 
 // endMasterCalls ends the calls for which the function returns true. A reason reports them as failed.
@@ -131,6 +139,7 @@ func (m *Machine) masterCallDone(ev CallbackDone) (found bool, err error) {
 	if !ev.OK {
 		reason = givenReason(ev.Message)
 	}
+	m.endCatchUp(&m.state.MasterCalls[i], reason)
 	m.endMasterCalls(func(c *MasterCall) bool { return c.Tag == ev.Tag }, reason)
 
 	return true, nil

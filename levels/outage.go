@@ -54,7 +54,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			return outage(OutageFailure, member.Unit+" did not start")
 		case member.Outcome == OutcomeFailed && stopped.Kind != "" && (member.Unstarted || v.hasStopBelow(member.Target)):
 			// It waits for that unit now.
-		case member.Outcome == OutcomeFailed:
+		case member.Outcome == OutcomeFailed, member.IsUnready:
 			return outage(OutageFailure, member.FailureText())
 		case member.Outcome == OutcomeWaiting:
 			return outage(OutageFailure, member.Unit+" is not active: "+member.Reason)

@@ -33,7 +33,7 @@ const (
 	OutcomeRunning                // invoked, starting or stopping
 	OutcomeDone                   // succeeded
 	OutcomeAlready                // a member that already was active, or inactive
-	OutcomeSkipped                // a member whose systemd condition was not met
+	OutcomeSkipped                // a member whose systemd condition was not met, or a callback whose service was stopped
 	OutcomeFailed                 // Reason says why
 	OutcomePassed                 // failed, and the run continued without it
 )

@@ -18,7 +18,7 @@ func (m *Machine) addParticipant(participant ParticipantState) int {
 // startParticipant marks a participant as running. A limit of 0 sets no deadline.
 func (m *Machine) startParticipant(i int, limit time.Duration) {
 	participant := &m.state.Run.Participants[i]
-	participant.Outcome, participant.Reason, participant.Policy = OutcomeRunning, "", PolicyInherit
+	participant.Outcome, participant.Reason, participant.Policy, participant.IsAwaited = OutcomeRunning, "", PolicyInherit, false
 	participant.Started, participant.Ended, participant.Deadline, participant.StopAttempts = m.now, 0, 0, 0
 	participant.Extended, participant.IsOverdue, participant.LateKills, participant.WasKilled = false, false, 0, false
 	m.setDeadline(i, limit)

@@ -43,7 +43,7 @@ const (
 	ProblemPromoteFailed ProblemKind = "promote-failed" // promote has failed on the node
 	ProblemMemberFailed  ProblemKind = "member-failed"  // a unit or component has failed
 	ProblemLeftoverUnits ProblemKind = "leftover-units" // units of an ended mastership could not be stopped
-	ProblemStrayUnits    ProblemKind = "stray-units"    // units or resources run without their role
+	ProblemStrayUnits    ProblemKind = "stray-units"    // units or resources run without their role, or a program may still be primary
 	ProblemGuardStopped  ProblemKind = "guard-stopped"  // cssc-guard.service does not run
 	ProblemAwaitsStop    ProblemKind = "awaits-stop"    // the master starts nothing until an earlier one is known to have stopped
 	ProblemUnitsOutdated ProblemKind = "units-outdated" // the generated units do not match the active configuration
@@ -61,6 +61,7 @@ const (
 	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
 	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
 	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address, a route or a resource reports a warning, or a job has failed
+	ProblemCallbackUnreached  ProblemKind = "callback-unreached"   // a callback is never called, because its unit does not run at that level
 	ProblemUnitSlow           ProblemKind = "unit-slow"            // the node waits for a unit that takes long to start or stop
 	ProblemProbeFailed        ProblemKind = "probe-failed"         // a resource cannot be probed
 	ProblemStartBlocked       ProblemKind = "start-blocked"        // a start waits until a resource has stopped on another node

@@ -167,7 +167,7 @@ func (m *Machine) stallReason() string {
 	target := SequenceTarget(position)
 	hasSteps := len(m.registrationsAt[position])+len(m.required[position]) > 0 || target.Momentary() && len(m.members[target]) > 0
 	isStarting := position.Sequence == Init || position.Sequence == Promote
-	if blocker := m.blocker(target, ""); blocker != "" && hasSteps && isStarting {
+	if blocker := m.blocker(target, ""); blocker != "" && (hasSteps || m.hasAbsent(position)) && isStarting {
 		return blocker + " has not started"
 	}
 

@@ -31,6 +31,7 @@ func (m *Machine) resume() {
 		again.Resume = true
 		m.emit(again)
 	}
+	m.state.Callbacks.Start = nil // the next observation shows whether it is still needed
 	m.resumeNodes()
 	if m.state.Leave != nil {
 		m.emit(*m.state.Leave)

@@ -35,6 +35,9 @@ func (m *Machine) advanceOnce() bool {
 	if m.state.Recovery != nil {
 		m.trackComponents()
 	}
+	m.expireAbsent()
+	m.refreshCatchUps()
+	m.followAwaited()
 	run := m.state.Run
 	switch {
 	case run == nil && m.state.Release != nil:
@@ -74,6 +77,9 @@ func (m *Machine) nextStage() bool {
 	if m.mustHold() {
 		return false
 	}
+	if m.endPrimaries() {
+		return true
+	}
 	if len(run.PendingStages) == 0 {
 		m.levelReached()
 
@@ -102,9 +108,9 @@ func (m *Machine) runStage(stage Stage) {
 	case StageStop:
 		m.stopTarget(stage)
 	case StageStopUnits:
-		if !m.unitsLeftToSystemd() {
+		if !m.unitsLeftToSystemd() && (stage.Target == Target{} || m.mayBeActive(stage.Target)) {
 			m.enterPhase(PhaseStopping, "")
-			m.stopMembers(Target{}, Task{Units: stage.Units, Kill: run.Fenced || stage.Kill})
+			m.stopMembers(stage.Target, Task{Target: stage.Target, Units: stage.Units, Kill: run.Fenced || stage.Kill})
 		}
 	}
 }
@@ -125,6 +131,7 @@ func (m *Machine) invokeAll() {
 		i := m.addParticipant(ParticipantState{Participant: m.newCallbackParticipant(registration.Component), Registration: registration})
 		m.invoke(i, registration)
 	}
+	m.awaitAbsent()
 	target := SequenceTarget(position)
 	m.markActive(target)
 	if len(m.members[target]) > 0 && !m.unitsLeftToSystemd() {
@@ -197,6 +204,7 @@ func (m *Machine) levelReached() {
 	if len(run.Participants) > 0 {
 		m.emit(ReportLevelReached{Run: run.Number, Position: run.position()})
 	}
+	m.noteUncalled()
 	m.recordLevel(m.now)
 	switch run.Sequence {
 	case Init:
@@ -245,6 +253,8 @@ func (m *Machine) startRun(st planStep) {
 	m.noteRun(run)
 	run.Info = m.info()
 	m.state.Run = run
+	m.outdateCatchUps(run)
+	m.listPrimaries()
 	m.emit(ReportSequenceStarted{Run: run.Number, Sequence: run.Sequence, Term: m.state.Term, Cause: run.Cause})
 	m.enterLevel(0)
 	if run.Sequence != Demote && !run.StopsClients {
@@ -260,16 +270,22 @@ func (m *Machine) info() Info {
 	}
 }
 
-// newRun returns the run that a step starts. It changes nothing, so that a dry run can use it.
-func (m *Machine) newRun(st planStep) *RunState {
+// blankRun returns a run with the roles and the levels of a step.
+func (m *Machine) blankRun(st planStep) *RunState {
 	config := &m.state.Config
-	run := &RunState{
+
+	return &RunState{
 		Sequence: st.sequence, From: st.from, To: st.to, Cause: st.cause,
 		LevelRange:     m.levelRange(st.sequence),
 		InitLevelRange: config.Sequences[Init].LevelRange,
 		RoleLevelRange: LevelRange{Top: max(config.Sequences[Init].LevelRange.Top, config.Sequences[Promote].LevelRange.Top)},
 		LostLease:      st.lost,
 	}
+}
+
+// newRun returns the run that a step starts. It changes nothing, so that a dry run can use it.
+func (m *Machine) newRun(st planStep) *RunState {
+	run := m.blankRun(st)
 	if st.sequence == Promote && st.to == RoleMaster && m.state.Term > m.state.ReadyMaster.Term {
 		run.Failover = m.state.ElectionRole.Unplanned || m.followsLostMaster()
 	}
@@ -288,6 +304,7 @@ func (m *Machine) newRun(st planStep) *RunState {
 	if st.sequence == Shut && !run.StopsClients {
 		run.UnitStops = m.unitStops(run.LevelRange)
 	}
+	run.LateStops = m.lateStops(run)
 
 	return run
 }

@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -114,7 +115,8 @@ func clientOf(named map[string]string) ClientID {
 
 func (s *scenarioRunner) registration(plain []string, named map[string]string) Registration {
 	s.t.Helper()
-	registration := Registration{Component: plain[0], Client: clientOf(named), Unit: named["unit"]}
+	registration := Registration{Component: plain[0], Client: clientOf(named), Unit: named["unit"], CatchUp: slices.Contains(plain, "catch-up")}
+	registration.PID = uint32(s.number(cmp.Or(named["pid"], "0")))
 	sequence, level, _ := strings.Cut(plain[1], ":")
 	registration.Position.Sequence, _ = ParseRegistrationSequence(sequence)
 	registration.Position.Level, _ = ParseLevel(level)

@@ -135,6 +135,15 @@ func (s *scenarioRunner) line(line string) {
 		s.step(s.done(first, named))
 	case "vanish":
 		s.step(ClientVanished{Client: clientOf(named)})
+	case "clients": // the named units have ended, and the others are active
+		s.print("  read %v", s.machine.ClientUnits())
+		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named)})
+	case "primaries":
+		s.print("  %v", s.machine.Primaries())
+	case "missed":
+		for _, missed := range s.machine.View().MissedCallbacks {
+			s.print("  %s at %v, unreachable %t: %s", missed.Component, missed.Position, missed.IsUnreachable, missed.Reason)
+		}
 	case "buslost":
 		s.step(BusLost{})
 	case "members":

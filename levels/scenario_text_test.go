@@ -21,7 +21,7 @@ func actionText(action Action) string {
 	case Invoke:
 		return fmt.Sprintf("invoke %s at %v, tag %d, client %s, as %v in %v term %d%s%s", a.Registration.Component, a.Position,
 			a.Tag, a.Registration.Client, a.Info.Role, a.Info.State, a.Info.Term, flag(a.Noboot, ", noboot"), flag(a.Failover, ", failover")+flag(a.Resume, ", resume")) +
-			flag(a.Initial, ", initial") + flag(a.Peer.Node != "", fmt.Sprintf(": %s at %s %s", a.Peer.Node, a.Peer.Address, a.Peer.Event))
+			flag(a.CatchUp, ", catch-up") + flag(a.Initial, ", initial") + flag(a.Peer.Node != "", fmt.Sprintf(": %s at %s %s", a.Peer.Node, a.Peer.Address, a.Peer.Event))
 	case NotifyCanceled:
 		return fmt.Sprintf("notify canceled %v, last level %v, to %v", a.Sequence, a.LastLevel, a.Clients)
 	case StartUnits:
@@ -76,7 +76,7 @@ func noticeText(action Action) string {
 
 		return text
 	case ReportFailed:
-		if a.Participant.Position.Sequence.isNotification() && a.Policy == PolicyContinue {
+		if a.Run == 0 && a.Policy == PolicyContinue {
 			return fmt.Sprintf("report %s failed at %v: %s", a.Participant.Name, a.Participant.Position, a.Participant.Reason)
 		}
 		if a.Run == 0 && a.Participant.Kind == KindCallback {
@@ -88,6 +88,8 @@ func noticeText(action Action) string {
 
 		return fmt.Sprintf("report run %d: %v %s failed at %v: %s → %v", a.Run, a.Participant.Kind, a.Participant.Name,
 			a.Participant.Position, a.Participant.Reason, a.Policy)
+	case ReportMissed:
+		return fmt.Sprintf("report %s missed %v", a.Callback.Component, a.Callback.Position)
 	case ReportHeld:
 		return fmt.Sprintf("report run %d: held at %v: %s", a.Run, a.Position, a.Reason)
 	case ReportWaiting:

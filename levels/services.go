@@ -71,7 +71,7 @@ func (m *Machine) Services() []ServiceView {
 		if member.Component != "" {
 			list = append(list, ServiceView{
 				Name: member.Component, Kind: ServiceComponent, Unit: member.Unit, Node: m.state.Config.Node, Target: member.Target,
-				State: ServiceFailed, Reason: member.Reason, Wanted: true, Optional: member.Optional,
+				State: member.serviceState(), Reason: member.Reason, Wanted: true, Optional: member.Optional,
 			})
 		}
 	}
@@ -82,7 +82,7 @@ func (m *Machine) Services() []ServiceView {
 func (m *Machine) service(target Target, unit string, ended []MemberView) ServiceView {
 	last := m.outcomes[memberKey{target, unit}]
 	service := ServiceView{
-		Name: unit, Kind: ServiceUnit, Unit: unit, Node: m.state.Config.Node, Target: target, Wanted: m.activeTargets[target],
+		Name: unit, Kind: ServiceUnit, Unit: unit, Node: m.state.Config.Node, Target: target, Wanted: m.isWanted(target, unit),
 		State: ServiceStopped,
 	}
 	end := slices.IndexFunc(ended, func(v MemberView) bool { return v.Component == "" && v.Unit == unit && v.Target == target })

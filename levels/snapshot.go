@@ -22,7 +22,7 @@ func (m *Machine) View() *View {
 			view.Members = append(view.Members, known)
 		}
 	}
-	view.Pending = m.openInvocations()
+	view.Pending, view.MissedCallbacks = m.openInvocations(), m.missedCallbacks()
 	if run := m.state.Run; run != nil {
 		view.Run.Participants = run.visibleParticipants()
 	}
@@ -30,7 +30,7 @@ func (m *Machine) View() *View {
 	return view
 }
 
-// ViewSummary returns a View without Registrations, Members, Pending and the participants of the
+// ViewSummary returns a View without Registrations, Members, Pending, MissedCallbacks and the participants of the
 // run. Its cost does not depend on the number of clients and units.
 func (m *Machine) ViewSummary() *View {
 	view := &View{
@@ -50,7 +50,7 @@ func (m *Machine) ViewSummary() *View {
 		NodeHealth:    m.state.NodeHealth,
 		Compat:        m.state.Config.Compat,
 	}
-	view.MissingMembers = m.missingNow()
+	view.MissingMembers, view.StrayPrimaries = m.missingNow(), m.strayPrimaries()
 	if view.FailedPromote, view.GaveUp = m.backoff(), m.gaveUp(); view.FailedPromote != nil && view.FailedPromote.Active {
 		view.Barred = view.FailedPromote
 	}

@@ -25,9 +25,9 @@ func (m *Machine) stages(run *RunState, index int) []Stage {
 			stages = append(stages, startStage(ReadyTarget()))
 		}
 	case Demote:
-		stages = append(stages, m.demoteStages(run, index)...)
+		stages = append(stages, withLateStops(run, index, m.demoteStages(run, index))...)
 	case Shut:
-		stages = append(stages, m.shutStages(run, index)...)
+		stages = append(stages, withLateStops(run, index, m.shutStages(run, index))...)
 	case Disqualify:
 		if last && !run.SkipsRoleTargets {
 			stages = append(stages, plainStartStages(RoleOffline)...)
@@ -167,6 +167,22 @@ func (m *Machine) shutStages(run *RunState, index int) []Stage {
 	return stages
 }
 
+// stopIndex returns the index of the level at which demoteStages stops a target of the old role, or shutStages one of all roles.
+func (r *RunState) stopIndex(target Target) (index int, isStopped bool) {
+	started, isStopped := r.RoleLevelRange, r.Sequence == Demote && target.Group == r.From.String()
+	if r.Sequence == Shut {
+		started, isStopped = r.InitLevelRange, !r.StopsClients && isOfAllRoles(target)
+	}
+	switch at, inside := started.Index(target.Level); {
+	case target.Plain:
+		return 0, isStopped
+	case inside:
+		return min(started.Len()-1-at, r.LevelRange.Len()-1), isStopped
+	default:
+		return 0, false // the range has changed since its start
+	}
+}
+
 // clientStages stops the clients of the master among the units that a shut level stops.
 func (m *Machine) clientStages(run *RunState, index int) (stages []Stage) {
 	targets := slices.DeleteFunc(m.mirroredTargets(run, index), func(target Target) bool { // the targets of earlier levels are still active
@@ -302,7 +318,7 @@ func (m *Machine) unitStops(levelRange LevelRange) []UnitStop {
 // lastShutLevels returns the last shut level of each component that has one.
 func (m *Machine) lastShutLevels(levelRange LevelRange) map[string]int {
 	last := map[string]int{}
-	for _, registration := range m.state.Registrations {
+	for registration := range m.knownCallbacks() {
 		index, inside := levelRange.Index(registration.Position.Level)
 		if inside && registration.Position.Sequence == Shut {
 			last[registration.Component] = max(last[registration.Component], index)
@@ -315,7 +331,7 @@ func (m *Machine) lastShutLevels(levelRange LevelRange) map[string]int {
 // unitsOfComponents returns the configured unit of each component, or else the unit of its client.
 func (m *Machine) unitsOfComponents() map[string]string {
 	units := map[string]string{}
-	for _, registration := range m.state.Registrations {
+	for registration := range m.knownCallbacks() {
 		if registration.Unit != "" {
 			units[registration.Component] = registration.Unit
 		}

@@ -82,7 +82,7 @@ func (m *Machine) mayReplicate(unit string) bool {
 	unitOf := m.unitsOfComponents()
 
 	return m.wantedBy(RoleMaster, unit) && m.wantedBy(RoleVice, unit) && isService(unit) ||
-		slices.ContainsFunc(m.state.Registrations, func(r Registration) bool {
+		slices.ContainsFunc(slices.Collect(m.knownCallbacks()), func(r *Registration) bool {
 			return unitOf[r.Component] == unit && !r.Position.Sequence.isNotification()
 		})
 }

@@ -106,6 +106,8 @@ type Snapshot struct {
 	RetainedTerm Term `json:"kept_in,omitempty"`
 	// FormerMembers are units that have left an active target of a role, see formermembers.go.
 	FormerMembers []MemberView `json:"former,omitempty"`
+	// Callbacks is what outlasts a registration, see callback.go.
+	Callbacks callbackState `json:"callbacks,omitzero"`
 }
 
 // TargetMembers lists the units that a target wants.
@@ -189,6 +191,7 @@ type RunState struct {
 	EmptyPlainTargets []Target      `json:"plain"`
 	Levels            []LevelRecord `json:"levels"`
 	UnitStops         []UnitStop    `json:"unit_stops"`
+	LateStops         []plannedStop `json:"late_stops,omitempty"`
 }
 
 // Stage is one step of a level. It starts when the previous one has finished.
@@ -211,7 +214,7 @@ const (
 	StageInvoke                     // invoke callbacks and start the target of the sequence
 	StageStart                      // start a target
 	StageStop                       // stop a target
-	StageStopUnits                  // stop retained units, or units of components after their last shut level
+	StageStopUnits                  // stop some members of a target, retained units, or units of components
 )
 
 // ParticipantState adds the internal state of a participant.
@@ -241,6 +244,9 @@ type ParticipantState struct {
 	LateKills int    `json:"late_kills,omitempty"`
 	// RetryCause is the failure after which the participant was last tried again automatically.
 	RetryCause string `json:"retry_cause,omitempty"`
+	// IsAwaited marks a callback that is absent or must catch up first. HasStartedUnit means that the level has restarted its unit.
+	IsAwaited      bool `json:"awaited,omitempty"`
+	HasStartedUnit bool `json:"started_unit,omitempty"`
 }
 
 // Task is a start or stop of units whose TaskFinished is outstanding.
@@ -338,6 +344,7 @@ func (m *Machine) Save() Snapshot {
 	snapshot.NodeWatch = m.state.NodeWatch.clone()
 	snapshot.StoppedUnits = slices.Clone(m.state.StoppedUnits)
 	snapshot.FormerMembers = slices.Clone(m.state.FormerMembers)
+	snapshot.Callbacks = m.state.Callbacks.clone()
 	snapshot.Members, snapshot.Outcomes = nil, nil
 	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
 		snapshot.Members = append(snapshot.Members, TargetMembers{target, slices.Clone(m.members[target])})

@@ -122,6 +122,9 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 	if member = m.failIfMissed(participant.Target, member, false); !participant.Stop && succeededToStart(member.Outcome) {
 		m.clearFailedStart(member.Unit)
 	}
+	if participant.Stop && (member.Outcome == OutcomeDone || member.Outcome == OutcomeAlready) {
+		m.notePrimaryStopped(member.Unit)
+	}
 	if member.IsStuck && m.state.Recovery != nil {
 		m.ensureRestart(member.Unit).IsStuck = true
 	}
@@ -189,6 +192,11 @@ func (m *Machine) setMemberOutcome(target Target, member Member) {
 func (m *Machine) finishTask(ev TaskFinished) {
 	if m.selectSync(hasTask(ev.Task)) {
 		m.syncFinished(ev)
+
+		return
+	}
+	if start := m.state.Callbacks.Start; start != nil && start.ID == ev.Task {
+		m.finishReturn(ev)
 
 		return
 	}

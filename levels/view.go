@@ -28,6 +28,8 @@ type View struct {
 	Pending []InvocationView `json:"pending"`
 	// MissedCallbacks are the registered callbacks that have missed their level, or cannot be reached.
 	MissedCallbacks []MissedCallback `json:"missed_callbacks,omitempty"`
+	// StrayPrimaries has a demote callback of each component that may still be primary, although the mastership has ended.
+	StrayPrimaries []Registration `json:"-"`
 	// Syncing means that missing units of completed levels are being started.
 	Syncing bool `json:"syncing,omitempty"`
 	// Barred is set while this node takes no role because promote has failed on it. The status
@@ -115,6 +117,8 @@ type MemberView struct {
 	IsStopping bool `json:"-"`
 	// Component is set for an unhealthy component. Unit is then the unit of its client, if that is known.
 	Component string `json:"-"`
+	// IsUnready means that the component has not reported a failure, but is absent or has yet to catch up.
+	IsUnready bool `json:"-"`
 	// Optional means that the failure of the member does not make the node unfit for service.
 	Optional bool `json:"-"`
 	// OfMaster means that a target of the master wants the unit, whichever Target has started it.

@@ -37,6 +37,8 @@ type MasterMember struct {
 	IsIdle bool `json:"Idle,omitempty"`
 	// IsDeactivating reports whether a stop of the unit is in progress. A mount is active again if that fails.
 	IsDeactivating bool `json:"Deactivating,omitempty"`
+	// Primary is set for a unit that counts only while [RoleFiles.Primaries] names that service.
+	Primary string `json:",omitempty"`
 }
 
 // MasterMembers returns the master's targets and their members, sorted by name. It includes the

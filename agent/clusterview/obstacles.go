@@ -18,6 +18,8 @@ func DescribeLocal(view *levels.View, until func(*levels.PromoteBackoff) string,
 	switch run := view.Run; {
 	case run != nil && run.Phase == levels.PhaseHeld:
 		return gossipProblem(levels.ProblemHeld, fitReason("held: ", run.Reason, run.Step))
+	case len(view.StrayPrimaries) > 0:
+		return gossipProblem(levels.ProblemStrayUnits, truncate(view.StrayPrimaries[0].Component, 40)+" may still be primary")
 	case view.Barred != nil:
 		front := "promote failed, no role " + until(view.Barred) + ": "
 

@@ -40,6 +40,7 @@ func eventNames() map[string]levels.Event {
 		"RoleReleased":           levels.RoleReleased{},
 		"PeersObserved":          levels.PeersObserved{},
 		"NodesObserved":          levels.NodesObserved{},
+		"ClientUnitsObserved":    levels.ClientUnitsObserved{},
 		"ResetsCounted":          levels.ResetsCounted{},
 		"PauseObserved":          levels.PauseObserved{},
 		"InterruptionObserved":   levels.InterruptionObserved{},

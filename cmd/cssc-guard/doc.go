@@ -8,6 +8,7 @@
 //
 // guard.go watches the lease on one goroutine that never waits for another program. orderly.go stops the members
 // of an agent that has exited, termination.go is the forced termination, and survivors.go decides whether it has failed.
+// primaries.go adds the services that callbacks may have made primary.
 // systemdclient.go talks to PID 1 on separate goroutines, because PID 1
 // may be slow. host.go implements the interface host, the access to kernel and journal.
 //

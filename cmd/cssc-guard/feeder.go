@@ -194,7 +194,7 @@ func (f *feeder) hasShutDown(ctx context.Context) bool {
 	if isStopping, err := conn.Stopping(ctx); err != nil || !isStopping {
 		return false
 	}
-	members, err := conn.MasterMembersWith(ctx, unitNames(f.system.members().members))
+	members, err := f.system.systemd.read(ctx, conn, f.system.systemd.members.Load().ofTargets())
 
 	return err == nil && !slices.ContainsFunc(members, func(m units.MasterMember) bool {
 		return !holdsNothing(m) || m.Group != "" && f.system.populated(m.Group)

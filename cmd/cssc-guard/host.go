@@ -34,6 +34,8 @@ type systemHost struct {
 	removals chan []string
 	// disconnected reports whether the connections to PID 1 are closed or about to be.
 	disconnected bool
+	// primaries is what the agent had listed at the last call of members.
+	primaries []string
 	// interval is that of systemd's watchdog, or 0 if there is none.
 	interval time.Duration
 
@@ -105,8 +107,6 @@ func (w *systemHost) now() int64 { return w.timer.Now() }
 // wait sleeps at most an eighth of the lease, so a slowed CLOCK_BOOTTIME delays it little.
 func (w *systemHost) wait(until int64)            { w.timer.Wait(until) }
 func (w *systemHost) read() (lease.Record, error) { return w.record.Inspect() }
-
-func (w *systemHost) members() memberList { return *w.systemd.members.Load() }
 
 func (w *systemHost) requestList() {
 	w.disconnected = false

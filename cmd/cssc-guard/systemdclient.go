@@ -205,11 +205,11 @@ func (s *systemdClient) execute(ctx context.Context, q *requestQueue, p pendingR
 func (s *systemdClient) list(ctx context.Context) error {
 	var former []string
 	if !s.isOutdated {
-		former = unitNames(s.members.Load().members)
+		former = s.members.Load().ofTargets()
 	}
 	s.awaitsList.Store(true)
 	since := s.now()
-	members, err := s.listQueue.conn.MasterMembersWith(ctx, former)
+	members, err := s.read(ctx, s.listQueue.conn, former)
 	if err != nil {
 		return err
 	}

@@ -603,6 +603,7 @@ address-conflict    warning  another machine answers for an address of the maste
 address-unresolved  warning  the host name of a node cannot be resolved
 alert-failed        warning  the command or unit of an alert has failed
 awaits-stop         error    the master starts nothing until an earlier one is known to have stopped
+callback-unreached  warning  a callback is never called, because its unit does not run at that level
 cannot-vote         error    a voter cannot save a vote
 checker-failed      warning  cssc-check.service does not answer, so the checks are unknown
 config-differs      warning  the configurations of two nodes differ
@@ -678,7 +679,7 @@ state-damaged       warning  a state file was damaged and is not used, or was re
 state-lags          warning  the cluster state of the node stays behind the master's
 state-unwritable    error    a file in /run/cssc or /var/lib/cssc cannot be written
 status-shortened    warning  the status of another node was too long for a response
-stray-units         error    units or resources run without their role
+stray-units         error    units or resources run without their role, or a program may still be primary
 system-stopping     warning  the operating system is shutting down
 systemd-failed      error    the agent cannot communicate with systemd
 target-stopped      error    a target was stopped, but not by the agent

@@ -36,6 +36,7 @@ type RoleFiles interface {
 	Create() (isNew bool, err error)
 	Set(role levels.Role, exists bool) error
 	SetDemoting(isDemoting bool) error
+	SetPrimaries(units []string) error
 	RecordGenerated() (isNew bool, err error)
 	SetEnvironment(environment []string) error
 	SetNonlocalBind(family string, isAllowed bool) error

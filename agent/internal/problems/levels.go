@@ -2,6 +2,7 @@ package problems
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -51,6 +52,26 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 	}
 	if more := len(failed) - maxNamedUnits; more > 0 {
 		r.Put(memberTopic+"~", Of(advice.MoreMembersFailed, more))
+	}
+}
+
+// ApplyCallbacks adds the programs that may still be primary, and the callbacks that cannot be reached, to the problems of a status.
+func (r *Registry) ApplyCallbacks(view *levels.View) {
+	for _, stray := range view.StrayPrimaries[:min(len(view.StrayPrimaries), maxNamedUnits)] {
+		where := ""
+		if stray.PID != 0 {
+			where = fmt.Sprintf(", process %d", stray.PID)
+		}
+		if stray.Unit != "" {
+			where += " in " + stray.Unit
+		}
+		r.Put("primary "+stray.Component, Of(advice.StrayPrimary, stray.Component, where).WithUnit(stray.Unit))
+	}
+	for _, missed := range view.MissedCallbacks[:min(len(view.MissedCallbacks), maxNamedUnits)] { // the unreachable ones come first
+		if missed.IsUnreachable && !view.Compat.Has(levels.CompatAllowUnreachedCallbacks) {
+			problem := Of(advice.CallbackUnreached, missed.Component, missed.Position, missed.Reason)
+			r.Put(fmt.Sprint("callback ", missed.Component, " ", missed.Position), problem.WithUnit(missed.Unit))
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
@@ -36,6 +37,8 @@ type Query struct {
 	// Observed are the units that should be active, and Ended those of them that are not.
 	Observed []string
 	Ended    []levels.Member
+	// Clients are units with callbacks whose state the levels need, also during a run.
+	Clients levels.ClientUnitsObserved
 	// Suspects are units that should not be active, and Active is the result of agent.Units.Active for them.
 	Suspects []string
 	Active   map[string]bool
@@ -82,8 +85,10 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	if q.Err == nil && len(q.Suspects) > 0 {
 		q.Active, _ = units.Active(ctx, q.Suspects) // the next resync tries again
 	}
-	if q.Err == nil && len(q.Observed) > 0 {
-		q.Ended, q.Err = units.Ended(ctx, q.Observed)
+	if q.Err == nil && len(q.Observed)+len(q.Clients.Units) > 0 { // in one call, because it sets the units to watch
+		q.Ended, q.Err = units.Ended(ctx, Union(q.Observed, q.Clients.Units))
+		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })
+		q.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Observed, m.Unit) })
 	}
 	if q.Err == nil && len(q.Reporters) > 0 {
 		q.Reported, _ = units.StatusTexts(ctx, q.Reporters) // the next resync tries again

@@ -2,6 +2,7 @@
 package resync
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/timers"
@@ -24,6 +25,8 @@ type Schedule struct {
 	hasRun                           func() bool
 	at                               levels.Instant
 	isEnabled, isRequested, isActive bool
+	// clients is the last list of WatchClients.
+	clients []string
 }
 
 // New returns a schedule that has no deadline before Enable.
@@ -40,9 +43,20 @@ func (s *Schedule) Request() { s.isRequested = true }
 // Within brings the next resync forward.
 func (s *Schedule) Within(delay time.Duration) { s.at = min(s.at, s.clock().Add(delay)) }
 
+// WatchClients sets the units with callbacks for whose state a level may wait. They are read at once, and after each change.
+func (s *Schedule) WatchClients(units []string) {
+	if slices.ContainsFunc(units, func(unit string) bool { return !slices.Contains(s.clients, unit) }) {
+		s.Request()
+	}
+	s.clients = units
+}
+
+// Clients returns the last list of WatchClients.
+func (s *Schedule) Clients() []string { return s.clients }
+
 // NoteChange plans a resync for a change of units. During a run each started unit is a change, so they share one resync.
 func (s *Schedule) NoteChange() {
-	if s.hasRun() {
+	if s.hasRun() && len(s.clients) == 0 {
 		s.Within(BusyInterval)
 	} else {
 		s.Request()

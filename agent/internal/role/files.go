@@ -2,6 +2,7 @@ package role
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -18,6 +19,8 @@ type roleFiles struct {
 	port port.RoleFiles
 	// isDemoting is nil unless the state of that file is known.
 	isDemoting *bool
+	// primaries is nil unless the list for the guard is known.
+	primaries *[]string
 
 	// exists holds what is known of the files; the others are written at the next update.
 	exists map[levels.Role]bool
@@ -73,13 +76,33 @@ func (r *Role) setDemoting(isDemoting bool) (err error) {
 	return err
 }
 
-// UpdateFiles must be called before the first unit of a new role is started.
+func (r *Role) setPrimaries(units []string) (err error) {
+	if known := r.files.primaries; known == nil || !slices.Equal(*known, units) {
+		if r.files.primaries, err = nil, r.files.port.SetPrimaries(units); err == nil {
+			r.files.primaries = new(units)
+		}
+	}
+
+	return err
+}
+
+// UnguardedError returns an error if the guard would not end a unit that a callback is about to make primary.
+func (r *Role) UnguardedError(unit string) error {
+	if r.files.primaries == nil && slices.Contains(r.Levels.Primaries(), unit) {
+		return r.files.err
+	}
+
+	return nil
+}
+
+// UpdateFiles must be called before the first unit of a new role is started, and before its first callback.
 func (r *Role) UpdateFiles() {
 	r.Disk.SetMaster(r.Levels.MayRunUnitsOf(levels.RoleMaster))
 	r.updateNonlocalBind()
 	r.updateEnvironment()
 	mayLead := r.MayLead(r.election.Machine.Lease(), r.LeaseClock())
 	r.files.err = errors.Join(
+		r.setPrimaries(r.Levels.Primaries()),
 		r.setDemoting(r.Levels.StopsMasterUnits()),
 		r.setFile(levels.RoleMaster, r.Levels.MayRunUnitsOf(levels.RoleMaster) && mayLead && !r.units.IsLeftToSystemd),
 		r.setFile(levels.RoleVice, r.Levels.MayRunUnitsOf(levels.RoleVice) && !r.units.IsLeftToSystemd),
@@ -93,7 +116,7 @@ func (r *Role) CheckFiles(mustReload bool) {
 	r.files.mustReload = r.files.mustReload || mustReload
 	r.OpenFiles(true)
 	clear(r.files.exists)
-	r.files.environment, r.files.isDemoting = roleEnvironment{}, nil
+	r.files.environment, r.files.isDemoting, r.files.primaries = roleEnvironment{}, nil, nil
 	r.UpdateFiles()
 	if !r.files.mustReload || r.Tasks.IsRunning(callConditions) {
 		return

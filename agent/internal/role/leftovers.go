@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -25,6 +26,19 @@ const leftoverTask = levels.TaskID(math.MaxInt32)
 
 // IsStopAtWork reports whether a unit of the mastership is stopping within its own time, which may be its last save.
 func (r *Role) IsStopAtWork() bool { return r.isStopAtWork }
+
+// MayBeEndingUnits reports whether the agent or the guard may be killing the units of a mastership. Their state then says nothing about
+// what an operator wants, and a start could be undone.
+func (r *Role) MayBeEndingUnits() bool {
+	if r.Tasks.IsRunning(unitwork.CallKill) {
+		return true
+	}
+	if r.View.Role == levels.RoleMaster {
+		return !r.IsMaster()
+	}
+
+	return r.HasLeftovers()
+}
 
 // Observe passes an action of the levels on.
 func (r *Role) Observe(action levels.Action) {

@@ -222,9 +222,9 @@ func (u *Units) Kill(action election.KillMembers) {
 	})
 }
 
-// MasterMembers lists the units that only a master runs, sorted.
+// MasterMembers lists the units that only a master runs, and those that callbacks may have made primary, sorted.
 func (u *Units) MasterMembers() []string {
-	units := u.Levels.FormerMembers(levels.RoleMaster)
+	units := append(u.Levels.FormerMembers(levels.RoleMaster), u.Levels.Primaries()...)
 	for _, target := range u.TargetsOf(levels.RoleMaster) {
 		units = append(units, u.Members[target]...)
 	}

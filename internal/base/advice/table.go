@@ -425,3 +425,16 @@ const (
 	AllNeedMaster      = "%w: the default group has no master to coordinate it; run on each node instead: cssc shutdown --force"
 	GroupCannotRemove  = "%w: no other master answers that could take the vote of %s; see: cssc status --group %s"
 )
+
+// Callbacks that were not called.
+const (
+	catchUp             = "let the registration catch up (option catch-up)"
+	CallbackLate        = "it registered after the node had passed that level; unless the program finds out its role by itself, " + catchUp
+	CallbackWithoutInit = "the node took its role in init, where the component has no callback; register for init too, or " + catchUp
+	CallbackBeforeStart = "%s starts only at %v; add the service with --level %v or lower, or " + catchUp
+	CallbackAfterStop   = "%s stops at level %v, before a unit of a lower level; register for level %[2]v or lower, or add the service with --level 0"
+	CallbackWithoutRole = "%s has stopped with its role by then; add the service with --role all --level 0, or do the work in demote"
+	CallbackOverdue     = "its service runs, but has not registered again; run: systemctl restart %s; if it has no callbacks any more, stop and start it"
+	CallbackUnreached   = "[callback-unreached] the callback of %s at %v is never called: %s"
+	StrayPrimary        = "[stray-units] %s may still be primary: its demote has not succeeded, and the agent has not ended it; restart or end that program%s"
+)

@@ -108,6 +108,7 @@ func (f *feature) hold() mastership.Hold {
 
 func (*feature) describe(report *host.Report) {
 	report.Found.ApplyEnded(&report.View)
+	report.Found.ApplyCallbacks(&report.View)
 	report.Found.ApplyPeerStrays(report.Nodes)
 }
 

@@ -1,0 +1,187 @@
+package levels
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/base/names"
+)
+
+// A registration ends with its connection, but the program behind it has a role, and may come back. So the machine also tracks
+//
+//   - the callbacks of programs that restart or reconnect (callback_absent.go),
+//   - the calls that a program has missed, or will catch up (callback_catchup.go),
+//   - the programs that may be primary (callback_primary.go), and
+//   - whether a unit runs at the levels of its callbacks (callback_reach.go).
+
+// callbackState holds that knowledge. Each list has at most one entry for a component and a position.
+type callbackState struct {
+	Absent   []absentCallback `json:"absent,omitempty"`
+	Missed   []MissedCallback `json:"missed,omitempty"`
+	CatchUps []catchUp        `json:"catch_ups,omitempty"`
+	// Registering says until when each client may add a lower level before it is called.
+	Registering map[ClientID]Instant `json:"registering,omitempty"`
+	// Undemoted are the demote callbacks that have not succeeded since this node became master.
+	Undemoted []Registration `json:"undemoted,omitempty"`
+	// Returning are the units to start again if they turn out to be down. Start is such a start in progress.
+	Returning []string `json:"returning,omitempty"`
+	Start     *Task    `json:"start,omitempty"`
+}
+
+// clone makes empty lists nil, as a round trip through JSON does.
+func (s *callbackState) clone() callbackState {
+	copied := callbackState{
+		Absent: slices.Concat(s.Absent), Missed: slices.Concat(s.Missed), CatchUps: slices.Concat(s.CatchUps),
+		Undemoted: slices.Concat(s.Undemoted), Returning: slices.Concat(s.Returning), Start: clone(s.Start),
+	}
+	if len(s.Registering) > 0 {
+		copied.Registering = maps.Clone(s.Registering)
+	}
+
+	return copied
+}
+
+func (r *Registration) key() registrationKey { return registrationKey{r.Component, r.Position} }
+
+// isTracked excludes the notifications, and the adapters, which keep their primary safe by themselves.
+func (m *Machine) isTracked(r *Registration) bool {
+	isAdapter := r.Unit == names.PostgreSQLUnit || strings.HasPrefix(r.Unit, names.DRBDUnitPrefix) || r.Component == names.GroupsComponent
+
+	return m.state.Config.TracksCallbacks && !r.Position.Sequence.isNotification() && !isAdapter
+}
+
+// isOwnService reports whether a client's unit is a service of its own. Without pam_systemd, a login runs in the unit of its server.
+func isOwnService(unit string) bool {
+	name := unit[:strings.IndexAny(unit+".", "@.")]
+	runsOthers := strings.HasSuffix(name, "getty") || slices.Contains([]string{"ssh", "sshd", "dropbear", "cron", "crond", "atd"}, name)
+
+	return stoppable(unit) && !runsOthers && !names.IsInstance(unit, names.HooksUnit)
+}
+
+// isOptionalCallback reports whether continue is set for the callback or for its unit.
+func (m *Machine) isOptionalCallback(r *Registration) bool {
+	return m.state.Config.Components[r.Unit].OnFailure == PolicyContinue ||
+		m.isMadeOptional(&ParticipantState{Participant: Participant{Name: r.Component, Position: r.Position}, Registration: *r})
+}
+
+// lastingTargets returns the targets that keep a unit running, the lowest first. A unit with one is a service of the cluster.
+func (m *Machine) lastingTargets(unit string) (targets []Target) {
+	if m.targetByUnit[unit] == 0 {
+		return nil
+	}
+	for target := range m.members {
+		if !target.Momentary() && m.wants(target, unit) {
+			targets = append(targets, target)
+		}
+	}
+	slices.SortFunc(targets, compareHeights)
+
+	return targets
+}
+
+// activeTarget returns the lowest target for which the unit runs now.
+func (m *Machine) activeTarget(unit string) (Target, bool) {
+	for _, target := range m.lastingTargets(unit) {
+		if m.isWanted(target, unit) {
+			return target, true
+		}
+	}
+
+	return Target{}, false
+}
+
+// isSwitchedOff reports whether a service of the cluster is not meant to run in the present state of the node.
+func (m *Machine) isSwitchedOff(unit string) bool {
+	if _, isActive := m.activeTarget(unit); isActive || len(m.lastingTargets(unit)) == 0 {
+		return false
+	}
+	isBetweenRoles := m.state.Role.Leads() && m.wantedBy(RoleMaster, unit) && m.wantedBy(RoleVice, unit)
+
+	return !isBetweenRoles && !slices.Contains(m.state.RetainedUnits, unit)
+}
+
+// trackRegistration compares a new registration with what is remembered of it. A process that has only lost the bus still has its role.
+func (m *Machine) trackRegistration(r *Registration) {
+	if !m.isTracked(r) {
+		return
+	}
+	before := m.absent(r.key())
+	wasAbsent, isSameProcess := before != nil, before != nil && before.HasLostBus && before.PID == r.PID
+	if isSameProcess && r.Unit == "" { // systemd may not be back on the bus yet
+		r.Unit = before.Unit
+	}
+	if wasAbsent && !isSameProcess {
+		m.forgetMissed(r.key())
+		if m.state.Role != RoleMaster && before.PID != r.PID {
+			m.noteDemoted(r.key())
+		}
+	}
+	m.noteReturn(r)
+	m.notePrimary(r, wasAbsent)
+	if !isSameProcess {
+		m.noteLateStart(r, wasAbsent)
+	}
+}
+
+// forgetCallback drops all that is known of a callback.
+func (m *Machine) forgetCallback(key registrationKey) {
+	m.forgetAbsent(key)
+	m.forgetMissed(key)
+	m.noteDemoted(key)
+}
+
+// callbackWake returns the earliest deadline of the tracking, or 0.
+func (m *Machine) callbackWake() (at Instant) {
+	state := &m.state.Callbacks
+	for i := range state.Absent {
+		at = at.Earlier(state.Absent[i].Until)
+	}
+	for i := range state.CatchUps {
+		at = at.Earlier(state.CatchUps[i].RetryAt)
+	}
+	for _, until := range state.Registering {
+		at = at.Earlier(until)
+	}
+
+	return at
+}
+
+// unreadyComponents returns the components that do not have the node's role, one entry for each. It has failed or is waiting.
+func (m *Machine) unreadyComponents() (members []MemberView) {
+	state := &m.state.Callbacks
+	if len(state.CatchUps)+len(state.Absent) == 0 {
+		return nil
+	}
+	isListed := map[string]bool{}
+	add := func(r *Registration, outcome Outcome, reason string) {
+		if isListed[r.Component] || m.hasEnded(r.Unit) || m.unwellIndex(r.Client, r.Component) >= 0 {
+			return
+		}
+		member := MemberView{Component: r.Component, Unit: r.Unit, Outcome: outcome, Reason: reason, Ended: true, IsUnready: true}
+		member.Target, member.Optional = Target{Group: Init.String(), Level: r.Position.Level}, m.isOptionalCallback(r)
+		if outcome == OutcomeFailed && m.state.Role.Leads() {
+			member.Target.Group = m.state.Role.String()
+		}
+		isListed[r.Component], members = true, append(members, member)
+	}
+	for i := range state.CatchUps {
+		if c := &state.CatchUps[i]; c.Failure != "" {
+			add(&c.Registration, OutcomeFailed, c.Failure)
+		}
+	}
+	for i := range state.Absent {
+		switch a := &state.Absent[i]; {
+		case !a.CatchUp && !a.servesRole():
+		case a.IsOverdue && m.mustReturn(a):
+			add(&a.Registration, OutcomeFailed, overdueReason(a))
+		case !a.IsOverdue && !a.HasLostBus && (a.CatchUp || m.mustReturn(a)):
+			add(&a.Registration, OutcomeWaiting, reasonAbsent)
+		}
+	}
+	for i := range state.CatchUps {
+		add(&state.CatchUps[i].Registration, OutcomeWaiting, reasonCatchingUp)
+	}
+
+	return members
+}

@@ -1,0 +1,265 @@
+package levels
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+)
+
+// The callbacks of a service are remembered when its connection ends, and their levels wait for it. The state of its unit tells whether it
+// will come back: one that was stopped on purpose is forgotten.
+
+const reasonAbsent = "it has not registered again"
+
+// ClientUnitsObserved reports the state of Units, which are the Machine.ClientUnits at the time of the reading. Unlike MembersEnded it
+// also counts during a run. The owner sends none while it or the guard may be ending the units of a mastership.
+type ClientUnitsObserved struct {
+	Units []string
+	// Ended are those that are not active, as in MembersEnded.
+	Ended []Member `json:",omitempty"`
+}
+
+func (ClientUnitsObserved) event() {}
+
+// absentCallback is a registration whose connection has ended.
+type absentCallback struct {
+	Registration
+
+	// HasLostBus means that the process is not known to have ended.
+	HasLostBus bool `json:"lost_bus,omitempty"`
+	// Failure is why its unit is down, if systemd does not restart it.
+	Failure string `json:"failure,omitempty"`
+	// IsReplaced means that its unit has registered other callbacks since, as a new version with other levels would.
+	IsReplaced bool `json:"replaced,omitempty"`
+	// Until is when it is forgotten or becomes overdue. That time runs only while its unit is active.
+	Until     Instant `json:"until,omitempty"`
+	IsOverdue bool    `json:"overdue,omitempty"`
+}
+
+func overdueReason(a *absentCallback) string {
+	return fmt.Sprintf(advice.CallbackOverdue, shell.Quote(a.Unit))
+}
+
+func (m *Machine) absent(key registrationKey) *absentCallback {
+	for i := range m.state.Callbacks.Absent {
+		if a := &m.state.Callbacks.Absent[i]; a.key() == key {
+			return a
+		}
+	}
+
+	return nil
+}
+
+func (m *Machine) hasAbsent(position Position) bool {
+	return slices.ContainsFunc(m.state.Callbacks.Absent, func(a absentCallback) bool { return a.Position == position })
+}
+
+func (m *Machine) forgetAbsent(key registrationKey) {
+	m.state.Callbacks.Absent = slices.DeleteFunc(m.state.Callbacks.Absent, func(a absentCallback) bool { return a.key() == key })
+}
+
+// mustReturn reports whether a lasting absence is a fault. A service may well close its connection after its init.
+func (m *Machine) mustReturn(a *absentCallback) bool {
+	return !a.IsReplaced && len(m.lastingTargets(a.Unit)) > 0 && (a.Position.Sequence != Init || a.CatchUp || a.HasLostBus)
+}
+
+// rememberClients precedes the removal of the registrations whose connection has ended.
+func (m *Machine) rememberClients(hasEnded func(Registration) bool, hasLostBus bool) {
+	for _, r := range m.state.Registrations {
+		a := absentCallback{Registration: r, HasLostBus: hasLostBus, Until: m.now.Add(blockedDelay)}
+		switch {
+		case !hasEnded(r), !m.isTracked(&r):
+		case !a.HasLostBus && !isOwnService(r.Unit), len(m.state.Callbacks.Absent) >= m.state.Config.MaxRegistrations:
+			m.forgetCallback(r.key())
+		default:
+			if m.mustReturn(&a) || isOwnService(r.Unit) && (a.HasLostBus || r.CatchUp) {
+				a.Until = m.returnDeadline()
+			}
+			m.state.Callbacks.Absent = append(m.state.Callbacks.Absent, a)
+		}
+	}
+}
+
+func (m *Machine) returnDeadline() Instant {
+	return m.now.Add(max(m.state.Config.RegistrationTimeout, blockedDelay))
+}
+
+// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get blockedDelay.
+func (m *Machine) noteReturn(r *Registration) {
+	m.forgetAbsent(r.key())
+	for i := range m.state.Callbacks.Absent {
+		if a := &m.state.Callbacks.Absent[i]; a.Component == r.Component || a.Unit == r.Unit && !a.HasLostBus {
+			a.IsReplaced, a.IsOverdue, a.Failure, a.Until = true, false, "", m.now.Add(blockedDelay)
+		}
+	}
+}
+
+// expireAbsent forgets the callbacks that need not come back. One that may have left a primary behind stays until its unit has stopped.
+func (m *Machine) expireAbsent() {
+	state := &m.state.Callbacks
+	state.Returning = slices.DeleteFunc(state.Returning, m.isSwitchedOff)
+	for i := len(state.Absent) - 1; i >= 0; i-- {
+		a := &state.Absent[i]
+		if a.Until != 0 && m.now >= a.Until {
+			a.Until, a.IsOverdue = 0, true
+		}
+		isOver := a.IsOverdue && !m.mustReturn(a) || m.isSwitchedOff(a.Unit)
+		if isOver && (a.IsReplaced || a.Unit == "" || m.undemotedIndex(a.key()) < 0) {
+			m.forgetCallback(a.key())
+		}
+	}
+}
+
+// ClientUnits returns the units for which the machine needs ClientUnitsObserved, sorted.
+func (m *Machine) ClientUnits() []string {
+	state := &m.state.Callbacks
+	var units []string
+	for i := range state.Absent {
+		if unit := state.Absent[i].Unit; unit != "" && !slices.Contains(state.Returning, unit) {
+			units = append(units, unit)
+		}
+	}
+	if m.mayStartReturning() {
+		units = append(units, state.Returning...)
+	}
+	slices.Sort(units)
+
+	return slices.Compact(units)
+}
+
+func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
+	ended := map[string]Member{}
+	for _, member := range ev.Ended {
+		ended[member.Unit] = member
+	}
+	state := &m.state.Callbacks
+	for i := len(state.Absent) - 1; i >= 0; i-- {
+		a := &state.Absent[i]
+		switch member, hasEnded := ended[a.Unit]; {
+		case !slices.Contains(ev.Units, a.Unit), slices.Contains(state.Returning, a.Unit):
+		case hasEnded:
+			m.noteEndedClient(a, member)
+		case a.Until == 0 && !a.IsOverdue:
+			a.Failure, a.Until = "", m.returnDeadline()
+		}
+	}
+	m.startReturning(ev.Units, ended)
+}
+
+// noteEndedClient applies the state of a unit that is not active. A restart by the agent looks like a stop for a moment.
+func (m *Machine) noteEndedClient(a *absentCallback, member Member) {
+	interruption := cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption
+	isRestarted := m.isSyncing(a.Unit) || interruption.IsActive && slices.Contains(interruption.Units, a.Unit)
+	isStopped := member.Outcome == OutcomeDone && m.restartOf(a.Unit).StopReason == "" || m.IsFinishedScript(member)
+	switch {
+	case member.Outcome == OutcomeWaiting || isRestarted:
+		if !a.IsReplaced {
+			*a = absentCallback{Registration: a.Registration}
+		}
+	case isStopped, len(m.lastingTargets(a.Unit)) == 0:
+		m.forgetCallback(a.key())
+	default:
+		*a = absentCallback{Registration: a.Registration, Failure: reasonOf(member)}
+		if !m.mayEnd(&a.Registration) { // else the demote makes sure that no process is left
+			m.noteDemoted(a.key())
+		}
+	}
+}
+
+// awaitAbsent adds the absent callbacks of the level as participants. A required one has had its wait.
+func (m *Machine) awaitAbsent() {
+	run := m.state.Run
+	for _, a := range m.state.Callbacks.Absent {
+		if a.Position == run.position() && !slices.Contains(run.MissingComponents, a.Component) && !a.isGoneFor(run) {
+			m.await(m.addParticipant(ParticipantState{Participant: m.newCallbackParticipant(a.Component)}), a.Registration, reasonAbsent)
+		}
+	}
+}
+
+// isGoneFor reports whether a run goes on without the callback. A broken program must not keep its node from giving up a role.
+func (a *absentCallback) isGoneFor(run *RunState) bool {
+	return !run.startsServices() && (a.IsOverdue || a.Failure != "")
+}
+
+func (r *RunState) startsServices() bool { return r.Sequence == Init || r.Sequence == Promote }
+
+// await lets the level wait for a callback that cannot be invoked yet.
+func (m *Machine) await(i int, r Registration, reason string) {
+	m.closeInvocation(i)
+	p := &m.state.Run.Participants[i]
+	if p.Registration = r; m.isOptionalCallback(&r) {
+		p.Registration.OnFailure = PolicyContinue
+	}
+	limit := cmp.Or(m.effectiveTimeout(p), defaultTimeout)
+	if m.isForced(m.state.Run) {
+		limit = min(limit, secondAttemptLimit)
+	}
+	m.startParticipant(i, limit)
+	p.Reason, p.IsAwaited = reason, true
+}
+
+// followAwaited ends the waits that are over or in vain.
+func (m *Machine) followAwaited() {
+	run := m.state.Run
+	for i := 0; run != nil && i < len(run.Participants); i++ {
+		p := &run.Participants[i]
+		if !p.IsAwaited || p.Outcome != OutcomeRunning {
+			continue
+		}
+		r, isRegistered := m.registration(m.registrationByKey[p.Registration.key()])
+		switch failure := m.catchUpFailure(r.Client); {
+		case !isRegistered:
+			m.followAbsent(i)
+		case !m.mustCatchUp(&r):
+			m.invoke(i, r)
+		case failure != "":
+			m.failParticipant(i, failure)
+		}
+	}
+}
+
+// followAbsent decides about a callback for which the level waits. The recovery restarts no unit during a run, so the level does, once.
+func (m *Machine) followAbsent(i int) {
+	run := m.state.Run
+	p := &run.Participants[i]
+	a, unit := m.absent(p.Registration.key()), p.Registration.Unit
+	isReturning := slices.Contains(m.state.Callbacks.Returning, unit)
+	_, isWanted := m.activeTarget(unit)
+	switch {
+	case a == nil, m.isSwitchedOff(unit):
+		m.finishParticipant(i, OutcomeSkipped, "it was stopped, or no longer registers this callback")
+	case run.LostLease, m.unitsLeftToSystemd(), isReturning && !m.mayReturn():
+		m.finishParticipant(i, OutcomePassed, reasonAbsent)
+	case a.Failure == "", isReturning:
+	case !run.startsServices(), !isWanted:
+		m.finishParticipant(i, OutcomePassed, a.reason())
+	case !p.HasStartedUnit && m.mayRestartUnits() && !m.state.IsPaused && !m.isOptionalCallback(&a.Registration):
+		p.HasStartedUnit = true
+		m.state.Callbacks.Returning = append(m.state.Callbacks.Returning, unit)
+	default:
+		m.failParticipant(i, a.reason())
+	}
+}
+
+func (a *absentCallback) reason() string {
+	if a.Failure != "" {
+		return a.Unit + " has failed: " + a.Failure
+	}
+
+	return reasonAbsent
+}
+
+// noteUncalled records the absent callbacks without which the level has ended.
+func (m *Machine) noteUncalled() {
+	run := m.state.Run
+	for _, a := range m.state.Callbacks.Absent {
+		i, isParticipant := m.byComponent[a.Component]
+		if a.Position == run.position() && run.LevelInvoked && (!isParticipant || run.Participants[i].IsAwaited) {
+			m.forgetMissed(a.key())
+			m.miss(&a.Registration, a.reason())
+		}
+	}
+}

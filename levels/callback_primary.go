@@ -1,0 +1,207 @@
+package levels
+
+import (
+	"cmp"
+	"slices"
+)
+
+// A program with a demote callback may be primary from the moment at which its node is master, until all such callbacks have succeeded.
+// For that time its unit counts as one of the master, so it is ended if the lease ends or the demote goes on without it. The machine then
+// starts it again, as a standby.
+
+const reasonEnded = "it was ended because it had not demoted, and starts again as a standby"
+
+func (m *Machine) undemotedIndex(key registrationKey) int {
+	for i := range m.state.Callbacks.Undemoted {
+		if m.state.Callbacks.Undemoted[i].key() == key {
+			return i
+		}
+	}
+
+	return -1
+}
+
+func (m *Machine) noteDemoted(key registrationKey) {
+	if key.position.Sequence != Demote {
+		return
+	}
+	if i := m.undemotedIndex(key); i >= 0 {
+		m.state.Callbacks.Undemoted = slices.Delete(m.state.Callbacks.Undemoted, i, i+1)
+	}
+}
+
+func (m *Machine) notePrimaryStopped(unit string) {
+	m.state.Callbacks.Undemoted = slices.DeleteFunc(m.state.Callbacks.Undemoted, func(r Registration) bool { return r.Unit == unit })
+}
+
+// mayMakePrimaries reports whether the node is master, and has not begun to demote.
+func (m *Machine) mayMakePrimaries() bool {
+	return m.state.Role == RoleMaster && (m.state.Run == nil || m.state.Run.Sequence != Demote)
+}
+
+// notePrimary adds a new registration to the list.
+func (m *Machine) notePrimary(r *Registration, mayBeListed bool) {
+	if r.Position.Sequence == Demote && m.mayMakePrimaries() && m.isTracked(r) {
+		if mayBeListed {
+			m.noteDemoted(r.key())
+		}
+		m.state.Callbacks.Undemoted = append(m.state.Callbacks.Undemoted, *r)
+	}
+}
+
+// listPrimaries makes the list anew. It follows the start of a run, and a new configuration, which ends the replay of an earlier release.
+func (m *Machine) listPrimaries() {
+	if !m.mayMakePrimaries() {
+		return
+	}
+	m.state.Callbacks.Undemoted = nil
+	for r := range m.knownCallbacks() {
+		m.notePrimary(r, false)
+	}
+}
+
+func (m *Machine) mayEnd(r *Registration) bool {
+	return isOwnService(r.Unit) && !m.state.Config.Compat.Has(CompatSpareCallbackServices) && !m.isOptionalCallback(r)
+}
+
+// Primaries returns the units that count as the master's because their demote callbacks have not succeeded yet, sorted.
+func (m *Machine) Primaries() []string { return m.primariesOf(func(Level) bool { return true }) }
+
+func (m *Machine) primariesOf(matches func(Level) bool) (units []string) {
+	decided := "" // a program registers its callbacks in a row, and may have a thousand
+	for i := range m.state.Callbacks.Undemoted {
+		switch r := &m.state.Callbacks.Undemoted[i]; {
+		case r.Unit == decided, !matches(r.Position.Level):
+		case m.mayEnd(r):
+			decided, units = r.Unit, append(units, r.Unit)
+		case !isOwnService(r.Unit):
+			decided = r.Unit
+		}
+	}
+	slices.Sort(units)
+
+	return slices.Compact(units)
+}
+
+// strayPrimaries returns a callback of each component that may be primary although the mastership has ended.
+func (m *Machine) strayPrimaries() (strays []Registration) {
+	isMaster := m.state.Role == RoleMaster
+	if isMaster && !m.state.ElectionRole.Lost {
+		return nil
+	}
+	isListed := map[string]bool{}
+	for _, r := range m.state.Callbacks.Undemoted {
+		if !isListed[r.Component] && !m.isOptionalCallback(&r) && (!isMaster || !m.mayEnd(&r)) {
+			isListed[r.Component], strays = true, append(strays, r)
+		}
+	}
+
+	return strays
+}
+
+// endPrimaries stops the units whose callback at this level of a demote has not succeeded, before the lower levels lose what those use. It
+// reports whether there were any.
+func (m *Machine) endPrimaries() bool {
+	run := m.state.Run
+	if run.Sequence != Demote || !run.LevelInvoked || m.unitsLeftToSystemd() {
+		return false
+	}
+	units := m.primariesOf(func(level Level) bool { return level == run.level() || run.atLast() && level > run.LevelRange.Top })
+	units = slices.DeleteFunc(units, func(unit string) bool {
+		_, isTried := m.byMember[participantKey{Target{}, unit, true}]
+
+		return isTried
+	})
+	if len(units) > 0 {
+		m.planReturn(units)
+		m.runStage(Stage{Kind: StageStopUnits, Units: units, Kill: run.LostLease})
+	}
+
+	return len(units) > 0
+}
+
+// planReturn notes units that the agent or the guard may end. Their stop would otherwise look like that of an operator, and last.
+func (m *Machine) planReturn(units []string) {
+	for _, unit := range units {
+		staysDown := m.restartOf(unit).IsStopped || m.hasEnded(unit) && !m.mayRestartUnits()
+		if state := &m.state.Callbacks; !staysDown && !slices.Contains(state.Returning, unit) {
+			state.Returning = append(state.Returning, unit)
+		}
+	}
+}
+
+// mayReturn reports whether the node stays in the cluster, and is done with a mastership that has ended.
+func (m *Machine) mayReturn() bool {
+	run := m.state.Run
+	isDemoting := run != nil && run.Sequence == Demote || m.state.Role == RoleMaster && m.desiredRole() != RoleMaster
+
+	return !isDemoting && (m.state.State == StateUp || m.state.State == StateInitializing)
+}
+
+func (m *Machine) mayStartReturning() bool { return m.state.Callbacks.Start == nil && m.mayReturn() }
+
+// startReturning forgets the observed units that have kept running, and starts those of the lowest level that are down.
+func (m *Machine) startReturning(observed []string, ended map[string]Member) {
+	if !m.mayStartReturning() {
+		return
+	}
+	state := &m.state.Callbacks
+	state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool {
+		return slices.Contains(observed, unit) && ended[unit].Unit == ""
+	})
+	var units []string
+	var lowest Target
+	for _, unit := range state.Returning {
+		switch target, _ := m.activeTarget(unit); {
+		case ended[unit].Outcome == OutcomeWaiting, m.blocker(target, unit) != "":
+		case len(units) == 0 || height(target) < height(lowest):
+			lowest, units = target, []string{unit}
+		case height(target) == height(lowest):
+			units = append(units, unit)
+		}
+	}
+	if len(units) == 0 {
+		return
+	}
+	for _, unit := range units {
+		m.emit(ReportRestart{Unit: unit, Attempt: 1, Reason: "the role of the node needs its callbacks"})
+	}
+	// Units are started for a target. This one stays inactive.
+	state.Start = &Task{ID: m.nextTask(), Target: SequenceTarget(Position{Shut, Last}), Units: units, Since: m.now}
+	spared := slices.DeleteFunc(m.sparedUnits(&SyncState{FailedOnly: true}), func(unit string) bool { return slices.Contains(units, unit) })
+	m.emit(StartUnits{Task: state.Start.ID, Target: state.Start.Target, Units: units, Since: m.now, Spared: spared})
+}
+
+// finishReturn applies the result of that start. A member that has failed is left to the recovery.
+func (m *Machine) finishReturn(ev TaskFinished) {
+	state := &m.state.Callbacks
+	for _, member := range ev.Members {
+		state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return unit == member.Unit })
+		target, isWanted := m.activeTarget(member.Unit)
+		if !succeeded(member.Outcome) {
+			m.reportEnded(MemberView{Unit: member.Unit, Target: cmp.Or(target, ReadyTarget()), Reason: reasonOf(member)}, false)
+
+			continue
+		}
+		if isWanted {
+			m.setMemberOutcome(target, member)
+		}
+		for i, a := range state.Absent {
+			if a.Unit == member.Unit && !a.IsReplaced {
+				state.Absent[i] = absentCallback{Registration: a.Registration}
+			}
+		}
+	}
+	state.Start = nil
+}
+
+// withReturning describes the ended members that are about to return as restarting.
+func (m *Machine) withReturning(members []Member) []Member {
+	for i, member := range members {
+		if slices.Contains(m.state.Callbacks.Returning, member.Unit) {
+			members[i] = Member{Unit: member.Unit, Outcome: OutcomeWaiting, Reason: reasonEnded}
+		}
+	}
+
+	return members
+}

@@ -23,7 +23,8 @@ kill margin before the end of the lease, it
 . reports a unit that survives, and with *self_fence = "reboot"* in *cssc.toml*(5) reboots the node by force.
 
 That includes units that another role also wants, and every unit that has belonged to those targets since this node became master, unless it
-has moved to _init_. Units that start again without a lease are killed again.
+has moved to _init_. It also includes each service whose _demote_ callbacks have not succeeded yet, see *cssc-safety*(7). Units that start
+again without a lease are killed again.
 
 If the agent was stopped and is not back within _restart_grace_, the guard first asks systemd to stop those of the units that have a process,
 all at once, so that they can save their data. That delays the kill only on the last node of an _"available"_ pair, see *cssc-agent*(8).
@@ -132,8 +133,8 @@ soft_noboot=1. The guard cannot detect these cases.
 
 # FILES
 
-/run/cssc/lease
-	The lease, written by *cssc-agent*(8).
+/run/cssc/lease, /run/cssc/primaries
+	The lease, and the services that callbacks may have made primary. Both are written by *cssc-agent*(8).
 
 /run/cssc/guard\*, /run/cssc/forced-reboot, /var/lib/cssc/watchdog-\*, /var/lib/cssc/forced-reboot
 	The guard's own state, such as the count of resets by the watchdog.

@@ -26,7 +26,8 @@ The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happe
 - No other cluster manager takes the master's addresses. If a backup brings back the one from before a migration, the agent stops it when it
   reaches another node.
 - What an operator or a fence device states about a machine is true.
-- The master's work runs in its units, and ends when they are killed. For mounts and other work that may not, set *require_stopped*.
+- The master's work runs in its units or in system services with a _demote_ callback, and ends when they are killed. For mounts and other
+  work that may not, set *require_stopped*.
 - A service with data acknowledges only what its standbys have, and a service that can hang has a check.
 - Only the nodes have the cluster's key.
 - With *two_node = "available"*, the clients' network does not separate the nodes.
@@ -38,9 +39,12 @@ cssc-master-\*.target and cssc-master.target want, and the services in them from
 setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings. Only
 *two_node = "available"* weakens it: two nodes then have *two masters while the clients' network separates them*.
 
-It rests on two rules. A master acts only during its *lease*, so one that loses the majority stops serving, even if it is healthy. Whatever
-outlasts a lease ends by the *retirement* of that voter. _internals/voters.md_ under /usr/share/doc/cssc/docs has the protocol and its
-proof.
+The guarantee includes a system service that callbacks make primary: it counts as a unit of the master until all its _demote_ callbacks have
+succeeded. If the lease ends first, or the demote continues without one of them, the service is ended, and starts again as a standby.
+
+The guarantee rests on two rules. A master acts only during its *lease*, so one that loses the majority stops serving, even if it is
+healthy. Whatever outlasts a lease ends by the *retirement* of that voter. _internals/voters.md_ under /usr/share/doc/cssc/docs has the
+protocol and its proof.
 
 The exception by default is *a stop that outlasts a lost lease on an unreachable node*: the next master starts when the lease has ended.
 With *require_stopped = true* it waits for the retirement instead.
@@ -406,8 +410,13 @@ lease under 1.8 s, a frozen node keeps it for 1.25 s after the last renewal. The
 machine that resumes may misdirect clients by old ARP answers, until the master's next announcement. Under a lease without an end, as in
 a pair without a witness, a frozen node keeps the address for up to 5.25 s, even if the lease has got an end in the 250 ms before.
 
-*Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes a service that only registers
-callbacks, a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
+*A primary that cssc does not end.* A program with callbacks is not ended in a login session, or with *spare_callback_services* in
+_[compat]_. If its demote has not succeeded, the status fails and says that it may still be primary. An optional component, and one without a
+_demote_ callback, is neither ended nor reported. Ending *cssc run-callback* ends only what runs in its unit.
+_Do:_ run the primary in the system service that registers its _demote_ callback, and run *cssc config end-compat* after an upgrade.
+
+*Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes
+a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
 second *su*. Nothing keeps a user from running a program directly, calling *mount*(8), or masking a unit's condition. A _[[resource]]_ that
 is started by hand can run for two minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes.
 _Do:_ put everything that must end with the role into its targets or its slice, see *cssc-units*(7), and leave it to *cssc*.

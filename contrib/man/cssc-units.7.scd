@@ -65,6 +65,9 @@ not be ordered After= one of a higher level; *cssc verify* names such units.
 At a shutdown the levels of init stop in reverse order, even without the agent. With the same number of levels in init and in shut, a unit
 stops at its mirror level, after the callbacks and units of that shut level.
 
+In shut and demote, a unit with a later callback stops after that callback instead, unless it would then outlive a unit of a lower level.
+A callback that this rule cannot reach is a problem of the status. When systemd stops the units without the agent, the rule does not apply.
+
 A service that a socket, a timer or a path of a level has started stops together with that unit, connections of a socket with Accept=yes
 included. If it belongs to a level itself, it stops with its own level.
 
@@ -81,8 +84,9 @@ has no lease, so there may briefly be two vices after a network cut.
 
 ## The stages of a level
 
-. The agent waits for required components and, in init, for the gate.
+. The agent waits for required components, for programs that catch up, and, in init, for the gate.
 . It invokes all callbacks and starts the level's own units, in parallel.
+. In the master's demote, it stops each service whose callback has not succeeded, because that may still be primary.
 . In init and promote, it starts the role's units of this level. In demote and shut, it stops the mirror level.
 . In shut, it stops the services of components that have no later shut level.
 
@@ -111,6 +115,13 @@ A callback that is registered while its level runs is invoked at once. A late an
 When a client disconnects, its registrations are removed and its open invocations fail, since nobody is left to answer. A restarted agent
 keeps the registrations, and sends the open invocations again with the same tags. After a restart of the bus, clients must register again,
 and open invocations wait for that up to their time limit.
+
+The agent remembers the callbacks of a system service, and their levels wait for them, see _levels.md_. A forced shutdown waits at most
+10 s. If the unit is active again and does not register within *registration_timeout*, a service of the cluster with a callback for its role
+is unhealthy, and holds up no demote. Any other service may have closed its connection on purpose, so it is forgotten: after that time if it
+has restarted, lost the bus or asked to catch up, and otherwise after 5 s.
+
+A program does not count as a system service in a scope or a user's manager, or in the unit of sshd, getty, cron or atd.
 
 While the master's promote is held, the higher levels of _reconnect_ wait without a time limit. For _node-change_, a node that has rebooted
 unnoticed is _lost_, and a change of address gives _left_ and _joined_. The return of a node that never noticed its own absence is reported

@@ -139,6 +139,7 @@ func (r *randomHistory) registered() Event {
 		Position:  Position{Sequence(rapid.IntRange(0, 6).Draw(r.t, "sequence")), r.level()},
 		OnFailure: Policy(rapid.IntRange(0, 4).Draw(r.t, "policy")),
 		Unit:      rapid.SampledFrom([]string{"", "x.service", "a.service", "s.scope"}).Draw(r.t, "unit"),
+		CatchUp:   rapid.Bool().Draw(r.t, "catch-up"),
 	}}
 }
 
@@ -437,7 +438,7 @@ func (r *randomHistory) finishAll() {
 		case r.releasing:
 			r.releasing = false
 			r.step(RoleReleased{})
-		case len(pending) > 0 && (pending[0].Position.Sequence.isNotification() || r.machine.View().Run.Phase != PhaseHeld):
+		case len(pending) > 0 && (pending[0].Position.Sequence.isNotification() || pending[0].CatchUp || r.machine.View().Run.Phase != PhaseHeld):
 			r.step(CallbackDone{Tag: pending[0].Tag, Client: pending[0].Registration.Client, OK: true})
 		case r.machine.wake() > 0 && r.unfinished():
 			r.now = max(r.now, r.machine.wake())

@@ -41,7 +41,7 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 	case "shutdown.timeout":
 		s.config.Recovery.ShutdownTimeout, _ = time.ParseDuration(value)
 	case "from":
-		s.config.Recovery.KeepsPolicies = value == "0.4"
+		s.config.Recovery.KeepsPolicies, s.config.TracksCallbacks = value == "0.4", value == "now"
 	case "keep_stopped_units":
 		s.config.Recovery.KeepsStops = value != "false"
 	case "stopped":

@@ -47,3 +47,13 @@ func TestVerdictNamesTheServiceForWhichAnAddressWaits(t *testing.T) {
 		t.Errorf("got %+v, want the journal of web.service", got)
 	}
 }
+
+func TestVerdictWaitsForAComponentThatCatchesUp(t *testing.T) {
+	t.Parallel()
+	status := &levels.Status{Services: []levels.ServiceView{
+		{Name: "store", Kind: levels.ServiceComponent, State: levels.ServiceStarting, Reason: "it is catching up", Wanted: true},
+	}}
+	if got := ServiceVerdict(status, func(string) bool { return true }); got.Failure != "" || got.Pending == "" {
+		t.Errorf("got %+v, want a wait", got)
+	}
+}

@@ -379,11 +379,15 @@ define play_demo
 endef
 
 .PHONY: demo
-demo: root ## a web page that survives a power cut, then more faults and PostgreSQL, in containers, as root
+demo: root ## a first callback, a web page that survives a power cut, then more faults and PostgreSQL, in containers, as root
 	$(call play_demo,all)
 
+.PHONY: demo-callback
+demo-callback: root ## only the first story of the README: a callback on one machine
+	$(call play_demo,callback)
+
 .PHONY: demo-web
-demo-web: root ## only the story of the README: nginx behind one address
+demo-web: root ## only the second story of the README: nginx behind one address
 	$(call play_demo,web)
 
 .PHONY: demo-cluster

@@ -13,7 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-// TestTrialReadmeOnEveryNodeGivesNoSecondMaster types the whole README on one node after the other, as a reader does who
+// TestTrialReadmeOnEveryNodeGivesNoSecondMaster types the README's cluster on one node after the other, as a reader does who
 // ignores the prompts. n3 is cut off meanwhile, as by a firewall. Commands may fail, but no two nodes may be master.
 func TestTrialReadmeOnEveryNodeGivesNoSecondMaster(t *testing.T) {
 	t.Parallel()
@@ -33,7 +33,7 @@ func TestTrialReadmeOnEveryNodeGivesNoSecondMaster(t *testing.T) {
 	}
 	l.Isolate(t, l.Nodes()[2])
 	for _, node := range l.Nodes() {
-		manual.Open(t, l, "README.md").TypeRestOn(node, check)
+		manual.OpenSection(t, l, "README.md", nginxSection).TypeRestOn(node, check)
 	}
 	l.Heal(t)
 

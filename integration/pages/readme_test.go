@@ -16,6 +16,9 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
+// nginxSection is the part of the README that sets up a cluster.
+const nginxSection = "nginx behind one address"
+
 // bootBareNodes boots three nodes without cssc. nginx runs on them, as after its installation, and root's home directory has
 // the packages that the other tests build too.
 func bootBareNodes(t *testing.T) *lab.Lab {
@@ -81,7 +84,8 @@ func requireSwitchoverUnderRequest(t *testing.T, l *lab.Lab, master *lab.Node) {
 // TestFiveCommandsSurviveAPowerCut
 //
 // Goal: the README leads from three bare nodes to a page that a client gets again after the master has lost its power.
-// Method: the README's commands install the built packages and set up Debian's nginx. Each node's page then has its name.
+// Method: the README's commands install the built packages, try a callback on the first node alone, and set up Debian's nginx.
+// Each node's page then has its name.
 func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 	t.Parallel()
 	followREADME(t, bootBareNodes(t))
@@ -89,7 +93,11 @@ func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 
 func followREADME(t *testing.T, l *lab.Lab) {
 	t.Helper()
-	manual.Open(t, l, "README.md").TypeRest()
+	reader := manual.Open(t, l, "README.md", "pc#", "n1#")
+	reader.TypeUntil(nginxSection)
+	harness.AwaitOutput(t, l.Nodes()[0], "state=down", "cssc", "status")
+	harness.Shell(t, l.Nodes()[0], "cssc start && cssc service remove hello --yes")
+	reader.TypeRest()
 	for _, node := range l.Nodes() {
 		node.WriteFile(t, "/var/www/html/index.html", node.Name)
 	}

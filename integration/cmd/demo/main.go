@@ -1,5 +1,6 @@
-// Command demo shows cssc on real nodes, with real output, in four stories:
+// Command demo shows cssc on real nodes, with real output, in five stories:
 //
+//   - callback: the commands of the README register a callback on one machine, which then shuts down and starts again.
 //   - web: the commands of the README put nginx behind one address, and the page survives a power cut.
 //   - cluster: the service pair of contrib/examples/tally goes through a switchover, a power cut, an isolated master, a lock, a
 //     rolling reboot and a shutdown of all nodes, while clients write all the time and nothing is lost.
@@ -25,7 +26,7 @@ import (
 const serviceLog = "/var/log/story"
 
 func main() {
-	stories := []string{"web", "cluster", "node", "database"}
+	stories := []string{"callback", "web", "cluster", "node", "database"}
 	suite := flag.String("suite", lab.Trixie, "the node's operating system: "+strings.Join(lab.Suites(), " or "))
 	which := flag.String("story", "all", strings.Join(stories, ", ")+", or all of them")
 	flag.Parse()
@@ -49,6 +50,9 @@ func main() {
 // play prepares what a story needs, and tells it.
 func (d *demo) play(story, suite string) {
 	switch story {
+	case "callback":
+		d.prepare(lab.WithNginx, suite)
+		d.callbackStory(suite)
 	case "web":
 		d.prepare(lab.WithNginx, suite)
 		d.webStory(suite)
@@ -110,7 +114,7 @@ func (d *demo) nodeStory(suite string) {
 func (d *demo) services() {
 	d.printf("Four services take part, each by one line in its unit file:")
 	d.unit("naming", "cssc-init-0.target", "Type=notify\n"+
-		"ExecStart=/usr/bin/cssc run-callback --component naming --init 1 --shut 0 -- /usr/lib/demo/naming\n")
+		"ExecStart=/usr/bin/cssc run-callback --component naming --catch-up --init 1 --shut 0 -- /usr/lib/demo/naming\n")
 	d.member("database", "cssc-init-1.target", "")
 	d.member("web", "cssc-init-2.target", "ExecStartPre=/usr/bin/cat /srv/web/index.html\n")
 	d.member("monitor", "cssc-ready.target", "")

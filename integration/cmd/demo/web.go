@@ -26,8 +26,8 @@ func (d *demo) webStory(suite string) {
 	l := lab.New(d.t)
 	manual.Boot(d.t, l, slices.Repeat([]lab.NodeConfig{{Suite: suite, Extra: lab.WithNginx}}, clusterSize))
 	d.printf("n1, n2 and n3 are containers with Debian %s, in which cssc and nginx are installed.", suite)
-	manual.Open(transcript{d.t}, l, "README.md", installation, "").TypeRest()
-	d.printf("nginx runs on all nodes, so only the address has to move. A service with data runs once, with the default --role master.")
+	manual.OpenSection(transcript{d.t}, l, "README.md", "nginx behind one address", installation, "").TypeRest()
+	d.printf("nginx runs on all nodes, so only the address has to move.")
 
 	d.chapter("Each node gets a page with its name")
 	for _, node := range l.Nodes() {

@@ -42,8 +42,8 @@ func (m *Machine) knownCallbacks() iter.Seq[*Registration] {
 	}
 }
 
-// planStops returns the stops of a demote or a shut, the lowest target first. It returns none if no member has a callback in the run.
-func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
+// callbackLevels returns the indexes of the levels at which the run calls each member.
+func (m *Machine) callbackLevels(run *RunState) map[string][]int {
 	calledAt := map[string][]int{}
 	for r := range m.knownCallbacks() {
 		index, inside := run.LevelRange.Index(r.Position.Level)
@@ -51,6 +51,13 @@ func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
 			calledAt[r.Unit] = append(calledAt[r.Unit], index)
 		}
 	}
+
+	return calledAt
+}
+
+// planStops returns the stops of a demote or a shut, the lowest target first. It returns none if no member has a callback in the run.
+func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
+	calledAt := m.callbackLevels(run)
 	if len(calledAt) == 0 {
 		return nil
 	}

@@ -12,13 +12,7 @@ import (
 
 // tick handles all deadlines that have passed.
 func (m *Machine) tick() {
-	const reason = "no answer within the time limit"
-	for i := range m.state.MasterCalls {
-		if call := &m.state.MasterCalls[i]; m.now >= call.Deadline {
-			m.endCatchUp(call, reason)
-		}
-	}
-	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, reason)
+	m.expireMasterCalls()
 	m.settleNodes()
 	if m.now >= m.state.RegisterUntil {
 		m.state.RegisterUntil = 0

@@ -126,6 +126,16 @@ func (m *Machine) endMasterCalls(ends func(*MasterCall) bool, reason string) {
 	m.state.MasterCalls = remaining
 }
 
+func (m *Machine) expireMasterCalls() {
+	const reason = "no answer within the time limit"
+	for i := range m.state.MasterCalls {
+		if call := &m.state.MasterCalls[i]; m.now >= call.Deadline {
+			m.endCatchUp(call, reason)
+		}
+	}
+	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, reason)
+}
+
 // masterCallDone applies a client's response, and reports whether it was for such a call.
 func (m *Machine) masterCallDone(ev CallbackDone) (found bool, err error) {
 	i := slices.IndexFunc(m.state.MasterCalls, func(c MasterCall) bool { return c.Tag == ev.Tag })

@@ -126,6 +126,6 @@ func SameMembers(a, b map[levels.Target][]string) bool {
 }
 
 // Union returns the units of all lists, sorted.
-func Union(lists ...[]string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+func Union(all ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(all...))))
 }

@@ -90,7 +90,8 @@ func causesFirst(a, b levels.ServiceView) int {
 
 func unitVerdict(node levels.NodeID, service levels.ServiceView) Verdict {
 	switch state := service.State; {
-	case (state == levels.ServiceStarting || state == levels.ServiceStopping) && (service.Reason == "" || service.Kind == levels.ServiceComponent):
+	case (state == levels.ServiceStarting || state == levels.ServiceStopping) && service.Reason == "",
+		state == levels.ServiceStarting && service.Kind == levels.ServiceComponent: // it registers or catches up
 		return Verdict{Pending: fmt.Sprintf("%s on %s", service.Name, node)}
 	case state == levels.ServiceStarting, state == levels.ServiceStopping, state == levels.ServiceFailed, state == levels.ServiceStopped:
 		return Verdict{

@@ -14,7 +14,7 @@ import (
 // The second node's rule also allows calls without a component, as the rules for version 0.3 had to.
 func TestTrialPolkitRuleForOneComponent(t *testing.T) {
 	t.Parallel()
-	p := newPorters(t, lab.WithPolkitPython)
+	p := newPorters(t, 2, lab.WithPolkitPython)
 	n1, n2 := p.Members()[0], p.Members()[1]
 	for node, more := range map[*lab.Node]string{n1: "", n2: " || !component"} {
 		node.WriteFile(t, "/etc/polkit-1/rules.d/50-porter.rules", `polkit.addRule(function(action, subject) {

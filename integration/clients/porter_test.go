@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ const porterNote = "/etc/porter/closed"
 
 func porterLanguages() []string { return []string{"c", "go", "python", "shell"} }
 
-// porters is a cluster of two nodes, one of each suite. Both run the example service in every language.
+// porters is a cluster with nodes of each suite. All run the example service in every language.
 type porters struct {
 	*lab.Cluster
 
@@ -29,9 +30,9 @@ type porters struct {
 	want map[string][]string
 }
 
-func newPorters(t *testing.T, extra lab.Extra) *porters {
+func newPorters(t *testing.T, size int, extra lab.Extra) *porters {
 	t.Helper()
-	p := &porters{lab.NewCluster(t, lab.ClusterConfig{Size: 2, Extra: extra, Mastership: fmt.Sprintf("lease = %q\n", harness.CalmLease)}), t, map[string][]string{}}
+	p := &porters{lab.NewCluster(t, lab.ClusterConfig{Size: size, Extra: extra, Mastership: fmt.Sprintf("lease = %q\n", harness.CalmLease)}), t, map[string][]string{}}
 	inC := harness.SourcePath(t, fixture.PorterFolder, "c")
 	if output, err := exec.CommandContext(t.Context(), "make", "-s", "-C", inC).CombinedOutput(); err != nil {
 		t.Fatalf("make -C %s: %v\n%s", inC, err, output)
@@ -105,6 +106,51 @@ func (p *porters) waitSettled(master, vice *lab.Node) {
 	lab.Eventually(p.t, harness.SettleLimit, master.Name+" to receive it", func() error { return harness.CheckMasterView(p.t.Context(), master, p.Members()) })
 }
 
+// kill kills the porters of a node, which systemd restarts.
+func (p *porters) kill(node *lab.Node) {
+	p.t.Helper()
+	node.Run(p.t, "systemctl", "kill", "--signal=KILL", "porter-*.service")
+}
+
+// waitDoors returns the node whose doors are all open, once that is another one than former. No door may be open on two nodes.
+func (p *porters) waitDoors(former *lab.Node) (master *lab.Node) {
+	p.t.Helper()
+	lab.Eventually(p.t, harness.SettleLimit, "the doors of a new master", func() (err error) {
+		for _, language := range porterLanguages() {
+			isOpen := func(node *lab.Node) bool { return node.ReadFile(p.t, "/run/porter-"+language+"/open") != "" }
+			at := slices.IndexFunc(p.Members(), func(node *lab.Node) bool { return node != former && isOpen(node) })
+			if at < 0 {
+				err = errors.New("no door of the porter in " + language)
+
+				continue
+			}
+			master = p.Members()[at]
+			if slices.ContainsFunc(p.Members(), func(node *lab.Node) bool { return node != master && isOpen(node) }) {
+				p.t.Fatalf("the door of the porter in %s is open on %s and on another node", language, master.Name)
+			}
+		}
+
+		return err
+	})
+
+	return master
+}
+
+// waitHealthy waits until cssc status --check passes on all nodes.
+func (p *porters) waitHealthy() {
+	p.t.Helper()
+	for _, node := range p.Members() {
+		lab.Eventually(p.t, harness.SettleLimit, node.Name+" is healthy", func() error {
+			output, code, err := node.Exec("cssc", "status", "--check")
+			if err == nil && code != 0 {
+				err = errors.New(output)
+			}
+
+			return err
+		})
+	}
+}
+
 // keepClosed writes the file that keeps the doors of a node closed.
 func (p *porters) keepClosed(node *lab.Node, reason string) {
 	p.t.Helper()
@@ -136,7 +182,7 @@ func (p *porters) registered(node *lab.Node) {
 // and a shutdown. All write the same log.
 func TestPortersBehaveAlike(t *testing.T) {
 	t.Parallel()
-	p := newPorters(t, lab.WithPython)
+	p := newPorters(t, 2, lab.WithPython)
 	n1, n2 := p.Members()[0], p.Members()[1]
 	p.keepClosed(n1, "the floor is wet")
 	p.Boot(t)
@@ -158,10 +204,9 @@ func TestPortersBehaveAlike(t *testing.T) {
 	p.waitSettled(n2, n1)
 
 	// A killed porter opens its door again after the restart.
-	for _, language := range porterLanguages() {
-		n2.Signal(t, "porter-"+language+".service", "KILL")
-	}
-	p.waitLog(n2, 2, "start master 2 done")
+	p.kill(n2)
+	p.waitLog(n2, 2, "catch-up init 0 master 2 done", "catch-up init last master 2 done",
+		"catch-up promote 0 master 2 done", "catch-up promote last master 2 done")
 	p.registered(n2)
 
 	p.promoteFails(n2, n1)
@@ -169,6 +214,28 @@ func TestPortersBehaveAlike(t *testing.T) {
 	n1.Run(t, "cssc", "shutdown", "--noboot", "--yes")
 	p.waitView(n1, "is down", func(view lab.View) bool { return view.State == "down" })
 	p.requireSameLog(n1, false, "shut 0")
+}
+
+// TestPortersKeepOneDoorOpen lets the master's porters refuse a catch-up, and then stops the agent of the next master.
+func TestPortersKeepOneDoorOpen(t *testing.T) {
+	t.Parallel()
+	p := newPorters(t, 3, lab.WithPython)
+	p.Boot(t)
+	first := p.waitDoors(nil)
+	p.waitHealthy()
+
+	p.keepClosed(first, "the key is lost")
+	p.kill(first)
+	second := p.waitDoors(first)
+	p.allowOpen(first)
+	p.waitHealthy()
+
+	second.Signal(t, harness.AgentUnit, "STOP")
+	p.waitDoors(second)
+	second.Signal(t, harness.AgentUnit, "CONT")
+	p.waitHealthy()
+	p.registered(second)
+	p.waitDoors(second)
 }
 
 // initFails makes all porters of a node fail, kills the agent, and retries.

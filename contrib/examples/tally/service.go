@@ -40,15 +40,15 @@ type levelTask struct {
 
 // levelTasks returns the work at each level. The last level follows all others of all services. A new primary
 // is complete after level 0, and accepts clients when everything else on the node is ready. An old one
-// rejects clients from level 0 on.
+// rejects clients from level 0 on. Demote is registered first, so that the agent can demote every primary.
 func (s *service) levelTasks() []levelTask {
 	return []levelTask{
+		{levels.Demote, 0, s.handOver},
+		{levels.Demote, levels.Last, s.stopServing},
 		{levels.Init, 0, s.takeRole},
 		{levels.Init, levels.Last, s.admit},
 		{levels.Promote, 0, s.takeRole},
 		{levels.Promote, levels.Last, s.admit},
-		{levels.Demote, 0, s.handOver},
-		{levels.Demote, levels.Last, s.stopServing},
 	}
 }
 
@@ -145,13 +145,10 @@ func serve(ctx context.Context, folder string) error {
 	running := make(chan error, 1)
 	go func() { running <- s.copy.Run(ctx, listener) }()
 	for _, d := range s.levelTasks() {
-		registration := dbusapi.Registration{Component: component, Sequence: d.sequence, Level: d.level}
+		registration := dbusapi.Registration{Component: component, Sequence: d.sequence, Level: d.level, CatchUp: true}
 		if err = client.Register(ctx, registration, s.handler(d)); err != nil {
 			return err
 		}
-	}
-	if err = s.catchUp(ctx); err != nil {
-		return err
 	}
 	// The level that started this unit waits for this, and then invokes the registered callbacks.
 	if _, err = daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
@@ -159,21 +156,4 @@ func serve(ctx context.Context, folder string) error {
 	}
 
 	return <-running
-}
-
-// catchUp is for a restarted service, which is not called again for levels that the node has passed. The
-// remaining levels of an active run will call it.
-func (s *service) catchUp(ctx context.Context) error {
-	status, err := s.cluster.status(ctx)
-	if err != nil || !status.Ready || status.Run != nil {
-		return err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	info := levels.Info{Node: status.Node, Role: status.Role, Term: status.Term}
-	if err = s.takeRole(ctx, info); err != nil {
-		return err
-	}
-
-	return s.admit(ctx, info)
 }

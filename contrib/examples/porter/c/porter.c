@@ -86,7 +86,7 @@ static int work(const cssc_callparam_t *call, char reason[REASON_SIZE])
 }
 
 /* cssc_dispatch() calls this at each level. Longer work belongs into another thread, which calls
-   cssc_done() at its end. */
+   cssc_done() at its end. Use one thread for all levels, so that no canceled work outlasts a demote. */
 static void level(const cssc_callparam_t *call, cssc_call_tag_t tag)
 {
     char reason[REASON_SIZE] = "", number[16] = "last";
@@ -97,7 +97,8 @@ static void level(const cssc_callparam_t *call, cssc_call_tag_t tag)
         (void)snprintf(number, sizeof number, "%d", call->level);
     }
     failed = work(call, reason);
-    if (append_log("%s %s %s %llu %s%s", sequences[call->sequence], number, roles[call->node_info->role],
+    if (append_log("%s%s %s %s %llu %s%s", (call->flags & CSSC_FLAG_CATCH_UP) != 0 ? "catch-up " : "",
+             sequences[call->sequence], number, roles[call->node_info->role],
              (unsigned long long)call->node_info->term, failed ? "failed: " : "done", reason) != 0 && !failed) {
         (void)snprintf(reason, sizeof reason, "write the log: %s", strerror(errno));
         failed = 1;
@@ -114,9 +115,9 @@ static int register_all(const char *component)
         cssc_sequence_t sequence;
         int level;
     } levels[] = {
+        {CSSC_DEMOTE, 0},  {CSSC_SHUT, 0}, /* first, so that the agent can close every door that opens */
         {CSSC_INIT, 0},    {CSSC_INIT, CSSC_LAST_LEVEL},
         {CSSC_PROMOTE, 0}, {CSSC_PROMOTE, CSSC_LAST_LEVEL},
-        {CSSC_DEMOTE, 0},  {CSSC_SHUT, 0},
     };
     cssc_regparam_t wanted;
     size_t i;
@@ -127,36 +128,10 @@ static int register_all(const char *component)
         wanted.callback_func = level;
         wanted.sequence = levels[i].sequence;
         wanted.level = levels[i].level;
-        if (cssc_register(&wanted) != CSSC_OK) {
+        if (cssc_register_catch_up(&wanted) != CSSC_OK) {
             (void)fprintf(stderr, "porter-c: %s\n", cssc_error_text());
             return -1;
         }
-    }
-    return 0;
-}
-
-/* Opens the door if this node is the ready master, because a restarted porter is not called again
-   for passed levels. During a promote or demote no master is ready, and cssc_dispatch() will call
-   the remaining levels. */
-static int catch_up(void)
-{
-    cssc_node_info_t here;
-    cssc_master_t master;
-    cssc_error_t error = cssc_master_ready(&master);
-
-    if (error == CSSC_EAGAIN) {
-        return 0;
-    }
-    if (error != CSSC_OK || cssc_node_info(&here) != CSSC_OK) {
-        (void)fprintf(stderr, "porter-c: %s\n", cssc_error_text());
-        return -1;
-    }
-    if (strcmp(master.node, here.node) != 0) {
-        return 0;
-    }
-    if (open_door(master.term) != 0 || append_log("start master %llu done", (unsigned long long)master.term) != 0) {
-        perror("porter-c: open");
-        return -1;
     }
     return 0;
 }
@@ -185,7 +160,7 @@ int main(int argc, char **argv)
     (void)sigaddset(&end, SIGTERM);
     (void)sigprocmask(SIG_BLOCK, &end, NULL);
     watched[0].fd = signalfd(-1, &end, SFD_CLOEXEC);
-    if (watched[0].fd < 0 || register_all(argv[1]) != 0 || catch_up() != 0) {
+    if (watched[0].fd < 0 || register_all(argv[1]) != 0) {
         return 1;
     }
     if (cssc_fd(&watched[1].fd) != CSSC_OK) {

@@ -29,7 +29,7 @@ type porter struct {
 	client *dbusapi.Client
 	// The files: the door, the note that keeps it closed, and the log.
 	door, closed, logFile string
-	// mu is held during work, because the start and a level may run at the same time.
+	// mu is held during work, so that a canceled promote ends before the demote starts.
 	mu sync.Mutex
 }
 
@@ -91,26 +91,17 @@ func (p *porter) level(ctx context.Context, call dbusapi.Invocation) {
 		if failure != nil {
 			word = "failed: " + failure.Error()
 		}
-		failure = errors.Join(failure, p.appendLog("%s %s %s %d %s", call.Sequence, call.Level, call.Info.Role, call.Info.Term, word))
+		sequence := call.Sequence.String()
+		if call.CatchUp {
+			sequence = "catch-up " + sequence
+		}
+		failure = errors.Join(failure, p.appendLog("%s %s %s %d %s", sequence, call.Level, call.Info.Role, call.Info.Term, word))
 		answer, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerLimit)
 		defer cancel()
 		if err := p.client.Done(answer, call.Tag, failure); err != nil && !errors.Is(err, levels.ErrNoSuchInvocation) {
 			fmt.Fprintln(os.Stderr, "porter-go: not answered:", err)
 		}
 	}()
-}
-
-// catchUp opens the door if this node is the ready master, because a restarted porter is not called again for passed
-// levels. During a promote or demote no master is ready, and the remaining levels will be called.
-func (p *porter) catchUp(ctx context.Context) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now, err := p.client.Status(ctx)
-	if err != nil || !now.MasterReady || now.Role != levels.RoleMaster {
-		return err
-	}
-
-	return errors.Join(p.openDoor(now.Term), p.appendLog("start master %d done", now.Term))
 }
 
 func run(ctx context.Context, component string) error {
@@ -125,21 +116,19 @@ func run(ctx context.Context, component string) error {
 		closed:  filepath.Join(os.Getenv("CONFIGURATION_DIRECTORY"), "closed"),
 		logFile: filepath.Join(os.Getenv("STATE_DIRECTORY"), "story"),
 	}
+	// Demote and shut are first, so that the agent can close every door that opens.
 	for _, position := range []levels.Position{
+		{Sequence: levels.Demote, Level: 0},
+		{Sequence: levels.Shut, Level: 0},
 		{Sequence: levels.Init, Level: 0},
 		{Sequence: levels.Init, Level: levels.Last},
 		{Sequence: levels.Promote, Level: 0},
 		{Sequence: levels.Promote, Level: levels.Last},
-		{Sequence: levels.Demote, Level: 0},
-		{Sequence: levels.Shut, Level: 0},
 	} {
-		registration := dbusapi.Registration{Component: component, Sequence: position.Sequence, Level: position.Level}
+		registration := dbusapi.Registration{Component: component, Sequence: position.Sequence, Level: position.Level, CatchUp: true}
 		if err = client.Register(ctx, registration, p.level); err != nil {
 			return err
 		}
-	}
-	if err = p.catchUp(ctx); err != nil {
-		return err
 	}
 	if _, err = daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
 		return err

@@ -163,7 +163,7 @@ func (h *hardware) knowsItsRemoval() bool {
 func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
-		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() ||
+		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() || m.cannotPromote() ||
 		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.awaitsOtherGroup() || m.lacksAdapter() || m.knowsItsRemoval() {
 		return false
 	}

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"time"
@@ -50,28 +49,12 @@ func (p *process) registerAdapter() bool {
 	return err == nil
 }
 
-// busPort is a bus whose only client is the adapter.
-type busPort struct{ p *process }
-
-func (busPort) NotifyCanceled(levels.NotifyCanceled)    {}
-func (busPort) Publish(*levels.Status, []levels.Action) {}
-
-func (b busPort) Invoke(call levels.Invoke) error {
-	p := b.p
-
-	return p.do(func() error {
-		p.world.spawn(func() {
-			if p.world.sleep(p.life, jobTime+p.skew) {
-				p.world.unlocked(func() { _ = p.agent.Done(p.life, levels.CallbackDone{Tag: call.Tag, Client: adapterClient, OK: true}) })
-			}
-		})
-
-		return nil
+func (p *process) invokeAdapter(call levels.Invoke) {
+	p.world.spawn(func() {
+		if p.world.sleep(p.life, jobTime+p.skew) {
+			p.world.unlocked(func() { _ = p.agent.Done(p.life, levels.CallbackDone{Tag: call.Tag, Client: adapterClient, OK: true}) })
+		}
 	})
-}
-
-func (b busPort) Alive(context.Context, []levels.ClientID) (map[levels.ClientID]bool, error) {
-	return read(b.p, func() map[levels.ClientID]bool { return map[levels.ClientID]bool{adapterClient: b.p.hasAdapter} })
 }
 
 // lacksAdapter reports whether the machine's configuration requires an adapter that does not run.

@@ -136,7 +136,7 @@ func (m *machine) hasLatentFault(service string) bool {
 			(u.state != unitFailed || !m.system.systemd.isOf("init", name))
 	}
 
-	return m.system != nil &&
+	return m.cannotPromote() || m.system != nil &&
 		(m.system.hidesPort() || m.findsStranger(m.world.address()) || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken))
 }
 

@@ -120,7 +120,7 @@ func (m *machine) repair() {
 func (m *machine) inject(step history.Step) {
 	w, name := m.world, step.Option("unit")
 	w.noteEver(step.Kind)
-	if step.Kind != "restart-agent" && step.Kind != "os-reboot" {
+	if step.Kind != "restart-agent" && step.Kind != "os-reboot" && step.Kind != "restart-bus" {
 		m.noteTrouble(fault{step.Kind, name})
 	}
 	switch step.Kind {
@@ -150,7 +150,7 @@ func (m *machine) inject(step history.Step) {
 	case "fail":
 		m.addFault(fault{faultBroken, name}, step)
 		m.injectRunning(history.Step{Kind: "crash", Words: step.Words})
-	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit", "upgrade-unit":
+	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit", "upgrade-unit", "restart-bus":
 		m.injectRunning(step)
 	case faultAgentStopped:
 		m.addFault(fault{kind: faultAgentStopped}, step)
@@ -178,6 +178,8 @@ func (m *machine) injectRunning(step history.Step) {
 	switch u := m.system.systemd.unit(unitOf(step.Option("unit"))); {
 	case step.Kind == "os-reboot":
 		s.announceShutdown()
+	case step.Kind == "restart-bus":
+		s.restartBus()
 	case step.Kind == "freeze":
 		s.freeze()
 		m.world.repairLater(step, s.thaw)

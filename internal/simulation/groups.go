@@ -145,7 +145,7 @@ func (g groupsPort) Run(ctx context.Context, group string, create func(agent.Opt
 	return g.p.do(func() (err error) {
 		p := g.p.of(group).newProcess(g.p.life, g.p.halt)
 		p.agent = create(p.groupOptions())
-		p.startAdapter()
+		p.greetClients()
 		p.world.unlocked(func() { err = p.agent.Run(ctx) })
 		p.exit(err)
 

@@ -47,6 +47,9 @@ func TestEachInvariantCanFail(t *testing.T) {
 			plantKeptUnits, InvariantOnePlace,
 			grouped + " prefer=n2 dns=master with_app=dns\n+1s apply n1 dns=\n+5s apply n1 dns=master with_app=",
 		},
+		{plantEarlyAnswer, InvariantInOrder, "settings nodes=n1,n2 store=all front=all\n+15s switchover n1\n+1s settle"},
+		{plantLostOptions, InvariantTrueStatus, "settings nodes=n1 store=all store_has=catch-up\n+1s crash n1 unit=store"},
+		{plantLostOptions, InvariantLeftAlone, "settings nodes=n1,n2,n3 store=all store_has=optional\n+1s hang-agent n1"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

@@ -165,7 +165,7 @@ func (j *judge) statedTime() time.Duration {
 	for _, m := range j.world.machines {
 		var own time.Duration
 		for f, takes := range m.faults {
-			if f.kind == faultSlowStart || f.kind == faultSlowListen {
+			if f.kind == faultSlowStart || f.kind == faultSlowListen || f.kind == faultSlowPromote || f.kind == faultSlowDemote {
 				own += takes
 			}
 		}
@@ -184,6 +184,7 @@ func (j *judge) watch(ctx context.Context) {
 		j.checkContacts()
 		j.checkExclusion()
 		j.checkReaders()
+		j.checkPrograms()
 		for _, c := range j.clients {
 			j.ask(c)
 		}

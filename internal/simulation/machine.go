@@ -104,6 +104,8 @@ type boot struct {
 	// groupSettings has those of each configuration of a named group, by its digest.
 	groupSettings map[string]history.Settings
 
+	// lastID numbers the processes of programs, and their connections.
+	lastID uint32
 	// upgrades has a unit for each package manager that runs.
 	upgrades []string
 

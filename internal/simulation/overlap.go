@@ -52,6 +52,8 @@ func (m *machine) suffersFrom(f fault) bool {
 	switch f.kind {
 	case faultSlowStart, faultSlowListen, faultSlowSave, faultBlocked, faultAlertFails, faultPlanted:
 		return false
+	case faultSlowPromote, faultSlowDemote:
+		return m.faults[f] > callTimeout
 	case faultDiskSlow:
 		return !m.hasGoodDisk()
 	case faultLossy:

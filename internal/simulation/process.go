@@ -42,6 +42,8 @@ type process struct {
 	// peers is nil in a cluster of one.
 	peers    *peers
 	checkers []*checker
+	// lastMessage is closed when the bus has delivered all messages. It is nil before the first.
+	lastMessage chan struct{}
 	// taskUnits are the units of the starts and stops in progress.
 	taskUnits map[levels.TaskID][]string
 }
@@ -149,7 +151,7 @@ func (b *boot) startAgent() {
 	p := s.newProcess(context.Background(), &atomic.Pointer[chan struct{}]{})
 	ctx, terminate := context.WithCancel(p.life)
 	p.terminate, p.agent = terminate, agent.New(p.options())
-	p.startAdapter()
+	p.greetClients()
 	s.world.running.Go(func() {
 		err := p.agent.Run(ctx)
 		s.world.locked(func() { p.exit(err) })

@@ -40,7 +40,8 @@ func (j *judge) noteStart(u *unit) {
 	for i := range j.nodes {
 		j.nodes[i].mayBeHolder = i == m.index || m.settings()["nodes"] == m.name // a cluster of one records no holder
 	}
-	if below := d.unit(resourceUnit); u.isService() && !u.isRestarting && d.isOf("master", resourceUnit) && below.state == unitActivating {
+	if below := d.unit(resourceUnit); u.isAboveResource() && !u.isRestarting && d.isOf("master", resourceUnit) &&
+		below.state == unitActivating {
 		j.fail(InvariantInOrder, "early-start", m, "starts %s before the level of %s has started", u.name, below.name)
 	}
 }
@@ -56,6 +57,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	if by == bySystem {
 		return
 	}
+	j.noteProgramStop(u)
 	isOfMaster := u.isOfMaster && u.system.systemd.isOf("master", u.name) // else a change has asked for the stop
 	if j.checkPause(u, "stops"); (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) && !j.followsSlowStop(u) {
 		j.fail(InvariantLeftAlone, "needless-stop", m, "stops %s without a fault or a command", u.name)
@@ -67,7 +69,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	isAbove := func(other *unit) bool {
 		isTimedOut := other.state == unitDeactivating && other.isOverdue && now >= other.stoppedAt+stuckTime // systemd has killed it
 
-		return other.isService() && other.isOfMaster && other.isRunning() && !other.isKilled && !isTimedOut
+		return other.isAboveResource() && other.isOfMaster && other.isRunning() && !other.isKilled && !isTimedOut
 	}
 	if isBelow && m.hasLease() && !u.isHung && !u.isKilled && slices.ContainsFunc(u.system.systemd.units, isAbove) {
 		j.fail(InvariantInOrder, "early-stop", m, "stops %s while a service of a higher level runs", u.name)

@@ -86,9 +86,8 @@ func (j *judge) noteKill(u *unit, by stopper) {
 		j.fail(InvariantNothingLost, "lost:memory", u.system.machine, "kills %s, which is only busy, with its unsaved writes", u.name)
 	}
 	m := u.system.machine
-	keepsLease := m.hasLease() && j.world.now()-j.node(m).lostMajorityAt >= j.calmTime() && j.hasMajority(m) && m.hasGoodDisk()
 	isForced := slices.ContainsFunc(j.world.operator.nodes[m.index].shutdowns, func(o *order) bool { return o.step.Has("force") })
-	if by == byAgent && u.isSaving && keepsLease && !isForced && !u.has(faultStuck) {
+	if by == byAgent && u.isSaving && j.keepsLease(m) && !isForced && !u.has(faultStuck) {
 		j.fail(InvariantNothingLost, "lost:memory", m, "kills %s while it saves its data", u.name)
 	}
 }

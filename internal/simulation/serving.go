@@ -29,7 +29,8 @@ func (m *machine) serves(service string) bool {
 	s := m.system
 	for _, name := range needs(s.run.settings, service) {
 		u := s.systemd.unit(name)
-		if !u.works() && name != addressUnit && name != sharedUnit || name == unitOf(database) && !u.isAcknowledging {
+		if !u.works() && name != addressUnit && name != sharedUnit || name == unitOf(database) && !u.isAcknowledging ||
+			u != nil && u.mustBePrimary() && !u.isPrimary() {
 			return false
 		}
 	}
@@ -37,18 +38,24 @@ func (m *machine) serves(service string) bool {
 	return !slices.ContainsFunc(s.run.settings.MasterAddresses(), func(address string) bool { return !s.holds(address) })
 }
 
-// needsToStart is needs with the resource, for which all higher levels wait.
+// needsToStart is needs with the resource and the tiers, for which all higher levels wait.
 func needsToStart(settings history.Settings, service string) []string {
+	units := needs(settings, service)
 	if settings.Has("resource") {
-		return append(needs(settings, service), resourceUnit)
+		units = append(units, resourceUnit)
+	}
+	for _, name := range history.Programs() {
+		if name != history.Flush && isWanted(settings, name) {
+			units = append(units, unitOf(name))
+		}
 	}
 
-	return needs(settings, service)
+	return units
 }
 
 // isMasterWork reports whether the unit does something that only the master may do.
 func (u *unit) isMasterWork() bool {
-	return u.isRunning() && u.isOfMaster && (!u.isKilled || u.has(faultStuck)) &&
+	return u.isRunning() && (u.isOfMaster || u.isExclusivePrimary()) && (!u.isKilled || u.has(faultStuck)) &&
 		(len(u.addresses) == 0 || u.isActive() && u.system.holds(u.addresses[0]))
 }
 
@@ -62,6 +69,8 @@ func (s *system) masterWork() *unit {
 }
 
 func (u *unit) isService() bool { return slices.Contains(history.Services(), u.short) }
+
+func (u *unit) isAboveResource() bool { return u.isService() && !u.isProgram() }
 
 // hasUnit reports whether a running machine has a unit that meets the condition.
 func (w *world) hasUnit(meets func(*unit) bool) bool {

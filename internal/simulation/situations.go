@@ -45,7 +45,13 @@ func meetings() map[string]meeting {
 	isUnheard := func(w *world, m *machine) bool { return m.isMaster() && w.lacksNode(m) }
 	isMaster := func(_ *world, m *machine) bool { return m.isMaster() }
 
+	isInCall := func(_ *world, m *machine) bool {
+		return m.system != nil && slices.ContainsFunc(m.system.programs(), func(g *program) bool { return len(g.queue) > 0 })
+	}
+
 	return map[string]meeting{
+		"master lost with a primary":             lost(func(w *world, _ *machine) bool { return w.hasUnit((*unit).isExclusivePrimary) }),
+		"restart during a callback":              {agentFault + " crash restart-bus", isInCall},
 		"half-dead master, available":            {halfDead, both(with("available"), isMaster)},
 		"half-dead master beside a witness":      {halfDead, both(with("cssc_witness"), isMaster)},
 		"half-dead master with fence devices":    {halfDead, both(with("two_node"), isMaster)},

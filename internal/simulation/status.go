@@ -18,9 +18,10 @@ const claimNoReason = "no-reason"
 // statusTime is how long a status may be wrong.
 func (j *judge) statusTime() time.Duration { return 30*time.Second + 4*j.longestLease }
 
-// doubtsStatus reports whether some status seems wrong, and may still be corrected in time.
+// doubtsStatus reports whether some status seems wrong or a standby is missing, which may still be corrected in time.
 func (j *judge) doubtsStatus() bool {
-	return slices.ContainsFunc(j.nodes[:], func(record nodeRecord) bool { return record.falseClaim != "" })
+	return slices.ContainsFunc(j.nodes[:], func(record nodeRecord) bool { return record.falseClaim != "" }) ||
+		j.world.hasUnit(func(u *unit) bool { return u.returnOwedSince != 0 })
 }
 
 func (j *judge) checkStatuses(ctx context.Context) {
@@ -70,6 +71,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 		return "statement"
 	case j.hidesAdapter(m, status):
 		return "adapter"
+	case j.hidesProgram(m, status):
+		return "program"
 	case m.misreportsGroup(status):
 		return "group"
 	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, j.world.side):

@@ -238,7 +238,9 @@ func (r roleFilesPort) SetDemoting(isDemoting bool) error {
 
 func (r roleFilesPort) SetPrimaries(units []string) error {
 	return r.p.do(func() error {
-		r.p.run.primaries = slices.Clone(units)
+		if r.p.run.primaries = slices.Clone(units); len(units) > 0 {
+			r.p.after(jobTime, r.p.guard.inspect)
+		}
 
 		return nil
 	})

@@ -62,6 +62,8 @@ const (
 
 // unit is a unit of systemd with the program in it.
 type unit struct {
+	callRecord
+
 	system *system
 	name   string
 	// short is the name in steps and faults.
@@ -109,6 +111,9 @@ type unit struct {
 	endProgram context.CancelFunc
 	// isAcknowledging reports that the database accepts writes.
 	isAcknowledging bool
+	// program is nil unless a process with callbacks runs. isAutoRestarting reports that Restart= has begun the current start.
+	program          *program
+	isAutoRestarting bool
 }
 
 func newUnit(s *system, name string) *unit {
@@ -134,9 +139,10 @@ func (u *unit) isRunning() bool { return u != nil && u.state != unitInactive && 
 // isActive is false for nil.
 func (u *unit) isActive() bool { return u != nil && u.state == unitActive }
 
-// isOutOfOrder reports whether the unit has failed, hangs, or was stopped by another program.
+// isOutOfOrder reports whether the unit has failed, hangs, has failed a call on the master, or was stopped by another program.
 func (u *unit) isOutOfOrder() bool {
-	return u.state == unitFailed || u.isRunning() && u.isHung || u.isStoppedByHand
+	return u.state == unitFailed || u.isRunning() && u.isHung || u.isStoppedByHand || u.isAutoRestarting ||
+		u.system.hasLease() && u.hasFailedCall()
 }
 
 // survivesKill reports whether package units would know that it does. systemd does not kill a resource.
@@ -150,12 +156,15 @@ func (u *unit) works() bool {
 }
 
 func (u *unit) enter(state unitState) {
-	u.state = state
+	u.state, u.isAutoRestarting = state, false
 	u.changes++
 	u.system.world.log("%s: %s is %s", u.system.name, u.name, []string{"inactive", "activating", "active", "deactivating", "failed"}[state])
 	if u.endProgram != nil {
 		u.endProgram()
 		u.endProgram, u.isAcknowledging = nil, false
+	}
+	if u.program != nil && state != unitActive && state != unitDeactivating {
+		u.program.exit()
 	}
 	u.system.systemd.noteChange()
 }
@@ -178,7 +187,7 @@ func (u *unit) start() {
 	u.enter(unitActivating)
 	u.system.guard.noteStart(u)
 	u.system.world.judge.noteStart(u)
-	u.isStoppedByHand, u.isKept = false, false
+	u.isStoppedByHand, u.isKept, u.returnOwedSince = false, false, 0
 	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
 		u.system.faults[fault{faultPlanted, u.short}] = 0
 	}
@@ -195,16 +204,22 @@ func (u *unit) finishStart() {
 		u.later(jobTime, u.finishStart)
 	case u.name == monitorUnit && !resource.recover(), u.isBlocked(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.enter(unitFailed)
+	case u.isProgram():
+		u.startProgram()
 	default:
-		u.activeAt = u.system.uptime()
-		u.answersAt = u.activeAt + u.delay(faultSlowListen)
-		if u.enter(unitActive); u.short == "db" {
-			startPrimary(u)
-		} else if u.short == "web" && u.isOfMaster && u.system.settings().Has("checkpoints") {
-			startCheckpoints(u)
-		}
-		u.system.world.judge.checkExclusion()
+		u.activate()
 	}
+}
+
+func (u *unit) activate() {
+	u.activeAt = u.system.uptime()
+	u.answersAt = u.activeAt + u.delay(faultSlowListen)
+	if u.enter(unitActive); u.short == "db" {
+		startPrimary(u)
+	} else if u.short == "web" && u.isOfMaster && u.system.settings().Has("checkpoints") {
+		startCheckpoints(u)
+	}
+	u.system.world.judge.checkExclusion()
 }
 
 // recover is what the start of its monitor does to a resource. It reports whether the resource works then.
@@ -248,7 +263,7 @@ func (u *unit) stopByHand(step history.Step) {
 		s.upgrades = append(s.upgrades, u.name)
 	}
 	u.stop(bySystem)
-	u.isStoppedByHand, u.isKept = true, true
+	u.isStoppedByHand, u.isKept, u.knownAt = true, true, 0
 	hasFault := s.world.find(func(m *machine) bool { return len(m.faults) > 0 }) != nil
 	u.wasStoppedAtRest = !hasFault && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
 	s.world.repairLater(step, func() {
@@ -300,9 +315,15 @@ func (u *unit) finishStop() {
 }
 
 func (u *unit) crash() {
-	if u.name == resourceUnit {
+	switch {
+	case u.name == resourceUnit:
 		u.hang()
-	} else if u.isActive() {
+	case !u.isActive():
+	case u.hasTrait(history.Restart): // a start that fails stands for the whole loop up to the start limit
+		u.enter(unitActivating)
+		u.isAutoRestarting = true
+		u.later(programRestartDelay+u.delay(faultSlowStart), u.finishStart)
+	default:
 		u.enter(unitFailed)
 	}
 }

@@ -320,7 +320,7 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 				ended = append(ended, u.stopped(levels.OutcomeDone, "stopped on request"))
 			default:
 				member := u.stopped(levels.OutcomeWaiting, "systemd is stopping or starting it")
-				member.IsRequested = true // nothing here has Restart=
+				member.IsRequested = !u.isAutoRestarting
 				ended = append(ended, member)
 			}
 		}

@@ -83,6 +83,8 @@ const (
 	plantUnreadableVote  plant = "a saved vote cannot be read"
 	plantSharedTargets   plant = "the stop of a group's service also stops that of the other group"
 	plantEarlyResult     plant = "an operation counts as done when it has begun"
+	plantEarlyAnswer     plant = "a program answers before it has done its work"
+	plantLostOptions     plant = "the bus drops the options of a registration"
 	plantKeptUnits       plant = "systemd reports the units of a named group as stopped, and lets them run"
 )
 

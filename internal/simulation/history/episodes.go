@@ -166,7 +166,7 @@ func (d dice) insertEpisode(h History, e episode) History {
 
 // withoutForeignWords removes the options that belong to another of the alternative kinds of a step.
 func withoutForeignWords(step Step) Step {
-	all := slices.Concat(networkKinds(), faultKinds(), commandKinds())
+	all := slices.Concat(networkKinds(), faultKinds(), commandKinds(), programKinds(""))
 	if i := slices.IndexFunc(all, func(k kind) bool { return k.name == step.Kind }); i >= 0 && step.Kind != "apply" {
 		pattern := strings.NewReplacer("UNIT", "unit=", "SERVICE", "unit=").Replace(all[i].pattern)
 		step.Words = slices.DeleteFunc(step.Words, func(word string) bool {

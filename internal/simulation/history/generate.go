@@ -161,7 +161,7 @@ func Remedies() []string {
 // Kinds returns the names of all kinds of steps that seeds draw.
 func Kinds() []string {
 	names := []string{"settle", "back-up", "restore", "migrate", "no-adapter", "stop-unit", "upgrade-unit", "slow-save", "stop-keepalived"}
-	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds()) {
+	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds(), programKinds("")) {
 		if !slices.Contains(names, k.name) {
 			names = append(names, k.name)
 		}
@@ -202,8 +202,13 @@ func Generate(seed uint64) History {
 			h.Steps = append(h.Steps, Step{Kind: "settle"})
 		}
 	}
+	for _, extend := range []func(History, uint64) History{
+		withEpisodes, withWitness, withOldTool, withNetworks, withStandIn, withGroup, withPrograms,
+	} {
+		h = extend(h, seed)
+	}
 
-	return withGroup(withStandIn(withNetworks(withOldTool(withWitness(withEpisodes(h, seed), seed), seed), seed), seed), seed)
+	return h
 }
 
 func (d dice) settings() Settings {

@@ -40,7 +40,7 @@ func (s Settings) Of(group string) Settings {
 		return s.With("app=", s["with_app"]+"=")
 	}
 	own := s.With(strings.Fields("web=none app= dns= db= address= vice_address= resource= web_check= wrong_check= node_check= script= " +
-		"stand_in= ping= routing= hook= adapter= checkpoints= old_tool=")...)
+		"stand_in= ping= routing= hook= adapter= checkpoints= old_tool= store= cache= front= flush=")...)
 	if s.Has("group") {
 		own = own.With("app="+s["app"], s["with_app"]+"="+s[s["with_app"]])
 	}

@@ -103,7 +103,9 @@ func (s Settings) Lease() time.Duration {
 func (s Settings) HasFenceDevices() bool { return s.Has("fence") || s.Has("two_node") }
 
 // Services returns the names of all services that settings can have. Only db is replicated.
-func Services() []string { return []string{"app", "web", "dns", "db"} }
+func Services() []string {
+	return []string{"app", "web", "dns", "db", "store", "cache", "front", Flush}
+}
 
 // Role returns the role of a service, or "" if there is no such service. Every cluster has web, but only in one group.
 func (s Settings) Role(service string) string {
@@ -154,7 +156,7 @@ func (s Settings) TOML() string {
 		d.add("insecure = true")
 	}
 	for _, sequence := range []string{"init", "shut", "promote", "demote", "disqualify", "qualify"} {
-		d.add("[sequence.%s]\nlevels = 1", sequence)
+		d.add("[sequence.%s]\nlevels = %d", sequence, s.topLevel())
 		d.addSet(sequence+"_failure", `on_failure = "$"`)
 	}
 	d.addSet("on_member_failure", "[role.master]\non_member_failure = \"$\"")
@@ -197,6 +199,9 @@ func (d *document) addServices() {
 	for _, service := range Services() {
 		if role := d.settings.Role(service); role != "" {
 			d.add("[[service]]\nunit = %q\nrole = %q\nstopped = %t", service, role, d.settings["stopped"] == service)
+			if service != Flush && slices.Contains(Programs(), service) {
+				d.add("level = 0")
+			}
 		}
 	}
 	const single, list = `ip = "` + MasterAddress + `/24"`, "ips = ['" + SecondAddress + "/24']"

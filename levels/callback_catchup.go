@@ -72,12 +72,12 @@ func (m *Machine) noteLateStart(r *Registration, wasAbsent bool) {
 // missPromote follows an init as master or vice, which tells its role only to the components with an init callback.
 func (m *Machine) missPromote() {
 	hasInit := map[string]bool{}
-	for _, r := range m.state.Registrations {
+	for r := range m.knownCallbacks() {
 		hasInit[r.Component] = hasInit[r.Component] || r.Position.Sequence == Init
 	}
-	for _, r := range m.state.Registrations {
-		if r.Position.Sequence == Promote && m.state.Role.Leads() && !hasInit[r.Component] && m.isTracked(&r) {
-			m.miss(&r, advice.CallbackWithoutInit)
+	for r := range m.knownCallbacks() {
+		if r.Position.Sequence == Promote && m.state.Role.Leads() && !hasInit[r.Component] && m.isTracked(r) {
+			m.miss(r, advice.CallbackWithoutInit)
 		}
 	}
 }

@@ -82,6 +82,23 @@ func (m *Machine) missPromote() {
 	}
 }
 
+// missFailed lets a program catch up a failed call that init or promote has passed. Until then, the program does not have the node's role.
+func (m *Machine) missFailed() {
+	state, run := &m.state.Callbacks, m.state.Run
+	for i := range run.Participants {
+		p := &run.Participants[i]
+		r := &p.Registration
+		if !run.startsServices() || !r.CatchUp || p.Outcome != OutcomePassed || !m.isTracked(r) || m.isOptionalCallback(r) {
+			continue
+		}
+		if m.registrationByKey[r.key()] != 0 || m.absent(r.key()) != nil {
+			m.forgetMissed(r.key())
+			failure := fmt.Sprintf("its call failed at %v: %s", r.Position, p.Reason)
+			state.CatchUps = append(state.CatchUps, catchUp{Registration: *r, Failure: failure, RetryAt: m.now.Add(firstRetryDelay)})
+		}
+	}
+}
+
 func (m *Machine) miss(r *Registration, reason string) {
 	state := &m.state.Callbacks
 	if r.CatchUp && slices.Contains([]Sequence{Init, Promote, Disqualify}, r.Position.Sequence) {

@@ -204,6 +204,7 @@ func (m *Machine) levelReached() {
 	if len(run.Participants) > 0 {
 		m.emit(ReportLevelReached{Run: run.Number, Position: run.position()})
 	}
+	m.missFailed()
 	m.noteUncalled()
 	m.recordLevel(m.now)
 	switch run.Sequence {

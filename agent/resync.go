@@ -114,7 +114,7 @@ func (l *loop) findClients() host.Resync {
 		}
 		for _, client := range clients {
 			if !alive[client] {
-				l.Push(levels.ClientVanished{Client: client})
+				l.Push(levels.ClientVanished{Client: client, WasUnwatched: true})
 			}
 		}
 	}}

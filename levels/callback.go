@@ -107,7 +107,7 @@ func (m *Machine) trackRegistration(r *Registration) {
 		return
 	}
 	before := m.absent(r.key())
-	wasAbsent, isSameProcess := before != nil, before != nil && before.HasLostBus && before.PID == r.PID
+	wasAbsent, isSameProcess := before != nil, before != nil && before.hasReconnectedAs(r)
 	if isSameProcess && r.Unit == "" { // systemd may not be back on the bus yet
 		r.Unit = before.Unit
 	}

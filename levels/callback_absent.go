@@ -30,6 +30,8 @@ type absentCallback struct {
 
 	// HasLostBus means that the process is not known to have ended.
 	HasLostBus bool `json:"lost_bus,omitempty"`
+	// WasUnwatched means that the connection ended while no agent ran, so perhaps with the bus.
+	WasUnwatched bool `json:"unwatched,omitempty"`
 	// Failure is why its unit is down, if systemd does not restart it.
 	Failure string `json:"failure,omitempty"`
 	// IsReplaced means that its unit has registered other callbacks since, as a new version with other levels would.
@@ -37,6 +39,11 @@ type absentCallback struct {
 	// Until is when it is forgotten or becomes overdue. That time runs only while its unit is active.
 	Until     Instant `json:"until,omitempty"`
 	IsOverdue bool    `json:"overdue,omitempty"`
+}
+
+// hasReconnectedAs reports whether r comes from the same program. The PID alone does not tell, because it survives an exec.
+func (a *absentCallback) hasReconnectedAs(r *Registration) bool {
+	return a.PID == r.PID && (a.HasLostBus || a.WasUnwatched && r.PID != 0)
 }
 
 func overdueReason(a *absentCallback) string {
@@ -67,9 +74,9 @@ func (m *Machine) mustReturn(a *absentCallback) bool {
 }
 
 // rememberClients precedes the removal of the registrations whose connection has ended.
-func (m *Machine) rememberClients(hasEnded func(Registration) bool, hasLostBus bool) {
+func (m *Machine) rememberClients(hasEnded func(Registration) bool, hasLostBus, wasUnwatched bool) {
 	for _, r := range m.state.Registrations {
-		a := absentCallback{Registration: r, HasLostBus: hasLostBus, Until: m.now.Add(blockedDelay)}
+		a := absentCallback{Registration: r, HasLostBus: hasLostBus, WasUnwatched: wasUnwatched, Until: m.now.Add(blockedDelay)}
 		switch {
 		case !hasEnded(r), !m.isTracked(&r):
 		case !a.HasLostBus && !isOwnService(r.Unit), len(m.state.Callbacks.Absent) >= m.state.Config.MaxRegistrations:

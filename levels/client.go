@@ -185,8 +185,8 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 }
 
 // clientVanished removes the client's registrations and fails its open invocations.
-func (m *Machine) clientVanished(client ClientID) {
-	m.rememberClients(func(r Registration) bool { return r.Client == client }, false)
+func (m *Machine) clientVanished(client ClientID, wasUnwatched bool) {
+	m.rememberClients(func(r Registration) bool { return r.Client == client }, false, wasUnwatched)
 	m.removeRegistrations(func(r Registration) bool { return r.Client == client })
 	m.state.CancelSubscribers = slices.DeleteFunc(m.state.CancelSubscribers, func(c ClientID) bool { return c == client })
 	m.endMasterCalls(func(c *MasterCall) bool { return c.Registration.Client == client }, "client disconnected")
@@ -213,7 +213,7 @@ func (m *Machine) clientVanished(client ClientID) {
 // busLost removes all registrations. Invoked components may register again within their time
 // limits.
 func (m *Machine) busLost() {
-	m.rememberClients(func(Registration) bool { return true }, true)
+	m.rememberClients(func(Registration) bool { return true }, true, false)
 	m.removeRegistrations(func(Registration) bool { return true })
 	m.state.CancelSubscribers = nil
 	m.endMasterCalls(func(*MasterCall) bool { return true }, "") // a component that registers again is called again

@@ -90,7 +90,11 @@ type (
 	// CancellationSubscribed requests SequenceCanceled signals for a client.
 	CancellationSubscribed struct{ Client ClientID }
 	// ClientVanished reports that a client's connection has closed. Its registrations end with it.
-	ClientVanished struct{ Client ClientID }
+	ClientVanished struct {
+		Client ClientID
+		// WasUnwatched means that it closed while no agent ran.
+		WasUnwatched bool `json:",omitempty"`
+	}
 	// BusLost reports that the connection to the bus is lost, and all clients with it. Open
 	// invocations wait, within their time limits, for their components to register again.
 	BusLost struct{}

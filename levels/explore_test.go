@@ -102,7 +102,7 @@ func exploreCases() []exploreCase {
 			members:    map[Target][]string{{Group: "master", Level: 0}: {"r.service"}},
 			begin:      []Event{at("a", Init, 0), at("b", Init, Last), master},
 			budgets:    map[string]int{"fail": 1, "time": 2, "vanish": 1, "register": 1, "skip": 1},
-			extra:      map[string]Event{"vanish": ClientVanished{":1"}, "register": at("a", Init, 0)},
+			extra:      map[string]Event{"vanish": ClientVanished{Client: ":1"}, "register": at("a", Init, 0)},
 			limit:      30000,
 		},
 		{
@@ -133,7 +133,7 @@ func exploreCases() []exploreCase {
 			budgets: map[string]int{"fail": 1, "lost": 1, "again": 1, "shutdown": 1, "vanish": 1},
 			extra: map[string]Event{
 				"lost": RoleChanged{Role: RoleSpare, Term: 3, Master: "n2", Lost: true}, "again": RoleChanged{Role: RoleMaster, Term: 4, Master: "n1"},
-				"shutdown": shutdown, "vanish": ClientVanished{":1"},
+				"shutdown": shutdown, "vanish": ClientVanished{Client: ":1"},
 			},
 			limit: 30000,
 		},

@@ -43,7 +43,7 @@ func (r *randomHistory) serviceEvent() {
 			}})
 		}
 	case 2:
-		r.step(rapid.SampledFrom([]Event{ClientVanished{ClientID(name)}, BusLost{}}).Draw(r.t, "loss"))
+		r.step(rapid.SampledFrom([]Event{ClientVanished{Client: ClientID(name)}, BusLost{}}).Draw(r.t, "loss"))
 	case 3:
 		outcome := rapid.SampledFrom([]Outcome{OutcomeWaiting, OutcomeFailed, OutcomeDone}).Draw(r.t, "end")
 		r.step(ClientUnitsObserved{Units: r.machine.ClientUnits(), Ended: []Member{{Unit: name + ".service", Outcome: outcome}}})

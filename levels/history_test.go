@@ -264,7 +264,7 @@ func (r *randomHistory) rare() Event {
 	case 1:
 		return CancellationSubscribed{r.client()}
 	case 2:
-		return ClientVanished{r.client()}
+		return ClientVanished{Client: r.client()}
 	case 3:
 		return BusLost{}
 	case 4:

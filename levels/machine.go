@@ -291,7 +291,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case RoleHoldersObserved:
 		m.state.RoleHolders = ev
 	case ClientVanished:
-		m.clientVanished(ev.Client)
+		m.clientVanished(ev.Client, ev.WasUnwatched)
 	case BusLost:
 		m.busLost()
 	case MembersObserved:

@@ -12,7 +12,7 @@ import (
 //
 //   - the callbacks of programs that restart or reconnect (callback_absent.go),
 //   - the calls that a program has missed, or will catch up (callback_catchup.go),
-//   - the programs that may be primary (callback_primary.go), and
+//   - the programs that may be primary (callback_primary.go) or were ended for that (callback_return.go), and
 //   - whether a unit runs at the levels of its callbacks (callback_reach.go).
 
 // callbackState holds that knowledge. Each list has at most one entry for a component and a position.
@@ -27,6 +27,8 @@ type callbackState struct {
 	// Returning are the units to start again if they turn out to be down. Start is such a start in progress.
 	Returning []string `json:"returning,omitempty"`
 	Start     *Task    `json:"start,omitempty"`
+	// Leaving are the primaries that must not return: true if one was removed from the cluster, false if somebody is stopping it.
+	Leaving map[string]bool `json:"leaving,omitempty"`
 }
 
 // clone makes empty lists nil, as a round trip through JSON does.
@@ -37,6 +39,9 @@ func (s *callbackState) clone() callbackState {
 	}
 	if len(s.Registering) > 0 {
 		copied.Registering = maps.Clone(s.Registering)
+	}
+	if len(s.Leaving) > 0 {
+		copied.Leaving = maps.Clone(s.Leaving)
 	}
 
 	return copied

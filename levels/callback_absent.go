@@ -94,11 +94,16 @@ func (m *Machine) returnDeadline() Instant {
 	return m.now.Add(max(m.state.Config.RegistrationTimeout, blockedDelay))
 }
 
-// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get blockedDelay.
+// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get blockedDelay. But a
+// new process with a new level is another version, for whose old levels of that sequence nothing needs to wait.
 func (m *Machine) noteReturn(r *Registration) {
+	isNewLevel := m.absent(r.key()) == nil
 	m.forgetAbsent(r.key())
-	for i := range m.state.Callbacks.Absent {
-		if a := &m.state.Callbacks.Absent[i]; a.Component == r.Component || a.Unit == r.Unit && !a.HasLostBus {
+	for i := len(m.state.Callbacks.Absent) - 1; i >= 0; i-- {
+		switch a := &m.state.Callbacks.Absent[i]; {
+		case isNewLevel && a.Component == r.Component && a.Position.Sequence == r.Position.Sequence && a.PID != r.PID:
+			m.forgetCallback(a.key())
+		case a.Component == r.Component, a.Unit == r.Unit && !a.HasLostBus:
 			a.IsReplaced, a.IsOverdue, a.Failure, a.Until = true, false, "", m.now.Add(blockedDelay)
 		}
 	}
@@ -129,6 +134,9 @@ func (m *Machine) ClientUnits() []string {
 			units = append(units, unit)
 		}
 	}
+	if m.state.Run == nil {
+		units = append(units, m.outsidePrimaries()...)
+	}
 	if m.mayStartReturning() {
 		units = append(units, state.Returning...)
 	}
@@ -153,6 +161,7 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 			a.Failure, a.Until = "", m.returnDeadline()
 		}
 	}
+	m.noteStoppingPrimaries(ev.Units, ended)
 	m.startReturning(ev.Units, ended)
 }
 

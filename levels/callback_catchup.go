@@ -223,7 +223,7 @@ func (m *Machine) catchUpFailure(client ClientID) string {
 	return ""
 }
 
-// catchUpReason says for which component the next level of init or promote waits, or returns "".
+// catchUpReason says for which component the next stage of init or promote waits, or returns "".
 func (m *Machine) catchUpReason() string {
 	for i := range m.state.Callbacks.CatchUps {
 		if c := &m.state.Callbacks.CatchUps[i]; m.state.Run.startsServices() && m.holdsOthers(c) {

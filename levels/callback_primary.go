@@ -1,15 +1,9 @@
 package levels
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // A program with a demote callback may be primary from the moment at which its node is master, until all such callbacks have succeeded.
-// For that time its unit counts as one of the master, so it is ended if the lease ends or the demote goes on without it. The machine then
-// starts it again, as a standby.
-
-const reasonEnded = "it was ended because it had not demoted, and starts again as a standby"
+// For that time its unit counts as one of the master, so it is ended if the lease ends or the demote goes on without it.
 
 func (m *Machine) undemotedIndex(key registrationKey) int {
 	for i := range m.state.Callbacks.Undemoted {
@@ -118,90 +112,4 @@ func (m *Machine) endPrimaries() bool {
 	}
 
 	return len(units) > 0
-}
-
-// planReturn notes units that the agent or the guard may end. Their stop would otherwise look like that of an operator, and last.
-func (m *Machine) planReturn(units []string) {
-	for _, unit := range units {
-		staysDown := m.restartOf(unit).IsStopped || m.hasEnded(unit) && !m.mayRestartUnits()
-		if state := &m.state.Callbacks; !staysDown && !slices.Contains(state.Returning, unit) {
-			state.Returning = append(state.Returning, unit)
-		}
-	}
-}
-
-// mayReturn reports whether the node stays in the cluster, and is done with a mastership that has ended.
-func (m *Machine) mayReturn() bool {
-	run := m.state.Run
-	isDemoting := run != nil && run.Sequence == Demote || m.state.Role == RoleMaster && m.desiredRole() != RoleMaster
-
-	return !isDemoting && (m.state.State == StateUp || m.state.State == StateInitializing)
-}
-
-func (m *Machine) mayStartReturning() bool { return m.state.Callbacks.Start == nil && m.mayReturn() }
-
-// startReturning forgets the observed units that have kept running, and starts those of the lowest level that are down.
-func (m *Machine) startReturning(observed []string, ended map[string]Member) {
-	if !m.mayStartReturning() {
-		return
-	}
-	state := &m.state.Callbacks
-	state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool {
-		return slices.Contains(observed, unit) && ended[unit].Unit == ""
-	})
-	var units []string
-	var lowest Target
-	for _, unit := range state.Returning {
-		switch target, _ := m.activeTarget(unit); {
-		case ended[unit].Outcome == OutcomeWaiting, m.blocker(target, unit) != "":
-		case len(units) == 0 || height(target) < height(lowest):
-			lowest, units = target, []string{unit}
-		case height(target) == height(lowest):
-			units = append(units, unit)
-		}
-	}
-	if len(units) == 0 {
-		return
-	}
-	for _, unit := range units {
-		m.emit(ReportRestart{Unit: unit, Attempt: 1, Reason: "the role of the node needs its callbacks"})
-	}
-	// Units are started for a target. This one stays inactive.
-	state.Start = &Task{ID: m.nextTask(), Target: SequenceTarget(Position{Shut, Last}), Units: units, Since: m.now}
-	spared := slices.DeleteFunc(m.sparedUnits(&SyncState{FailedOnly: true}), func(unit string) bool { return slices.Contains(units, unit) })
-	m.emit(StartUnits{Task: state.Start.ID, Target: state.Start.Target, Units: units, Since: m.now, Spared: spared})
-}
-
-// finishReturn applies the result of that start. A member that has failed is left to the recovery.
-func (m *Machine) finishReturn(ev TaskFinished) {
-	state := &m.state.Callbacks
-	for _, member := range ev.Members {
-		state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return unit == member.Unit })
-		target, isWanted := m.activeTarget(member.Unit)
-		if !succeeded(member.Outcome) {
-			m.reportEnded(MemberView{Unit: member.Unit, Target: cmp.Or(target, ReadyTarget()), Reason: reasonOf(member)}, false)
-
-			continue
-		}
-		if isWanted {
-			m.setMemberOutcome(target, member)
-		}
-		for i, a := range state.Absent {
-			if a.Unit == member.Unit && !a.IsReplaced {
-				state.Absent[i] = absentCallback{Registration: a.Registration}
-			}
-		}
-	}
-	state.Start = nil
-}
-
-// withReturning describes the ended members that are about to return as restarting.
-func (m *Machine) withReturning(members []Member) []Member {
-	for i, member := range members {
-		if slices.Contains(m.state.Callbacks.Returning, member.Unit) {
-			members[i] = Member{Unit: member.Unit, Outcome: OutcomeWaiting, Reason: reasonEnded}
-		}
-	}
-
-	return members
 }

@@ -39,6 +39,13 @@ func (m *Machine) isWaiting() bool {
 		run.WaitUntil, run.MissingComponents = 0, missingComponents
 		reason = cmp.Or(stall, m.catchUpReason(), m.gateReason())
 	}
+
+	return m.waitFor(reason)
+}
+
+// waitFor lets the run wait unless the reason is empty, and reports whether it does.
+func (m *Machine) waitFor(reason string) bool {
+	run := m.state.Run
 	if reason == "" {
 		return false
 	}

@@ -80,6 +80,9 @@ func (m *Machine) nextStage() bool {
 	if m.endPrimaries() {
 		return true
 	}
+	if run.LevelInvoked && m.waitFor(m.catchUpReason()) { // a unit of this level may have registered for a lower one
+		return false
+	}
 	if len(run.PendingStages) == 0 {
 		m.levelReached()
 

@@ -288,7 +288,9 @@ func (m *Machine) observeMembers(ev MembersObserved) {
 	m.observeMissing(ev.Missing)
 	maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool { return !m.wants(key.target, key.unit) })
 	m.forgetEnded(func(ended MemberView) bool { return !m.wants(ended.Target, ended.Unit) })
+	before := m.targetByUnit
 	m.countUnits()
+	m.noteRemovedPrimaries(before)
 }
 
 func (m *Machine) countUnits() {

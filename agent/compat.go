@@ -103,6 +103,7 @@ func (u oldUnits) TypedUnstartable(ctx context.Context, units []string) (list []
 type oldRoleFiles struct{ RoleFiles }
 
 func (oldRoleFiles) SetPrimaries([]string) error        { return nil }
+func (oldRoleFiles) EndedPrimaries() []string           { return nil }
 func (oldRoleFiles) SetDemoting(bool) error             { return nil }
 func (oldRoleFiles) SetEnvironment([]string) error      { return nil }
 func (oldRoleFiles) SetNonlocalBind(string, bool) error { return nil }

@@ -50,6 +50,9 @@ func (l *loop) startResync(levels.Instant) {
 		if query.Run(ctx, l.ports.Units, c, limit); query.Err == nil && !resync.SameMembers(query.Members, known) {
 			found.mustReload, found.recordErr = l.ports.RoleFiles.RecordGenerated()
 		}
+		if len(query.Clients.Ended) > 0 {
+			query.Clients.EndedByGuard = l.ports.RoleFiles.EndedPrimaries()
+		}
 		for _, share := range shares {
 			if share.After != nil {
 				share.After(ctx)

@@ -35,7 +35,8 @@ type (
 		Failover bool
 		// Initial marks a call for Reconnect or NodeChange that describes the state at the registration, and no change.
 		Initial bool
-		// CatchUp marks a call for a level that the node had passed when the component registered.
+		// CatchUp marks a call for a level that the node had passed when the component registered, or a promote of a process that
+		// has restarted during this change of role.
 		CatchUp bool
 		// Peer is the subject of a call for NodeChange.
 		Peer PeerChange
@@ -78,6 +79,8 @@ type (
 		Keep   []Target
 		// NotKept are units that stop although a target in Keep wants them.
 		NotKept []string
+		// Primaries are those of Units that must leave no process behind, like the services of the master.
+		Primaries []string
 		// Kill sends SIGKILL without SIGTERM.
 		Kill bool
 		// Overdue, if set, begins no stop and waits for none. It kills those of the services that have been stopping for so long, and

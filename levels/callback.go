@@ -20,10 +20,14 @@ type callbackState struct {
 	Absent   []absentCallback `json:"absent,omitempty"`
 	Missed   []MissedCallback `json:"missed,omitempty"`
 	CatchUps []catchUp        `json:"catch_ups,omitempty"`
+	// Restarted are the components that catch up, and whose process has not had a complete role yet.
+	Restarted []string `json:"restarted,omitempty"`
 	// Registering says until when each client may add a lower level before it is called.
 	Registering map[ClientID]Instant `json:"registering,omitempty"`
 	// Undemoted are the demote callbacks that have not succeeded since this node became master.
 	Undemoted []Registration `json:"undemoted,omitempty"`
+	// Stopped are the units that have ended without those callbacks. The demote only makes sure that they have no process left.
+	Stopped []string `json:"stopped,omitempty"`
 	// Returning are the units to start again if they turn out to be down. Start is such a start in progress.
 	Returning []string `json:"returning,omitempty"`
 	Start     *Task    `json:"start,omitempty"`
@@ -36,6 +40,7 @@ func (s *callbackState) clone() callbackState {
 	copied := callbackState{
 		Absent: slices.Concat(s.Absent), Missed: slices.Concat(s.Missed), CatchUps: slices.Concat(s.CatchUps),
 		Undemoted: slices.Concat(s.Undemoted), Returning: slices.Concat(s.Returning), Start: clone(s.Start),
+		Stopped: slices.Concat(s.Stopped), Restarted: slices.Concat(s.Restarted),
 	}
 	if len(s.Registering) > 0 {
 		copied.Registering = maps.Clone(s.Registering)

@@ -20,6 +20,8 @@ type ClientUnitsObserved struct {
 	Units []string
 	// Ended are those that are not active, as in MembersEnded.
 	Ended []Member `json:",omitempty"`
+	// EndedByGuard are the primaries that still ran when the guard last ended a mastership.
+	EndedByGuard []string `json:",omitempty"`
 }
 
 func (ClientUnitsObserved) event() {}
@@ -128,7 +130,7 @@ func (m *Machine) expireAbsent() {
 // ClientUnits returns the units for which the machine needs ClientUnitsObserved, sorted.
 func (m *Machine) ClientUnits() []string {
 	state := &m.state.Callbacks
-	var units []string
+	units := slices.Concat(state.Stopped)
 	for i := range state.Absent {
 		if unit := state.Absent[i].Unit; unit != "" && !slices.Contains(state.Returning, unit) {
 			units = append(units, unit)
@@ -150,7 +152,11 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 	for _, member := range ev.Ended {
 		ended[member.Unit] = member
 	}
+	m.obeyUnwatchedStops(ended, ev.EndedByGuard)
 	state := &m.state.Callbacks
+	state.Stopped = slices.DeleteFunc(state.Stopped, func(unit string) bool {
+		return slices.Contains(ev.Units, unit) && ended[unit].Outcome == OutcomeWaiting && !ended[unit].IsStopping // it runs or starts again
+	})
 	for i := len(state.Absent) - 1; i >= 0; i-- {
 		a := &state.Absent[i]
 		switch member, hasEnded := ended[a.Unit]; {
@@ -176,6 +182,7 @@ func (m *Machine) noteEndedClient(a *absentCallback, member Member) {
 			*a = absentCallback{Registration: a.Registration}
 		}
 	case isStopped, len(m.lastingTargets(a.Unit)) == 0:
+		m.keepStopped(&a.Registration)
 		m.forgetCallback(a.key())
 	default:
 		*a = absentCallback{Registration: a.Registration, Failure: reasonOf(member)}

@@ -60,6 +60,9 @@ func (m *Machine) noteLateStart(r *Registration, wasAbsent bool) {
 	if isLate && (r.CatchUp || r.Position.Sequence != Init || !isStartedByPromote) {
 		m.miss(r, advice.CallbackLate)
 	}
+	if r.CatchUp && (wasAbsent || isLate && !isStartedByPromote) && !slices.Contains(state.Restarted, r.Component) {
+		state.Restarted = append(state.Restarted, r.Component)
+	}
 	mayLackLower := run != nil && (wasAbsent || run.position() == r.Position) && run.position() != Position{Sequence: Init}
 	if _, isRegistering := state.Registering[r.Client]; isRegistering || r.CatchUp && (isLate || mayLackLower) {
 		if state.Registering == nil {
@@ -162,6 +165,11 @@ func (m *Machine) holdsOthers(c *catchUp) bool {
 func (m *Machine) advanceCatchUps() {
 	state, run := &m.state.Callbacks, m.state.Run
 	hasRole := run == nil && m.state.State == StateUp || run != nil && run.startsServices() && run.Phase != PhaseCancelling
+	if run == nil {
+		state.Restarted = slices.DeleteFunc(state.Restarted, func(name string) bool {
+			return !slices.ContainsFunc(state.CatchUps, func(c catchUp) bool { return c.Component == name })
+		})
+	}
 	if len(state.CatchUps) == 0 || !hasRole {
 		return
 	}
@@ -203,6 +211,11 @@ func (m *Machine) endCatchUp(call *MasterCall, reason string) {
 			c.RetryAt = m.now.Add(doubling(c.Attempts, firstRetryDelay, maxRetryDelay))
 		}
 	}
+}
+
+// isCatchUp reports whether a call of the run says so. A process that has started during a change of role may lack its data too.
+func (m *Machine) isCatchUp(r *Registration) bool {
+	return r.CatchUp && r.Position.Sequence == Promote && slices.Contains(m.state.Callbacks.Restarted, r.Component)
 }
 
 // mustCatchUp reports whether the call of the running level must wait for lower ones of the same program.

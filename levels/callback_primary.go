@@ -25,7 +25,24 @@ func (m *Machine) noteDemoted(key registrationKey) {
 }
 
 func (m *Machine) notePrimaryStopped(unit string) {
-	m.state.Callbacks.Undemoted = slices.DeleteFunc(m.state.Callbacks.Undemoted, func(r Registration) bool { return r.Unit == unit })
+	state := &m.state.Callbacks
+	state.Undemoted = slices.DeleteFunc(state.Undemoted, func(r Registration) bool { return r.Unit == unit })
+	m.forgetStopped(unit)
+}
+
+// maxStoppedPrimaries bounds that list, because transient units may have a new name each time.
+const maxStoppedPrimaries = 64
+
+// keepStopped precedes forgetCallback for a unit that has ended without its demote. With KillMode=process, the primary may still run.
+func (m *Machine) keepStopped(r *Registration) {
+	if state := &m.state.Callbacks; m.state.Role == RoleMaster && m.undemotedIndex(r.key()) >= 0 && m.mayEnd(r) {
+		m.forgetStopped(r.Unit)
+		state.Stopped = append(state.Stopped[max(0, len(state.Stopped)+1-maxStoppedPrimaries):], r.Unit)
+	}
+}
+
+func (m *Machine) forgetStopped(unit string) {
+	m.state.Callbacks.Stopped = slices.DeleteFunc(m.state.Callbacks.Stopped, func(other string) bool { return other == unit })
 }
 
 // mayMakePrimaries reports whether the node is master, and has not begun to demote.
@@ -36,7 +53,7 @@ func (m *Machine) mayMakePrimaries() bool {
 // notePrimary adds a new registration to the list.
 func (m *Machine) notePrimary(r *Registration, mayBeListed bool) {
 	if r.Position.Sequence == Demote && m.mayMakePrimaries() && m.isTracked(r) {
-		if mayBeListed {
+		if m.forgetStopped(r.Unit); mayBeListed {
 			m.noteDemoted(r.key())
 		}
 		m.state.Callbacks.Undemoted = append(m.state.Callbacks.Undemoted, *r)
@@ -62,6 +79,7 @@ func (m *Machine) mayEnd(r *Registration) bool {
 func (m *Machine) Primaries() []string { return m.primariesOf(func(Level) bool { return true }) }
 
 func (m *Machine) primariesOf(matches func(Level) bool) (units []string) {
+	units = slices.Concat(m.state.Callbacks.Stopped)
 	decided := "" // a program registers its callbacks in a row, and may have a thousand
 	for i := range m.state.Callbacks.Undemoted {
 		switch r := &m.state.Callbacks.Undemoted[i]; {
@@ -107,9 +125,18 @@ func (m *Machine) endPrimaries() bool {
 		return isTried
 	})
 	if len(units) > 0 {
-		m.planReturn(units)
-		m.runStage(Stage{Kind: StageStopUnits, Units: units, Kill: run.LostLease})
+		haveAllFailed := !slices.ContainsFunc(units, func(unit string) bool { return !m.hasClientFailed(unit) })
+		m.runStage(Stage{Kind: StageStopUnits, Units: units, Kill: run.LostLease || haveAllFailed})
 	}
 
 	return len(units) > 0
+}
+
+// hasClientFailed reports whether the unit is down after a failure. systemd no longer stops what is left in it.
+func (m *Machine) hasClientFailed(unit string) bool {
+	return slices.ContainsFunc(m.state.Callbacks.Absent, func(a absentCallback) bool { return a.Unit == unit && a.Failure != "" })
+}
+
+func (m *Machine) primariesAmong(units []string) []string {
+	return slices.Concat(slices.DeleteFunc(m.Primaries(), func(unit string) bool { return !slices.Contains(units, unit) }))
 }

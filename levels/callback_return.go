@@ -14,6 +14,7 @@ const reasonEnded = "it was ended because it had not demoted, and starts again a
 func (m *Machine) planReturn(units []string) {
 	for _, unit := range units {
 		_, isLeaving := m.state.Callbacks.Leaving[unit]
+		isLeaving = isLeaving || slices.Contains(m.state.Callbacks.Stopped, unit)
 		staysDown := isLeaving || m.restartOf(unit).IsStopped || m.hasEnded(unit) && !m.mayRestartUnits()
 		if state := &m.state.Callbacks; !staysDown && !slices.Contains(state.Returning, unit) {
 			state.Returning = append(state.Returning, unit)
@@ -54,6 +55,16 @@ func (m *Machine) noteStoppingPrimaries(observed []string, ended map[string]Memb
 	for _, unit := range outside {
 		if ended[unit].IsRequested && ended[unit].IsStopping {
 			m.noteLeaving(unit, leaving[unit])
+		}
+	}
+}
+
+// obeyUnwatchedStops cancels the return of the units that somebody else has stopped while no agent ran.
+func (m *Machine) obeyUnwatchedStops(ended map[string]Member, endedByGuard []string) {
+	state := &m.state.Callbacks
+	for _, a := range state.Absent {
+		if a.WasUnwatched && ended[a.Unit].Outcome == OutcomeDone && !slices.Contains(endedByGuard, a.Unit) {
+			state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return unit == a.Unit })
 		}
 	}
 }

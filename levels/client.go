@@ -254,7 +254,7 @@ func (m *Machine) invoke(i int, registration Registration) {
 	run.LastLevel, run.Invoked = run.level(), true
 	m.emit(Invoke{
 		Tag: participant.Tag, Registration: registration, Position: participant.Position, Noboot: run.Noboot, Failover: run.Failover,
-		Info: run.Info,
+		Info: run.Info, CatchUp: m.isCatchUp(&registration),
 	})
 }
 

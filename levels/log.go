@@ -18,6 +18,7 @@ const (
 	LogBoot          LogKind = "boot"          // Node has booted, or its agent has started
 	LogFailure       LogKind = "failure"       // a unit, a check or something else has failed on Node
 	LogRecovery      LogKind = "recovery"      // Node restarts a unit, or a check passes again
+	LogMissedCall    LogKind = "missed-call"   // a callback on Node was not called at its level
 	LogFence         LogKind = "fence"         // the power of Node was switched, or an attempt has failed
 	LogInSync        LogKind = "in-sync"       // an in-sync set has changed
 	LogOperation     LogKind = "operation"     // a switchover, lock, shutdown or the like has begun or failed

@@ -115,7 +115,7 @@ func (m *Machine) hungUnitStages(run *RunState) []Stage {
 		slices.ContainsFunc(m.state.Registrations, func(r Registration) bool { return r.Position.Sequence == Demote })
 	for _, fault := range m.localFaults() {
 		wouldDelayDemote := fault.isOfMaster() && (hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit))
-		if m.isHung(&fault) && wouldDelayDemote {
+		if m.isHung(&fault) && (wouldDelayDemote || slices.Contains(m.Primaries(), fault.unit)) {
 			units = append(units, fault.unit)
 		}
 	}

@@ -58,7 +58,7 @@ func (m *Machine) resumeRun() {
 		if participant.Tag != 0 && participant.Busy {
 			m.emit(Invoke{
 				Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position,
-				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true,
+				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true, CatchUp: m.isCatchUp(&participant.Registration),
 			})
 		}
 	}
@@ -87,7 +87,7 @@ func (m *Machine) reissuePlainStarts() {
 
 func (m *Machine) reissue(task Task, spared []string) Action {
 	if task.Stop {
-		return StopUnits{Task: task.ID, Target: task.Target, Units: task.Units, Keep: task.Keep, NotKept: m.notKept(task.Target), Kill: task.Kill}
+		return m.stopAction(task)
 	}
 
 	return StartUnits{Task: task.ID, Target: task.Target, Units: task.Units, Since: task.Since, Resume: true, Spared: spared}

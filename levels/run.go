@@ -113,6 +113,7 @@ func (m *Machine) runStage(stage Stage) {
 	case StageStopUnits:
 		if !m.unitsLeftToSystemd() && (stage.Target == Target{} || m.mayBeActive(stage.Target)) {
 			m.enterPhase(PhaseStopping, "")
+			m.planReturn(m.primariesAmong(stage.Units))
 			m.stopMembers(stage.Target, Task{Target: stage.Target, Units: stage.Units, Kill: run.Fenced || stage.Kill})
 		}
 	}

@@ -134,10 +134,10 @@ func (s *scenarioRunner) line(line string) {
 	case "done":
 		s.step(s.done(first, named))
 	case "vanish":
-		s.step(ClientVanished{Client: clientOf(named)})
-	case "clients": // the named units have ended, and the others are active
+		s.step(ClientVanished{Client: clientOf(named), WasUnwatched: first == "unwatched"})
+	case "clients": // the named units have ended, and the others are active; the guard has ended the plain ones
 		s.print("  read %v", s.machine.ClientUnits())
-		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named)})
+		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named), EndedByGuard: plain})
 	case "primaries":
 		s.print("  %v", s.machine.Primaries())
 	case "missed":

@@ -33,7 +33,7 @@ func actionText(action Action) string {
 		}
 		target := flag(a.Target != (Target{}), " "+a.Target.String())
 
-		return fmt.Sprintf("stop%s (task %d)%s%s%s", target, a.Task, list(" only ", a.Units), list(" keep ", keep)+list(" except ", a.NotKept), flag(a.Kill, " kill")+flag(a.Overdue > 0, " overdue"))
+		return fmt.Sprintf("stop%s (task %d)%s%s%s", target, a.Task, list(" only ", a.Units), list(" keep ", keep)+list(" except ", a.NotKept)+list(" emptying ", a.Primaries), flag(a.Kill, " kill")+flag(a.Overdue > 0, " overdue"))
 	case PersistQualified:
 		return fmt.Sprintf("persist qualified %t", a.Qualified)
 	case ReleaseRole:

@@ -155,6 +155,7 @@ func (m *Machine) openInvocations() []InvocationView {
 		open = append(open, InvocationView{
 			Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position, Noboot: run.Noboot,
 			Failover: run.Failover, Info: run.Info, Started: participant.Started, Deadline: participant.Deadline,
+			CatchUp: m.isCatchUp(&participant.Registration),
 		})
 	}
 	slices.SortFunc(open, func(a, b InvocationView) int { return cmp.Compare(a.Tag, b.Tag) })

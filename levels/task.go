@@ -36,7 +36,15 @@ func (m *Machine) stopMembers(target Target, task Task) {
 	task.Stop, task.Since = true, m.now
 	id := m.openTask(task)
 	m.assignUnits(units, id, target, true)
-	m.emit(StopUnits{Task: id, Target: task.Target, Units: task.Units, Keep: task.Keep, NotKept: m.notKept(task.Target), Kill: task.Kill})
+	task.ID = id
+	m.emit(m.stopAction(task))
+}
+
+func (m *Machine) stopAction(task Task) StopUnits {
+	return StopUnits{
+		Task: task.ID, Target: task.Target, Units: task.Units, Keep: task.Keep, NotKept: m.notKept(task.Target), Kill: task.Kill,
+		Primaries: m.primariesAmong(task.Units),
+	}
 }
 
 // openTask adds a task to the run and assigns its ID.

@@ -9,9 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // primariesFile tells the guard which services count as the master's because of their demote callbacks. It has a unit on each line.
@@ -42,6 +44,34 @@ func (r RoleFiles) Primaries() ([]string, error) {
 	}
 
 	return strings.Fields(string(text)), nil
+}
+
+// endedFile tells the next agent which of those services the guard has ended. systemd shows them like those that an operator has stopped.
+// Its first line is the term.
+const endedFile = "guard-ended"
+
+// NoteEndedPrimaries adds to the units of the same term, and replaces those of another.
+func (r RoleFiles) NoteEndedPrimaries(term uint64, units []string) error {
+	lines := []string{strconv.FormatUint(term, 10)}
+	if old := r.endedLines(); len(old) > 0 && old[0] == lines[0] {
+		lines = old
+	}
+
+	return atomicfile.Write(filepath.Join(r.dir(), endedFile), []byte(strings.Join(lists.AppendNew(lines, units...), "\n")+"\n"),
+		atomicfile.Options{Mode: 0o644})
+}
+
+// EndedPrimaries returns the units of the last term of [RoleFiles.NoteEndedPrimaries].
+func (r RoleFiles) EndedPrimaries() []string {
+	lines := r.endedLines()
+
+	return lines[min(1, len(lines)):]
+}
+
+func (r RoleFiles) endedLines() []string {
+	text, _ := os.ReadFile(filepath.Join(r.dir(), endedFile)) // without that evidence, a stop counts as an operator's
+
+	return strings.Fields(string(text))
 }
 
 // AddPrimaries appends those services and their subunits to the members, unless they are among them.

@@ -25,3 +25,16 @@ func TestAddPrimaries(t *testing.T) {
 		t.Errorf("got %v\n%+v\nwant\n%+v", err, got, want)
 	}
 }
+
+func TestEndedPrimariesAreThoseOfTheLastTerm(t *testing.T) {
+	t.Parallel()
+	files := RoleFiles{RunDir: t.TempDir()}
+	for _, step := range []struct {
+		term        uint64
+		ended, want []string
+	}{{7, []string{"a.service"}, []string{"a.service"}}, {7, nil, []string{"a.service"}}, {8, nil, nil}} {
+		if err := files.NoteEndedPrimaries(step.term, step.ended); err != nil || !slices.Equal(files.EndedPrimaries(), step.want) {
+			t.Errorf("got %v, %v after %+v", files.EndedPrimaries(), err, step)
+		}
+	}
+}

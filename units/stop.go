@@ -43,7 +43,7 @@ func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Me
 	w := d.newTask("stop", target, action.Units)
 	defer d.endTask(w)
 	w.kill, w.progress = action.Kill, d.progressOf(action.Task)
-	stop := stopping{task: w, retainedFor: action.Keep, notKept: action.NotKept}
+	stop := stopping{task: w, retainedFor: action.Keep, notKept: action.NotKept, primaries: action.Primaries}
 
 	members, err := d.runAttempts(ctx, w, stop.attempt)
 	for _, p := range w.parts {
@@ -86,6 +86,7 @@ type stopping struct {
 	known       map[string]*state
 	retainedFor []levels.Target
 	notKept     []string
+	primaries   []string
 	// isTargetUp reports whether the target was active before all its members were stopped.
 	isTargetUp bool
 }
@@ -182,7 +183,7 @@ func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *
 // countsProcesses reports whether a unit that is no longer active has stopped only when its control group is empty.
 // KillMode= and SendSIGKILL= can leave processes there. Those of other levels, such as the sessions of sshd, may run on every node.
 func (w *stopping) countsProcesses(unit string, st *state) bool {
-	isOfMaster := isMasterTarget(w.target) ||
+	isOfMaster := isMasterTarget(w.target) || slices.Contains(w.primaries, unit) ||
 		w.target == "" && slices.Contains(w.driver.memberCache.groupsOf(unit), levels.RoleMaster.String())
 	if w.driver.keeps(levels.CompatLeaveProcesses) && !slices.Contains(w.notKept, unit) { // restart_on_demote promises an empty control group
 		isOfMaster = false

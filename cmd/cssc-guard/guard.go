@@ -45,6 +45,8 @@ type host interface {
 	disconnect()
 	// forbidStarts makes systemd refuse to start members again.
 	forbidStarts()
+	// noteEnded tells the next agent that the guard is ending these members, which have had a process until now.
+	noteEnded(term uint64, names []string)
 	// stop and kill send requests to PID 1 and do not wait for the replies.
 	stop(names []string)
 	kill(names []string)

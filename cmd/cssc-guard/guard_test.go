@@ -47,6 +47,8 @@ type fakeHost struct {
 	// calls are the actions of the guard with their time, such as "12ms kill /db".
 	calls        []string
 	pings, lists int
+	// ended are the members of all calls of noteEnded.
+	ended []string
 	// forbidden are the times of forbidStarts, with the number of calls before.
 	forbidden []string
 	// addresses are the addresses of the master on this node.
@@ -109,6 +111,8 @@ func (w *fakeHost) setWatchdog(timeout time.Duration) bool {
 
 	return true
 }
+
+func (w *fakeHost) noteEnded(_ uint64, names []string) { w.ended = append(w.ended, names...) }
 
 func (w *fakeHost) forbidStarts() {
 	w.forbidden = append(w.forbidden, fmt.Sprintf("%dms after %d calls", w.time/ms, len(w.calls)))

@@ -23,6 +23,7 @@ func (g *guard) stopInOrder(now int64) {
 	g.stoppedAt, g.savingAt = now, now
 	g.host.forbidStarts()
 	g.host.stop(running)
+	g.host.noteEnded(r.Term, running)
 	g.host.log(msgStopping, field{"term", number(r.Term)}, field{"members", number(uint64(len(running)))})
 }
 

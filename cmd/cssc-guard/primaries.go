@@ -51,3 +51,11 @@ func (w *systemHost) members() memberList {
 
 	return list
 }
+
+// noteEnded ignores an error: the services then stay stopped, and the status says so.
+func (w *systemHost) noteEnded(term uint64, ended []string) {
+	if len(w.primaries) > 0 {
+		ended = lists.Filter(ended, func(unit string) bool { return slices.Contains(w.primaries, unit) })
+		_ = units.RoleFiles{RunDir: w.runDir}.NoteEndedPrimaries(term, ended)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/units"
 )
@@ -34,5 +35,15 @@ func TestPrimariesFollowTheAgent(t *testing.T) {
 	}
 	if got := w.systemd.members.Load().ofTargets(); !slices.Equal(got, []string{"db.service"}) {
 		t.Errorf("%v stay listed for the whole mastership, want only db.service", got)
+	}
+}
+
+func TestGuardNotesOnlyWhatItHasEnded(t *testing.T) {
+	t.Parallel()
+	for stopAt, length := range map[int64]time.Duration{0: 2 * time.Second, 1600 * ms: 800 * time.Millisecond} {
+		w, g := exitAgent(stopAt, false)
+		if w.runGuard(g, length); !slices.Equal(w.ended, []string{"db.service"}) {
+			t.Errorf("with an orderly stop at %d: got %v, want only the member with a process", stopAt, w.ended)
+		}
 	}
 }

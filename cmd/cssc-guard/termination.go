@@ -203,6 +203,9 @@ func (g *guard) killNewMembers(list memberList, now int64) []*memberState {
 		m.MasterMember, all[i] = member, m
 	}
 	err := g.kill(added, now)
+	if len(added) > 0 {
+		g.host.noteEnded(t.term, lists.FilterMap(added, func(m *memberState) (string, bool) { return m.Unit, m.hadProcess }))
+	}
 	if isFirst {
 		lateness := (now - g.lastRecord.KillAt) / 1000
 		fields := []field{{"term", number(t.term)}, {"members", number(uint64(len(all)))}, {"late_us", signed(lateness)}}

@@ -52,7 +52,7 @@ A program that starts late, or restarts, has missed the levels that gave the nod
 
 Each call has flag 8, and the node's present role and term. While promote runs, the calls for init have the role spare, so that nothing becomes primary before its level. A component without callbacks for init also gets its calls for promote on a node that boots as master or vice.
 
-The component's calls of the running sequence wait for the catch-up. A sequence that begins cancels an open catch-up call with _SequenceCanceled_. A process that only reconnects after a restart of the bus gets no completed call again.
+The component's calls of the running sequence wait for the catch-up. If the program has restarted during a change of role, its calls of that promote have flag 8 too. A sequence that begins cancels an open catch-up call with _SequenceCanceled_. A process that only reconnects after a restart of the bus gets no completed call again.
 
 A failed catch-up call makes the component unhealthy, so a master fails over. In this way a program that has lost its data can refuse to be primary. The agent repeats the call at growing intervals, and with the node's next role.
 

@@ -72,6 +72,9 @@ type runFiles struct {
 	isDemoting bool
 	// primaries are the units that callbacks may have made primary.
 	primaries []string
+	// endedByGuard are the units that still ran when the guard ended the mastership of guardedTerm.
+	endedByGuard []string
+	guardedTerm  uint64
 	// term is CSSC_TERM in the environment file.
 	term    levels.Term
 	standby map[string]store.Standby

@@ -60,9 +60,20 @@ func (g *guard) stopInOrder(record lease.Record, now int64) {
 		delete(s.run.roles, levels.RoleMaster)
 		for _, u := range s.systemd.units {
 			if g.isMember(u) && u.isService() {
+				g.noteEnded(u)
 				u.stop(byGuard)
 			}
 		}
+	}
+}
+
+func (g *guard) noteEnded(u *unit) {
+	s := g.system
+	if s.run.guardedTerm != s.run.lease.Term {
+		s.run.guardedTerm, s.run.endedByGuard = s.run.lease.Term, nil
+	}
+	if u.isRunning() && !slices.Contains(s.run.endedByGuard, u.name) {
+		s.run.endedByGuard = append(s.run.endedByGuard, u.name)
 	}
 }
 
@@ -87,6 +98,7 @@ func (g *guard) enforce(record lease.Record) {
 			if u.isService() && u.isRunning() && !u.isKilled {
 				s.world.log("%s: the guard kills %s", s.name, u.name)
 			}
+			g.noteEnded(u)
 			u.kill(byGuard)
 		}
 	}

@@ -246,6 +246,12 @@ func (r roleFilesPort) SetPrimaries(units []string) error {
 	})
 }
 
+func (r roleFilesPort) EndedPrimaries() []string {
+	ended, _ := read(r.p, func() []string { return slices.Clone(r.p.run.endedByGuard) })
+
+	return ended
+}
+
 // SetNonlocalBind does nothing, because no simulated service binds an address.
 func (roleFilesPort) SetNonlocalBind(string, bool) error { return nil }
 

@@ -11,9 +11,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// logMissedCall is not levels.LogFailure, because the program may have read its role by itself.
-const logMissedCall levels.LogKind = "missed-call"
-
 // OfAction returns the entry for an action of the levels on a node, without its time. Most actions have none.
 func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, exists bool) {
 	entry = levels.LogEntry{Kind: levels.LogFailure, Node: node}
@@ -23,7 +20,7 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 	case levels.ReportRestart:
 		entry.Kind, entry.Unit, entry.Text = levels.LogRecovery, a.Unit, fmt.Sprintf("%s restarts %s in place", node, a.Unit)
 	case levels.ReportMissed:
-		entry.Kind, entry.Unit, entry.Text = logMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component), diagnose.MissedText(node, a.Callback)
+		entry.Kind, entry.Unit, entry.Text = levels.LogMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component), diagnose.MissedText(node, a.Callback)
 	case levels.ReportSequenceFinished:
 		if a.Record.LostLease {
 			entry.Text = string(node) + " has lost its lease and given up the master role"

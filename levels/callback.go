@@ -90,6 +90,10 @@ func (m *Machine) lastingTargets(unit string) (targets []Target) {
 	return targets
 }
 
+func (m *Machine) isOfMember(r *Registration) bool {
+	return m.isTracked(r) && len(m.lastingTargets(r.Unit)) > 0
+}
+
 // activeTarget returns the lowest target for which the unit runs now.
 func (m *Machine) activeTarget(unit string) (Target, bool) {
 	for _, target := range m.lastingTargets(unit) {

@@ -200,7 +200,11 @@ func (m *Machine) clientVanished(client ClientID, wasUnwatched bool) {
 			continue
 		}
 		m.closeInvocation(i)
-		if participant.Outcome == OutcomeRunning {
+		switch {
+		case participant.Outcome != OutcomeRunning:
+		case wasUnwatched && m.isOfMember(&participant.Registration): // the guard or the bus may have ended it, which is not its failure
+			m.await(i, participant.Registration, reasonAbsent)
+		default:
 			m.reportFailure(i, "client disconnected")
 			failed = append(failed, i)
 		}
@@ -228,7 +232,7 @@ func (m *Machine) busLost() {
 		m.closeInvocation(i)
 		if participant.Outcome == OutcomeRunning {
 			participant.Reason = "bus connection lost, waiting for the component to register again"
-			participant.IsAwaited = m.isTracked(&participant.Registration) && len(m.lastingTargets(participant.Registration.Unit)) > 0
+			participant.IsAwaited = m.isOfMember(&participant.Registration)
 			if participant.Deadline == 0 {
 				m.setDeadline(i, max(m.state.Config.RegistrationTimeout, secondAttemptLimit))
 			}

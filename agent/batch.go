@@ -30,7 +30,7 @@ func (l *loop) processBatch(now levels.Instant) {
 	if l.View = l.Levels.ViewSummary(); l.View.Syncing { // its tasks suspend the signals of the other units
 		l.Resync.Within(resync.BusyInterval)
 	}
-	l.Resync.WatchClients(l.clientUnits())
+	l.Resync.WatchClients(l.clientUnits(), l.View)
 	for i := range batch {
 		batch[i].Reply(responses[i])
 	}

@@ -25,8 +25,17 @@ type Schedule struct {
 	hasRun                           func() bool
 	at                               levels.Instant
 	isEnabled, isRequested, isActive bool
-	// clients is the last list of WatchClients.
-	clients []string
+	// clients and progress are from the last call of WatchClients.
+	clients  []string
+	progress progress
+}
+
+// progress is what the levels are doing.
+type progress struct {
+	run       levels.RunNumber
+	level     levels.Level
+	phase     levels.Phase
+	isSyncing bool
 }
 
 // New returns a schedule that has no deadline before Enable.
@@ -44,11 +53,16 @@ func (s *Schedule) Request() { s.isRequested = true }
 func (s *Schedule) Within(delay time.Duration) { s.at = min(s.at, s.clock().Add(delay)) }
 
 // WatchClients sets the units with callbacks for whose state a level may wait. They are read at once, and after each change.
-func (s *Schedule) WatchClients(units []string) {
-	if slices.ContainsFunc(units, func(unit string) bool { return !slices.Contains(s.clients, unit) }) {
+// A unit that has failed does not change, so they are also read when the levels advance, which may have to start it.
+func (s *Schedule) WatchClients(units []string, view *levels.View) {
+	now := progress{isSyncing: view.Syncing}
+	if run := view.Run; run != nil {
+		now.run, now.level, now.phase = run.Run, run.Level, run.Phase
+	}
+	if slices.ContainsFunc(units, func(unit string) bool { return now != s.progress || !slices.Contains(s.clients, unit) }) {
 		s.Request()
 	}
-	s.clients = units
+	s.clients, s.progress = units, now
 }
 
 // Clients returns the last list of WatchClients.

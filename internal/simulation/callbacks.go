@@ -50,6 +50,10 @@ func (u *unit) hasFailedCall() bool {
 	return last.isOver(u.system.world.now()) && !last.isOK
 }
 
+func (u *unit) isInDemote() bool {
+	return len(u.calls) > 0 && u.calls[len(u.calls)-1].Position.Sequence == levels.Demote
+}
+
 func (c *call) isOver(now time.Duration) bool {
 	return c.finishedAt != 0 || now >= c.receivedAt+callTimeout-time.Second
 }
@@ -135,7 +139,7 @@ func (j *judge) noteProgramStop(u *unit) {
 	s, g := u.system, u.program
 	u.knownAt = 0
 	switch {
-	case g == nil || !u.isActive() || u.isOfMaster || s.settings().Role(u.short) != "all" || !isWanted(s.settings(), u.short) ||
+	case g == nil || !u.isActive() || g.isOfMaster || s.settings().Role(u.short) != "all" || !isWanted(s.settings(), u.short) ||
 		!s.systemd.isOf("init", u.name):
 	case j.mayBeLeaving(s.machine):
 		hasShut := slices.ContainsFunc(u.calls, func(c *call) bool { return c.Position.Sequence == levels.Shut })

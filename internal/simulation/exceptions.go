@@ -23,7 +23,9 @@ func (j *judge) limit(name string, holds bool) bool {
 func (j *judge) excusesOutage(m *machine, service string) bool {
 	isSlow := func(u *unit) bool { return u.takesItsTime() && (u.isOfMaster || u.system.isMasterOr(m)) }
 	isKept := func(u *unit) bool {
-		return u.isKept && !u.isRunning() && (u.system.machine == m || u.isOfMaster && u.system.hasLease())
+		isMissed := u.isOfMaster || u.isProgram() && u.stoppedAt < u.system.electedAt
+
+		return u.isKept && !u.isRunning() && (u.system.machine == m || isMissed && u.system.hasLease())
 	}
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
@@ -48,8 +50,9 @@ func (j *judge) awaitsStuckStop(service string) bool {
 func (j *judge) isStopHeld() bool {
 	return j.except("operators-word", j.world.hasUnit(func(u *unit) bool {
 		isOverdue := u.hasOutlastedStop || u.state == unitDeactivating && j.world.now() >= u.stoppedAt+stopTimeout
+		policy := u.system.run.settings["demote_failure"]
 
-		return isOverdue && u.isOfMaster && u.system.hasLease() && u.system.run.settings["demote_failure"] == "hold"
+		return u.system.hasLease() && policy == "hold" && (isOverdue && u.isOfMaster || u.isInDemote() && u.hasFailedCall())
 	}))
 }
 
@@ -103,8 +106,15 @@ func (j *judge) isRecoveryForbidden(m *machine) bool {
 		isReserved := s.Has("on_member_failure") || s["compat"] == "recover_roles_only" || strings.Contains(s.String(), "_failure=hold") ||
 			u.system.hasSkipped || u.system.machine == m && m.hasLease() && u.has(faultBroken) && strings.Contains(s.String(), "_failure=retry")
 
-		return isReserved && u.system.isMasterOr(m) && (u.isOutOfOrder() || !u.hasFile())
+		return u.blocksDemote() || isReserved && u.system.isMasterOr(m) && (u.isOutOfOrder() || !u.hasFile())
 	})
+}
+
+// blocksDemote reports whether a demote callback keeps failing, and the operator has told the master to wait for its success.
+func (u *unit) blocksDemote() bool {
+	policy := u.system.run.settings["demote_failure"]
+
+	return (policy == "hold" || policy == "retry") && u.isPrimary() && u.has(faultDemoteFails) && u.system.hasLease() && u.isInDemote()
 }
 
 // lacksServiceByHand reports whether an edit, or a statement that has lost an apply, has left a node with a file that lacks the service.

@@ -37,6 +37,8 @@ type program struct {
 	client       levels.ClientID
 	isRegistered bool
 	isPrimary    bool
+	// isOfMaster reports that it was started for that role, and so has no shut callback.
+	isOfMaster bool
 	// calls are all that it has received, queue those that it has not finished, and answers the finished ones that no agent has heard of.
 	calls, queue, answers []*call
 }
@@ -81,7 +83,7 @@ func (u *unit) callbackLevels(sequence levels.Sequence) []levels.Level {
 // startProgram begins the process. With Type=notify, its registration makes the unit active.
 func (u *unit) startProgram() {
 	u.system.lastID++
-	u.program = &program{unit: u, pid: u.system.lastID}
+	u.program = &program{unit: u, pid: u.system.lastID, isOfMaster: u.isOfMaster}
 	if u.hasTrait(history.Simple) {
 		u.activate()
 		u.program.after(connectDelay, u.program.connect)
@@ -212,7 +214,7 @@ func (g *program) work() {
 			c.isOK = !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
 			g.isPrimary = g.isPrimary || c.isOK
 		} else if demotes {
-			c.isOK = !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && s.world.judge.hasMajority(s.machine))
+			c.isOK = !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && !s.has(faultIsolated))
 			g.isPrimary = !c.isOK
 		}
 		s.world.log("%s: %s finishes %v, success: %t, primary: %t", s.name, u.short, c.Position, c.isOK, g.isPrimary)

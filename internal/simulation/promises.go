@@ -32,6 +32,9 @@ func (j *judge) noteStart(u *unit) {
 	if !u.isOfMaster {
 		return
 	}
+	if !u.isRestarting && u.knownAt < u.system.electedAt { // its callbacks have ended with the former role
+		u.knownAt = 0
+	}
 	if m.isKeptOut() && min(j.world.now()-j.node(m).events["had:"+faultStandInStopped], m.system.uptime()) > j.calmTime() &&
 		!j.world.operator.mayBePaused() && !u.isRestarting {
 		j.fail(InvariantObeyed, "stopped-stand-in", m, "starts %s although a script has stopped keepalived", u.name)

@@ -183,6 +183,9 @@ func (m *Machine) noteEndedClient(a *absentCallback, member Member) {
 		}
 	case isStopped, len(m.lastingTargets(a.Unit)) == 0:
 		m.keepStopped(&a.Registration)
+		if i, isCalled := m.byComponent[a.Component]; isCalled {
+			m.state.Run.Participants[i].WasStopped = member.Outcome == OutcomeDone
+		}
 		m.forgetCallback(a.key())
 	default:
 		*a = absentCallback{Registration: a.Registration, Failure: reasonOf(member)}
@@ -244,7 +247,7 @@ func (m *Machine) followAwaited() {
 	}
 }
 
-// followAbsent decides about a callback for which the level waits. The recovery restarts no unit during a run, so the level does, once.
+// followAbsent decides about a callback for which the level waits. The recovery restarts no unit during a run, so each attempt does.
 func (m *Machine) followAbsent(i int) {
 	run := m.state.Run
 	p := &run.Participants[i]

@@ -2,6 +2,7 @@ package levels
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 )
@@ -85,7 +86,13 @@ func (m *Machine) retryCallback(i int) {
 		return
 	}
 	if a := m.absent(registrationKey{participant.Name, participant.Position}); a != nil {
+		participant.HasStartedUnit = false
 		m.await(i, a.Registration, reasonAbsent)
+
+		return
+	}
+	if participant.WasStopped && !slices.Contains(m.required[participant.Position], participant.Name) {
+		m.await(i, participant.Registration, reasonAbsent) // followAbsent skips it
 
 		return
 	}

@@ -247,6 +247,8 @@ type ParticipantState struct {
 	// IsAwaited marks a callback that is absent or must catch up first. HasStartedUnit means that the level has restarted its unit.
 	IsAwaited      bool `json:"awaited,omitempty"`
 	HasStartedUnit bool `json:"started_unit,omitempty"`
+	// WasStopped marks a callback whose unit was stopped on purpose during the level.
+	WasStopped bool `json:"was_stopped,omitempty"`
 }
 
 // Task is a start or stop of units whose TaskFinished is outstanding.

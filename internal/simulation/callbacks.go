@@ -136,11 +136,11 @@ func (j *judge) hasFinished(calls []*call, level levels.Level, next *call) bool 
 
 // noteProgramStop precedes the stop or the kill of a program by cssc.
 func (j *judge) noteProgramStop(u *unit) {
-	s, g := u.system, u.program
+	s, g, isKnown := u.system, u.program, u.knownAt != 0
 	u.knownAt = 0
 	switch {
-	case g == nil || !u.isActive() || g.isOfMaster || s.settings().Role(u.short) != "all" || !isWanted(s.settings(), u.short) ||
-		!s.systemd.isOf("init", u.name):
+	case g == nil || !isKnown || !u.isActive() || g.isOfMaster || s.settings().Role(u.short) != "all" ||
+		!isWanted(s.settings(), u.short) || !s.systemd.isOf("init", u.name):
 	case j.mayBeLeaving(s.machine):
 		hasShut := slices.ContainsFunc(u.calls, func(c *call) bool { return c.Position.Sequence == levels.Shut })
 		if !hasShut && !u.isKilled && !u.hasTrait(history.Optional) && !slices.Contains(s.run.primaries, u.name) && g.isRegistered {

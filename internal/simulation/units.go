@@ -320,7 +320,7 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 				ended = append(ended, u.stopped(levels.OutcomeDone, "stopped on request"))
 			default:
 				member := u.stopped(levels.OutcomeWaiting, "systemd is stopping or starting it")
-				member.IsRequested = !u.isAutoRestarting
+				member.IsRequested, member.IsStopping = !u.isAutoRestarting, u.isProgram() && u.state == unitDeactivating
 				ended = append(ended, member)
 			}
 		}

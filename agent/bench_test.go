@@ -115,7 +115,7 @@ type noRoleFiles struct{}
 
 func (noRoleFiles) SetEnvironment([]string) error            { return nil }
 func (noRoleFiles) SetPrimaries([]string) error              { return nil }
-func (noRoleFiles) EndedPrimaries() []string                 { return nil }
+func (noRoleFiles) EndedPrimaries() (uint64, []string)       { return 0, nil }
 func (noRoleFiles) SetDemoting(bool) error                   { return nil }
 func (noRoleFiles) SetNonlocalBind(string, bool) error       { return nil }
 func (noRoleFiles) Create() (isNew bool, err error)          { return false, nil }

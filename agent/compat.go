@@ -103,7 +103,7 @@ func (u oldUnits) TypedUnstartable(ctx context.Context, units []string) (list []
 type oldRoleFiles struct{ RoleFiles }
 
 func (oldRoleFiles) SetPrimaries([]string) error        { return nil }
-func (oldRoleFiles) EndedPrimaries() []string           { return nil }
+func (oldRoleFiles) EndedPrimaries() (uint64, []string) { return 0, nil }
 func (oldRoleFiles) SetDemoting(bool) error             { return nil }
 func (oldRoleFiles) SetEnvironment([]string) error      { return nil }
 func (oldRoleFiles) SetNonlocalBind(string, bool) error { return nil }

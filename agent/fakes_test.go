@@ -270,7 +270,7 @@ func (f *fakeRoleFiles) Set(role levels.Role, exists bool) error {
 }
 
 func (*fakeRoleFiles) SetPrimaries([]string) error        { return nil }
-func (*fakeRoleFiles) EndedPrimaries() []string           { return nil }
+func (*fakeRoleFiles) EndedPrimaries() (uint64, []string) { return 0, nil }
 func (*fakeRoleFiles) SetDemoting(bool) error             { return nil }
 func (*fakeRoleFiles) SetNonlocalBind(string, bool) error { return nil }
 

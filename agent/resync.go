@@ -51,7 +51,7 @@ func (l *loop) startResync(levels.Instant) {
 			found.mustReload, found.recordErr = l.ports.RoleFiles.RecordGenerated()
 		}
 		if len(query.Clients.Ended) > 0 {
-			query.Clients.EndedByGuard = l.ports.RoleFiles.EndedPrimaries()
+			_, query.Clients.EndedByGuard = l.ports.RoleFiles.EndedPrimaries()
 		}
 		for _, share := range shares {
 			if share.After != nil {
@@ -189,6 +189,7 @@ func (l *loop) applyClients(found resyncResult) {
 	case found.Tasks != l.Units.Begun:
 		l.Resync.Request()
 	default:
+		found.Clients.WasGuardFirst = l.Role.WasGuardFirst()
 		l.Push(found.Clients)
 	}
 }

@@ -22,6 +22,8 @@ type ClientUnitsObserved struct {
 	Ended []Member `json:",omitempty"`
 	// EndedByGuard are the primaries that still ran when the guard last ended a mastership.
 	EndedByGuard []string `json:",omitempty"`
+	// WasGuardFirst means that the agent was stalled then, and so has ended none of the others itself.
+	WasGuardFirst bool `json:",omitempty"`
 }
 
 func (ClientUnitsObserved) event() {}
@@ -152,7 +154,7 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 	for _, member := range ev.Ended {
 		ended[member.Unit] = member
 	}
-	m.obeyUnwatchedStops(ended, ev.EndedByGuard)
+	m.obeyUnwatchedStops(ev, ended)
 	state := &m.state.Callbacks
 	state.Stopped = slices.DeleteFunc(state.Stopped, func(unit string) bool {
 		return slices.Contains(ev.Units, unit) && ended[unit].Outcome == OutcomeWaiting && !ended[unit].IsStopping // it runs or starts again

@@ -59,11 +59,11 @@ func (m *Machine) noteStoppingPrimaries(observed []string, ended map[string]Memb
 	}
 }
 
-// obeyUnwatchedStops cancels the return of the units that somebody else has stopped while no agent ran.
-func (m *Machine) obeyUnwatchedStops(ended map[string]Member, endedByGuard []string) {
+// obeyUnwatchedStops cancels the return of the units that somebody else has stopped while the agent was away or stalled.
+func (m *Machine) obeyUnwatchedStops(ev ClientUnitsObserved, ended map[string]Member) {
 	state := &m.state.Callbacks
 	for _, a := range state.Absent {
-		if a.WasUnwatched && ended[a.Unit].Outcome == OutcomeDone && !slices.Contains(endedByGuard, a.Unit) {
+		if (a.WasUnwatched || ev.WasGuardFirst) && ended[a.Unit].Outcome == OutcomeDone && !slices.Contains(ev.EndedByGuard, a.Unit) {
 			state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return unit == a.Unit })
 		}
 	}

@@ -137,7 +137,7 @@ func (s *scenarioRunner) line(line string) {
 		s.step(ClientVanished{Client: clientOf(named), WasUnwatched: first == "unwatched"})
 	case "clients": // the named units have ended, and the others are active; the guard has ended the plain ones
 		s.print("  read %v", s.machine.ClientUnits())
-		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named), EndedByGuard: plain})
+		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named), EndedByGuard: plain, WasGuardFirst: first == "stalled"})
 	case "primaries":
 		s.print("  %v", s.machine.Primaries())
 	case "missed":

@@ -52,26 +52,21 @@ const endedFile = "guard-ended"
 
 // NoteEndedPrimaries adds to the units of the same term, and replaces those of another.
 func (r RoleFiles) NoteEndedPrimaries(term uint64, units []string) error {
-	lines := []string{strconv.FormatUint(term, 10)}
-	if old := r.endedLines(); len(old) > 0 && old[0] == lines[0] {
-		lines = old
+	if oldTerm, old := r.EndedPrimaries(); oldTerm == term {
+		units = lists.AppendNew(old, units...)
 	}
+	text := fmt.Appendf(nil, "%d\n%s\n", term, strings.Join(units, "\n"))
 
-	return atomicfile.Write(filepath.Join(r.dir(), endedFile), []byte(strings.Join(lists.AppendNew(lines, units...), "\n")+"\n"),
-		atomicfile.Options{Mode: 0o644})
+	return atomicfile.Write(filepath.Join(r.dir(), endedFile), text, atomicfile.Options{Mode: 0o644})
 }
 
-// EndedPrimaries returns the units of the last term of [RoleFiles.NoteEndedPrimaries].
-func (r RoleFiles) EndedPrimaries() []string {
-	lines := r.endedLines()
-
-	return lines[min(1, len(lines)):]
-}
-
-func (r RoleFiles) endedLines() []string {
+// EndedPrimaries returns the last term of [RoleFiles.NoteEndedPrimaries], or 0, and its units.
+func (r RoleFiles) EndedPrimaries() (term uint64, units []string) {
 	text, _ := os.ReadFile(filepath.Join(r.dir(), endedFile)) // without that evidence, a stop counts as an operator's
+	first, rest, _ := strings.Cut(string(text), "\n")
+	term, _ = strconv.ParseUint(first, 10, 64)
 
-	return strings.Fields(string(text))
+	return term, strings.Fields(rest)
 }
 
 // AddPrimaries appends those services and their subunits to the members, unless they are among them.

@@ -33,8 +33,9 @@ func TestEndedPrimariesAreThoseOfTheLastTerm(t *testing.T) {
 		term        uint64
 		ended, want []string
 	}{{7, []string{"a.service"}, []string{"a.service"}}, {7, nil, []string{"a.service"}}, {8, nil, nil}} {
-		if err := files.NoteEndedPrimaries(step.term, step.ended); err != nil || !slices.Equal(files.EndedPrimaries(), step.want) {
-			t.Errorf("got %v, %v after %+v", files.EndedPrimaries(), err, step)
+		err := files.NoteEndedPrimaries(step.term, step.ended)
+		if term, got := files.EndedPrimaries(); err != nil || term != step.term || !slices.Equal(got, step.want) {
+			t.Errorf("got %d, %v, %v after %+v", term, got, err, step)
 		}
 	}
 }

@@ -37,7 +37,7 @@ type RoleFiles interface {
 	Set(role levels.Role, exists bool) error
 	SetDemoting(isDemoting bool) error
 	SetPrimaries(units []string) error
-	EndedPrimaries() []string
+	EndedPrimaries() (term uint64, units []string)
 	RecordGenerated() (isNew bool, err error)
 	SetEnvironment(environment []string) error
 	SetNonlocalBind(family string, isAllowed bool) error

@@ -246,10 +246,14 @@ func (r roleFilesPort) SetPrimaries(units []string) error {
 	})
 }
 
-func (r roleFilesPort) EndedPrimaries() []string {
-	ended, _ := read(r.p, func() []string { return slices.Clone(r.p.run.endedByGuard) })
+func (r roleFilesPort) EndedPrimaries() (term uint64, units []string) {
+	_ = r.p.do(func() error { // fails only in an agent that has ended
+		term, units = r.p.run.guardedTerm, slices.Clone(r.p.run.endedByGuard)
 
-	return ended
+		return nil
+	})
+
+	return term, units
 }
 
 // SetNonlocalBind does nothing, because no simulated service binds an address.

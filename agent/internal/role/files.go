@@ -26,6 +26,8 @@ type roleFiles struct {
 	exists map[levels.Role]bool
 	// hadMaster reports that this agent has created the file of the master.
 	hadMaster bool
+	// wasGuardFirst reports that the guard has ended the primaries of the last mastership before this agent began to demote.
+	wasGuardFirst bool
 	// err is the error of the last update.
 	err error
 	// mustReload reports that the units have no condition on the files yet, because an older agent ran before, or that
@@ -62,9 +64,16 @@ func (r *Role) setFile(role levels.Role, exists bool) error {
 
 // Revoke removes the file of the master before its units are killed, so that nothing starts them again.
 func (r *Role) Revoke(term election.Term) {
+	if run := r.View.Run; (run == nil || run.Sequence != levels.Demote) && len(r.Levels.Primaries()) > 0 {
+		ended, _ := r.files.port.EndedPrimaries()
+		r.files.wasGuardFirst = ended == uint64(term)
+	}
 	r.NoteKilled(term)
 	r.Problems.Check("role files", levels.ProblemStateUnwritable, r.setFile(levels.RoleMaster, false))
 }
+
+// WasGuardFirst reports whether this agent was stalled when its last mastership ended.
+func (r *Role) WasGuardFirst() bool { return r.files.wasGuardFirst }
 
 func (r *Role) setDemoting(isDemoting bool) (err error) {
 	if known := r.files.isDemoting; known == nil || *known != isDemoting {

@@ -42,6 +42,9 @@ func (r *Role) MayBeEndingUnits() bool {
 
 // Observe passes an action of the levels on.
 func (r *Role) Observe(action levels.Action) {
+	if changed, ok := action.(levels.ReportStateChanged); ok && changed.Role == levels.RoleMaster {
+		r.files.wasGuardFirst = false
+	}
 	r.NoteAction(action, r.Levels.Role())
 	r.cancelOutdatedStop()
 }

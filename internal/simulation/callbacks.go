@@ -219,7 +219,7 @@ func (j *judge) falseProgramClaim(u *unit, status *levels.Status) string {
 	s := u.system
 	isListed := func(missed levels.MissedCallback) bool { return missed.Component == u.short }
 	switch {
-	case !u.isMandatoryTier() || !isWanted(s.run.settings, u.short) || u.isPrimary() == (status.Master == s.id()) || !diagnose.IsHealthy(status):
+	case !u.isMandatoryTier() || !isWanted(s.run.settings, u.short), u.isPrimary() == (status.Master == s.id()), !diagnose.IsHealthy(status):
 		return ""
 	case u.isPrimary():
 		return "standby"

@@ -213,14 +213,12 @@ func (g *program) work() {
 		if promotes {
 			c.isOK = !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
 			g.isPrimary = g.isPrimary || c.isOK
+			s.world.judge.checkExclusion()
 		} else if demotes {
 			c.isOK = !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && !s.has(faultIsolated))
 			g.isPrimary = !c.isOK
 		}
 		s.world.log("%s: %s finishes %v, success: %t, primary: %t", s.name, u.short, c.Position, c.isOK, g.isPrimary)
-		if promotes {
-			s.world.judge.checkExclusion()
-		}
 		if c.Registration.Client == g.client {
 			g.answers = append(g.answers, c)
 			g.answer(c)

@@ -18,6 +18,9 @@ type meeting struct {
 
 type condition = func(w *world, m *machine) bool
 
+func isBusy(w *world, _ *machine) bool   { return w.operator.isBusy() }
+func isMaster(_ *world, m *machine) bool { return m.isMaster() }
+
 // meetings returns the situations in which faults and commands meet, by name.
 func meetings() map[string]meeting {
 	const (
@@ -33,25 +36,18 @@ func meetings() map[string]meeting {
 		return func(w *world, _ *machine) bool { return slices.Contains(w.operator.notes, "did:"+kind) }
 	}
 	isPaused := func(w *world, _ *machine) bool { return w.operator.certainPause() != nil }
-	isBusy := func(w *world, _ *machine) bool { return w.operator.isBusy() }
 	lost := func(meets condition) meeting {
 		return meeting{loss, func(w *world, m *machine) bool { return m.isMaster() && meets(w, m) }}
 	}
 	boot := func(meets condition) meeting {
 		return meeting{"", func(w *world, m *machine) bool { return m.isFreshlyBooted() && meets(w, m) }}
 	}
-
 	inNetwork := func(kind string) condition { return func(w *world, _ *machine) bool { return w.has(kind) } }
 	isUnheard := func(w *world, m *machine) bool { return m.isMaster() && w.lacksNode(m) }
-	isMaster := func(_ *world, m *machine) bool { return m.isMaster() }
-
-	isInCall := func(_ *world, m *machine) bool {
-		return m.system != nil && slices.ContainsFunc(m.system.programs(), func(g *program) bool { return len(g.queue) > 0 })
-	}
 
 	return map[string]meeting{
 		"master lost with a primary":             lost(func(w *world, _ *machine) bool { return w.hasUnit((*unit).isExclusivePrimary) }),
-		"restart during a callback":              {agentFault + " crash restart-bus", isInCall},
+		"restart during a callback":              {agentFault + " crash restart-bus", (*world).isInCall},
 		"half-dead master, available":            {halfDead, both(with("available"), isMaster)},
 		"half-dead master beside a witness":      {halfDead, both(with("cssc_witness"), isMaster)},
 		"half-dead master with fence devices":    {halfDead, both(with("two_node"), isMaster)},
@@ -151,4 +147,8 @@ func (m *machine) isFreshlyBooted() bool {
 
 func (m *machine) isRemoved() bool {
 	return m.settings() != nil && !m.world.judge.reference().Lists(m.name)
+}
+
+func (*world) isInCall(m *machine) bool {
+	return m.system != nil && slices.ContainsFunc(m.system.programs(), func(g *program) bool { return len(g.queue) > 0 })
 }

@@ -15,15 +15,15 @@ type images map[string][]lab.Extra
 // storyImages returns those of "make test".
 func storyImages() images {
 	return images{
-		lab.Bookworm: {lab.Bare, lab.WithPostgreSQL, lab.WithNginx, lab.WithNginxKeepalived},
-		lab.Trixie:   {lab.Bare, lab.WithPostgreSQL, lab.WithFenceAgents},
+		lab.Bookworm: {lab.Bare, lab.WithPython, lab.WithPostgreSQL, lab.WithNginx, lab.WithNginxKeepalived},
+		lab.Trixie:   {lab.Bare, lab.WithPython, lab.WithPostgreSQL, lab.WithFenceAgents},
 		lab.Bullseye: {lab.Bare, lab.WithPostgreSQL, lab.WithNginx, lab.WithNginxKeepalived, lab.WithFenceAgents},
 	}
 }
 
 // otherImages returns those that "make test-all" adds. Trials create their own.
 func otherImages() images {
-	common := []lab.Extra{lab.WithPolkit, lab.WithPython, lab.WithAgents, lab.WithCockpit, lab.WithShells}
+	common := []lab.Extra{lab.WithPolkit, lab.WithAgents, lab.WithCockpit, lab.WithShells}
 
 	return images{lab.Bookworm: append([]lab.Extra{lab.WithHAProxy}, common...), lab.Trixie: common}
 }

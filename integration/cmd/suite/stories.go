@@ -19,6 +19,7 @@ func stories() []story {
 		{"takeover from an isolated master", "cluster/election", "TestIsolatedMasterIsReplaced"},
 		{"takeover from a dead agent", "cluster/election", "TestFailedAgentLosesRole"},
 		{"pair with manual failover", "cluster/election", "TestTwoNodesHold"},
+		{"one primary among services with callbacks", "cluster/callbacks", "TestTiersKeepOnePrimary"},
 		{"PostgreSQL", "postgresql", "TestPostgreSQLKeepsWhatWasAcknowledged"},
 		{"failed check", "cluster/services", "TestChecksMoveTheMaster"},
 		{"failed stop", "cluster/services", "TestFailedStopStartsNoOtherNode"},

@@ -226,13 +226,13 @@ func (m *Machine) await(i int, r Registration, reason string) {
 		limit = min(limit, secondAttemptLimit)
 	}
 	m.startParticipant(i, limit)
-	p.Reason, p.IsAwaited = reason, true
+	p.Reason, p.IsAwaited, m.mayAwait = reason, true, true
 }
 
 // followAwaited ends the waits that are over or in vain.
 func (m *Machine) followAwaited() {
 	run := m.state.Run
-	for i := 0; run != nil && i < len(run.Participants); i++ {
+	for i := 0; m.mayAwait && run != nil && i < len(run.Participants); i++ {
 		p := &run.Participants[i]
 		if !p.IsAwaited || p.Outcome != OutcomeRunning {
 			continue

@@ -232,7 +232,7 @@ func (m *Machine) busLost() {
 		m.closeInvocation(i)
 		if participant.Outcome == OutcomeRunning {
 			participant.Reason = "bus connection lost, waiting for the component to register again"
-			participant.IsAwaited = m.isOfMember(&participant.Registration)
+			participant.IsAwaited, m.mayAwait = m.isOfMember(&participant.Registration), true
 			if participant.Deadline == 0 {
 				m.setDeadline(i, max(m.state.Config.RegistrationTimeout, secondAttemptLimit))
 			}

@@ -54,6 +54,8 @@ type Machine struct {
 	byMember                   map[participantKey]int
 	busyCount                  int
 	targetByUnit               map[string]int
+	// mayAwait is false if no participant has IsAwaited. It saves a scan in each step.
+	mayAwait bool
 
 	// These fields belong to the step in progress.
 	now    Instant
@@ -186,6 +188,7 @@ func (m *Machine) indexRegistration(registration Registration) {
 
 // indexParticipants rebuilds the maps of the running level's participants.
 func (m *Machine) indexParticipants() {
+	m.mayAwait = false
 	m.byTag, m.byComponent, m.busyCount = map[Tag]int{}, map[string]int{}, 0
 	m.byTask, m.byMember = map[taskUnit]int{}, map[participantKey]int{}
 	if m.state.Run == nil {
@@ -198,6 +201,7 @@ func (m *Machine) indexParticipants() {
 
 func (m *Machine) indexParticipant(i int) {
 	participant := &m.state.Run.Participants[i]
+	m.mayAwait = m.mayAwait || participant.IsAwaited
 	if participant.Kind == KindCallback {
 		m.byComponent[participant.Name] = i
 	} else {

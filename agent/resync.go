@@ -50,9 +50,7 @@ func (l *loop) startResync(levels.Instant) {
 		if query.Run(ctx, l.ports.Units, c, limit); query.Err == nil && !resync.SameMembers(query.Members, known) {
 			found.mustReload, found.recordErr = l.ports.RoleFiles.RecordGenerated()
 		}
-		if len(query.Clients.Ended) > 0 {
-			_, query.Clients.EndedByGuard = l.ports.RoleFiles.EndedPrimaries()
-		}
+		query.AskGuard(l.ports.RoleFiles)
 		for _, share := range shares {
 			if share.After != nil {
 				share.After(ctx)

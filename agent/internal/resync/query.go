@@ -69,6 +69,13 @@ func (q *Query) Run(ctx context.Context, units port.Units, c *config.Config, lim
 	q.queryMissing(ctx, units, c)
 }
 
+// AskGuard follows Run. It reads which of the ended clients the guard has ended.
+func (q *Query) AskGuard(files port.RoleFiles) {
+	if len(q.Clients.Ended) > 0 {
+		_, q.Clients.EndedByGuard = files.EndedPrimaries()
+	}
+}
+
 func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit) // a slow PID 1 needs seconds to list all targets
 	defer cancel()

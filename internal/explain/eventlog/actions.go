@@ -20,7 +20,8 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 	case levels.ReportRestart:
 		entry.Kind, entry.Unit, entry.Text = levels.LogRecovery, a.Unit, fmt.Sprintf("%s restarts %s in place", node, a.Unit)
 	case levels.ReportMissed:
-		entry.Kind, entry.Unit, entry.Text = levels.LogMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component), diagnose.MissedText(node, a.Callback)
+		entry.Kind, entry.Unit = levels.LogMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component)
+		entry.Text = diagnose.MissedText(node, a.Callback)
 	case levels.ReportSequenceFinished:
 		if a.Record.LostLease {
 			entry.Text = string(node) + " has lost its lease and given up the master role"

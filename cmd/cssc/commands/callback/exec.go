@@ -19,34 +19,58 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
-// pipeDrainTime limits the reading of the output pipes after the command has exited, because a
-// child process may still hold them open.
+// pipeDrainTime limits the wait for the last output after the command has exited, because a child process may still hold the pipes open.
 const pipeDrainTime = time.Second
 
 // run runs the command in its own process group. When ctx ends, the group gets SIGTERM and, after
 // the grace time, SIGKILL. The error is the reason that the agent reports.
 func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) error {
 	last := &lastLine{}
+	stderr, drained, err := forward(io.MultiWriter(r.app.Err, last))
+	if err != nil {
+		return err
+	}
 	command := exec.CommandContext(context.WithoutCancel(ctx), r.command[0], r.command[1:]...)
 	command.Env = append(os.Environ(), environment(invoked)...)
 	if r.app.IsGroupNamed {
 		command.Env = append(command.Env, names.GroupVariable+"="+r.app.Group)
 	}
-	command.Stdout = r.app.Out
-	command.Stderr = io.MultiWriter(r.app.Err, last)
+	command.Stdout, command.Stderr = r.app.Out, stderr
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	command.WaitDelay = pipeDrainTime
-	if err := command.Start(); err != nil {
+	err = command.Start()
+	if _ = stderr.Close(); err != nil {
 		return err
 	}
 	ended := make(chan struct{})
 	var watching sync.WaitGroup
 	watching.Go(func() { r.endWith(ctx, command.Process.Pid, ended) })
-	err := command.Wait()
+	err = command.Wait()
+	select {
+	case <-drained:
+	case <-time.After(pipeDrainTime):
+	}
 	close(ended)
 	watching.Wait()
 
 	return commandFailure(err, last.String())
+}
+
+// forward copies a new pipe to the writer until all processes have closed it. os/exec would close its pipe after the command, and a
+// daemon that the command has started would then die of SIGPIPE.
+func forward(to io.Writer) (_ *os.File, drained <-chan struct{}, _ error) {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, nil, fmt.Errorf("create a pipe for the errors of the command: %w", err)
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_, _ = io.Copy(to, reader) // the command meets a failure of the writer as a closed pipe
+		_ = reader.Close()
+	}()
+
+	return writer, ended, nil
 }
 
 // endWith ends the process group if ctx ends before ended is closed.
@@ -115,9 +139,9 @@ func environment(invoked dbusapi.Invocation) []string {
 	}
 }
 
-// lastLine keeps the last non-empty line, cut to maxReason bytes. It is not safe for concurrent
-// use.
+// lastLine keeps the last non-empty line, cut to maxReason bytes. It is safe for concurrent use.
 type lastLine struct {
+	mutex             sync.Mutex
 	current, complete []byte
 }
 
@@ -125,6 +149,8 @@ type lastLine struct {
 const maxReason = 900
 
 func (l *lastLine) Write(data []byte) (int, error) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
 	for line := range bytes.Lines(data) {
 		l.current = append(l.current, line[:min(len(line), maxReason-min(len(l.current), maxReason))]...)
 		if line[len(line)-1] != '\n' {
@@ -141,6 +167,8 @@ func (l *lastLine) Write(data []byte) (int, error) {
 
 // String returns the line without control characters and invalid UTF-8.
 func (l *lastLine) String() string {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
 	line := l.complete
 	if len(bytes.TrimSpace(l.current)) > 0 {
 		line = l.current

@@ -26,13 +26,15 @@ type callbackState struct {
 	Registering map[ClientID]Instant `json:"registering,omitempty"`
 	// Undemoted are the demote callbacks that have not succeeded since this node became master.
 	Undemoted []Registration `json:"undemoted,omitempty"`
-	// Stopped are the units that have ended without those callbacks. The demote only makes sure that they have no process left.
+	// Stopped are the units that are ending or have ended without those callbacks. The demote makes sure that they have no process left.
 	Stopped []string `json:"stopped,omitempty"`
 	// Returning are the units to start again if they turn out to be down. Start is such a start in progress.
 	Returning []string `json:"returning,omitempty"`
 	Start     *Task    `json:"start,omitempty"`
 	// Leaving are the primaries that must not return: true if one was removed from the cluster, false if somebody is stopping it.
 	Leaving map[string]bool `json:"leaving,omitempty"`
+	// Restarting are the primaries that stop only for a restart. Ending them cancels its start, so they must return.
+	Restarting []string `json:"restarting,omitempty"`
 }
 
 // clone makes empty lists nil, as a round trip through JSON does.
@@ -40,7 +42,7 @@ func (s *callbackState) clone() callbackState {
 	copied := callbackState{
 		Absent: slices.Concat(s.Absent), Missed: slices.Concat(s.Missed), CatchUps: slices.Concat(s.CatchUps),
 		Undemoted: slices.Concat(s.Undemoted), Returning: slices.Concat(s.Returning), Start: clone(s.Start),
-		Stopped: slices.Concat(s.Stopped), Restarted: slices.Concat(s.Restarted),
+		Stopped: slices.Concat(s.Stopped), Restarted: slices.Concat(s.Restarted), Restarting: slices.Concat(s.Restarting),
 	}
 	if len(s.Registering) > 0 {
 		copied.Registering = maps.Clone(s.Registering)
@@ -131,6 +133,7 @@ func (m *Machine) trackRegistration(r *Registration) {
 			m.noteDemoted(r.key())
 		}
 	}
+	m.noteRestarting(func(unit string) bool { return unit == r.Unit }, nil)
 	m.noteReturn(r)
 	m.notePrimary(r, wasAbsent)
 	if !isSameProcess {

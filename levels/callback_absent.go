@@ -155,6 +155,7 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 		ended[member.Unit] = member
 	}
 	m.obeyUnwatchedStops(ev, ended)
+	m.noteRestarting(func(unit string) bool { return slices.Contains(ev.Units, unit) }, ev.Ended)
 	state := &m.state.Callbacks
 	state.Stopped = slices.DeleteFunc(state.Stopped, func(unit string) bool {
 		return slices.Contains(ev.Units, unit) && ended[unit].Outcome == OutcomeWaiting && !ended[unit].IsStopping // it runs or starts again

@@ -24,6 +24,13 @@ func (m *Machine) noteDemoted(key registrationKey) {
 	}
 }
 
+// noteDemoteAnswered applies a call that has succeeded. The program is then not stopping, even if it has just unregistered.
+func (m *Machine) noteDemoteAnswered(r *Registration) {
+	if m.noteDemoted(r.key()); r.Position.Sequence == Demote {
+		m.forgetStopped(r.Unit)
+	}
+}
+
 func (m *Machine) notePrimaryStopped(unit string) {
 	state := &m.state.Callbacks
 	state.Undemoted = slices.DeleteFunc(state.Undemoted, func(r Registration) bool { return r.Unit == unit })
@@ -33,7 +40,8 @@ func (m *Machine) notePrimaryStopped(unit string) {
 // maxStoppedPrimaries bounds that list, because transient units may have a new name each time.
 const maxStoppedPrimaries = 64
 
-// keepStopped precedes forgetCallback for a unit that has ended without its demote. With KillMode=process, the primary may still run.
+// keepStopped precedes forgetCallback for a unit that may be ending without its demote. It stays listed unless it is seen running. With
+// KillMode=process, the primary may even outlast the stop.
 func (m *Machine) keepStopped(r *Registration) {
 	if state := &m.state.Callbacks; m.state.Role == RoleMaster && m.undemotedIndex(r.key()) >= 0 && m.mayEnd(r) {
 		m.forgetStopped(r.Unit)

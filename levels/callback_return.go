@@ -13,11 +13,22 @@ const reasonEnded = "it was ended because it had not demoted, and starts again a
 // planReturn notes units that the agent or the guard may end. Their stop would otherwise look like that of an operator, and last.
 func (m *Machine) planReturn(units []string) {
 	for _, unit := range units {
-		_, isLeaving := m.state.Callbacks.Leaving[unit]
-		isLeaving = isLeaving || slices.Contains(m.state.Callbacks.Stopped, unit)
-		staysDown := isLeaving || m.restartOf(unit).IsStopped || m.hasEnded(unit) && !m.mayRestartUnits()
-		if state := &m.state.Callbacks; !staysDown && !slices.Contains(state.Returning, unit) {
+		state := &m.state.Callbacks
+		isRemoved, isLeaving := state.Leaving[unit]
+		isStopped := isLeaving || slices.Contains(state.Stopped, unit) || m.restartOf(unit).IsStopped || m.hasEnded(unit) && !m.mayRestartUnits()
+		if !isRemoved && (!isStopped || slices.Contains(state.Restarting, unit)) && !slices.Contains(state.Returning, unit) {
 			state.Returning = append(state.Returning, unit)
+		}
+	}
+}
+
+// noteRestarting applies an observation of some units, of which those that are not active are among ended.
+func (m *Machine) noteRestarting(isObserved func(unit string) bool, ended []Member) {
+	state := &m.state.Callbacks
+	state.Restarting = slices.DeleteFunc(state.Restarting, isObserved)
+	for _, member := range ended {
+		if member.IsRestarting && isObserved(member.Unit) && slices.Contains(m.Primaries(), member.Unit) {
+			state.Restarting = append(state.Restarting, member.Unit)
 		}
 	}
 }

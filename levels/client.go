@@ -112,6 +112,7 @@ func (m *Machine) unregister(ev Unregistered) error {
 		return fmt.Errorf("unregister %d: %w: only the client that registered it can unregister it", ev.ID, ErrNotYours)
 	}
 	m.removeRegistrations(func(r Registration) bool { return r.ID == ev.ID })
+	m.keepStopped(&registration) // a program may unregister when it is told to stop, and serve on until it exits
 	m.forgetCallback(registration.key())
 
 	return nil
@@ -168,7 +169,7 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 	}
 	m.closeInvocation(i)
 	if ev.OK {
-		m.noteDemoted(participant.Registration.key())
+		m.noteDemoteAnswered(&participant.Registration)
 		m.finishParticipant(i, OutcomeDone, "")
 
 		return nil

@@ -348,6 +348,7 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	member := Member{
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
 		IsStuck: has("stuck"), IsStopping: has("stopping"), IsUnmet: has("unmet"), HasExitedAtOnce: has("at-once"),
+		IsRestarting: has("restarting"),
 	}
 	if has("wants-db") {
 		member.StoppedNeed = "db.service"

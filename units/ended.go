@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -248,17 +247,17 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	if err != nil {
 		return nil, nil, err
 	}
-	maps.Copy(states, whole)
 	var ended []levels.Member
 	for _, unit := range sortedUnits(whole) {
-		st := whole[unit]
-		if !st.hasEnded() {
+		st, isRestarting := whole[unit], states[unit].jobType == "restart"
+		if states[unit] = st; !st.hasEnded() {
 			if s.survivesKill(ctx, st) {
 				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})
 			} else if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
 					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it", IsStopping: st.activeState == "deactivating",
-					IsRequested: st.job != 0 && !st.waitsForRestart(), // a unit that has crashed goes down without a job
+					IsRequested:  st.job != 0 && !st.waitsForRestart(), // a unit that has crashed goes down without a job
+					IsRestarting: isRestarting,
 				})
 			}
 

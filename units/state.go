@@ -38,6 +38,7 @@ type state struct {
 	loadState, loadError     string
 	activeState, subState    string
 	job                      uint32
+	jobType                  string // only in a summary
 	conditionMet, assertMet  bool
 	conditionAt, assertAt    monotonic
 	inactiveExit, activeExit monotonic
@@ -115,7 +116,7 @@ func summaries(reply *dbus.Call) map[string]*state {
 	}
 	for _, unit := range list {
 		states[unit.Name] = &state{
-			id: unit.Name, loadState: unit.LoadState, activeState: unit.ActiveState, subState: unit.SubState, job: unit.Job,
+			id: unit.Name, loadState: unit.LoadState, activeState: unit.ActiveState, subState: unit.SubState, job: unit.Job, jobType: unit.JobType,
 		}
 	}
 

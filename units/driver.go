@@ -139,8 +139,8 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		if !known || !placed || !named || !ended {
 			return
 		}
-		if result == "canceled" && (d.jobs.hasTasks() || d.watch.contains(dbus.ObjectPath(busPath(unit)))) {
-			d.cancellations.Store(unit, monotonicNow())
+		if result == "canceled" {
+			d.noteCanceledJob(unit)
 		}
 		target, _ := parseTarget(unit)
 		isTarget := isTargetOf(d.link.options.Group, unit)
@@ -160,6 +160,18 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		}
 	case systemdManager + ".UnitFilesChanged":
 		d.memberCache.invalidate()
+		d.notifyChanged()
+	}
+}
+
+// noteCanceledJob has a watched unit read again. A stop may have replaced its restart, which changes no state.
+func (d *Driver) noteCanceledJob(unit string) {
+	isWatched := d.watch.contains(dbus.ObjectPath(busPath(unit)))
+	if isWatched || d.jobs.hasTasks() {
+		d.cancellations.Store(unit, monotonicNow())
+	}
+	if isWatched {
+		d.watch.forget()
 		d.notifyChanged()
 	}
 }

@@ -123,6 +123,11 @@ func (a *Agent) SetCheckpoint(ctx context.Context, component string, term levels
 	return a.loop.features.checkpoints.Set(ctx, component, term, data)
 }
 
+// ReportSetAside replaces the list of the data that a service has set aside on this node.
+func (a *Agent) ReportSetAside(ctx context.Context, component string, list []levels.SetAside) error {
+	return a.loop.features.replication.ReportSetAside(ctx, component, list)
+}
+
 // ReportStandby replaces a service's verdict on the copy of this node.
 func (a *Agent) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
 	return a.loop.features.replication.ReportStandby(ctx, component, report)

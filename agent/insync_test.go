@@ -81,6 +81,30 @@ func TestVerdictOfAStandby(t *testing.T) {
 	}, withFiles)
 }
 
+// TestDataThatWereSetAsideAreShown checks that a report reaches another node, leaves its own fit, and is withdrawn or expires.
+func TestDataThatWereSetAsideAreShown(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		report := func(list ...levels.SetAside) {
+			if err := c.nodes["n2"].agent.ReportSetAside(c.t.Context(), "db", list); err != nil {
+				c.t.Fatal(err)
+			}
+			c.nodes["n3"].waitStatus("the report", func(s *levels.Status) bool { return len(s.SetAside) == len(list) && len(s.Diagnosis) == len(list) })
+		}
+		report(levels.SetAside{Path: "/srv/kept", Bytes: 7})
+		status, want := c.nodes["n3"].agent.Status(), levels.SetAside{Node: "n2", Component: "db", Path: "/srv/kept", Bytes: 7}
+		if status.SetAside[0] != want || status.Diagnosis[0].Kind != levels.ProblemSetAside || status.Vice != "n2" {
+			c.t.Errorf("got %+v and %+v with the vice %s", status.SetAside, status.Diagnosis, status.Vice)
+		}
+		began := time.Now()
+		if report(); time.Since(began) > time.Second {
+			c.t.Errorf("the withdrawal took %v", time.Since(began))
+		}
+		report(want)
+		c.waitNoDiagnosis()
+	}, withFiles)
+}
+
 // TestStalledRemovalIsShown leaves the master a majority that renews its lease, but cannot save.
 func TestStalledRemovalIsShown(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {

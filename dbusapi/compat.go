@@ -20,7 +20,7 @@ func completeBackend(b Backend) (_ busport.Backend, lacks map[string]string) {
 	if complete, isComplete := b.(busport.Backend); isComplete {
 		return complete, nil
 	}
-	lacks = map[string]string{}
+	lacks = map[string]string{"ReportSetAside": "shows no data that were set aside"}
 
 	return oldBackend{
 		b,
@@ -67,6 +67,10 @@ type oldBackend struct {
 
 func (oldBackend) EndCompat(context.Context, string, bool) ([]string, error) {
 	return nil, fmt.Errorf("call EndCompat: %w: this agent has no compat files", ErrUnknownCall)
+}
+
+func (oldBackend) ReportSetAside(context.Context, string, []levels.SetAside) error {
+	return ErrUnknownCall
 }
 
 // refuseLacking makes the methods that completeBackend has found lacking fail, as they do in an earlier release.

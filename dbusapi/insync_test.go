@@ -49,6 +49,12 @@ func (a *fakeAgent) ReportStandby(_ context.Context, component string, report le
 	return nil
 }
 
+func (a *fakeAgent) ReportSetAside(_ context.Context, component string, list []levels.SetAside) error {
+	a.health <- fmt.Sprint(component, " ", len(list), " ", list[:min(len(list), 1)])
+
+	return nil
+}
+
 func requireRequest(t *testing.T, agent *fakeAgent, want string) {
 	t.Helper()
 	if got := receive(t, "a request", agent.health); got != want {
@@ -81,6 +87,11 @@ func TestClientChangesInSyncSets(t *testing.T) {
 		t.Fatal(err)
 	}
 	requireRequest(t, server.agent, "db {30s true}")
+	many := append(slices.Repeat([]levels.SetAside{{Path: "/old", IsOld: true}}, 100), levels.SetAside{Path: "/a\xff\n", Reason: "b\nc", Bytes: 7})
+	if err = client.ReportSetAside(ctx, "db", many...); err != nil {
+		t.Fatal(err)
+	}
+	requireRequest(t, server.agent, "db 16 [{  /a?? b c 7 false}]")
 
 	errorOf := func(_ []levels.NodeID, err error) error { return err }
 	for name, c := range map[string]struct{ got, want error }{
@@ -89,6 +100,7 @@ func TestClientChangesInSyncSets(t *testing.T) {
 		"empty node":    {errorOf(client.AddInSync(ctx, "db", 3, "")), levels.ErrInvalid},
 		"bad component": {errorOf(client.InSync(ctx, "d b")), levels.ErrInvalid},
 		"negative lag":  {client.ReportReplicas(ctx, "db", levels.ReplicaReport{Node: "n2", LagBytes: -2}), levels.ErrInvalid},
+		"relative path": {client.ReportSetAside(ctx, "db", levels.SetAside{Path: "-f"}), levels.ErrInvalid},
 		"node twice":    {client.ReportReplicas(ctx, "db", long, long), levels.ErrInvalid},
 	} {
 		if !errors.Is(c.got, c.want) {

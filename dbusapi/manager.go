@@ -29,6 +29,7 @@ func (s *Server) managerMethods() []method {
 		{m, "RemoveInSync", "stast", "as", service, ofComponent(s.prepareInSyncChange(levels.InSyncRemove))},
 		{m, "DeleteInSync", "stt", "", needs(actionFailover), ofComponent(s.prepareDeleteInSync)}, // any node can be promoted afterwards
 		{m, "ReportReplicas", "sa(sxss)t", "", service, ofComponent(s.prepareReportReplicas)},
+		{m, "ReportSetAside", "sa(ssxb)t", "", service, ofComponent(s.prepareReportSetAside)},
 		{m, "ReportStandby", "stt", "", service, ofComponent(s.prepareReportStandby)},
 		{m, "GetCheckpoint", "st", "aytt", service, ofComponent(s.prepareGetCheckpoint)}, // the data may be secret
 		{m, "SetCheckpoint", "stayt", "t", service, ofComponent(s.prepareSetCheckpoint)},

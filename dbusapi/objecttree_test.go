@@ -196,7 +196,7 @@ func TestIntrospectionLeadsToEveryObject(t *testing.T) {
 		}
 		for _, i := range node.Interfaces {
 			counts[i.Name]++
-			if i.Name == ManagerInterface && (len(i.Methods) != 55 || len(i.Signals) != 16 || len(i.Properties) != 31) {
+			if i.Name == ManagerInterface && (len(i.Methods) != 56 || len(i.Signals) != 16 || len(i.Properties) != 31) {
 				t.Errorf("Manager has %d methods, %d signals, %d properties", len(i.Methods), len(i.Signals), len(i.Properties))
 			}
 		}

@@ -59,6 +59,7 @@ func changing() []sampleCall {
 		{"AddInSync", []any{"db", uint64(3), []string{"n2"}, zero}, "register"},
 		{"RemoveInSync", []any{"db", uint64(3), []string{"n2"}, zero}, "register"},
 		{"ReportReplicas", []any{"db", []replicaRow{}, zero}, "register"},
+		{"ReportSetAside", []any{"db", []setAsideRow{}, zero}, "register"},
 		{"ReportStandby", []any{"db", zero, zero}, "register"},
 		{"SetCheckpoint", []any{"app", uint64(3), []byte("x"), zero}, "register"},
 		{"GetCheckpoint", []any{"app", zero}, "register"},

@@ -13,6 +13,9 @@ const (
 	MaxReplicaReports = 32
 	// MaxReplicaText bounds the state and the obstacle of a report, in bytes. The rest is cut off.
 	MaxReplicaText = 200
+	// MaxSetAside bounds the entries of one report on data that were set aside, and MaxSetAsidePath their paths, in bytes.
+	MaxSetAside     = 16
+	MaxSetAsidePath = 1024
 	// MaxCurrentFor bounds StandbyReport.CurrentFor.
 	MaxCurrentFor = 30 * time.Second
 )
@@ -74,6 +77,21 @@ type StandbyReport struct {
 	CurrentFor time.Duration
 	// IsExcluded means that the copy is never to join the set, so nothing waits for that.
 	IsExcluded bool
+}
+
+// SetAside is a directory in which a service keeps data that are no longer part of its copy, until an operator removes it.
+type SetAside struct {
+	// Node and Component say who reports it. The agent sets them.
+	Node      NodeID `json:"node"`
+	Component string `json:"component"`
+	// Path is absolute.
+	Path string `json:"path"`
+	// Reason is a clause that can follow "because", or empty.
+	Reason string `json:"reason,omitempty"`
+	// Bytes is the size, or -1 if that is unknown.
+	Bytes int64 `json:"bytes"`
+	// IsOld means that an earlier release has set the data aside. They do not fail "cssc status --check".
+	IsOld bool `json:"old,omitempty"`
 }
 
 // IsReported reports whether the service has said anything about the copy.

@@ -34,6 +34,8 @@ const (
 	ProblemReplicaUnfit   ProblemKind = "replica-unfit"   // a replicated service reports an obstacle on the node
 	ProblemSetStalled     ProblemKind = "insync-stalled"  // no majority saves a change of an in-sync set, so writes may wait
 	ProblemReplicaStale   ProblemKind = "replica-stale"   // the node's copy is too old for readers
+	ProblemSetAside       ProblemKind = "set-aside"       // a service has set data aside, which may be the only copy of some writes
+	ProblemSetAsideOld    ProblemKind = "set-aside-old"   // an earlier release of a service has set data aside
 	ProblemWitnessToken   ProblemKind = "witness-token"   // the witness has no token for this cluster, or a wrong one
 )
 

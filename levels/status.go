@@ -58,6 +58,8 @@ type Status struct {
 	RecoveryPlan []RecoveryItem `json:"recovery,omitempty"`
 	// Replication lists the components that have an in-sync set or report on their replicas, by name.
 	Replication []ReplicationView `json:"replication,omitempty"`
+	// SetAside lists the data that the services of all nodes have set aside, by node and component.
+	SetAside []SetAside `json:"set_aside,omitempty"`
 	// DataChosen means that this node is master, and that an operator has chosen its data in this term, even if others are newer.
 	// A service whose in-sync set is lost may then create it again.
 	DataChosen bool `json:"data_chosen,omitempty"`

@@ -24,3 +24,7 @@ func (*fakeAgent) ReportReplicas(context.Context, string, []levels.ReplicaReport
 func (*fakeAgent) ReportStandby(context.Context, string, levels.StandbyReport) error {
 	return dbusapi.ErrUnknownCall
 }
+
+func (*fakeAgent) ReportSetAside(context.Context, string, []levels.SetAside) error {
+	return dbusapi.ErrUnknownCall
+}

@@ -275,6 +275,13 @@ replication[].replicas[].freshness             string, optional
 replication[].replicas[].excluded              boolean, optional
 replication[].replicas[].in_sync               boolean
 replication[].group                            string, optional
+set_aside[]                                    object, optional
+set_aside[].node                               string
+set_aside[].component                          string
+set_aside[].path                               string
+set_aside[].reason                             string, optional
+set_aside[].bytes                              number
+set_aside[].old                                boolean, optional
 data_chosen                                    boolean, optional
 checkpoints[]                                  object, optional
 checkpoints[].component                        string

@@ -375,7 +375,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
 		of this node that was stopped outside the agent, no quorum, an unreachable or unhealthy node, a configuration that differs or is not
 		loaded, a failed hook or route of the master, or any other problem of this node except an outdated program and the hook of a
-		standby.
+		standby. Data that a service has set aside on any node count until they are removed, unless they are from before an upgrade.
 		A cluster that should take over by itself also fails while it would not
 		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count, nor does a split that is over.
 

@@ -108,6 +108,9 @@ The node and its agent, on the object /org/cssc/Agent1.
 *ReportReplicas(s component, a(sxss) replicas, t flags)*
 	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle refuses an unforced switchover to that node, but neither a failover nor the handover of a failed master. Texts are cut off at 200 bytes, and a report expires after 30 seconds.
 
+*ReportSetAside(s component, a(ssxb) directories, t flags)*
+	Replaces the list of up to 16 directories in which this node's service has set data aside: absolute path, reason, size in bytes or -1, and whether an earlier release has done it. The reason is a clause that can follow "because". The status of all nodes shows each as the problem set-aside or set-aside-old, which hinders no operation. Paths are cut off at 1024 bytes and reasons at 200, and a report expires after 30 seconds.
+
 *ReportStandby(s component, t current_usec, t flags)*
 	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots.
 
@@ -672,6 +675,8 @@ replica-unfit       warning  a replicated service reports an obstacle on the nod
 role-given-up       error    a node of version 0.2 has given up the master role for a failed member
 service-down        error    a service of the master does not run, or a check of the master fails
 service-stopped     warning  a service is stopped on all nodes by "cssc service stop"
+set-aside           warning  a service has set data aside, which may be the only copy of some writes
+set-aside-old       warning  an earlier release of a service has set data aside
 shutdown-canceled   error    the operating system canceled its shutdown after the node had left
 stand-in-stopped    error    a script or an operator has stopped the dummy process for keepalived
 start-blocked       error    a start waits until a resource has stopped on another node
@@ -823,7 +828,7 @@ The methods below need root, or a polkit authorization for their action; without
 [[ *action*
 :< *methods*
 |  _org.cssc.agent1.register_
-:  RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation, AddInSync, RemoveInSync, ReportReplicas, ReportStandby, GetCheckpoint, SetCheckpoint
+:  RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation, AddInSync, RemoveInSync, ReportReplicas, ReportSetAside, ReportStandby, GetCheckpoint, SetCheckpoint
 |  _.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_
 :  RequestOperation, its short forms, PlanOperation and ListObstacles, for the operation of that name
 |  _.sequence_

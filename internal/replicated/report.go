@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -18,13 +20,26 @@ type Report struct {
 	Problem  string
 	Replicas []levels.ReplicaReport
 	Standby  levels.StandbyReport
+	// SetAside is only shown. The status has the first levels.MaxSetAside entries, the old ones last.
+	SetAside []SetAside
+}
+
+// SetAside is a directory with data that the adapter has set aside.
+type SetAside struct {
+	// Path is absolute. Reason is a clause that can follow "because", or empty.
+	Path, Reason string
+	// Bytes is -1 if the size is unknown.
+	Bytes int64
+	// IsOld means that the data are from before the upgrade, so they do not fail the check of the status.
+	IsOld bool
 }
 
 // Publish passes on the newest report until ctx ends: at once, after each signal on changed, and otherwise once a second.
 func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-chan struct{}) {
 	var (
-		sent   []levels.ReplicaReport
-		sentAt time.Time
+		sent            []levels.ReplicaReport
+		aside           []SetAside
+		sentAt, asideAt time.Time
 	)
 	for reported := ""; ctx.Err() == nil; {
 		r := newest()
@@ -40,6 +55,10 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 		if isDue && a.client.ReportReplicas(ctx, a.service.Component, r.Replicas...) == nil {
 			sent, sentAt = r.Replicas, time.Now()
 		}
+		isDue = !slices.Equal(r.SetAside, aside) || len(aside) > 0 && time.Since(asideAt) >= repeatInterval
+		if isDue && a.reportSetAside(ctx, r.SetAside) {
+			aside, asideAt = r.SetAside, time.Now()
+		}
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -54,6 +73,16 @@ func (a *Agent) WithdrawReport(ctx context.Context, limit time.Duration) {
 	defer cancel()
 	a.reportStandby(ctx, levels.StandbyReport{})
 	_ = a.client.ReportReplicas(ctx, a.service.Component) // else it expires
+	a.reportSetAside(ctx, nil)
+}
+
+// reportSetAside reports whether the agent has the list, or is too old for it.
+func (a *Agent) reportSetAside(ctx context.Context, list []SetAside) bool {
+	err := a.client.ReportSetAside(ctx, a.service.Component, lists.Map(list, func(s SetAside) levels.SetAside {
+		return levels.SetAside{Path: s.Path, Reason: s.Reason, Bytes: s.Bytes, IsOld: s.IsOld}
+	})...)
+
+	return err == nil || errors.Is(err, dbusapi.ErrUnknownCall)
 }
 
 func (a *Agent) reportStandby(ctx context.Context, report levels.StandbyReport) {

@@ -68,7 +68,7 @@ func (h *Host) handleStatus(ctx context.Context, _ levels.NodeID, _ struct{}) (s
 	}
 	if len(document) > peer.ResponseLimit {
 		short.Nodes = slices.DeleteFunc(short.Nodes, func(n levels.NodeView) bool { return !n.Self && !n.Vote && !n.Role.Leads() })
-		short.Replication = nil
+		short.Replication, short.SetAside = nil, nil
 		leaveOut("replicas and nodes without a vote")
 	}
 

@@ -3,8 +3,6 @@ package render
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -75,28 +73,11 @@ func ReplicationGrid(a *cli.App, views []levels.ReplicationView) *cli.Grid {
 			if replica.Obstacle != "" {
 				state = strings.TrimPrefix(state+"; warning: "+replica.Obstacle, "; ")
 			}
-			g.Add(cli.Printable(view.Component), p.Name(replica.Node), inSync, lagText(replica.LagBytes), cli.Printable(state))
+			g.Add(cli.Printable(view.Component), p.Name(replica.Node), inSync, diagnose.SizeText(replica.LagBytes), cli.Printable(state))
 			groups = append(groups, view.Group)
 		}
 	}
 	g.AddGroups(a, groups)
 
 	return g
-}
-
-// lagText formats a number of bytes, or is empty if the lag is unknown.
-func lagText(bytes int64) string {
-	const step = 1000
-	switch {
-	case bytes < 0:
-		return ""
-	case bytes < step:
-		return strconv.FormatInt(bytes, 10) + " B"
-	}
-	size, prefixes := float64(bytes)/step, "kMGTPE"
-	for size >= step {
-		size, prefixes = size/step, prefixes[1:]
-	}
-
-	return fmt.Sprintf("%.1f %cB", size, prefixes[0])
 }

@@ -172,6 +172,8 @@ const (
 	PrimaryUnfit        = "[replica-unfit] %s on the master %s reports: %s; details: {cssc insync list}"
 	ReplicaUnfit        = "[replica-unfit] %s refuses a switchover to %s: %s; details: {cssc insync list}"
 	ReplicaStale        = "[replica-stale] the copy of %s on %s is too old for readers; details: {cssc insync list}"
+	SetAside            = "[set-aside] %s on %s has set aside %s; it may have the only copy of some writes, so take what you need, then run on %[2]s: rm -r %[4]s"
+	SetAsideOld         = "[set-aside-old] %s on %s has set aside %s; it is from before the upgrade, so take what you need, then run on %[2]s: rm -r %[4]s"
 	ServiceDown         = "[service-down] %s; details: {cssc explain}"
 	NodeUnfit           = "[node-unfit] %s is unhealthy: %s; details: {cssc explain %[1]s}"
 	UnitsStopped        = "[unit-stopped] %s and %d more were stopped, but not by the agent%s{cssc sync}"

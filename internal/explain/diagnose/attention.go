@@ -35,7 +35,7 @@ func Standing(status *levels.Status) []levels.Problem {
 		list[i] = InGroup(status.Group, excuseIdle(status, list[i]))
 	}
 
-	return list
+	return append(list, setAsideProblems(status)...)
 }
 
 // Local is Attention without the problems of master, quorum and other nodes.

@@ -1,9 +1,13 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strconv"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -40,4 +44,42 @@ func outOfSyncText(status *levels.Status, view *levels.ReplicationView, replica 
 	}
 
 	return text
+}
+
+// setAsideProblems names the data that were set aside on the nodes of the status. The removal is not among the Commands, which a client
+// may offer to run.
+func setAsideProblems(status *levels.Status) (list []levels.Problem) {
+	for _, data := range status.SetAside {
+		if !slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == data.Node }) {
+			continue
+		}
+		what := fmt.Sprintf("%s (%s)", data.Path, cmp.Or(SizeText(data.Bytes), "size unknown"))
+		if data.Reason != "" {
+			what += ", because " + data.Reason
+		}
+		problem := advise(advice.SetAside, data.Component, data.Node, what, shell.Quote(data.Path))
+		if data.IsOld {
+			problem = advise(advice.SetAsideOld, data.Component, data.Node, what, shell.Quote(data.Path))
+		}
+		list = append(list, problem.WithNode(data.Node))
+	}
+
+	return list
+}
+
+// SizeText formats a number of bytes, or is empty if it is unknown.
+func SizeText(bytes int64) string {
+	const step = 1000
+	switch {
+	case bytes < 0:
+		return ""
+	case bytes < step:
+		return strconv.FormatInt(bytes, 10) + " B"
+	}
+	size, prefixes := float64(bytes)/step, "kMGTPE"
+	for size >= step {
+		size, prefixes = size/step, prefixes[1:]
+	}
+
+	return fmt.Sprintf("%.1f %cB", size, prefixes[0])
 }

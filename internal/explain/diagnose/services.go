@@ -15,15 +15,17 @@ func IsHealthy(status *levels.Status) bool {
 	return status.IsServing() && !slices.ContainsFunc(Attention(status), func(p levels.Problem) bool { return failsCheck(status.Master, p) })
 }
 
-// failsCheck reports whether a problem counts for "cssc status --check". An outdated program does not, because scripts wait for a healthy
-// node between the steps of an upgrade. A time with two masters is reported only when it is over, and no command clears it. A failed
-// hook counts only on the master, where it may leave clients without their way to the service.
+// failsCheck reports whether a problem counts for "cssc status --check". An outdated program and data that an earlier release has set
+// aside do not, because scripts wait for a healthy node between the steps of an upgrade. A time with two masters is reported only when it
+// is over, and no command clears it. A failed hook counts only on the master, where it may leave clients without their way to the service.
 func failsCheck(master levels.NodeID, problem levels.Problem) bool {
 	if problem.Kind == levels.ProblemHookFailed {
 		return problem.Node == master
 	}
 
-	return problem.Kind != levels.ProblemProgramOutdated && problem.Kind != levels.ProblemTwoMasters
+	onlyShown := []levels.ProblemKind{levels.ProblemProgramOutdated, levels.ProblemSetAsideOld, levels.ProblemTwoMasters}
+
+	return !slices.Contains(onlyShown, problem.Kind)
 }
 
 // outageProblems reports that the services of the master cannot be used. The problem names no node, because it outlasts a

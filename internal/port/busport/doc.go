@@ -52,5 +52,6 @@ type Backend interface {
 	Resume(ctx context.Context, by string) (bool, error)
 	StartService(ctx context.Context, request levels.ServiceRequest) error
 	ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error
+	ReportSetAside(ctx context.Context, component string, list []levels.SetAside) error
 	EndCompat(ctx context.Context, by string, isDryRun bool) ([]string, error)
 }

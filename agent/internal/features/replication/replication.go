@@ -21,6 +21,7 @@ type Feature struct {
 	inSync   inSyncPart
 	replicas replicaPart
 	standby  standbyPart
+	setAside setAsidePart
 	report   peer.Method[replicasRequest, struct{}]
 }
 
@@ -37,6 +38,10 @@ func New(h *host.Host, saved port.Store) *Feature {
 	h.Add(host.Hooks{Follow: f.inSync.serve, Hold: f.inSync.hold, Elected: func(election.Event, error) bool { return f.inSync.isWaiting() }})
 	h.Add(host.Hooks{Start: f.standby.restore, Follow: f.standby.follow, Deadline: f.standby.deadline, Hold: f.standby.hold})
 	h.Add(host.Hooks{Follow: f.replicas.follow, Deadline: f.replicas.deadline, Describe: f.describe, Annotate: f.annotate})
+	f.setAside = setAsidePart{Feature: f, reports: map[clusterview.ReplicaSource]setAsideReport{}}
+	spec.Name = "set-aside"
+	f.setAside.method = peer.Register(h.Peers, spec, f.setAside.handle)
+	h.Add(host.Hooks{Follow: f.setAside.follow, Deadline: f.setAside.deadline, Describe: f.setAside.describe})
 
 	return f
 }

@@ -89,6 +89,14 @@
       <arg name="replicas" type="a(sxss)" direction="in"/>
       <arg name="flags" type="t" direction="in"/>
     </method>
+    <!-- Replaces the list of up to 16 directories in which this node's service has set data aside: absolute
+         path, reason, size in bytes or -1, and whether an earlier release has done it. The status of all
+         nodes shows them. A report expires after 30 seconds. No flags are defined. Action: register. -->
+    <method name="ReportSetAside">
+      <arg name="component" type="s" direction="in"/>
+      <arg name="directories" type="a(ssxb)" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+    </method>
     <!-- Says for how many microseconds from now this node's copy is recent enough for readers, at most
          30 seconds. Afterwards it is stale until the next call. Flag 1: the copy is excluded from the
          in-sync set for good. Action: register. -->

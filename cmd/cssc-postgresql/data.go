@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -148,9 +149,14 @@ func freeSpace(directory string) (free uint64, isKnown bool) {
 
 func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 	r, err := loadRecord()
-	data := replica.Data{State: replica.DataMissing, Origin: r.Origin, Voter: r.Voter}
-	if err != nil || r.IsIncomplete {
+	data := replica.Data{State: replica.DataMissing, Origin: r.Origin, Voter: r.Voter, KeepReason: r.KeepReason}
+	if err != nil {
 		return data, err
+	}
+	if r.IsIncomplete {
+		i.describeRemains(ctx, &r, &data)
+
+		return data, nil
 	}
 	if killed := processesIn(killedGroup); len(killed) > 0 { // they may still complete a write
 		return data, fmt.Errorf("%d killed processes of the server still wait for the disk of %s; repair it, or reboot",
@@ -176,25 +182,56 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 		return data, errors.Join(err, lostErr)
 	case c[systemIdentifierField] != i.SystemIdentifier:
 		data.State = replica.DataForeign
-	case r.Copy != "" && r.Copy != string(i.readFile(copyIDName)): // as after a late mount; nobody knows what they hold
-		data.Origin.IsAsynchronous = true
+	case i.isOtherCopy(&r), isStandby && lost != "":
+		i.describeRemains(ctx, &r, &data)
 
-		return data, nil
-	case isStandby && lost != "":
 		return data, nil
 	case isStandby:
 		data.State = replica.DataStandby
 	default:
 		data.State, data.IsClean = replica.DataPrimary, c["Database cluster state"] == "shut down"
 	}
-	data.Position = c.position()
-	if data.State == replica.DataPrimary && i.wasStartedByOthers(c) { // its commits have waited for no standby
-		data.Origin.IsAsynchronous = true
-	}
+	i.describeHistory(c, &r, &data, data.State == replica.DataPrimary)
 	// The record lets a copy restore the link, even after the data directory was emptied.
 	target := linkTarget(i.path("pg_wal"))
 
 	return data, changeRecord(func(r *record) { r.Origin, r.WALDirectory = data.Origin, target })
+}
+
+// isOtherCopy reports whether the data are not those of the last rewind or copy, as after a late mount.
+func (i *installation) isOtherCopy(r *record) bool {
+	return r.Copy != "" && r.Copy != string(i.readFile(copyIDName))
+}
+
+// describeRemains tells what is known of data that are about to be replaced. An unfinished copy holds nothing of its own.
+func (i *installation) describeRemains(ctx context.Context, r *record, data *replica.Data) {
+	c, err := i.control(ctx)
+	isStandby, _ := exists(i.path("standby.signal")) // else they count as a primary's
+	switch {
+	case err != nil, i.isUnfinishedCopy(r), r.IsRewound && len(r.Cleared) == 0:
+	case c[systemIdentifierField] != i.SystemIdentifier, i.isOtherCopy(r), len(r.Cleared) > 0:
+		data.KeepReason = cmp.Or(data.KeepReason, "they are not the data that this node has last copied")
+	default:
+		i.describeHistory(c, r, data, !isStandby)
+	}
+}
+
+// isUnfinishedCopy reports whether no server has used the data since a copy has begun. pg_basebackup leaves that file out.
+func (i *installation) isUnfinishedCopy(r *record) bool {
+	wasUsed, err := exists(i.path("postmaster.opts"))
+
+	return len(r.Cleared) > 0 && !wasUsed && err == nil
+}
+
+func (i *installation) describeHistory(c control, r *record, data *replica.Data, isPrimary bool) {
+	data.Position = c.position()
+	data.Ends = parseHistory(i.historyOf(data.Position.Timeline))
+	if isPrimary && r.IsStandby {
+		data.KeepReason = cmp.Or(data.KeepReason, "another program has promoted this standby")
+	}
+	if isPrimary && i.wasStartedByOthers(c) { // its commits have waited for no standby
+		data.Origin.IsAsynchronous = true
+	}
 }
 
 // wasStartedByOthers reports whether the last server has run without this program's settings. A power cut can leave its options empty.

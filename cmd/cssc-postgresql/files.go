@@ -33,6 +33,12 @@ type record struct {
 	Copy string `json:"copy,omitempty"`
 	// IsIncomplete is set while a rewind or a copy changes the data.
 	IsIncomplete bool `json:"incomplete,omitempty"`
+	// IsRewound is set with it by a rewind, which begins only if the data have nothing to keep.
+	IsRewound bool `json:"rewound,omitempty"`
+	// KeepReason is set with it if the old data must be kept, because a later attempt may no longer see why.
+	KeepReason string `json:"keep_reason,omitempty"`
+	// IsStandby is set from the start of a standby until this program makes a primary of it.
+	IsStandby bool `json:"standby,omitempty"`
 	// MayRecover is set from an adoption until its server is a primary. Otherwise data with recovery.signal are refused.
 	MayRecover bool `json:"may_recover,omitempty"`
 	// MustBranch is set until the data have begun a new timeline, without a recovery from the archive.

@@ -238,6 +238,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	if s.readFileTimes() != s.fileTimes { // the login may depend on it
 		s.auditor.repeat()
 		s.refreshUserFiles(ctx)
+		_ = s.loadRestoreCommand(ctx) // the last valid one stays, and the audit reports the error
 	}
 	if err := s.connect(ctx); err != nil {
 		return sample, err
@@ -331,6 +332,9 @@ func (i *installation) barrier(ctx context.Context, settings replica.Settings) (
 func (s *server) promote(ctx context.Context, followers []string) error {
 	if _, err := s.execute(ctx, fmt.Sprintf(reserveStatement, slotList(followers))); err != nil {
 		s.log.WarnContext(ctx, "cannot keep the log for the other nodes, so they may need a new copy", "error", err)
+	}
+	if err := s.reserveTimelines(ctx); err != nil {
+		return err
 	}
 	if err := s.owner.do(func() error { return os.WriteFile(s.path("promote"), nil, privateMode) }); err != nil {
 		return err

@@ -100,7 +100,7 @@ func (i *installation) confirm(ctx context.Context, host replicated.Host) (repli
 
 func (s *server) probe(ctx context.Context, node string) (replica.Source, error) {
 	local, received, isStreaming := s.localPosition(ctx)
-	source := replica.Source{Local: local, Received: received}
+	source := replica.Source{Local: local, Received: received, LocalEnds: parseHistory(s.historyOf(local.Timeline))}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if err := cmp.Or(s.readSource(ctx, node, &source), s.includeSwitch(ctx, node, &source)); err != nil {
@@ -225,7 +225,7 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 		if row, err = queryRow(ctx, connection, fmt.Sprint("TIMELINE_HISTORY ", source.Position.Timeline), historyColumns); err != nil {
 			return err
 		}
-		source.Ends = parseHistory(row[1])
+		source.Ends, source.History = parseHistory(row[1]), row[1]
 	}
 	self, _ := s.agent.Hosts()
 	if row, err = queryRow(ctx, connection, "READ_REPLICATION_SLOT "+slotName(self), 1); err == nil && row[0] == "" {
@@ -233,20 +233,6 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 	}
 
 	return err
-}
-
-// parseHistory reads a history file, in which each line has a timeline, its end and a reason.
-func parseHistory(text string) map[uint32]replica.LSN {
-	ends := map[uint32]replica.LSN{}
-	for line := range strings.Lines(text) {
-		if fields := strings.Fields(line); len(fields) > 1 {
-			if at := parsePosition(fields[0], fields[1]); at.Timeline != 0 {
-				ends[at.Timeline] = at.LSN
-			}
-		}
-	}
-
-	return ends
 }
 
 // segmentStart returns the first position of a log file, from the last 16 digits of its name. It is 0 for invalid input.

@@ -88,7 +88,7 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) (err error) {
 	if err := s.writeSettings(replica.Settings{MayCommitAlone: true}); err != nil {
 		return err
 	}
-	if err := changeRecord(func(r *record) { r.IsIncomplete = true }); err != nil {
+	if err := changeRecord(func(r *record) { r.IsIncomplete, r.IsRewound = true, true }); err != nil {
 		return err
 	}
 	stale, err := s.disownLockFile()
@@ -100,7 +100,7 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) (err error) {
 		"--config-file", settingsPath, "--source-server", s.primaryConnectionString(task.Node), "--progress")
 	command.Env = append(command.Env, stale...)
 	if err = s.runWithProgress(command); errors.Is(err, errUnchanged) {
-		return errors.Join(err, changeRecord(func(r *record) { r.IsIncomplete = false }))
+		return errors.Join(err, changeRecord(func(r *record) { r.IsIncomplete, r.IsRewound = false, false }))
 	} else if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (s *server) copyData(ctx context.Context, task *replica.Action) error {
 			return err
 		}
 	}
-	if err = s.clear(ctx, slices.Concat(rows...), task.Keep); err != nil {
+	if err = s.clear(ctx, slices.Concat(rows...), task.Keep, task.Reason); err != nil {
 		return fmt.Errorf("set the old data aside: %w", err)
 	}
 	r, err := loadRecord()
@@ -221,18 +221,7 @@ func (i *installation) checkSpace() error {
 	if err != nil || slices.Contains(r.Cleared, i.DataDirectory) || !isKnown {
 		return err
 	}
-	var size uint64
-	_ = filepath.WalkDir(i.path("base"), func(_ string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if info, err := entry.Info(); err == nil {
-			size += uint64(info.Size())
-		}
-
-		return nil
-	})
-	if free < size {
+	if size, _ := survey(i.path("base")); free < uint64(size) {
 		return fmt.Errorf("a new copy needs %d MB beside %s, but %d MB are free; make room, or delete these data",
 			size/megabyte, i.DataDirectory, free/megabyte)
 	}
@@ -240,17 +229,25 @@ func (i *installation) checkSpace() error {
 	return nil
 }
 
-// clear empties the directories that a copy fills. It deletes what an earlier attempt has copied, and moves all else aside.
-func (i *installation) clear(ctx context.Context, tablespaces []string, keep bool) error {
-	if err := changeRecord(func(r *record) { r.IsIncomplete = true }); err != nil {
-		return err
+// clear empties the directories that a copy fills. It deletes what an earlier attempt has copied, and moves all else aside. The status
+// names data that are kept for a reason.
+func (i *installation) clear(ctx context.Context, tablespaces []string, keep bool, reason string) error {
+	if !keep {
+		reason = ""
 	}
-	r, err := loadRecord()
+	var r record
+	err := changeRecord(func(saved *record) {
+		if !i.isUnfinishedCopy(saved) { // somebody may have put data back
+			saved.Cleared, saved.IsRewound = nil, saved.IsRewound && !keep
+		}
+		saved.IsIncomplete, saved.KeepReason = true, reason
+		r = *saved
+	})
 	if err != nil {
 		return err
 	}
 	places := i.places(r.WALDirectory, tablespaces)
-	suffix := map[bool]string{true: ".kept-", false: ".old-"}[keep] + time.Now().UTC().Format("20060102T150405")
+	aside := destination{map[bool]string{true: keptMark, false: ".old-"}[keep] + time.Now().UTC().Format("20060102T150405"), reason}
 	moved := map[string]string{}
 	for _, place := range places {
 		entries, err := asOwner(&i.owner, func() ([]string, error) {
@@ -263,7 +260,7 @@ func (i *installation) clear(ctx context.Context, tablespaces []string, keep boo
 		case slices.Contains(r.Cleared, place):
 			_, err = output(i.owner.command(ctx, "rm", append([]string{"-rf", "--"}, entries...)...))
 		default:
-			moved[place], err = i.moveAside(ctx, place, suffix, entries)
+			moved[place], err = i.moveAside(ctx, place, aside, entries)
 		}
 		if err != nil {
 			return err
@@ -273,13 +270,21 @@ func (i *installation) clear(ctx context.Context, tablespaces []string, keep boo
 		return err
 	}
 
-	return changeRecord(func(r *record) {
-		r.Cleared = places
-		r.Obsolete = slices.AppendSeq(r.Obsolete, maps.Values(moved))
-		if keep {
-			r.Obsolete = nil
+	return noteCleared(places, slices.AppendSeq(r.Obsolete, maps.Values(moved)), keep, reason)
+}
+
+// noteCleared also keeps the old data of an earlier attempt, if the primary has changed since.
+func noteCleared(places, old []string, keep bool, reason string) (err error) {
+	for _, directory := range old {
+		if reason != "" && !strings.Contains(filepath.Base(directory), keptMark) {
+			err = errors.Join(err, noteKept(directory, reason, directory))
 		}
-	})
+	}
+	if keep {
+		old = nil
+	}
+
+	return errors.Join(err, changeRecord(func(r *record) { r.Cleared, r.Obsolete = places, old }))
 }
 
 // places returns all directories of the data, the data directory last.
@@ -313,17 +318,23 @@ func (i *installation) entriesOf(directory string, isTablespace bool) ([]string,
 	return paths, err
 }
 
+// destination is the end of the name of old data, and the reason for which the status names them, if it does.
+type destination struct{ suffix, reason string }
+
 // moveAside moves entries into a new directory beside their own, or else beside the data directory. Their own directory stays,
 // because it may be a mount point or have a parent that only root may change.
-func (i *installation) moveAside(ctx context.Context, directory, suffix string, entries []string) (string, error) {
-	target := directory + suffix
+func (i *installation) moveAside(ctx context.Context, directory string, to destination, entries []string) (string, error) {
+	target := directory + to.suffix
 	err := i.owner.do(func() (err error) {
 		if err = os.Mkdir(target, privateDirectoryMode); err != nil {
-			target, err = os.MkdirTemp(filepath.Dir(i.DataDirectory), filepath.Base(directory)+suffix+"-")
+			target, err = os.MkdirTemp(filepath.Dir(i.DataDirectory), filepath.Base(directory)+to.suffix+"-")
 		}
 
 		return err
 	})
+	if err == nil && to.reason != "" {
+		err = noteKept(target, to.reason, entries...)
+	}
 	if err != nil {
 		return "", err
 	}

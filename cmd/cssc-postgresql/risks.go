@@ -14,13 +14,15 @@ import (
 )
 
 const (
-	// This program's own session has another synchronous_commit, so the files tell.
+	// This program's own session has another synchronous_commit, so the files tell. The settings of a recovery change when it ends, and
+	// need no restart.
 	risksQuery = `select current_setting('archive_mode') <> 'off', current_setting('archive_timeout') <> '0',
   (select last_failed_wal from pg_stat_archiver where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time())),
   (select lower(setting) from pg_file_settings where lower(name) = 'synchronous_commit' order by seqno desc limit 1),
   (select string_agg(lower(split_part(entry, '=', 2)), ' ') from pg_db_role_setting, unnest(setconfig) entry
     where starts_with(entry, 'synchronous_commit=')),
-  (select string_agg(name, ', ' order by name) from pg_settings where pending_restart),
+  (select string_agg(name, ', ' order by name) from pg_settings
+    where pending_restart and name <> 'hot_standby' and not starts_with(name, 'recovery_target')),
   (select min(coalesce(application_name, '') || ' at ' || coalesce(host(client_addr), 'this node')) from pg_stat_replication
     where sync_priority > 0 and state = 'streaming' and not exists (select from pg_replication_slots
       where active_pid = pid and slot_name = split_part(translate(application_name, '-', '.'), '.', 1))),

@@ -152,10 +152,11 @@ func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installati
 
 // supervise runs the server until the end of ctx, and stops it.
 func (s *supervisor) supervise(ctx context.Context, installed *installation) {
-	s.machine, s.spooler = replica.New(installed.machineConfig()), &spooler{installation: installed}
+	s.machine, s.spooler, s.keeper = replica.New(installed.machineConfig()), &spooler{installation: installed}, &keeper{installation: installed}
 	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed)}
 	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	s.workers.Go(func() { s.spooler.run(ctx) })
+	s.workers.Go(func() { s.keeper.run(ctx) })
 	s.workers.Go(func() { s.server.auditor.run(ctx) })
 	s.loop(ctx)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
@@ -202,12 +203,16 @@ func lockNode(ctx context.Context) (*os.File, error) {
 }
 
 func (i *installation) writePassfile() error {
-	password := strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(i.password)
-	if err := replaceFile(passfilePath, []byte("*:*:*:"+roleName+":"+password+"\n"), privateMode, false); err != nil {
+	return i.writeSecret(passfilePath, "*:*:*:"+roleName+":"+strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(i.password)+"\n")
+}
+
+// writeSecret writes a file that only the server may read.
+func (i *installation) writeSecret(path, text string) error {
+	if err := replaceFile(path, []byte(text), privateMode, false); err != nil {
 		return err
 	}
 
-	return os.Chown(passfilePath, int(i.owner.credential.Uid), int(i.owner.credential.Gid))
+	return os.Chown(path, int(i.owner.credential.Uid), int(i.owner.credential.Gid))
 }
 
 // supervisor connects the machine with the server and the agent. Its loop never blocks.
@@ -216,6 +221,7 @@ type supervisor struct {
 	agent   *replicated.Agent
 	server  *server
 	spooler *spooler
+	keeper  *keeper
 	log     *slog.Logger
 	isSpare bool
 	cgroup  string
@@ -334,7 +340,7 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 // perform gives a time limit only to the tasks that can be repeated without a loss.
 func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
 	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
-	switch recordVoter(task.Voter); task.Kind {
+	switch recordPrimary(task); task.Kind {
 	case replica.Inspect:
 		result.Data, err = s.inspect(ctx)
 	case replica.StartPrimary, replica.StartStandby:
@@ -367,6 +373,8 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		result.Source, err = s.peek(ctx, task.Node)
 	case replica.Vouch:
 		result.Position, err = s.vouch(ctx)
+	case replica.TakeHistory:
+		result.WasMisled, err = s.takeHistory(task.Fork.Timeline, task.History)
 	case replica.Rewind:
 		err = s.rewind(ctx, task)
 	case replica.Copy:
@@ -381,9 +389,10 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	return err
 }
 
-func recordVoter(voter string) {
-	if voter != "" {
-		_ = changeRecord(func(r *record) { r.Voter = voter }) // a full root disk must not prevent a takeover
+// recordPrimary notes that this program makes a primary of the data. A full root disk must not prevent that.
+func recordPrimary(task *replica.Action) {
+	if task.Kind == replica.StartPrimary || task.Kind == replica.Promote {
+		_ = changeRecord(func(r *record) { r.Voter, r.IsStandby = cmp.Or(task.Voter, r.Voter), false })
 	}
 }
 

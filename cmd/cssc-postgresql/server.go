@@ -46,6 +46,8 @@ type server struct {
 
 	// configuredValues are the settings of the user's files that this program needs, as of the last start.
 	configuredValues map[string]string
+	// restoreScript is the text of restoreScriptPath.
+	restoreScript string
 	// limits are the values of matchedSettings with which the standby runs.
 	limits   map[string]int
 	settings replica.Settings
@@ -104,7 +106,7 @@ func (s *server) readConfigured(ctx context.Context, names []string) error {
 
 func (s *server) start(ctx context.Context, task *replica.Action) error {
 	isStandby := task.Kind == replica.StartStandby
-	names := []string{"hba_file", "wal_level", "unix_socket_directories"}
+	names := []string{"hba_file", "wal_level", "unix_socket_directories", "restore_command"}
 	if isStandby {
 		names = slices.AppendSeq(names, maps.Keys(matchedSettings()))
 	}
@@ -192,7 +194,7 @@ func (s *server) wait(ctx context.Context, command *exec.Cmd, abandon <-chan str
 
 // prepareData returns the arguments that the data need.
 func (s *server) prepareData(ctx context.Context, task *replica.Action) (args []string, err error) {
-	if err = s.dropFutureTwoPhaseFiles(ctx); err != nil {
+	if err = errors.Join(s.dropFutureTwoPhaseFiles(ctx), s.writeRestoreScript(s.configuredValues["restore_command"])); err != nil {
 		return nil, err
 	}
 	if s.isRecovering = false; task.Kind == replica.StartStandby {
@@ -214,13 +216,13 @@ func (s *server) prepareData(ctx context.Context, task *replica.Action) (args []
 	}
 }
 
-// prepareStandby returns the arguments that raise settings to the primary's values.
+// prepareStandby returns the arguments that limit the use of the archive, and raise settings to the primary's values.
 func (s *server) prepareStandby(ctx context.Context) ([]string, error) {
 	c, err := s.control(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var args []string
+	args := []string{"-c", restoreOnlyLog}
 	s.limits = map[string]int{}
 	for name, field := range matchedSettings() {
 		own, _ := strconv.Atoi(s.configuredValues[name])
@@ -231,11 +233,14 @@ func (s *server) prepareStandby(ctx context.Context) ([]string, error) {
 			args = append(args, "-c", name+"="+c[field])
 		}
 	}
-	if err = s.spoolUnarchived(ctx, c.position()); err != nil {
-		return nil, err
+	if err = errors.Join(s.spoolUnarchived(ctx, c.position()), s.dropReservations()); err == nil {
+		err = s.makeStandby()
+	}
+	if err == nil {
+		_ = changeRecord(func(r *record) { r.IsStandby = true }) // a full root disk must not prevent a takeover
 	}
 
-	return args, s.makeStandby()
+	return args, err
 }
 
 // writeSettings writes the main configuration file.

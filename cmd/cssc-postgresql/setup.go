@@ -315,7 +315,9 @@ func (i *installation) keepForeignData(ctx context.Context) error {
 		return err
 	}
 
-	return i.clear(ctx, nil, true)
+	_, hasTables := survey(i.path("base"), i.path("pg_tblspc"))
+
+	return i.clear(ctx, nil, true, map[bool]string{true: "this node had a database of its own before its join"}[hasTables])
 }
 
 // checkStoppable refuses a running server whose unit this program does not know.

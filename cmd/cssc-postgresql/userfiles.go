@@ -131,7 +131,7 @@ func (s *server) checkSettings(ctx context.Context) (hasError bool, err error) {
 		return false, nil
 	}
 	s.auditor.repeat()
-	if _, err = s.configured(ctx, "wal_level"); errors.Is(err, errInvalidSettings) {
+	if err = s.loadRestoreCommand(ctx); errors.Is(err, errInvalidSettings) {
 		return true, nil
 	}
 	if err == nil && isIncluded {

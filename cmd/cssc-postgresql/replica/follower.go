@@ -48,7 +48,11 @@ func (m *Machine) follow() {
 		m.stop(f.plan.Reason)
 	case s.sample != nil && s.sample.NeedsRestart:
 		m.stop("the primary has higher settings, which a standby must match")
+	case s.wasMisled:
+		m.stop(misledReason)
 	case m.configure(f.plan.Settings):
+	case f.plan.History.Timeline != 0 && f.plan.History != s.history:
+		m.run(Action{Kind: TakeHistory, Fork: f.plan.Fork, History: f.plan.History})
 	case m.observe(Observe, false), m.vouch():
 	case f.plan.Kind == 0 || s.sample == nil || !s.sample.IsStreaming || m.now >= f.probeAt+reviewInterval:
 		m.probe()
@@ -135,42 +139,24 @@ func (m *Machine) probed(task Action, result Finished) {
 // compare returns what the data need before they can follow the source.
 func (m *Machine) compare(source *Source) Action {
 	data := m.data
-	isOverridden := data.Origin.Overrides != source.Origin.Overrides
-	isAnswer := source.Local.Timeline != 0
-	at := data.Position
-	if isAnswer {
-		at = source.Local
-	}
+	at, _ := m.position(source)
 	end, isAncestor := source.Ends[at.Timeline]
-	isCurrent := at.Timeline == source.Position.Timeline
-	switch {
+	switch reason := m.otherHistory(source); {
+	case reason != "":
+		return Action{Kind: Copy, Keep: true, Reason: reason}
 	case data.State == DataMissing:
-		return Action{Kind: Copy, Keep: isOverridden || data.Origin.IsAsynchronous, Reason: "this node has no complete data"}
-	case isOverridden:
-		return Action{Kind: Copy, Keep: true, Reason: "the primary was promoted with --accept-data-loss"}
-	case data.Origin.Adoption != source.Origin.Adoption:
-		return Action{Kind: Copy, Keep: true, Reason: "the primary has adopted other data"}
-	case m.isOfFormerVoter():
-		return Action{Kind: Copy, Keep: true, Reason: "this node was restored or has lost its state since it ran the primary"}
-	case !isAncestor && !isCurrent, isCurrent && isAnswer && at.LSN > source.Position.LSN:
-		return Action{Kind: Copy, Keep: true, Reason: "this node has transactions that are unknown to the primary"}
+		return m.replace(source, "this node has no complete data")
 	case m.server == nil && data.State == DataPrimary:
-		if data.IsClean && isAncestor && at.LSN < end {
+		if data.IsClean && at.LSN < end {
 			return Action{Kind: StartStandby}
 		}
 
 		return m.discard(true, Position{Timeline: at.Timeline, LSN: end})
 	case isAncestor && at.LSN > end:
-		return m.discard(isAnswer, Position{Timeline: at.Timeline, LSN: end})
+		return m.discard(source.Local.Timeline != 0, Position{Timeline: at.Timeline, LSN: end})
 	default:
 		return m.compareAncestor(source)
 	}
-}
-
-// isOfFormerVoter reports whether a primary may have acknowledged commits of which the cluster knows nothing. Positions cannot show that:
-// a restored primary writes other records at the same places of the same timeline.
-func (m *Machine) isOfFormerVoter() bool {
-	return m.server == nil && m.data.State == DataPrimary && m.data.Voter != "" && m.view.Voter != "" && m.data.Voter != m.view.Voter
 }
 
 // compareAncestor decides for a standby that has replayed nothing which the source lacks.
@@ -180,9 +166,9 @@ func (m *Machine) compareAncestor(source *Source) Action {
 	case hasGap && m.now-m.follower.replayedAt >= gapDelay:
 		return Action{Kind: Copy, Reason: "the primary no longer has the log that this node needs"}
 	case m.isDamaged():
-		return Action{Kind: Copy, Keep: m.data.Origin.IsAsynchronous, Reason: "the standby does not start"}
+		return m.replace(source, "the standby does not start")
 	default:
-		return Action{Kind: StartStandby}
+		return Action{Kind: StartStandby, Fork: source.Local, History: historyToTake(source)}
 	}
 }
 

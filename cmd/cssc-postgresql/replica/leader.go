@@ -170,6 +170,8 @@ func (m *Machine) awaitPrimary(s *server) {
 	switch {
 	case s.sample != nil && s.sample.NeedsRestart && !s.mayBePrimary:
 		m.stop("the standby needs higher settings")
+	case s.wasMisled && !s.mayBePrimary:
+		m.stop(misledReason)
 	case s.sample != nil && s.sample.IsBlocked && m.leader.isPromoting:
 		s.sample.IsBlocked = false
 		m.run(Action{Kind: EndReaders})
@@ -293,7 +295,7 @@ func (m *Machine) isProven(p *peer) bool {
 func (m *Machine) primarySettings() Settings {
 	settings := Settings{
 		Term:           m.leader.term,
-		Origin:         Origin{Overrides: m.view.Overrides, IsAsynchronous: m.config.Mode == Asynchronous, Adoption: m.data.Origin.Adoption},
+		Origin:         m.ownOrigin(),
 		MayCommitAlone: m.config.Mode != Strict,
 		HoldsArchive:   m.server.sample.Archive.IsOn && m.now < m.handover.holdUntil,
 	}

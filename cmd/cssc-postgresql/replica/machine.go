@@ -71,6 +71,9 @@ type server struct {
 	isStopping   bool
 	// admitsNoSession is set if it has refused the last sample, and isLocked if a lock was the reason.
 	admitsNoSession, isLocked bool
+	// history is the last one that a standby has taken, and wasMisled the result of that.
+	history   History
+	wasMisled bool
 	// killReason is set if the server must be killed.
 	killReason string
 	// settings is nil after a failed change.
@@ -350,6 +353,8 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		}
 	case Vouch:
 		m.vouched(task, result.Position)
+	case TakeHistory:
+		m.tookHistory(task, result)
 	case Rewind, Copy:
 		m.repaired(task, result.Failure)
 	case Confirm:

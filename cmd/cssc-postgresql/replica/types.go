@@ -75,13 +75,19 @@ type Position struct {
 	LSN      LSN
 }
 
+// History is the history file of a timeline.
+type History struct {
+	Timeline uint32
+	Text     string
+}
+
 // Origin describes the primary that last wrote some data.
 type Origin struct {
 	// Overrides is View.Overrides at its promote.
 	Overrides uint64 `json:"overrides"`
 	// IsAsynchronous means that the set may lack commits that it acknowledged.
 	IsAsynchronous bool `json:"asynchronous"`
-	// Adoption identifies the last restored or upgraded data from which these descend. It is empty if there were none.
+	// Adoption identifies the last restore, upgrade or accepted loss from which these data descend. It is empty if there was none.
 	Adoption string `json:"adoption,omitempty"`
 }
 
@@ -90,9 +96,13 @@ type Data struct {
 	State DataState
 	// IsClean means that a primary was shut down in order. Position is then the start of its last record.
 	IsClean bool
-	// Position is, for a standby, how far it has replayed at least.
+	// Position is, for a standby, how far it has replayed at least. Missing data have one if their remains tell it.
 	Position Position
-	Origin   Origin
+	// Ends has the end of each earlier timeline in their history.
+	Ends   map[uint32]LSN
+	Origin Origin
+	// KeepReason, unless empty, is why they may have commits that no primary of the cluster has.
+	KeepReason string
 	// Voter is View.Voter of the last start or promotion of a primary, or empty.
 	Voter string
 }
@@ -146,14 +156,17 @@ type Source struct {
 	Term     uint64
 	Origin   Origin
 	Position Position
-	// Ends has the end of each earlier timeline in its history.
-	Ends map[uint32]LSN
+	// Ends has the end of each earlier timeline in its history, and History the text of that.
+	Ends    map[uint32]LSN
+	History string
 	// Oldest is the start of the log that it still has, or 0 if that is unknown.
 	Oldest LSN
 	// Local is how far the local standby had replayed before the answer, Received how far it had the log. Both are zero
 	// if it gave no answer.
 	Local    Position
 	Received LSN
+	// LocalEnds is Ends for the timeline of Local.
+	LocalEnds map[uint32]LSN
 	// Obstacle says what this node lacks to hold the primary's data. A new copy would not help.
 	Obstacle string
 }
@@ -216,6 +229,8 @@ const (
 	Peek
 	// Vouch lets the master confirm that this node is a member, and then reads how far it has received the log. Otherwise that is 0.
 	Vouch
+	// TakeHistory gives the standby History, which continues the timeline of Fork, and takes all other timelines from it.
+	TakeHistory
 	// Rewind discards what Node does not have. Data are missing from its first change until it succeeds. It fails if Node no longer has
 	// the log from Fork.
 	Rewind
@@ -241,6 +256,7 @@ type Action struct {
 	Nodes    []string
 	Keep     bool
 	Fork     Position
+	History  History
 	// MustBranch makes StartPrimary, or the one after Adopt, begin a new timeline.
 	MustBranch bool
 	// Voter is saved as Data.Voter by StartPrimary and Promote.
@@ -311,8 +327,10 @@ type Finished struct {
 	IsAtWork bool
 	// IsBroken means that its data are gone.
 	IsBroken bool
-	Data     Data
-	Sample   Sample
-	Source   Source
-	Position LSN
+	// WasMisled means that TakeHistory has found another timeline, which the server gives up only in a restart.
+	WasMisled bool
+	Data      Data
+	Sample    Sample
+	Source    Source
+	Position  LSN
 }

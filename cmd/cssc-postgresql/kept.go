@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
+)
+
+const (
+	// keptListPath lists the directories that may have the only copy of commits. It outlasts the record, which belongs to the data in use.
+	keptListPath = names.PostgreSQLStateDir + "/kept.json"
+	keptMark     = ".kept-"
+)
+
+// keptDirectory is an entry of that list.
+type keptDirectory struct {
+	Path   string `json:"path"`
+	Reason string `json:"reason"`
+	Bytes  int64  `json:"bytes"`
+}
+
+// loadKept returns the listed directories that still exist.
+func loadKept() (list []keptDirectory, err error) {
+	text, err := os.ReadFile(keptListPath)
+	if err == nil {
+		err = json.Unmarshal(text, &list)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("read %s: %w", keptListPath, err)
+	}
+
+	return lists.Filter(list, func(kept keptDirectory) bool { return mayExist(kept.Path) }), nil
+}
+
+func mayExist(path string) bool {
+	isThere, err := exists(path)
+
+	return isThere || err != nil
+}
+
+// noteKept adds a directory to the list. Its content is still at the given paths.
+func noteKept(directory, reason string, content ...string) error {
+	list, _ := loadKept() // the directories of a damaged list are found like those of an earlier version
+	bytes, _ := survey(content...)
+	text, err := json.Marshal(append(list, keptDirectory{directory, reason, bytes}))
+	if err != nil {
+		return err
+	}
+
+	return replaceFile(keptListPath, text, publicMode, true)
+}
+
+// survey returns the size of what it can read below the paths, and whether a user has created a table or a database there.
+func survey(paths ...string) (bytes int64, hasTables bool) {
+	for _, path := range paths {
+		_ = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
+			if err != nil {
+				return nil //nolint:nilerr // the rest still counts
+			}
+			if info, err := entry.Info(); err == nil && !entry.IsDir() {
+				bytes += info.Size()
+			}
+			oid, _ := strconv.ParseUint(entry.Name(), 10, 32)
+			hasTables = hasTables || oid >= firstUserOID && entry.Name()[0] != '0'
+
+			return nil
+		})
+	}
+
+	return bytes, hasTables
+}
+
+// keeper finds the data that were set aside. It has its own goroutine, because their disk may hang.
+type keeper struct {
+	*installation
+
+	found atomic.Pointer[[]replicated.SetAside]
+}
+
+func (k *keeper) list() []replicated.SetAside {
+	if found := k.found.Load(); found != nil {
+		return *found
+	}
+
+	return nil
+}
+
+func (k *keeper) run(ctx context.Context) {
+	for old := k.findUnlisted(); ; {
+		listed, _ := loadKept() // see noteKept
+		found := lists.Map(listed, func(kept keptDirectory) replicated.SetAside {
+			return replicated.SetAside{Path: kept.Path, Reason: kept.Reason, Bytes: kept.Bytes}
+		})
+		old = lists.Filter(old, func(data replicated.SetAside) bool { return mayExist(data.Path) })
+		if k.found.Store(new(slices.Concat(found, old))); !async.Sleep(ctx, spoolInterval) {
+			return
+		}
+	}
+}
+
+// findUnlisted returns the data directories that an earlier version has kept, other than empty databases.
+func (k *keeper) findUnlisted() []replicated.SetAside {
+	parent := filepath.Dir(k.DataDirectory)
+	entries, _ := listData(parent) // the server reports that fault
+	listed, _ := loadKept()
+
+	return lists.FilterMap(entries, func(entry fs.DirEntry) (data replicated.SetAside, hasTables bool) {
+		data = replicated.SetAside{Path: filepath.Join(parent, entry.Name()), Reason: "an earlier version of cssc has kept them", IsOld: true}
+		isListed := slices.ContainsFunc(listed, func(kept keptDirectory) bool { return kept.Path == data.Path })
+		if strings.HasPrefix(data.Path, k.DataDirectory+keptMark) && !isListed {
+			data.Bytes, hasTables = survey(data.Path)
+		}
+
+		return data, hasTables
+	})
+}

@@ -265,7 +265,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 
 		return sample, err
 	}
-	sample.Note = joinNotes(s.primaryLosses(), sample.Note)
+	sample.Note, sample.UnreadFor = joinNotes(s.primaryLosses(), sample.Note), s.testReads(ctx)
 	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
 	sample.Archive.IsBusy, sample.IsWaiting, sample.AwaitsNobody = row[6] == "t", row[8] == "t", row[9] == "t"
 	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {

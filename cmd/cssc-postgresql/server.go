@@ -73,6 +73,7 @@ type server struct {
 	// lostAtLastSample is the result of lostTablespace.
 	lostAtLastSample string
 	progress         progress
+	readTest         *readTest
 }
 
 // matchedSettings maps the settings that must be at least as high on a standby as on its primary to their fields in pg_control.
@@ -120,7 +121,7 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 	if err != nil {
 		return err
 	}
-	s.risks, s.differences, s.waits = risks{}, "", nil
+	s.risks, s.differences, s.waits, s.readTest = risks{}, "", nil, &readTest{}
 	if err = s.writeSettings(task.Settings); err == nil {
 		_, err = s.editUserFiles(ctx)
 	}

@@ -32,7 +32,7 @@ type leader struct {
 	// position is that of the last sample, or 0.
 	position                        LSN
 	heartbeatAt, maintainAt, freeAt time.Duration
-	// committedAt is when the primary was last known to confirm commits, or when it was asked to begin.
+	// committedAt is when the primary was last known to confirm commits and read its tables, or when it was asked to begin.
 	committedAt time.Duration
 	// hasBarrier is set while a barrier runs, which may be one of an earlier term.
 	hasBarrier bool
@@ -346,7 +346,7 @@ func (m *Machine) sampledPrimary(hasWritten bool) {
 	}
 	// A server that has just become primary has written a checkpoint or a new timeline. A higher position may be older than a stall.
 	if l.position == 0 || !sample.AwaitsNobody && (hasWritten || sample.Archive.IsTimed && !sample.IsWaiting) {
-		l.committedAt = m.now
+		l.committedAt = max(l.committedAt, m.now-sample.UnreadFor)
 	}
 	for _, p := range l.peers {
 		standby, isConnected := sample.Standbys[p.name]

@@ -312,3 +312,22 @@ func TestOnlyAStopByOthersLasts(t *testing.T) {
 		}
 	}
 }
+
+func TestPrimaryThatCannotReadItsTablesYields(t *testing.T) {
+	t.Parallel()
+	for _, isTimed := range []bool{false, true} {
+		s := newSite("n1", "n1", "n2")
+		s.sample.Archive = replica.Archive{IsOn: isTimed, IsTimed: isTimed}
+		for s.sample.UnreadFor < hangTimeout+2*time.Second {
+			s.sample.UnreadFor += time.Second
+			if s.pass(time.Second, sound()); s.sample.UnreadFor < hangTimeout-time.Second {
+				s.requireProblem(t, "")
+			}
+		}
+		s.requireProblem(t, "read its tables")
+		s.view.Successor = "n2"
+		if stops, kills := s.demote(t); stops != 0 || kills != 1 {
+			t.Errorf("%d stops and %d kills, want a kill", stops, kills)
+		}
+	}
+}

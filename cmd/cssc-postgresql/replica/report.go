@@ -33,10 +33,13 @@ func (m *Machine) outageAt() time.Duration {
 	return m.leader.committedAt + heartbeatInterval + m.config.HangTimeout
 }
 
-// outage describes a primary that confirms no commits, or is empty. It outlasts restarts of the server.
+// outage describes a primary that confirms no commits or cannot read its tables, or is empty. It outlasts restarts of the server.
 func (m *Machine) outage() string {
 	if m.now < m.outageAt() {
 		return ""
+	}
+	if s := m.server; s != nil && s.sample != nil && s.sample.UnreadFor >= m.config.HangTimeout {
+		return "the primary has not been able to read its tables for " + m.config.HangTimeout.String() + "; see: journalctl -k"
 	}
 	cause := "hangs or waits for its disk"
 	switch s := m.server; {

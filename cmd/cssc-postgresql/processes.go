@@ -80,17 +80,50 @@ func (s *server) watch(ctx context.Context, task func(context.Context) error) (h
 	return err != nil && (len(seen) > 0 || ctx.Err() == nil && s.isAtWork(s.process.Pid)), err
 }
 
-// stop makes a fast shutdown, however long that takes. It kills a server that has done no work for HangTimeout.
-func (s *server) stop() {
+// backlog has the bytes that each connection of the server has yet to send, by the inode of its socket.
+type backlog map[uint64]uint64
+
+func (s *server) readBacklog() backlog {
+	found := backlog{}
+	proc, err := procfs.NewDefaultFS()
+	if err != nil {
+		return found
+	}
+	v4, _ := proc.NetTCP()
+	v6, _ := proc.NetTCP6() // the kernel may lack it
+	for _, socket := range slices.Concat(v4, v6) {
+		if socket.LocalPort == uint64(s.Port) && socket.RemPort != 0 && socket.Inode != 0 {
+			found[socket.Inode] = socket.TxQueue
+		}
+	}
+
+	return found
+}
+
+// follow reports whether one of the connections has moved more than a keepalive since the last call.
+func (b backlog) follow(now backlog) (hasMoved bool) {
+	const keepaliveSize = 512
+	for inode, before := range b {
+		if after := now[inode]; max(before, after)-min(before, after) > keepaliveSize {
+			b[inode], hasMoved = after, true
+		}
+	}
+
+	return hasMoved
+}
+
+// stop makes a fast shutdown, however long that takes, in which the members get the whole log. It kills a server that has done no work
+// for HangTimeout.
+func (s *server) stop(members []string) {
 	if s.process == nil {
 		return
 	}
-	senders := s.optionalSenders()
+	senders := s.optionalSenders(members)
 	defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
 	defer s.progress.text.Store(nil)
 	s.disconnect()
-	children := s.childrenOf(s.process.Pid) // to turn new clients away is no work
-	_ = s.process.Signal(syscall.SIGINT)    // it may have ended
+	children, unsent := s.childrenOf(s.process.Pid), s.readBacklog() // to turn new clients away is no work
+	_ = s.process.Signal(syscall.SIGINT)                             // it may have ended
 	begin := time.Now()
 	for workedAt := begin; time.Since(workedAt) < s.HangTimeout; {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
@@ -98,11 +131,12 @@ func (s *server) stop() {
 		}
 		if postmaster := process.Inspect(s.process.Pid); postmaster.IsKilled {
 			break
-		} else if !postmaster.WaitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) {
+		} else if !postmaster.WaitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) && !unsent.follow(s.readBacklog()) {
 			continue
 		}
 		if workedAt = time.Now(); workedAt.Sub(begin) >= s.HangTimeout && s.progress.text.Load() == nil {
-			text := fmt.Sprintf("the server still computes or waits for its disk; to end it like a crash, run: kill -KILL %d", s.process.Pid)
+			text := fmt.Sprintf("the server still computes or waits for its disk or a standby; to end it like a crash, run: kill -KILL %d",
+				s.process.Pid)
 			s.progress.text.Store(&text)
 			s.log.Warn("the shutdown is slow", "state", text)
 			_, _ = daemon.SdNotify(false, "STATUS="+text)

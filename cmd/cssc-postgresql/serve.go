@@ -161,9 +161,31 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	s.loop(ctx)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 	if s.awaitWorkers() {
-		s.server.stop()
+		s.handOver(context.WithoutCancel(ctx))
+		s.server.stop(nil)
 	}
 }
+
+// handOver lets the machine stop a primary. The loop has ended, so each task runs here.
+func (s *supervisor) handOver(ctx context.Context) {
+	for event := replica.Event(replica.Terminated{}); ; {
+		actions := s.machine.Step(s.now(), event)
+		if event = (replica.Tick{}); len(actions) == 0 {
+			async.Sleep(ctx, s.machine.Wake()-s.now())
+
+			continue
+		}
+		if s.logAction(ctx, &actions[0]); actions[0].Kind == replica.Answer {
+			return
+		}
+		if event = s.run(ctx, &actions[0]); actions[0].Kind == replica.Stop || actions[0].Kind == replica.Kill {
+			s.machine.Step(s.now(), replica.Exited{})
+		}
+	}
+}
+
+// now is never 0, which the machine takes for "never".
+func (s *supervisor) now() time.Duration { return time.Since(s.start) + time.Nanosecond }
 
 // awaitWorkers gives up if killed processes wait for their disk, because a worker may wait for one of them. No server runs then.
 func (s *supervisor) awaitWorkers() (haveEnded bool) {
@@ -277,8 +299,7 @@ func (s *supervisor) step(ctx context.Context, event replica.Event) {
 			s.log.WarnContext(ctx, "a task has failed", "error", e.Failure)
 		}
 	}
-	// The machine takes the time 0 for "never".
-	for _, action := range s.machine.Step(time.Since(s.start)+time.Nanosecond, event) {
+	for _, action := range s.machine.Step(s.now(), event) {
 		s.perform(ctx, action)
 	}
 	s.publish(ctx, &report{
@@ -305,15 +326,21 @@ func (s *supervisor) newestReport() replicated.Report {
 		r.rows[0].Obstacle = cmp.Or(r.rows[0].Obstacle, s.server.auditor.result.Load().obstacle)
 		s.spooler.describe(&r.rows[0])
 	}
+	out := r.forAgent(s.server.IsExcluded)
+	out.SetAside = s.keeper.list()
 
-	return r.forAgent(s.server.IsExcluded)
+	return out
 }
 
-func (s *supervisor) perform(ctx context.Context, action replica.Action) {
+func (s *supervisor) logAction(ctx context.Context, action *replica.Action) {
 	if text := action.Describe(); text != "" && (text != s.loggedAction || action.Kind != replica.Remove) {
 		s.loggedAction = text
 		s.log.InfoContext(ctx, "decided", "action", text)
 	}
+}
+
+func (s *supervisor) perform(ctx context.Context, action replica.Action) {
+	s.logAction(ctx, &action)
 	switch action.Kind { //nolint:exhaustive // all others are tasks
 	case replica.Cancel:
 		s.cancelTask()
@@ -327,14 +354,19 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 		}
 		s.workers.Go(func() {
 			defer cancel()
-			result := replica.Finished{Kind: action.Kind}
-			if err := s.server.perform(taskCtx, &action, &result); err != nil {
-				result.Failure = strings.Join(strings.Fields(err.Error()), " ")
-				result.IsBusy, result.IsRefused, result.IsBroken = isBusy(err), isRefused(err), errors.Is(err, errNoData)
-			}
-			s.send(result)
+			s.send(s.run(taskCtx, &action))
 		})
 	}
+}
+
+func (s *supervisor) run(ctx context.Context, task *replica.Action) replica.Finished {
+	result := replica.Finished{Kind: task.Kind}
+	if err := s.server.perform(ctx, task, &result); err != nil {
+		result.Failure = strings.Join(strings.Fields(err.Error()), " ")
+		result.IsBusy, result.IsRefused, result.IsBroken = isBusy(err), isRefused(err), errors.Is(err, errNoData)
+	}
+
+	return result
 }
 
 // perform gives a time limit only to the tasks that can be repeated without a loss.
@@ -346,7 +378,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.StartPrimary, replica.StartStandby:
 		err = s.start(ctx, task)
 	case replica.Stop:
-		s.stop()
+		s.stop(task.Nodes)
 	case replica.StopUnit:
 		err = s.stopUnit(ctx)
 	case replica.Kill:

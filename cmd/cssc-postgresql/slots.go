@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
@@ -18,7 +17,7 @@ const (
 	slotsStatement = `select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots
   where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and not active and (wal_status = 'lost' or slot_name <> all ('{%s}'))`
 	optionalSendersQuery = `select pid from pg_stat_replication left join pg_replication_slots on active_pid = pid
-  where slot_type = 'logical' or application_name = '%s' or sync_priority = 0 and (%t or usename <> 'cssc')`
+  where slot_type = 'logical' or application_name = '%s' or sync_priority = 0 and coalesce(slot_name, '') <> all ('{%s}')`
 
 	// costlySlots keep more of the log than the server would without them.
 	costlySlots = ` from pg_replication_slots where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and
@@ -84,10 +83,10 @@ func (s *server) unreadySlot(ctx context.Context) (string, error) {
 // until each of those has confirmed all.
 //
 // A loaded or locked server may not answer in time, so the consumers are also found by the user in the titles of their processes.
-func (s *server) optionalSenders() [][]string {
+func (s *server) optionalSenders(members []string) [][]string {
 	ctx, cancel := context.WithTimeout(context.Background(), quitTimeout)
 	defer cancel()
-	rows, _ := s.execute(ctx, fmt.Sprintf(optionalSendersQuery, excludedName, s.Mode != replica.Asynchronous))
+	rows, _ := s.execute(ctx, fmt.Sprintf(optionalSendersQuery, excludedName, slotList(members)))
 	for _, pid := range s.childrenOf(s.process.Pid) {
 		if _, session, isSender := strings.Cut(commandLine(pid), ": walsender "); isSender && !strings.HasPrefix(session, roleName+" ") {
 			rows = append(rows, []string{strconv.Itoa(pid)})

@@ -2,6 +2,8 @@ package replica
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -23,9 +25,13 @@ type handover struct {
 	// required is what the successor must replay before the primary stops, or 0 until the checkpoint has ended.
 	required   LSN
 	requiredAt time.Duration
-	// successor is set once it has done so. confirmed is how far it has the log after the stop.
+	// successor is set once it has done so.
 	successor string
-	confirmed LSN
+	// isFinal means that a healthy primary stops and cannot start again, so that only the set can keep a standby from taking over.
+	isFinal, hasTriedRemoval bool
+	// confirmed is how far each standby that was asked has the log after the stop. lastAsked is one of them.
+	confirmed map[string]LSN
+	lastAsked string
 	stoppedAt time.Duration
 	// holdUntil is the end of the hold of the archive. The files that are left are archived after the stop.
 	holdUntil time.Duration
@@ -35,7 +41,8 @@ type handover struct {
 func (m *Machine) prepareHandover() {
 	h, name := &m.handover, m.view.Successor
 	p := m.leader.peer(name)
-	if p == nil || !m.leads() || m.server == nil || !m.server.mayBePrimary || m.Problem() != "" {
+	isHealthy := m.leads() && m.server != nil && m.server.mayBePrimary && m.Problem() == ""
+	if h.isFinal = isHealthy && m.view.IsShutdown; p == nil || !isHealthy {
 		m.answer("")
 
 		return
@@ -64,24 +71,64 @@ func (m *Machine) prepareHandover() {
 	}
 }
 
+// terminated begins the last demote. Somebody else may have stopped the primary already.
+func (m *Machine) terminated() {
+	hasServed := m.leads() && m.leader.term == m.view.Term && m.leader.position != 0
+	m.handover = handover{isFinal: m.handover.isFinal && m.call == CallDemote || hasServed && m.Problem() == ""}
+	m.task, m.call, m.retryAt = Action{}, CallDemote, 0
+	m.permit = max(m.permit, m.view.Term)
+	m.resigned = m.permit
+}
+
 // finishHandover runs when no primary is left. In every mode, a session may have made commits that waited for no standby.
 func (m *Machine) finishHandover() {
 	h := &m.handover
 	if h.stoppedAt == 0 {
 		h.stoppedAt = m.now
 	}
+	unconfirmed := m.leader.names(func(p *peer) bool {
+		hasAll := m.data != nil && m.data.IsClean && h.confirmed[p.name] > m.data.Position.LSN
+
+		return !hasAll && (h.isFinal && p.mayBeMember || !h.isFinal && p.name == h.successor)
+	})
 	switch {
-	case h.successor == "" || m.server != nil:
+	case len(unconfirmed) == 0 || m.server != nil:
 		m.answer("")
-	case m.data != nil && m.data.IsClean && h.confirmed > m.data.Position.LSN:
-		m.answer("")
-	case m.data != nil && !m.data.IsClean || m.isDue(h.stoppedAt+handoverTimeout):
-		m.answer("the standby on " + h.successor + " may lack the last transactions, so the primary starts again")
 	case !m.isDue(m.retryAt):
-	case m.data == nil:
+	case m.data == nil && m.now < h.stoppedAt+handoverTimeout:
 		m.run(Action{Kind: Inspect})
+	case m.data != nil && m.data.IsClean && m.confirm(unconfirmed):
+	case !h.isFinal:
+		m.answer("the standby on " + h.successor + " may lack the last transactions, so the primary starts again")
+	case m.config.Mode != Asynchronous && (m.data == nil || !m.data.IsClean): // a crash, after which they have what the mode promises
+		m.answer("")
+	case h.hasTriedRemoval && m.now >= h.stoppedAt+2*handoverTimeout:
+		m.answer("the standby on " + strings.Join(unconfirmed, ", ") + " may lack the last transactions, and cannot leave the in-sync set")
 	default:
-		m.retryAt = m.now + urgentInterval
-		m.run(Action{Kind: Confirm, Node: h.successor})
+		h.hasTriedRemoval = true
+		m.remove(unconfirmed, "the primary has stopped, and the end of its log is not confirmed")
 	}
+}
+
+// confirm asks the standbys in turn until the time is up, but each at least once. It reports whether it has begun a question.
+func (m *Machine) confirm(nodes []string) bool {
+	h := &m.handover
+	next := slices.IndexFunc(nodes, func(node string) bool { _, isAsked := h.confirmed[node]; return !isAsked })
+	if next < 0 && m.now >= h.stoppedAt+handoverTimeout {
+		return false
+	}
+	if next < 0 {
+		next = (slices.Index(nodes, h.lastAsked) + 1) % len(nodes)
+	}
+	m.retryAt = m.now + urgentInterval
+	m.run(Action{Kind: Confirm, Node: nodes[next]})
+
+	return true
+}
+
+func (m *Machine) confirmed(node string, at LSN) {
+	if m.handover.confirmed == nil {
+		m.handover.confirmed = map[string]LSN{}
+	}
+	m.handover.confirmed[node], m.handover.lastAsked = at, node
 }

@@ -381,13 +381,13 @@ func (m *Machine) hasFallenBehind(p *peer) bool {
 		return true
 	}
 
-	return p.doubtedAt != 0 && m.now-p.doubtedAt >= timeout || m.delaysCommits(p)
+	return p.doubtedAt != 0 && m.now-p.doubtedAt >= timeout || m.staysBehindAnother(p)
 }
 
-// delaysCommits reports whether commits have waited too long for a standby, although another member has them. Without one, its removal
-// would leave the primary alone for a load that may be the cause.
-func (m *Machine) delaysCommits(p *peer) bool {
-	return m.config.Mode != Asynchronous && p.confirmed < p.awaited && m.now-p.awaitedAt >= m.config.StandbyTimeout &&
+// staysBehindAnother reports whether a standby has lacked commits for too long that another member has. They wait for it, or a failover
+// to it would lose them. Without another member, its removal would leave the primary alone for a load that may be the cause.
+func (m *Machine) staysBehindAnother(p *peer) bool {
+	return p.confirmed < p.awaited && m.now-p.awaitedAt >= m.config.StandbyTimeout &&
 		slices.ContainsFunc(m.leader.peers, func(other *peer) bool {
 			return other.isMember && !other.isLost && other.isJoining && other.isConnected && other.confirmed >= p.awaited
 		})

@@ -108,13 +108,15 @@ func (m *Machine) Step(now time.Duration, event Event) []Action {
 		}
 	case Called:
 		m.called(event)
+	case Terminated:
+		m.terminated()
 	case Exited:
 		m.exited(event)
 	case Finished:
 		m.finished(event)
 	}
 	switch {
-	case m.view.Self == "":
+	case m.view.Self == "" && m.call != CallDemote:
 	case m.task.Kind == 0:
 		m.decide()
 	case !m.isCanceled && m.isObsolete():
@@ -243,7 +245,7 @@ func (m *Machine) start(kind Kind, settings Settings) {
 
 func (m *Machine) stop(reason string) {
 	m.server.isStopping = true
-	m.run(Action{Kind: Stop, Reason: reason})
+	m.run(Action{Kind: Stop, Reason: reason, Nodes: m.leader.names(func(p *peer) bool { return p.mayBeMember })})
 }
 
 // configure applies the settings if they differ, and reports whether it has begun that.
@@ -358,7 +360,7 @@ func (m *Machine) applyResult(task Action, result Finished) {
 	case Rewind, Copy:
 		m.repaired(task, result.Failure)
 	case Confirm:
-		m.handover.confirmed = result.Position
+		m.confirmed(task.Node, result.Position)
 	}
 }
 

@@ -176,7 +176,7 @@ func (w *world) stream(n *node) {
 		}
 		n.timeline = next
 	}
-	if s.effective.Origin.Overrides == source.server.written.Origin.Overrides && !n.isExcluded {
+	if s.effective.Origin == source.server.written.Origin && !n.isExcluded {
 		source.server.flushed[n.name] = n.end()
 	}
 }

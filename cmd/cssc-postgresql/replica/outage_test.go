@@ -39,6 +39,9 @@ type site struct {
 	condition condition
 	sample    replica.Sample
 	now       time.Duration
+	// The record of a clean shutdown begins at 200, and the standby has the log up to confirmed.
+	isClean   bool
+	confirmed replica.LSN
 	// task ends at doneAt with result.
 	task   replica.Kind
 	doneAt time.Duration
@@ -82,7 +85,9 @@ func (s *site) resultOf(kind replica.Kind) replica.Finished {
 	case (kind == replica.Observe || kind == replica.Heartbeat) && s.condition.result.Failure != "":
 		return s.condition.result
 	case s.view.IsMaster:
-		return replica.Finished{Sample: s.sample, Data: replica.Data{State: replica.DataPrimary}}
+		data := replica.Data{State: replica.DataPrimary, IsClean: s.isClean, Position: replica.Position{Timeline: 1, LSN: 200}}
+
+		return replica.Finished{Sample: s.sample, Data: data, Position: s.confirmed}
 	default:
 		return replica.Finished{Sample: s.sample, Data: replica.Data{State: replica.DataStandby}}
 	}

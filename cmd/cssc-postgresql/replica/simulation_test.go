@@ -35,8 +35,10 @@ type world struct {
 	term, overrides   uint64
 	master, successor *node
 	isReady           bool
-	electAt           time.Duration
-	members           []string
+	// isShutdown is set while the master hands over because it shuts down, and wasHealthy if its primary served until then.
+	isShutdown, wasHealthy bool
+	electAt                time.Duration
+	members                []string
 
 	records int
 	// safe are the acknowledged commits that every later primary must have; exposed are those that may only not be deleted.
@@ -150,7 +152,7 @@ func (w *world) step(n *node, event replica.Event) {
 func (w *world) sendView(n *node) {
 	view := replica.View{
 		Self: n.name, Term: w.term, IsMaster: w.master == n, IsReady: w.master == n && w.isReady,
-		Members: slices.Clone(w.members), Overrides: w.overrides,
+		Members: slices.Clone(w.members), Overrides: w.overrides, IsShutdown: w.isShutdown && w.master == n,
 	}
 	if w.master != nil {
 		view.Master = w.master.name
@@ -207,7 +209,7 @@ func (w *world) kill(n *node, downtime time.Duration) {
 
 func (w *world) release() {
 	w.tell("%s is no longer master", w.master.name)
-	w.master, w.isReady, w.electAt = nil, false, w.now+w.delay()
+	w.master, w.isReady, w.isShutdown, w.electAt = nil, false, false, w.now+w.delay()
 }
 
 func (w *world) call(n *node, call replica.Call) {
@@ -257,7 +259,10 @@ func (w *world) answered(n *node, failure string) {
 		w.isReady = true
 	case call == replica.CallPromote:
 		defer w.call(n, replica.CallDemote)
-	case failure != "":
+	case w.isShutdown && call == replica.CallDemote:
+		w.checkShutdown(n, failure)
+		w.kill(n, 2*time.Second)
+	case failure != "" && !w.isShutdown:
 		w.successor = nil
 		w.call(n, replica.CallPromote)
 	case call == replica.CallPrepare:
@@ -265,6 +270,14 @@ func (w *world) answered(n *node, failure string) {
 	default:
 		w.require(n.server == nil || !n.server.isPrimary && n.server.promoteAt == 0, "%s runs a primary after its demote", n.name)
 		w.release()
+	}
+}
+
+// checkShutdown requires that only a standby with the whole log can follow a primary that has stopped in order, in every mode.
+func (w *world) checkShutdown(n *node, failure string) {
+	for _, other := range w.nodes {
+		isBehind := w.isMember(other) && !other.isMissing && other.end() < n.end()
+		w.require(!isBehind || !n.isClean || !w.wasHealthy || failure != "", "%s stays a member without the end of the log", other.name)
 	}
 }
 
@@ -357,7 +370,7 @@ func (w *world) injectFault() {
 	}
 	faults := []string{
 		"power cut", "unit killed", "server killed", "server hangs", "replication cut", "slow link", "switchover", "lease lost",
-		"log removed", "data lost", "override", "no session", "long reader",
+		"log removed", "data lost", "override", "no session", "long reader", "shutdown",
 	}
 	fault := faults[w.random.IntN(len(faults))]
 	w.tell("FAULT on %s: %s", n.name, fault)
@@ -381,6 +394,10 @@ func (w *world) injectFault() {
 		n.slowUntil = w.now + w.upTo(5*time.Second)
 	case fault == "switchover" && w.isReady && w.master.machine != nil:
 		w.switchOver()
+	case fault == "shutdown" && w.isReady && w.master.machine != nil:
+		w.isShutdown, w.successor = true, w.candidate()
+		w.wasHealthy = w.master.machine.Problem() == "" && w.master.server != nil && w.master.server.isPrimary
+		w.call(w.master, replica.CallPrepare)
 	case fault == "lease lost" && n == w.master:
 		w.release()
 		n.killAt = w.now + tick // the guard is late only where no other rule depends on it

@@ -199,7 +199,7 @@ const (
 	StartPrimary
 	// StartStandby makes the data those of a standby and starts the server, with Settings.
 	StartStandby
-	// Stop shuts the server down, and kills it only if it hangs. Exited precedes its end.
+	// Stop shuts the server down, which sends the whole log to Nodes, and kills it only if it hangs. Exited precedes its end.
 	Stop
 	// Kill ends all processes of the server. Exited precedes its end.
 	Kill
@@ -308,6 +308,9 @@ const (
 	// RequestRestart is that of pg_ctl restart.
 	RequestRestart
 )
+
+// Terminated reports that the program is told to end, and that no task runs any more. The machine stops a primary, and ends with Answer.
+type Terminated struct{}
 
 // Tick reports that the time of Wake has come.
 type Tick struct{}

@@ -44,7 +44,8 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 	sync, and each standby makes a new copy. /usr/share/doc/cssc/docs/postgresql-backups.md has both procedures.
 
 *copy*
-	Replaces the data of this standby by a new copy, and waits until it is in sync. The old data are deleted when that is complete.
+	Replaces the data of this standby by a new copy, and waits until it is in sync. The old data are deleted when that is complete,
+	unless they may have transactions that the primary lacks.
 
 *token*
 	Prints the token. It contains the shared settings and the password of the database role _cssc_.
@@ -166,6 +167,7 @@ hot_standby_feedback = on    # from version 17, with wal_level = logical
 cssc-postgresql sets the following itself, and removes them from postgresql.auto.conf: data_directory, port, hot_standby,
 wal_log_hints, full_page_writes, fsync, restart_after_crash, recovery_target_timeline, the recovery targets, synchronous_standby_names,
 primary_conninfo, primary_slot_name, and from version 17 synchronized_standby_slots and sync_replication_slots.
+A standby shows another restore_command, which runs yours for all files but those of timeline histories.
 The run that follows *adopt* keeps the recovery target. During a switchover, archive_command is empty.
 
 While *config_file* has an error, the generated file holds the settings that were last valid.
@@ -194,8 +196,13 @@ differ.
 	under remote_apply. A switchover to a standby whose replay is 5 s behind is refused, because clients would wait for that replay.
 
 *An asynchronous standby lags*
-	The standby leaves the set when its lag exceeds *max_lag*. A failover can lose more than that, because the lag is measured only five
-	times a second, and a master without a quorum cannot change the set.
+	The standby leaves the set when its lag exceeds *max_lag*, or when it stays *standby_timeout* behind another one in the set.
+	A failover can lose more than *max_lag*, because the lag is measured only five times a second, and a master without a quorum cannot
+	change the set.
+
+*The master shuts down, or its unit is stopped*
+	The primary sends its whole log to the standbys in the set, however slow the link is. One that has not confirmed the end 5 s after
+	that leaves the set, so it is not promoted. This holds in every mode.
 
 *The primary crashes*
 	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over. Each failover interrupts
@@ -219,9 +226,10 @@ differ.
 
 *A returning node may have the only copy of acknowledged transactions*
 	A rewind would destroy these transactions, so the node moves its data to _DIRECTORY_.kept-_TIME_ and makes a new copy. This applies
-	to a crashed asynchronous primary, to a primary that was started by hand, to a primary whose node was restored or has lost
-	/var/lib/cssc, and to every other server after *cssc failover --accept-data-loss*. Take what you need from that directory, and delete
-	it yourself.
+	to a crashed asynchronous primary, to a server that was started or promoted by hand, to one whose timeline is not in the primary's
+	history, to a primary whose node was restored or has lost /var/lib/cssc, and to every other server after
+	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself. Until then, *cssc status* names it,
+	and *--check* fails unless version 0.6 or earlier has made it.
 
 *The in-sync set is lost*
 	A cluster that was founded anew, as by *cssc voter reset*, does not know which node has the newest data, so no primary starts.
@@ -234,7 +242,8 @@ differ.
 
 # SLOW AND HUNG SERVERS
 
-The primary commits a record once a second. If none succeeds for *hang_timeout*, the node is unhealthy, whether the server hangs, recovers
+The primary commits a record once a second. Every 2 s, the program also reads a block from the data directory and from each other file system
+with a tablespace, past the cache. If either has not succeeded for *hang_timeout*, the node is unhealthy, whether the server hangs, recovers
 or waits for its disk. No timer ends a server that is still working, because a kill would only add a recovery to the wait:
 
 - If a standby in sync takes over, the primary is killed. This is a failover, so the asynchronous mode loses the lag.
@@ -282,9 +291,10 @@ and a switchover to that node is refused.
   up the shutdown, and so the clients, for 15 s.
 - The program cannot suspend an archive_library, or a command that was set with ALTER SYSTEM. A switchover then waits for all files. If a
   library hangs for 15 s, its remaining files are not archived.
-- After *--accept-data-loss* or *adopt*, the primary begins a new timeline; take a new backup. Set restore_command, which tells the primary
-  the timelines of the archive. Otherwise it may reuse a number, and archiving fails. Each promotion runs restore_command, so that command
-  must not hang.
+- A standby restores the log of its own timeline and of the primary's, and follows no other timeline of the archive.
+- Each promotion begins a timeline, and so do *--accept-data-loss* and *adopt*, after which you need a new backup. Set restore_command,
+  which tells the primary the numbers that the archive has. Otherwise, or while the archive is unreachable, it may reuse one, and archiving
+  fails. That command must not hang.
 - A node that sets its data aside after *--accept-data-loss* or *adopt* archives nothing more of them, because that history is abandoned.
 - A command without %p, such as pg_probackup's, looks for the file in pg_wal. So the file is linked there while the command runs.
 - After a crash, the command may get a file again. It must then succeed if the archive has the same content.
@@ -386,10 +396,13 @@ in a drop-in of both units.
 	Where the data came from, and whether a rewind or a copy is unfinished. It matches the file cssc_copy_id in the data
 	directory.
 
+/var/lib/cssc-postgresql/kept.json
+	The directories that were set aside, with their reasons.
+
 _DIRECTORY_.archive
 	The log files that this node has yet to archive from its time as primary.
 
-/run/cssc-postgresql/postgresql.conf
+/run/cssc-postgresql/postgresql.conf, /run/cssc-postgresql/restore_command
 	The generated configuration of the server.
 
 /usr/lib/systemd/system-generators/cssc-postgresql-generator

@@ -42,6 +42,9 @@ func outOfSyncText(status *levels.Status, view *levels.ReplicationView, replica 
 	if members := view.Members(); status.Master == "" && len(members) > 0 {
 		text += "; the data is on " + JoinNodes(members, ", ")
 	}
+	if replica.Obstacle != "" {
+		text += "; " + replica.Obstacle
+	}
 
 	return text
 }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -57,11 +59,35 @@ func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.
 // unflushedPath exists from the power cut of a standby until its disk has been compared with the peer's.
 func (n diskName) unflushedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unflushed" }
 
+// unsharedPath exists while this copy may have writes that the peer lacks. It has the count of accepted losses at the time of those writes.
+func (n diskName) unsharedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unshared" }
+
+// unshared takes a damaged file for one of the latest loss.
+func (n diskName) unshared() (isUnshared bool, losses uint64) {
+	text, err := os.ReadFile(n.unsharedPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, 0
+	}
+	if losses, err = strconv.ParseUint(string(text), 10, 64); err != nil {
+		return true, math.MaxUint64
+	}
+
+	return true, losses
+}
+
+// keepPeerPath exists on a restored master until an operator gives up the peer's copy.
+func (n diskName) keepPeerPath() string { return names.DRBDStateDir + "/" + string(n) + ".keep-peer" }
+
+func (n diskName) markShared() error {
+	return errors.Join(atomicfile.Remove(n.unsharedPath()), atomicfile.Remove(n.keepPeerPath()))
+}
+
 // voterPath is the file of an [origin].
 func (n diskName) voterPath() string { return names.DRBDStateDir + "/" + string(n) + ".voter" }
 
 func (n diskName) removeMarks() error {
-	return errors.Join(atomicfile.Remove(n.markPath()), atomicfile.Remove(n.oldMarkPath()), atomicfile.Remove(n.unflushedPath()))
+	return errors.Join(atomicfile.Remove(n.markPath()), atomicfile.Remove(n.oldMarkPath()), atomicfile.Remove(n.unflushedPath()),
+		n.markShared())
 }
 
 // permitPath exists while DRBD may take the peer as fenced.

@@ -127,6 +127,10 @@ func (r *resource) perform(ctx context.Context, action mirror.Action) error {
 		return r.unmark()
 	case mirror.MarkFlushed:
 		return atomicfile.Remove(r.name.unflushedPath())
+	case mirror.KeepPeer:
+		return writeFile(r.name.keepPeerPath(), "", publicMode)
+	case mirror.MarkShared:
+		return r.name.markShared()
 	case mirror.Invalidate:
 		return execute(ctx, drbdsetup("invalidate", minor))
 	case mirror.InvalidatePeer:

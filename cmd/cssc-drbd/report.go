@@ -61,6 +61,11 @@ func (s *supervisor) halfCopy() string {
 		"cssc-drbd salvage " + s.name.String()
 }
 
+// keptCopy describes a copy that is not overwritten while the node has the mark.
+func keptCopy(reason string, node levels.NodeID, mark string) string {
+	return "its disk is kept, because " + reason + "; save it as cssc-drbd(8) says, then run on " + string(node) + ": rm " + shell.Quote(mark)
+}
+
 // obstacle says why no switchover should go to this node, or what impairs it as master.
 func (s *supervisor) obstacle(status *levels.Status, kernel state) string {
 	found := s.found.Load()
@@ -69,6 +74,8 @@ func (s *supervisor) obstacle(status *levels.Status, kernel state) string {
 	switch {
 	case s.machine.IsStalled():
 		return s.stalled()
+	case s.machine.IsKept():
+		return keptCopy("it may have writes that "+string(s.config.Peer)+" lacks", status.Node, s.name.unsharedPath())
 	case found.unreadable != "":
 		return found.unreadable
 	case found.stale != "" && kernel.Link != mirror.LinkUp:
@@ -92,6 +99,9 @@ func (s *supervisor) publish(ctx context.Context, status *levels.Status, kernel 
 	rows := []levels.ReplicaReport{row}
 	if _, hasPeer := replicated.HostsOf(status)[string(s.config.Peer)]; hasPeer && kernel.IsPrimary && kernel.Disk == mirror.UpToDate {
 		rows = append(rows, levels.ReplicaReport{Node: s.config.Peer, LagBytes: (kernel.outOfSync + lagStep - 1) / lagStep * lagStep})
+		if s.machine.IsPeerKept() {
+			rows[1].Obstacle = keptCopy(string(status.Node)+" was restored from an older backup", status.Node, s.name.keepPeerPath())
+		}
 	}
 	s.setReport(ctx, problem, rows...)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -157,7 +158,7 @@ func (s *supervisor) step(ctx context.Context) time.Duration {
 		s.logged = action
 		s.log.InfoContext(ctx, "decided", "action", action.String())
 	}
-	set, err := s.perform(ctx, action, call, levels.Term(facts.Term))
+	set, err := s.perform(ctx, action, call, &facts.View)
 	s.fail(ctx, err)
 	s.machine.Done(time.Since(s.start), action, mirror.Result{HasFailed: err != nil, Set: set})
 
@@ -201,8 +202,9 @@ func (s *supervisor) observe(ctx context.Context, call *dbusapi.Invocation, stat
 	facts := mirror.Facts{
 		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: s.name.isMarked(), IsUnsafe: s.found.Load().unsafe != "",
 		IsUnflushed: mayExist(s.name.unflushedPath()), IsReleasing: s.followRelease(ctx),
-		IsRestored: s.origin.isRestored(status.ReplicationOf(s.name.component())),
+		IsRestored: s.origin.isRestored(status.ReplicationOf(s.name.component())), IsPeerKept: mayExist(s.name.keepPeerPath()),
 	}
+	facts.IsUnshared, facts.UnsharedAt = s.name.unshared()
 	facts.IsHandover, facts.MustRelease = s.isHandover && s.calledTerm == facts.Term, s.mustRelease(call, status)
 	kernel, err := readState(s.resource.minor)
 	facts.Kernel, facts.IsDiskBusy, facts.DiskProgress = kernel.Kernel, kernel.isBusy, kernel.counters
@@ -223,6 +225,7 @@ func viewOf(status *levels.Status, c *config) mirror.View {
 	}
 	if replication := status.ReplicationOf(c.Name.component()); replication != nil {
 		view.Set = setOf(replication.Members(), status.Node, c.Peer)
+		view.Losses, view.IsRestoredMaster = replication.AcceptedLosses, replication.RestoredMaster
 		for _, replica := range replication.Replicas {
 			if replica.Node == c.Peer {
 				view.IsPeerSetUp, view.IsPeerDamaged = replica.State != "", strings.HasSuffix(replica.State, damagedSuffix)
@@ -239,9 +242,9 @@ func setOf(members []levels.NodeID, self, peer levels.NodeID) mirror.Set {
 }
 
 func (s *supervisor) perform(
-	ctx context.Context, action mirror.Action, call *dbusapi.Invocation, term levels.Term,
+	ctx context.Context, action mirror.Action, call *dbusapi.Invocation, view *mirror.View,
 ) (set mirror.Set, err error) {
-	switch action { //nolint:exhaustive // all others concern the kernel
+	switch term := levels.Term(view.Term); action { //nolint:exhaustive // all others concern the kernel
 	case mirror.Read:
 		members, err := s.agent.InSync(ctx)
 
@@ -254,6 +257,8 @@ func (s *supervisor) perform(
 		return set, s.agent.AddInSync(ctx, term, s.config.Peer)
 	case mirror.Remove:
 		return set, s.agent.RemoveInSync(ctx, term, s.config.Peer)
+	case mirror.MarkUnshared:
+		return set, writeFile(s.name.unsharedPath(), strconv.FormatUint(view.Losses, 10), publicMode)
 	case mirror.Attach, mirror.Connect, mirror.ConnectAndYield:
 		// The file may have changed. A later Disconnect needs the addresses that the kernel has.
 		r, err := s.audit(ctx)

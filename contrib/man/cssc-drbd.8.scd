@@ -193,7 +193,7 @@ its services again.
 *A node was restored, has lost /var/lib/cssc, or has forgotten its cluster*
 	The whole disk is copied from the master, because DRBD does not know which blocks differ. As a standby, the node keeps its copy and
 	does not connect until the master serves from a sound disk. Never resume a snapshot that includes the memory, because DRBD then
-	connects before cssc has noticed the restore.
+	connects before cssc has noticed the restore. If the node has served before the restore was noticed, see A COPY THAT IS KEPT.
 
 *The in-sync set is lost or deleted*
 	A new master does not mount the disk, because the other copy may be newer. To continue with its copy, run
@@ -202,6 +202,19 @@ its services again.
 *You accept a loss of data*
 	The other copy is *overwritten* when its node returns, because two copies cannot be merged. To save it first, boot that node with
 	the kernel parameter _cssc.standalone_.
+
+# A COPY THAT IS KEPT
+
+A standby is not overwritten if it may have acknowledged writes that the master lacks, and no operator has accepted their loss. That happens
+when both nodes have served alone, or when a restored node has become master. The standby stays out of sync, and *cssc status* gives the
+reason. To save its data, run there:
+
+	# *systemctl stop cssc-drbd@data*++
+# *cp* _DEVICE_ */backup/data.img*++
+# *systemctl start cssc-drbd@data*
+
+Mount the image to take the files that you need. Then remove the file that *cssc status* names, on the node that it names. The master then
+overwrites the standby.
 
 # A DISK THAT HAS FAILED
 
@@ -250,6 +263,12 @@ kernel.panic or use a watchdog, so that the node reboots.
 
 /var/lib/cssc-drbd/_NAME_.unflushed
 	The mark of a standby that has lost power, and may have lost its write cache. Delete it to continue without the other copy.
+
+/var/lib/cssc-drbd/_NAME_.unshared
+	The mark of a node that has served alone, until the other has caught up. Delete it on a standby to let the master overwrite that copy.
+
+/var/lib/cssc-drbd/_NAME_.keep-peer
+	The mark of a restored master. Delete it to let this node overwrite the other copy.
 
 /var/lib/cssc-drbd/_NAME_.voter
 	The identity of the node's state in /var/lib/cssc, by whose change a restore is noticed. Keep this file when you delete that directory.

@@ -26,6 +26,8 @@ type Machine struct {
 	changedAt time.Duration
 	// set is the answer to the last Read, or nil.
 	set *Set
+	// chosenIn is the last term with View.IsDataChosen, which ends when the master learns of its restore.
+	chosenIn uint64
 
 	isPromoting    bool
 	promotingSince time.Duration
@@ -46,6 +48,9 @@ func (m *Machine) Next(now time.Duration, facts Facts) Action {
 	if !facts.IsDiskBusy || facts.DiskProgress != m.facts.DiskProgress {
 		m.workedAt = now
 	}
+	if facts.IsDataChosen {
+		m.chosenIn = facts.Term
+	}
 	m.now, m.facts = now, facts
 	if facts.Link == LinkUp {
 		m.connects = 0
@@ -55,12 +60,28 @@ func (m *Machine) Next(now time.Duration, facts Facts) Action {
 	if m.isPromoting && !wasPromoting {
 		m.promotingSince = now
 	}
+	if note := m.sharing(&facts); note != Idle && now >= m.notBefore[note] {
+		return note
+	}
 	action := m.decide(&facts)
 	if now < m.notBefore[action] {
 		return Wait
 	}
 
 	return action
+}
+
+// sharing keeps Facts.IsUnshared true. It precedes the first write alone, and the peer's addition. A failure delays neither, because a
+// full root disk must not stop the service.
+func (m *Machine) sharing(f *Facts) Action {
+	switch {
+	case f.hasCompletePeer() && (f.IsUnshared || f.IsPeerKept):
+		return MarkShared
+	case !f.hasCompletePeer() && m.isAlone && (!f.IsUnshared || f.UnsharedAt != f.Losses):
+		return MarkUnshared
+	default:
+		return Idle
+	}
 }
 
 func (m *Machine) decide(f *Facts) Action {
@@ -124,14 +145,25 @@ func (m *Machine) lead(f *Facts) Action {
 	case !m.isAlone, f.Set.HasPeer && isViewSettled && !f.IsFrozen:
 		return Remove
 	case f.IsRestored && !f.IsFrozen:
-		return disconnectedFor(f, InvalidatePeer)
+		return disconnectedFor(f, m.afterRestore(f))
 	case f.Link != LinkOff:
 		return Idle
 	case f.IsFrozen:
 		return Resume
+	case f.IsPeerKept:
+		return Idle
 	default:
 		return Connect
 	}
+}
+
+// afterRestore protects the peer's newer copy, unless an operator has chosen this one.
+func (m *Machine) afterRestore(f *Facts) Action {
+	if f.IsRestoredMaster && m.chosenIn != f.Term && !f.IsPeerKept {
+		return KeepPeer
+	}
+
+	return InvalidatePeer
 }
 
 // promote makes the master primary, if its copy has every acknowledged write.
@@ -217,6 +249,8 @@ func (m *Machine) follow(f *Facts) Action {
 // A stale copy waits for a primary, which DRBD never overwrites. A restored one gives itself up first, and only for a sound primary.
 func connection(f *Facts, set Set) Action {
 	switch {
+	case !set.HasSelf && f.mayHaveOnlyCopy():
+		return Idle
 	case f.IsRestored && set.HasPeer && !set.HasSelf && f.IsPeerServing && !f.IsPeerDamaged:
 		return Invalidate
 	case f.IsRestored:
@@ -253,6 +287,10 @@ func (m *Machine) Done(now time.Duration, action Action, result Result) {
 		m.notBefore[Connect] = now + repeatPause
 	case Invalidate, InvalidatePeer:
 		m.notBefore[action] = now + refusedPause // each attempt holds the I/O while it writes the whole bitmap
+	case MarkUnshared, MarkShared:
+		if result.HasFailed {
+			m.notBefore[action] = now + refusedPause
+		}
 	case PromoteAlone:
 		m.notBefore[Connect] = now + repeatPause // clients wait for the mount and the services
 	case Attach:
@@ -266,6 +304,16 @@ func (m *Machine) Done(now time.Duration, action Action, result Result) {
 
 // IsRefused reports whether the two sides reach each other, and keep rejecting the connection.
 func (m *Machine) IsRefused() bool { return m.connects > maxRefusals }
+
+// IsKept reports whether this copy stays away from the master's until an operator gives it up.
+func (m *Machine) IsKept() bool {
+	f := &m.facts
+
+	return f.Term == 0 && f.Set == Set{HasPeer: true} && f.Link == LinkOff && f.mayHaveOnlyCopy()
+}
+
+// IsPeerKept reports whether this master stays away from the peer's copy until an operator gives that up.
+func (m *Machine) IsPeerKept() bool { return m.facts.IsPeerKept && m.facts.Link == LinkOff }
 
 // IsStalled reports whether the disk hangs.
 func (m *Machine) IsStalled() bool { return m.now >= m.workedAt+StallLimit }

@@ -27,7 +27,7 @@ func TestRulesOutsideTheModel(t *testing.T) {
 		"after a boot it waits for the other member": {Facts{Kernel: Kernel{Link: LinkWaiting, Disk: Consistent}, View: master}, []Action{Read, Wait, Disconnect}, PeerWait},
 		"a master that hands over is not cut off":    {Facts{Kernel: underPrimary, View: master, IsHandover: true}, []Action{Wait, Wait}, time.Hour},
 		"a master without its lease is cut off":      {Facts{Kernel: underPrimary, View: master}, []Action{Disconnect}, 0},
-		"a write-back outlasts the link":             {Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true, IsFrozen: true}, View: master, MustRelease: true, IsReleasing: true}, []Action{Remove, Resume}, 0},
+		"a write-back outlasts the link":             {Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true, IsFrozen: true}, View: master, MustRelease: true, IsReleasing: true, IsUnshared: true}, []Action{Remove, Resume}, 0},
 		"a former master gives up a disk that hangs": {Facts{Kernel: primary, IsDiskBusy: true, MustRelease: true, IsReleasing: true}, []Action{Disconnect}, 0},
 		"a lost master is cut off at once":           {Facts{Kernel: underPrimary, View: lostPeer, IsHandover: true}, []Action{Disconnect}, 0},
 		"nothing is promoted without a set":          {Facts{Kernel: connected, View: noSet}, []Action{Read, Wait, Wait}, time.Hour},
@@ -94,7 +94,7 @@ func TestOnlyChosenDataReplaceALostSet(t *testing.T) {
 		{true, Set{HasPeer: true}, []Action{Read, Wait}},
 	} {
 		var m Machine
-		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: View{Term: 2, Set: c.set, IsDataChosen: c.isChosen}, CalledTerm: 2}
+		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: View{Term: 2, Set: c.set, IsDataChosen: c.isChosen}, CalledTerm: 2, IsUnshared: true}
 		for _, want := range c.want {
 			if got := m.Next(time.Minute, facts); got != want || m.CannotPromote() != (want == Wait) {
 				t.Fatalf("%+v: got %v, want %v; gives up: %t", c, got, want, m.CannotPromote())
@@ -131,5 +131,55 @@ func TestAnIncompleteCopyReplacesNoLostSet(t *testing.T) {
 	m.Done(time.Minute, m.Next(time.Minute, facts), Result{})
 	if got := m.Next(time.Minute, facts); got != Wait || !m.CannotPromote() {
 		t.Fatalf("got %v, want it to give up", got)
+	}
+}
+
+func TestOnlyALaterLossGivesUpUnsharedWrites(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		losses     uint64
+		isRestored bool
+		want       Action
+	}{{0, false, Idle}, {1, false, Idle}, {2, false, ConnectAndYield}, {2, true, Idle}} {
+		var m Machine
+		view := View{HasMaster: true, Set: Set{HasPeer: true}, IsPeerSetUp: true, IsPeerServing: true, Losses: c.losses}
+		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: view, IsUnshared: true, UnsharedAt: 1, IsRestored: c.isRestored}
+		m.Done(time.Minute, m.Next(time.Minute, facts), Result{Set: view.Set})
+		if got := m.Next(time.Minute, facts); got != c.want || m.IsKept() != (c.want == Idle) {
+			t.Errorf("%+v: got %v; kept: %t", c, got, m.IsKept())
+		}
+	}
+}
+
+func TestARestoredMasterKeepsThePeerUnlessItWasChosen(t *testing.T) {
+	t.Parallel()
+	for isChosen, want := range map[bool][]Action{false: {KeepPeer, InvalidatePeer, Idle}, true: {InvalidatePeer, Connect}} {
+		var m Machine
+		view := View{Term: 2, HasMaster: true, Set: Set{HasSelf: true}, IsDataChosen: isChosen}
+		facts := Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true}, View: view, IsUnshared: true}
+		m.Done(time.Minute, m.Next(time.Minute, facts), Result{})
+		facts.IsDataChosen, facts.IsRestored, facts.IsRestoredMaster = false, true, true
+		var got []Action
+		for range want {
+			action := m.Next(time.Minute, facts)
+			m.Done(time.Minute, action, Result{})
+			got = append(got, action)
+			facts.IsPeerKept, facts.IsRestored = facts.IsPeerKept || action == KeepPeer, facts.IsRestored && action != InvalidatePeer
+		}
+		if !slices.Equal(got, want) || m.IsPeerKept() == isChosen {
+			t.Errorf("chosen: %t: got %v, want %v; kept: %t", isChosen, got, want, m.IsPeerKept())
+		}
+	}
+}
+
+func TestAMarkThatCannotBeSavedStopsNoWrite(t *testing.T) {
+	t.Parallel()
+	var m Machine
+	facts := Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true, IsFrozen: true}, View: View{Term: 2}}
+	for _, want := range []Action{Remove, MarkUnshared, Resume} {
+		if got := m.Next(time.Minute, facts); got != want {
+			t.Fatalf("got %v, want %v", got, want)
+		}
+		m.Done(time.Minute, want, Result{HasFailed: want == MarkUnshared})
 	}
 }

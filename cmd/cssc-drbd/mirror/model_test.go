@@ -16,6 +16,10 @@ type copyOnDisk struct {
 	isUnflushed bool
 	// isRestored is the adapter's finding, and hasFullBitmap means that the next resync copies every block.
 	isRestored, hasFullBitmap bool
+	// isUnshared and unsharedAt are the adapter's mark. hasOnlyCopy means that the cluster lacks writes of this copy, and that nobody
+	// has given them up.
+	isUnshared, hasOnlyCopy bool
+	unsharedAt              uint64
 }
 
 type host struct {
@@ -244,6 +248,8 @@ func (p *pair) perform(h *host, action Action) bool {
 		h.isMarked = action == Mark || h.isMarked && h.Disk != UpToDate
 	case MarkFlushed:
 		h.isUnflushed = false
+	case MarkShared:
+		h.isUnshared = false
 	case Invalidate, InvalidatePeer:
 		if h.Link != LinkOff || !p.touch(h) {
 			return false

@@ -51,6 +51,7 @@ type world struct {
 	// The agents: master is an index or -1.
 	master     int
 	term       uint64
+	losses     uint64
 	isReady    bool
 	isMember   [2]bool
 	isIsolated [2]bool
@@ -61,6 +62,8 @@ type world struct {
 	// isPlanned lasts from the handover of a whole pair until the next fault.
 	isPlanned bool
 	trace     *strings.Builder
+	// servedAt is one more than the count of losses at which a node has gone on alone, until the peer is complete.
+	servedAt [2]uint64
 	// snapshots are of the last time at which the pair was whole.
 	snapshots [2]copyOnDisk
 }
@@ -149,17 +152,37 @@ func (w *world) fault(i int) {
 		w.outdate(h)
 	case "unsafe":
 		w.isUnsafe = w.oneIn(4)
-	case "loss": // cssc failover --accept-data-loss
-		if a := &w.adapters[i]; h.isRestored && (a.view.IsPeerServing || a.pending == Invalidate) {
-			break // an operator is slower than one action
-		}
-		if w.master < 0 && h.isOn && !h.peer.isOn && !w.isMember[i] && !h.isMarked && (h.state == Consistent || h.Disk == Outdated && h.Link == LinkOff) {
-			w.term++
-			w.master, w.isMember[i], w.isMember[1-i], h.isComplete, h.isCached = i, true, false, true, false
-			h.peer.isComplete = h.peer.isComplete && h.base == 0
-		}
+	case "loss":
+		w.acceptLoss(i)
 	}
 	w.note(i, kind)
+}
+
+// acceptLoss is "cssc failover --accept-data-loss". A node that has missed the peer's accepted loss arrives at the same count, and its
+// operator knows nothing of the writes since.
+func (w *world) acceptLoss(i int) {
+	h, a := w.hosts[i], &w.adapters[i]
+	if h.isRestored && (a.view.IsPeerServing || a.pending == Invalidate) {
+		return // an operator is slower than one action
+	}
+	if w.master >= 0 || !h.isOn || h.peer.isOn || w.isMember[i] || h.isMarked || h.state != Consistent && (h.Disk != Outdated || h.Link != LinkOff) {
+		return
+	}
+	h.hasOnlyCopy = false
+	h.peer.hasOnlyCopy = w.servedAt[1-i] == w.losses+1 && w.oneIn(2)
+	if !h.peer.hasOnlyCopy {
+		w.losses++
+	}
+	w.term++
+	w.master, w.isMember[i], w.isMember[1-i], h.isComplete, h.isCached = i, true, false, true, false
+	h.peer.isComplete, w.servedAt = h.peer.isComplete && h.base == 0, [2]uint64{}
+}
+
+// giveUp is the operator who follows the status. A copy that is kept without a cause stays out of sync.
+func (w *world) giveUp(i int) {
+	if h := w.hosts[i]; w.adapters[i].IsKept() && (h.hasOnlyCopy || h.isRestored) {
+		h.isUnshared, h.hasOnlyCopy = false, false
+	}
 }
 
 // restore rolls a node back beside a sound member. The agent notices that before it shows a master, and leaves the set.
@@ -187,6 +210,7 @@ func (w *world) repair(i int) {
 		w.isIsolated[i] = false
 	case 2:
 		h.isBroken = false
+		w.giveUp(i)
 	default:
 		if !h.isOn { // DRBD's ping finds a dead link in less time than a boot takes
 			w.notice(h.peer)
@@ -223,13 +247,14 @@ func (w *world) runAgent(i int) error {
 
 func (w *world) refresh(i int) {
 	a := &w.adapters[i]
-	a.hasView, a.view, a.isDemoting = true, View{Set: a.view.Set}, w.master == i && w.isDemoting
+	a.hasView, a.view, a.isDemoting = true, View{Set: a.view.Set, Losses: a.view.Losses}, w.master == i && w.isDemoting
 	if w.master == i {
 		a.view.Term = w.term
 	} else if w.isIsolated[i] {
 		return
 	}
 	a.view.HasMaster, a.view.IsMasterReady, a.view.Set = w.master >= 0, w.isReady, w.set(i)
+	a.view.Losses = w.losses
 	a.view.IsPeerAlive, a.view.IsPeerSetUp = w.hosts[1-i].isOn && !w.isIsolated[1-i], w.adapters[1-i].now != 0
 	a.view.IsPeerServing, a.view.IsPeerDamaged = w.adapters[1-i].facts.IsPrimary, w.adapters[1-i].facts.IsDamaged()
 }
@@ -242,6 +267,7 @@ func (w *world) runAdapter(i int) {
 	if a.pending <= Wait {
 		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
 		facts.IsHandover, facts.IsReleasing, facts.MustRelease = w.isHandover, h.isReleasing, a.isDemoting || a.view.Term == 0
+		facts.IsUnshared, facts.UnsharedAt = h.isUnshared, h.unsharedAt
 		if facts.IsRestored = h.isRestored; a.isDemoting {
 			facts.CalledTerm = 0
 		}
@@ -261,6 +287,12 @@ func (w *world) runAdapter(i int) {
 		result.HasFailed = !w.perform(h, action)
 	} else {
 		result = w.call(i, action)
+	}
+	if action == MarkUnshared {
+		h.isUnshared, h.unsharedAt = true, a.facts.Losses
+	}
+	if (action == Resume || action == PromoteAlone) && !result.HasFailed && w.master == i && a.facts.Term == w.term {
+		w.servedAt[i] = w.losses + 1
 	}
 	if (a.pending == Invalidate || a.pending == InvalidatePeer) && !result.HasFailed {
 		h.isRestored = !w.isCalm && w.oneIn(4) // the process may end before it has saved the voter
@@ -293,6 +325,11 @@ func (w *world) step(faultOneIn int) error {
 	w.now += stepTime
 	if w.isWhole() {
 		w.snapshots = [2]copyOnDisk{w.hosts[0].copyOnDisk, w.hosts[1].copyOnDisk}
+	}
+	for i, h := range w.hosts {
+		if h.hasCompletePeer() {
+			w.servedAt[i] = 0
+		}
 	}
 	i := w.random.IntN(2)
 	h := w.hosts[i]
@@ -334,6 +371,9 @@ func (w *world) check() error {
 	for i, h := range w.hosts {
 		if w.isPlanned && h.hasDropped {
 			return fmt.Errorf("n%d has lost its cache in a planned handover", i)
+		}
+		if h.hasOnlyCopy && h.state == Inconsistent {
+			return fmt.Errorf("n%d is overwritten, although nobody has given up its writes", i)
 		}
 		if w.isMember[i] && !h.isComplete && !h.isMarked && !h.isUnflushed && h.state == Consistent {
 			return fmt.Errorf("n%d is a member that lacks a write, and could be promoted", i)
@@ -406,6 +446,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
 		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},
 		"a standby's cache is trusted": {facts: func(f *Facts) { f.IsUnflushed = f.IsUnflushed && f.Disk == UpToDate }},
+		"every former master yields":   {facts: func(f *Facts) { f.Losses += 1 - min(f.Term, 1) }},
 		"a restored standby's bitmap":  replace(Invalidate, Idle),
 		"a restored master's bitmap":   replace(InvalidatePeer, Idle),
 		"a failed disk removes the peer": {action: func(a Action, f *Facts) Action {

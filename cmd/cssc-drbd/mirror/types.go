@@ -55,6 +55,9 @@ type View struct {
 	IsPeerAlive              bool
 	// IsDataChosen means that an operator has chosen the data of this master, even if others are newer.
 	IsDataChosen bool
+	// Losses is the set's count of accepted losses. IsRestoredMaster means that this node has learned of its restore only as master.
+	Losses           uint64
+	IsRestoredMaster bool
 	// IsPeerSetUp means that the peer runs this program, and so would mount the file system as master.
 	IsPeerSetUp bool
 	// IsPeerServing and IsPeerDamaged are the peer's reports of Kernel.IsPrimary and Facts.IsDamaged.
@@ -78,6 +81,11 @@ type Facts struct {
 	IsUnflushed bool
 	// IsRestored means that this copy may have gone back in time. It then differs from the peer's in blocks that no bitmap of DRBD lists.
 	IsRestored bool
+	// IsUnshared means that this node has served alone, and that the peer has not caught up since. UnsharedAt is View.Losses of that time.
+	IsUnshared bool
+	UnsharedAt uint64
+	// IsPeerKept means that the peer has writes that this copy has lost in a restore, and that no operator has given them up.
+	IsPeerKept bool
 	// IsUnsafe means that a setting of DRBD voids the guarantee.
 	IsUnsafe bool
 	// IsDiskBusy means that the disk has requests. DiskProgress changes when it completes one.
@@ -88,6 +96,12 @@ type Facts struct {
 // IsDamaged reports whether the copy may lack writes although the node is a member, and no resync is repairing it.
 func (f *Facts) IsDamaged() bool {
 	return f.IsMarked || f.Link != LinkUp && (f.Disk == Inconsistent || f.Disk == Outdated)
+}
+
+// mayHaveOnlyCopy reports whether this copy may have writes that the peer lacks, and whose loss nobody has accepted. The count of a
+// restored node is too old to tell.
+func (f *Facts) mayHaveOnlyCopy() bool {
+	return f.IsUnshared && (f.Losses <= f.UnsharedAt || f.IsRestored)
 }
 
 // isPeerSecondary needs a report. A copy that connects after a boot thaws a frozen primary, whose writes it then lacks.
@@ -110,6 +124,10 @@ const (
 	Unmark
 	// MarkFlushed clears Facts.IsUnflushed.
 	MarkFlushed
+	// MarkUnshared saves Facts.IsUnshared and KeepPeer saves Facts.IsPeerKept. MarkShared clears both, and so may an operator.
+	MarkUnshared
+	KeepPeer
+	MarkShared
 	// Invalidate on a secondary, and InvalidatePeer on a primary, make the next resync copy every block to the secondary. They need
 	// the link off, change no data, and then clear Facts.IsRestored.
 	Invalidate
@@ -143,6 +161,7 @@ const (
 func (a Action) String() string {
 	return [actionCount]string{
 		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "clear the mark of the lost cache",
+		"note that only this copy gets the writes", "keep the peer's copy from being overwritten", "note that the peer has every write",
 		"ask for a full resync of this restored copy", "ask for a full resync from this restored copy", "attach the disk",
 		"connect", "connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy",
 		"unmount and demote", "resume I/O without the peer", "fail the I/O and unmount",

@@ -299,6 +299,9 @@ The status shows "can fail over" while the devices work, and the vice is up, unl
 - A vice that has no carrier for clients, has a dead port, or lacks a service would serve worse than the master. It takes over only if a
   device reports that the master is off already. The vice notices a lost carrier only through an address or a check, and a service that
   cannot start only when it tries to start it.
+- A switch may block a port for 30 s after its carrier returns. So a replugged vice powers off no master until its network check has a
+  verdict, or for 35 s if nothing answers. It still takes over from a master that is off. If _window_ ends during that wait, a hung master
+  needs an operator.
 - A master that sends but receives nothing serves nobody, although its messages arrive. If its network check fails outside a pause, the
   vice powers it off after five leases. Otherwise the vice only reports that it cannot reach the master.
 - If the link returns before the power is cut, the vice cancels the attempt.

@@ -24,6 +24,8 @@ type (
 		CannotSave, CannotStop bool
 		// VerdictDelay postpones the power-off of a silent node, so that this node's checks can show whether its own network has failed.
 		VerdictDelay time.Duration
+		// Port lets a silent node keep its power for up to DoubtDelay after a new carrier of this one.
+		Port PortState
 	}
 	// ProgressChanged reports the progress of this node's init. A master sends it to all nodes at once.
 	ProgressChanged struct{ Progress Progress }

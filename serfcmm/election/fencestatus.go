@@ -215,6 +215,8 @@ func (m *Machine) takeoverText() string {
 		return m.fallbackText(s.Master)
 	case s.Why != "":
 		return "no automatic takeover: " + s.Why
+	case t.onlyIfOff && m.powerOff.listeningEnd > max(m.now, m.dampingEnd()):
+		return fmt.Sprintf("the network of this node may not work yet, so it waits up to %v before it powers %s off", DoubtDelay, s.Master)
 	case t.onlyIfOff:
 		return fmt.Sprintf("the master was lost %d times within %v (flap_limit), so this node waits up to %v before it powers %s off",
 			m.config.FlapLimit, m.config.FlapWindow, min(m.config.FenceWindow/2, longestDamping), s.Master)

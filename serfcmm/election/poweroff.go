@@ -31,6 +31,17 @@ type Attempt struct {
 	IsQuestion bool
 }
 
+// PortState is what the network check knows of this node's switch port for clients. Of several ports, the highest value counts.
+type PortState uint8
+
+// States of a port.
+const (
+	PortTested   PortState = iota // the check has a verdict, or there is no check
+	PortUntested                  // no machine outside the cluster answers, and none is expected to
+	PortPending                   // the check has waited for an answer since its start or the new carrier
+	PortDown                      // there is no carrier
+)
+
 // powerOff is the state of this node's attempts.
 type powerOff struct {
 	attempt Attempt
@@ -39,6 +50,9 @@ type powerOff struct {
 	failedAttempts int
 	// hasListened reports that a stall has delayed the attempt once since the last renewal.
 	hasListened bool
+	// listeningEnd is the time until which the master's silence may be a fault of this node. port is that of the last ReadinessChanged.
+	listeningEnd Instant
+	port         PortState
 	// isDeviceFailing is that of the last FenceDevicesChecked.
 	isDeviceFailing bool
 	// poweredOff is the node whose power-off has made this one the only voter. takeoverTerm is the mastership that has followed, or 0.
@@ -66,15 +80,29 @@ func (m *Machine) delayFirstAttempt() { m.powerOff.attemptAt = m.now.Add(m.confi
 // listenAfterRepair gives a repaired successor the time to hear the master, and its checks the time for a verdict. The silence so far
 // proves nothing, because the fault may have been this node's own cable.
 func (m *Machine) listenAfterRepair() {
-	if m.powerOff.attempt.OnlyIfOff { // an open question to the device, whose failure would end the wait
-		m.cancelAttempt("this node is repaired")
+	m.powerOff.listeningEnd = max(m.powerOff.listeningEnd, m.now.Add(max(m.config.Lease, m.verdictDelay)))
+}
+
+// followPort prolongs the listening after a new carrier, because the switch may block the port. A verdict leaves one lease of it, in
+// which the master's next renewal can arrive.
+func (m *Machine) followPort(port PortState) {
+	p := &m.powerOff
+	switch {
+	case port == p.port:
+	case port == PortTested:
+		p.listeningEnd = min(p.listeningEnd, m.now.Add(m.config.Lease))
+	case port != PortUntested || p.port == PortDown:
+		p.listeningEnd = m.now.Add(DoubtDelay)
 	}
-	m.powerOff.attemptAt = max(m.powerOff.attemptAt, m.now.Add(max(m.config.Lease, m.verdictDelay)))
+	p.port = port
 }
 
 // resetAttempts forgets the failures and delays of earlier attempts, because the master has renewed.
 func (m *Machine) resetAttempts() {
 	m.powerOff.attemptAt, m.powerOff.failedAttempts, m.powerOff.hasListened = 0, 0, false
+	if m.powerOff.port != PortPending { // else the renewal may have come over another network
+		m.powerOff.listeningEnd = 0
+	}
 }
 
 // resetAttemptsAsMaster does the same for a new master. It has just heard its voters, and need not listen again.
@@ -172,9 +200,14 @@ func (m *Machine) silentTarget() target {
 		t.at = max(t.at, p.lastMessageAt.Add(m.config.promiseLength(m.config.Lease)))
 	}
 	t.at = t.at.Add(m.verdictDelay)
-	t.onlyIfOff = m.now < max(m.dampingEnd(), m.cutTime()) || !m.servesAsWell()
+	t.onlyIfOff = m.now < m.sparedUntil() || !m.servesAsWell()
 
 	return t
+}
+
+// sparedUntil returns the time until which a fit successor only asks whether the silent master is off.
+func (m *Machine) sparedUntil() Instant {
+	return max(m.dampingEnd(), m.cutTime(), m.powerOff.listeningEnd)
 }
 
 // dampingEnd returns the time until which FlapLimit lets a silent master keep its power.
@@ -263,7 +296,7 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 func (m *Machine) noteFailedAttempt(failed Attempt) {
 	if m.powerOff.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
 		if m.mayTakeOver() && m.servesAsWell() && !failed.IsQuestion { // the right may end before the delay
-			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.dampingEnd(), m.cutTime()))
+			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.sparedUntil()))
 		}
 
 		return

@@ -330,26 +330,15 @@ func TestRepairedViceListensBeforeAPowerOff(t *testing.T) {
 	t.Parallel()
 	p := newFencedPair(t, 0)
 	n2, readiness := p.machines["n2"], election.Readiness{Up: true, Qualified: true, Faults: 64}
-	powersOffWithin := func(limit time.Duration) bool {
-		for end := p.now.Add(limit); p.now < end; p.run(pairTick) {
-			if attempt := n2.Attempt(); attempt.OnlyIfOff {
-				p.mustStep("n2", election.AttemptEnded{Attempt: attempt})
-			} else if attempt.ID != 0 {
-				return true
-			}
-		}
-
-		return false
-	}
 	p.mustStep("n2", election.ReadinessChanged{Readiness: readiness})
-	if p.isLost = func(election.Message) bool { return true }; powersOffWithin(5*time.Second + pairLease/2) {
+	if p.isLost = func(election.Message) bool { return true }; p.powersOffWithin(5*time.Second + pairLease/2) {
 		t.Fatalf("the unfit vice powers off the master:\n%s", n2.Describe())
 	}
 	readiness.Faults = 0
-	if p.mustStep("n2", election.ReadinessChanged{Readiness: readiness}); powersOffWithin(pairLease - pairTick) {
+	if p.mustStep("n2", election.ReadinessChanged{Readiness: readiness}); p.powersOffWithin(pairLease - pairTick) {
 		t.Fatalf("it does not listen:\n%s", n2.Describe())
 	}
-	if !powersOffWithin(pairLease) {
+	if !p.powersOffWithin(pairLease) {
 		t.Errorf("it waits without an end:\n%s", n2.Describe())
 	}
 }
@@ -368,10 +357,10 @@ func TestLateAnswerOfTheDeviceDoesNotEndTheListening(t *testing.T) {
 	}
 	p.setFaults("n2", 0)
 	p.mustStep("n2", election.AttemptEnded{Attempt: question})
-	if p.run(pairLease - pairTick); n2.Attempt().ID != 0 {
+	if p.powersOffWithin(pairLease - pairTick) {
 		t.Fatalf("it does not listen:\n%s", n2.Describe())
 	}
-	if p.run(2 * pairTick); n2.Attempt().ID == 0 || n2.Attempt().OnlyIfOff {
+	if !p.powersOffWithin(2 * pairTick) {
 		t.Errorf("it does not power off the silent master:\n%s", n2.Describe())
 	}
 }

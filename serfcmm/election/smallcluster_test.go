@@ -56,6 +56,16 @@ func decodeSuccessor(data string) (c election.Clauses) {
 	return c
 }
 
+// decode is decodeSuccessor for a cluster that may have a longer window.
+func (p *smallCluster) decode(data string) election.Clauses {
+	c := decodeSuccessor(data)
+	if c.Successor.Node != "" {
+		c.Successor.Window = max(pairWindow, p.config.FenceWindow)
+	}
+
+	return c
+}
+
 // newFencedPair returns the master n1 with its successor n2.
 func newFencedPair(t *testing.T, flapLimit int) *smallCluster {
 	t.Helper()
@@ -73,7 +83,7 @@ func newFencedPair(t *testing.T, flapLimit int) *smallCluster {
 }
 
 func (p *smallCluster) start(id election.NodeID, options election.Options) {
-	options.Config, options.Now, options.Decode = p.config, p.now, decodeSuccessor
+	options.Config, options.Now, options.Decode = p.config, p.now, p.decode
 	options.Config.Self, options.Readiness = id, fit()
 	options.FirstRound, options.FirstSerial = election.Round(p.now), uint64(p.now)
 	options.SavesInBackground = true

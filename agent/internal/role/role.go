@@ -68,7 +68,7 @@ func (r *Role) readFacts() mastership.Facts {
 		HasLease: r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
 		CannotSave: !r.Disk.CanSaveVote(), IsFencedPair: c.Mastership.TwoNode == config.TwoNodeFence && len(c.Nodes) == 2,
-		VerdictDelay: vacancy.VerdictDelay(r.View.Checks, c.Mastership.Lease),
+		VerdictDelay: vacancy.VerdictDelay(r.View.Checks, c.Mastership.Lease), Port: vacancy.PortState(r.View.Checks),
 	}
 }
 

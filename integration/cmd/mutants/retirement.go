@@ -231,7 +231,7 @@ func targets() []mutant {
 			"a power-off continues although its sender has become unfit",
 		},
 		{
-			"fence-ignores-flap-limit", file, "m.now < max(m.dampingEnd(), m.cutTime()) || ", "m.now < m.cutTime() || ",
+			"fence-ignores-flap-limit", file, "max(m.dampingEnd(), m.cutTime(), ", "max(m.cutTime(), ",
 			"a link that keeps failing makes the nodes power each other off",
 		},
 		{

@@ -35,8 +35,9 @@ type Facts struct {
 	IsServedElsewhere bool
 	// CannotSave reports that the last save of the vote, or the last test of its disk, has failed.
 	CannotSave bool
-	// VerdictDelay is that of election.ReadinessChanged.
+	// VerdictDelay and Port are those of election.ReadinessChanged.
 	VerdictDelay time.Duration
+	Port         election.PortState
 }
 
 // Machine holds the role of this node. The zero value is that of a new agent.

@@ -23,7 +23,7 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 		},
 		Yielding:   isGivingUpRole(view) || f.IsServedElsewhere,
 		Leaving:    holds.Block(Vote),
-		CannotSave: f.CannotSave, CannotStop: m.followStuck(f), VerdictDelay: f.VerdictDelay,
+		CannotSave: f.CannotSave, CannotStop: m.followStuck(f), VerdictDelay: f.VerdictDelay, Port: f.Port,
 	}
 }
 

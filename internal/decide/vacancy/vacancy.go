@@ -142,6 +142,23 @@ func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration 
 	return max(0, notice-lease*3/4) // the lease has begun up to a renewal before the fault
 }
 
+// PortState returns the state of the port of which the checks know least.
+func PortState(checks []levels.CheckView) (state election.PortState) {
+	for _, check := range checks {
+		switch reading := reach.Read(&check); {
+		case reading.Sensor != clientnet.Neighbors:
+		case check.State == levels.CheckIdle:
+			return election.PortDown
+		case reading.IsPending:
+			state = election.PortPending
+		case reading.HasNobodyToAsk:
+			state = max(state, election.PortUntested)
+		}
+	}
+
+	return state
+}
+
 // Explain says what the tests have found wrong, or is empty.
 func (t *Test) Explain(known agreed.Probe) string {
 	effect := "a probe proves nothing here"

@@ -147,3 +147,20 @@ func TestVerdictDelayOutlastsAShortLease(t *testing.T) {
 		}
 	}
 }
+
+func TestPortStateIsThatOfTheLeastKnownPort(t *testing.T) {
+	t.Parallel()
+	tested, untested := levels.CheckView{Kind: "port", State: levels.CheckPassing}, levels.CheckView{Kind: "port", State: levels.CheckPassing}
+	untested.Untested = true
+	pending, down := levels.CheckView{Kind: "port", State: levels.CheckUnknown}, levels.CheckView{Kind: "port", State: levels.CheckIdle}
+	for want, checks := range map[election.PortState][]levels.CheckView{
+		election.PortTested:   {tested, {Kind: "port", State: levels.CheckFailing}, {Kind: "ping", State: levels.CheckUnknown}},
+		election.PortUntested: {untested, tested},
+		election.PortPending:  {pending, untested},
+		election.PortDown:     {down, pending},
+	} {
+		if got := PortState(checks); got != want {
+			t.Errorf("%+v: got %d, want %d", checks, got, want)
+		}
+	}
+}

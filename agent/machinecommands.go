@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // The commands that concern a whole machine. Given to the default group, they apply to all groups.
@@ -68,6 +69,7 @@ func (a *Agent) repairGroups(ctx context.Context, off []string, repair func(*Age
 	if len(a.loop.Family.Members()) == 0 {
 		return repair(a)
 	}
+	off = slices.DeleteFunc(off, func(node string) bool { return a.answersAsNewVoter(ctx, node) })
 	try := func(group *Agent) error {
 		if err := group.requireNoRival(ctx); err != nil {
 			return err
@@ -114,6 +116,20 @@ func (a *Agent) requireNoRival(ctx context.Context) error {
 
 		return nil
 	})
+}
+
+// answersAsNewVoter reports whether the node has lost its state in some group, and runs. A statement then means only that former voter.
+func (a *Agent) answersAsNewVoter(ctx context.Context, node string) bool {
+	var isFound atomic.Bool
+	a.inGroups(func(group *Agent) error {
+		l := group.loop
+
+		return l.Tasks.Do(ctx, func() {
+			isFound.CompareAndSwap(false, l.Election.Machine.IsReplaced(election.NodeID(node)) && l.Roster.IsHeard(levels.NodeID(node)))
+		})
+	})
+
+	return isFound.Load()
 }
 
 // hasLiveMaster does not count a node that is said to be off: each group hears its last message at another time.

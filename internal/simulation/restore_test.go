@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // restoreCase begins with a backup of all nodes, while n1 is master.
@@ -134,5 +135,26 @@ func TestOnlyAnOperatorChoosesTheDataOfANodeWithoutState(t *testing.T) {
 		if status := statusAfter(t, wiped+steps+"\n+60s boot n2"); status.Master != "n2" || status.DataChosen != want {
 			t.Errorf("%s\nthe master is %q, and its data are chosen: %t", steps, status.Master, status.DataChosen)
 		}
+	}
+}
+
+func TestStatementSucceedsBesideAGroupThatHasNoticedNoRestore(t *testing.T) {
+	const steps = "\n+5s pause n1 for=2h\n+5s back-up n1\n+9s restore n1 snapshot"
+	for _, group := range []string{"app", "db"} {
+		playUnjudged(t, "settings nodes=n1,n2,n3 db=master app=master group="+group+steps, 30*time.Second, func(t *testing.T, w *world) {
+			t.Helper()
+			var err error
+			n2 := w.machine("n2").agent().agent
+			w.unlocked(func() { err = n2.Failover(t.Context(), levels.FailoverRequest{Fenced: "n1", By: requester}) })
+			if err != nil {
+				t.Errorf("with %s in a group: %v", group, err)
+			}
+			w.pass(30 * time.Second)
+			for _, own := range w.worlds {
+				if own.machine("n2").freshStatus(t.Context()).Master == "" {
+					t.Errorf("with %s in a group: the group %q has no master", group, own.group)
+				}
+			}
+		})
 	}
 }

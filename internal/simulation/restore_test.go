@@ -158,3 +158,29 @@ func TestStatementSucceedsBesideAGroupThatHasNoticedNoRestore(t *testing.T) {
 		})
 	}
 }
+
+func TestStaleNodeNamesTheCopyThatWasLastInSync(t *testing.T) {
+	const moved = " db=master\n+5s power-cut n2\n+20s power-cut n1\n+0s back-up n1\n+0s restore n1\n+0s boot n2\n+50s "
+	for cluster, c := range map[string]struct{ says, advised string }{
+		"nodes=n1,n2":                            {"n1 was the only node in sync", "last-resort"},
+		"nodes=n1,n2,n3 witness=n3":              {"last in sync: n1", "last-resort"},
+		"nodes=n1,n2 cssc_witness=1 keyring=yes": {"last in sync: n1", "accept-data-loss"},
+	} {
+		text := "settings " + cluster + moved
+		if shown, _ := statusTexts(statusAfter(t, text+"boot n2")); !strings.Contains(shown, c.says) {
+			t.Errorf("%s: want %q in:\n%s", cluster, c.says, shown)
+		}
+		status := statusAfter(t, text+"failover n1 "+c.advised+"\n+30s boot n2")
+		if shown, _ := statusTexts(status); status.Master != "n1" || strings.Contains(shown, c.says) {
+			t.Errorf("%s: the master is %q after the advised command:\n%s", cluster, status.Master, shown)
+		}
+	}
+}
+
+func TestCopyThatIsKnownToBeOldIsNotRecommended(t *testing.T) {
+	status := statusAfter(t, "settings nodes=n1,n2 db=master\n+5s power-cut n2\n+20s failover n1 fenced=n2\n+9s back-up n1\n+0s boot n2\n"+
+		"+30s power-cut n2 for=1s\n+0s restore n1\n+50s boot n2")
+	if shown, _ := statusTexts(status); strings.Contains(shown, "only node in sync") {
+		t.Errorf("got:\n%s", shown)
+	}
+}

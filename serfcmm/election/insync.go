@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -89,13 +90,14 @@ func (m *Machine) promotableTarget(to NodeID) NodeID {
 func (m *Machine) outOfSyncText(gone []Identity) string {
 	command := advice.Failover(joinVoters(gone, ","), true)
 	var others []NodeID
-	for _, member := range m.clauses().InSync.Members {
+	members := m.clauses().InSync.Members
+	for _, member := range members {
 		if p := m.peers[member.Node]; member.Node != m.config.Self && (p == nil || p.mayBe(member.Voter)) {
 			others = append(others, member.Node)
 		}
 	}
 	if len(others) == 0 {
-		return fmt.Sprintf(advice.InSyncNodesWiped, command)
+		return fmt.Sprintf(advice.InSyncNodesWiped, cmp.Or(joinVoters(members, ", "), "none"), command)
 	}
 	if m.isUnconfirmedCopy() {
 		return fmt.Sprintf(advice.InSyncCopy, joinNodes(others, ", "), command)

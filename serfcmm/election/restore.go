@@ -41,6 +41,9 @@ type Restore struct {
 	HasLed bool
 	// HasYielded reports that it had become master too, but that the cluster continues without what it has acknowledged.
 	HasYielded bool
+	// WasLastInSync reports that it has started from a copy in which no other node was in sync, and that By knows of nothing later. A move
+	// to a new disk looks like that, but so does a backup of a node that has gone on alone.
+	WasLastInSync bool
 }
 
 // marking is what this process knows about the age of its state.
@@ -200,6 +203,8 @@ func (m *Machine) admitRestore(proof *Message) {
 		return
 	}
 	m.marking.finding.HasYielded = m.marking.hadLease
+	isNewest := !proof.Marks.Seen.IsAfter(Mark{m.state.Voter, m.state.Saves}) && proof.Record.Term <= m.state.Record.Term
+	m.marking.finding.WasLastInSync = isNewest && slices.Equal(m.clauses().InSync.Members, []Identity{m.me()})
 	m.note(TopicVoters, "%s, as a message of %s shows; it discards its vote, and waits for a master to add it", why, proof.From)
 	if m.isMaster() {
 		m.loseMastership(why)

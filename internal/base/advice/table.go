@@ -18,7 +18,7 @@ const (
 // Messages that name a statement.
 const (
 	SilentSuccessor          = "%[1]s is unreachable and may take over for another %[2]v; wait, or only if %[1]s is off, run on the master: cssc failover --fenced %[1]s"
-	InSyncNodesWiped         = "it is not in sync, and the nodes that were have lost their state files; run on the node with the best copy of the data: %s"
+	InSyncNodesWiped         = "it is not in sync, and the nodes that were have lost their state files; last in sync: %s; run on the node with the best copy of the data: %s"
 	InSyncNodeAnswers        = "it is not in sync: acknowledged writes may be only on %s; %s answers, so first see what keeps it from the role: cssc explain %[2]s; only if that data is gone for good, run: %s"
 	InSyncCopy               = "its files are a copy, perhaps from a backup, and %s may have newer data; start that node, or if its data is gone for good, run: %s"
 	InSyncNodesSilent        = "it is not in sync: acknowledged writes may be only on %s; if that data is gone for good, run: %s"
@@ -221,6 +221,7 @@ const (
 	StrayUnits          = "[stray-units] %s; to stop them: {systemctl stop %[2]s}"
 	CannotVote          = "[cannot-vote] this node cannot save a vote: %v; until it can, it takes no part in elections: make /var/lib/cssc writable\n{cssc doctor}"
 	RestoredNode        = "[state-damaged] %s was restored from a backup or a snapshot, and has discarded its vote; the next master gives it a new one"
+	RestoredLastInSync  = "[state-damaged] %s has started from a copy of its files, and has discarded its vote; it was the only node in sync, so the others may lack acknowledged writes; only if no node has newer data than this copy, run on %[1]s: cssc failover --last-resort"
 	RestoredMaster      = "[state-damaged] %s became master with the old data of a backup, so the later changes that %s has seen are lost; check the data, the checkpoints and the configuration; to end this notice, run on %[1]s: systemctl restart cssc-agent"
 	RestoredRival       = "[state-damaged] %s was master with the old data of a backup until it reached %s, so the cluster lacks what it has acknowledged meanwhile; check the data, the checkpoints and the configuration; to end this notice, run on %[1]s: systemctl restart cssc-agent"
 	RestoredPeer        = "[state-damaged] %s %s; details: {cssc status %[1]s}"

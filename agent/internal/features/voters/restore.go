@@ -8,17 +8,21 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// restoreHold blocks nothing. It tells the other nodes that this one has been master with a restored state.
+// restoreHold blocks nothing. It tells the other nodes that this one has been master with a restored state, or may have the best data.
 func (f *Feature) restoreHold() (hold mastership.Hold) {
 	switch found := f.Election.Machine.Restore(); {
 	case found.HasLed:
 		hold.Problem = levels.NewProblem(levels.ProblemStateDamaged, "became master with the old data of a backup")
 	case found.HasYielded:
 		hold.Problem = levels.NewProblem(levels.ProblemStateDamaged, "was master with the old data of a backup")
+	case found.WasLastInSync && f.hasNoValue():
+		hold.Problem = levels.NewProblem(levels.ProblemStateDamaged, "was the only node in sync, and may have the newest data")
 	}
 
 	return hold
 }
+
+func (f *Feature) hasNoValue() bool { return f.Election.Machine.Value().Serial == 0 }
 
 // describeRestore shows that loss on every node. A node that has discarded its vote in time says so until it has a master.
 func (f *Feature) describeRestore(report *host.Report) {
@@ -27,7 +31,9 @@ func (f *Feature) describeRestore(report *host.Report) {
 		report.Found.Put("restored", problems.Of(advice.RestoredMaster, f.Self(), found.By))
 	case found.HasYielded:
 		report.Found.Put("restored", problems.Of(advice.RestoredRival, f.Self(), found.By))
-	case found.By != "" && f.Election.Machine.Value().Serial == 0:
+	case found.WasLastInSync && f.hasNoValue():
+		report.Found.Put("restored", problems.Of(advice.RestoredLastInSync, f.Self()))
+	case found.By != "" && f.hasNoValue():
 		report.Found.Put("restored", problems.Of(advice.RestoredNode, f.Self()))
 	}
 	for i := range report.Nodes {

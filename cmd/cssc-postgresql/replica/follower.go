@@ -77,6 +77,13 @@ func (m *Machine) startStandby() {
 	}
 }
 
+// inspected drops the plan to follow if the data are a primary's, because somebody may have promoted the standby since.
+func (m *Machine) inspected(data *Data) {
+	if m.data = data; data.State == DataPrimary && m.follower.plan.Kind == StartStandby {
+		m.follower.plan = Action{}
+	}
+}
+
 func (m *Machine) isDamaged() bool {
 	return m.server == nil && m.follower.failedStarts >= maxFailedStarts && !m.follower.hasCopied
 }

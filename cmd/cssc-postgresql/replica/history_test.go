@@ -74,3 +74,16 @@ func TestEachAcceptedLossHasAnIdentity(t *testing.T) {
 		t.Errorf("a later primary has the origin %+v, want %+v", later, first)
 	}
 }
+
+func TestStandbyThatWasPromotedByHandIsComparedAgain(t *testing.T) {
+	t.Parallel()
+	source := replica.Source{Term: 2, Position: at(1, 200)}
+	d := newDriver(t, "n2", replica.Data{State: replica.DataStandby, Position: at(1, 50)})
+	d.finish(replica.StartStandby, replica.Finished{})
+	d.finish(replica.Probe, replica.Finished{Source: source})
+	d.step(replica.Exited{})
+	d.finish(replica.Configure, replica.Finished{})
+	d.finish(replica.Inspect, replica.Finished{Data: replica.Data{State: replica.DataPrimary, Position: at(1, 50), KeepReason: "by hand"}})
+	d.finish(replica.Probe, replica.Finished{Source: source})
+	d.finish(replica.Copy, replica.Finished{})
+}

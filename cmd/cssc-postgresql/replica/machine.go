@@ -328,7 +328,7 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		if hasFailed {
 			m.fail(result.Failure)
 		} else {
-			m.data = &result.Data
+			m.inspected(&result.Data)
 		}
 	case StartPrimary, StartStandby:
 		if hasFailed {

@@ -116,6 +116,36 @@ func (i *installation) markArchived(name string) error {
 	return errors.Join(os.WriteFile(i.archiveStatus(name+".done"), nil, privateMode), os.RemoveAll(i.archiveStatus(name+".ready")))
 }
 
+// queueForgottenLog gives the archiver the complete files of a primary's timeline that have no status. A crash can lose that, and the
+// server would notice only when it recycles the file. The archive would have a gap until then.
+func (s *server) queueForgottenLog(ctx context.Context) error {
+	if s.hasQueuedLog || !s.risks.archive.IsOn {
+		return nil
+	}
+	rows, err := s.execute(ctx, "select pg_walfile_name(pg_current_wal_flush_lsn())")
+	if len(rows) != 1 {
+		return err
+	}
+	err = s.owner.do(func() error { return s.queueBefore(rows[0][0]) })
+	s.hasQueuedLog = err == nil
+
+	return err
+}
+
+// queueBefore looks for the two marks in the order in which the archiver renames them.
+func (i *installation) queueBefore(current string) error {
+	files, err := listData(i.path("pg_wal"))
+	for _, file := range files {
+		name := file.Name()
+		isComplete := isSegment(name) && name < current && name[:timelineDigits] == current[:timelineDigits]
+		if isComplete && !mayExist(i.archiveStatus(name+".ready")) && !mayExist(i.archiveStatus(name+".done")) {
+			err = errors.Join(err, os.WriteFile(i.archiveStatus(name+".ready"), nil, privateMode))
+		}
+	}
+
+	return err
+}
+
 // disownUnarchived follows a rewind, which brings the status of the files that the primary has yet to archive.
 func (i *installation) disownUnarchived() error {
 	return i.owner.do(func() error {

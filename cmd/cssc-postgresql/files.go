@@ -131,3 +131,9 @@ func exists(path string) (bool, error) {
 
 	return err == nil, err
 }
+
+func mayExist(path string) bool {
+	isThere, err := exists(path)
+
+	return isThere || err != nil
+}

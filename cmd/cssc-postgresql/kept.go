@@ -45,12 +45,6 @@ func loadKept() (list []keptDirectory, err error) {
 	return lists.Filter(list, func(kept keptDirectory) bool { return mayExist(kept.Path) }), nil
 }
 
-func mayExist(path string) bool {
-	isThere, err := exists(path)
-
-	return isThere || err != nil
-}
-
 // noteKept adds a directory to the list. Its content is still at the given paths.
 func noteKept(directory, reason string, content ...string) error {
 	list, _ := loadKept() // the directories of a damaged list are found like those of an earlier version

@@ -365,7 +365,8 @@ func (s *server) maintain(ctx context.Context, peers []string) error {
 	}
 	s.refreshUserFiles(ctx)
 
-	return errors.Join(s.dropUnusedSlots(ctx, peers), changeRecord(func(r *record) { r.MayRecover, r.MustBranch = false, false }))
+	return errors.Join(s.dropUnusedSlots(ctx, peers), s.queueForgottenLog(ctx),
+		changeRecord(func(r *record) { r.MayRecover, r.MustBranch = false, false }))
 }
 
 // scramVerifier returns the form in which the server stores a password (RFC 5803), so that no statement contains the password.

@@ -68,6 +68,8 @@ type server struct {
 	connection *pgconn.PgConn
 	pingedAt   time.Time
 	hasRole    bool
+	// hasQueuedLog is set once queueForgottenLog has succeeded in this run.
+	hasQueuedLog bool
 	// waits has the beginning of each wait that longestWait has found. It is nil unless a lock has prevented the last sample.
 	waits map[string]time.Time
 	// lostAtLastSample is the result of lostTablespace.
@@ -121,7 +123,7 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 	if err != nil {
 		return err
 	}
-	s.risks, s.differences, s.waits, s.readTest = risks{}, "", nil, &readTest{}
+	s.risks, s.differences, s.waits, s.readTest, s.hasQueuedLog = risks{}, "", nil, &readTest{}, false
 	if err = s.writeSettings(task.Settings); err == nil {
 		_, err = s.editUserFiles(ctx)
 	}

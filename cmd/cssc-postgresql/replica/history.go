@@ -1,9 +1,6 @@
 package replica
 
-import (
-	"fmt"
-	"hash/crc32"
-)
+import "fmt"
 
 // A timeline's number does not identify a history: anybody can begin one, and two nodes that know nothing of each other choose the same.
 
@@ -12,13 +9,23 @@ const misledReason = "it has found a timeline that is not the cluster's"
 // ownOrigin returns the origin of the data that this node writes as primary. The first one after an accepted loss gives them a new
 // identity, because two nodes can count the same number of losses without knowing of each other.
 func (m *Machine) ownOrigin() Origin {
-	const digits = 1 << 20 // five keep the name of a standby within the server's limit
 	origin := Origin{Overrides: m.view.Overrides, IsAsynchronous: m.config.Mode == Asynchronous, Adoption: m.data.Origin.Adoption}
 	if origin.Overrides != m.data.Origin.Overrides {
-		origin.Adoption = fmt.Sprintf("%05x", crc32.ChecksumIEEE(fmt.Append(nil, m.view.Self, m.view.Term, origin))%digits)
+		origin.Adoption = shortHash(fmt.Sprint(m.view.Self, " ", m.view.Term, origin))
 	}
 
 	return origin
+}
+
+// shortHash has five digits, which keep the name of a standby within the server's limit.
+func shortHash(text string) string {
+	const base, prime = 257, 0xffffd
+	sum := 0
+	for _, b := range []byte(text) {
+		sum = (sum*base + int(b)) % prime
+	}
+
+	return fmt.Sprintf("%05x", sum)
 }
 
 // position returns how far the data have come, and the ends of their earlier timelines.

@@ -78,6 +78,9 @@ func (i *installation) removeHistory(timeline uint32) error {
 // knownTimelines returns those with a history file in pg_wal, the highest first.
 func (i *installation) knownTimelines() ([]uint32, error) {
 	files, err := listData(i.path("pg_wal"))
+	if errors.Is(err, fs.ErrNotExist) { // the start must fail in the server, or the data would never count as damaged
+		return nil, nil
+	}
 	timelines := lists.FilterMap(files, func(file fs.DirEntry) (uint32, bool) {
 		digits, isHistory := strings.CutSuffix(file.Name(), ".history")
 		number, err := strconv.ParseUint(digits, 16, 32)

@@ -52,6 +52,8 @@ func (n *Node) setDiskFault(t TB, fault diskFault) {
 type diskFault struct {
 	syncDelay        time.Duration
 	isFull, isFrozen bool
+	// blocksReads extends isFrozen to the reads that reach the disk.
+	blocksReads bool
 }
 
 // stateDisk is a FUSE file system that passes operations to the state directory in the node's root file system. This process
@@ -61,6 +63,8 @@ type stateDisk struct {
 	fuse.RawFileSystem
 
 	files, mountPoint string
+	// isUncached lets every read reach the disk.
+	isUncached bool
 
 	mutex   sync.Mutex
 	changed chan struct{} // closed and replaced at each change of the fields below
@@ -181,6 +185,25 @@ func (d *stateDisk) Fsync(<-chan struct{}, *fuse.FsyncIn) fuse.Status { return d
 
 // FsyncDir is subject to delays and freezes.
 func (d *stateDisk) FsyncDir(<-chan struct{}, *fuse.FsyncIn) fuse.Status { return d.sync() }
+
+// Open keeps the kernel from caching the files of an uncached disk.
+func (d *stateDisk) Open(cancel <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
+	status := d.RawFileSystem.Open(cancel, in, out)
+	if d.isUncached {
+		out.OpenFlags |= fuse.FOPEN_DIRECT_IO
+	}
+
+	return status
+}
+
+// Read blocks on a disk that is frozen for reads too.
+func (d *stateDisk) Read(cancel <-chan struct{}, in *fuse.ReadIn, buffer []byte) (fuse.ReadResult, fuse.Status) {
+	for fault, _, changed := d.state(); fault.isFrozen && fault.blocksReads; fault, _, changed = d.state() {
+		<-changed
+	}
+
+	return d.RawFileSystem.Read(cancel, in, buffer)
+}
 
 // Writev needs space. The server calls it for every write.
 func (d *stateDisk) Writev(cancel <-chan struct{}, in *fuse.WriteIn, data [][]byte) (written uint32, status fuse.Status) {

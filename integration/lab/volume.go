@@ -12,6 +12,9 @@ func (n *Node) SlowVolume(delay time.Duration) { n.setVolumeFault(diskFault{sync
 // StallVolume lets no write to the node's volume complete until HealVolume or a power cut. Not even SIGKILL ends a process that waits.
 func (n *Node) StallVolume() { n.setVolumeFault(diskFault{isFrozen: true}) }
 
+// StopVolume is StallVolume for reads too, except for those that the cache of the file system answers.
+func (n *Node) StopVolume() { n.setVolumeFault(diskFault{isFrozen: true, blocksReads: true}) }
+
 // HealVolume ends the fault of the volume, if the node has one.
 func (n *Node) HealVolume() {
 	if n.volume != nil {
@@ -27,6 +30,7 @@ func (n *Node) mountVolume(ctx context.Context, folder string) error {
 	const name = "volume.img"
 	n.volume = &stateDisk{
 		files: filepath.Join(n.folder, "volume-file"), mountPoint: filepath.Join(n.folder, "volume"), changed: make(chan struct{}),
+		isUncached: true,
 	}
 	if err := n.volume.mount(); err != nil {
 		return err

@@ -3,6 +3,7 @@ package database
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -43,8 +44,8 @@ tc filter add dev host0 parent 1: protocol ip u32 match ip dst %s match ip sport
 
 // Parts of the command lines of the processes in the units.
 const (
-	// Postmaster is the main process of the server.
-	Postmaster = "/bin/postgres\x00-D"
+	// Postmaster is the main process of the server. It has further settings if it has begun as a standby.
+	Postmaster = "/bin/postgres\x00-D|/bin/postgres\x00-c"
 	// AllOfServer are the postmaster and its children.
 	AllOfServer = "config_file=/run|postgres: "
 	// Supervisor is cssc-postgresql.
@@ -57,18 +58,19 @@ func processes(node *lab.Node, texts string) []int {
 	for _, unit := range []string{Unit, SpareUnit} {
 		all, _ := node.UnitProcesses(unit) // only one of them runs
 		for _, pid := range all {
-			line := readProcess(pid, "cmdline")
-			for text := range strings.SplitSeq(texts, "|") {
-				if strings.Contains(line, text) && (text != Postmaster || !isChildOfPostmaster(pid)) {
-					found = append(found, pid)
-
-					break
-				}
+			if hasText(pid, texts) && (texts != Postmaster || !isChildOfPostmaster(pid)) {
+				found = append(found, pid)
 			}
 		}
 	}
 
 	return found
+}
+
+func hasText(pid int, texts string) bool {
+	line := readProcess(pid, "cmdline")
+
+	return slices.ContainsFunc(strings.Split(texts, "|"), func(text string) bool { return strings.Contains(line, text) })
 }
 
 // isChildOfPostmaster finds a new backend, which has the command line of the postmaster until it has read the client's first packet.
@@ -77,7 +79,7 @@ func isChildOfPostmaster(pid int) bool {
 	_, rest, _ := strings.Cut(readProcess(pid, "status"), "\nPPid:")
 	_, _ = fmt.Sscan(rest, &parent)
 
-	return strings.Contains(readProcess(parent, "cmdline"), Postmaster)
+	return hasText(parent, Postmaster)
 }
 
 // readProcess returns a file of a process, or "" if that has ended.

@@ -66,6 +66,8 @@ type Config struct {
 	Release      string
 	// HasVolumes puts the data on disks that can be slow or stall.
 	HasVolumes bool
+	// Volume is the folder of those disks, if it is not that of the data.
+	Volume string
 	// Extra replaces lab.WithPostgreSQL, and Version the major version of the suite.
 	Extra   lab.Extra
 	Version string
@@ -85,6 +87,8 @@ type Database struct {
 	Version, Data string
 	// RetriesFailedStarts lets Settle type the command that the status names for a node on which a start has failed.
 	RetriesFailedStarts bool
+	// MayKeep are the servers on which Settle removes the kept data that the status names. See also RemoveKept.
+	MayKeep []*lab.Node
 
 	t     lab.TB
 	port  int
@@ -138,7 +142,7 @@ func (d *Database) boot(config Config) {
 	d.t.Helper()
 	server := lab.NodeConfig{Suite: config.Suite, Extra: cmp.Or(config.Extra, lab.WithPostgreSQL)}
 	if config.HasVolumes {
-		server.Volume = "/var/lib/postgresql"
+		server.Volume = cmp.Or(config.Volume, "/var/lib/postgresql")
 	}
 	nodes := []lab.NodeConfig{server, server, server}
 	if config.HasWitness || config.UsesScript {
@@ -360,6 +364,9 @@ func (d *Database) checkServer(master, server *lab.Node) error {
 		if d.RetriesFailedStarts && strings.Contains(output, server.Name+" is unhealthy: "+Unit+" did not start there") {
 			d.t.Logf("%s# cssc sequence retry promote", server.Name)
 			_, _, err = server.Exec("cssc", "sequence", "retry", "promote")
+		}
+		if slices.Contains(d.MayKeep, server) {
+			err = errors.Join(err, d.removeNamed(server))
 		}
 
 		return errors.Join(fmt.Errorf("cssc status --check on %s: exit status %d:\n%s", server.Name, code, output), err)

@@ -34,10 +34,17 @@ func (d *Database) CutReplication(node *lab.Node) (restore func()) {
 // Throttle limits what the server of one node sends to another node to 8 Mbit/s. A boot ends the fault too.
 func (d *Database) Throttle(from, to *lab.Node) (restore func()) {
 	d.t.Helper()
+
+	return d.ThrottleTo(from, to, "8mbit")
+}
+
+// ThrottleTo is Throttle with another rate, as tc writes it.
+func (d *Database) ThrottleTo(from, to *lab.Node, rate string) (restore func()) {
+	d.t.Helper()
 	from.Run(d.t, "sh", "-ec", fmt.Sprintf(`tc qdisc add dev host0 root handle 1: htb
 tc class add dev host0 parent 1: classid 1:1 htb rate 1gbit
-tc qdisc add dev host0 parent 1:1 tbf rate 8mbit burst 32k latency 50ms
-tc filter add dev host0 parent 1: protocol ip u32 match ip dst %s match ip sport %d 0xffff flowid 1:1`, to.Address, d.port))
+tc qdisc add dev host0 parent 1:1 tbf rate %s burst 32k latency 50ms
+tc filter add dev host0 parent 1: protocol ip u32 match ip dst %s match ip sport %d 0xffff flowid 1:1`, rate, to.Address, d.port))
 
 	return func() { from.Run(d.t, "tc", "qdisc", "del", "dev", "host0", "root") }
 }

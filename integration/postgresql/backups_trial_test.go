@@ -158,7 +158,7 @@ func switchOverWithAsynchronousArchiver(t *testing.T, d *database.Database, mast
 }
 
 // adoptSnapshot checks that old data are neither brought up to date from the archive, nor reuse the names of its files.
-func adoptSnapshot(t *testing.T, d *database.Database, master, _ *lab.Node) {
+func adoptSnapshot(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	lockClientsOut(d, master)
 	master.Run(t, "sh", "-ec", "cssc pause; systemctl stop cssc-postgresql; cp -a $0 $0.snapshot; systemctl start cssc-postgresql", d.Data)
 	d.AwaitQuery(master, "create table undone (); select 1", "1")
@@ -169,6 +169,7 @@ func adoptSnapshot(t *testing.T, d *database.Database, master, _ *lab.Node) {
 	if after := awaitBackedUp(t, d, master); after[:8] <= before[:8] {
 		t.Errorf("the file %s follows %s, want a later timeline", after, before)
 	}
+	d.RemoveKept(vice)
 }
 
 // abandonTimeline returns to a former primary. A restore from the backup before that must lead to its new timeline.
@@ -183,8 +184,9 @@ func abandonTimeline(t *testing.T, d *database.Database, master, vice *lab.Node)
 	harness.AwaitSuccess(t, master, "cssc failover --accept-data-loss --yes")
 	d.AwaitWrites("after the accepted loss")
 	vice.Boot(t)
+	d.RemoveKept(vice)
 	d.Settle("with the standby")
-	restoreAll(t, d, master)
+	restoreAll(t, d, master, "")
 }
 
 func restoreToPoint(t *testing.T, d *database.Database, master, vice *lab.Node) {
@@ -203,9 +205,9 @@ func restoreToPoint(t *testing.T, d *database.Database, master, vice *lab.Node) 
 	d.Query(master, "drop table precious; create table afterwards as select 'irreplaceable'")
 	reader.TypeUntil(upgradeHeading)
 	d.Query(master, "alter role shop login")
+	rescueKept(t, d, vice, "irreplaceable")
 	d.Settle("after the restore")
 	d.AwaitQuery(vice, "select *, to_regclass('afterwards') is null from precious", "kept|t")
-	vice.Run(t, "sh", "-c", "grep -rq irreplaceable "+d.Data+".kept-*/")
 	cutPowerOfMaster(t, d, master, vice)
 }
 

@@ -178,11 +178,75 @@ func restartSlowly(t *testing.T, d *database.Database, master, _ *lab.Node) {
 }
 
 // restoreSlowly requires that adopt waits for a recovery which the status reports as an outage.
-func restoreSlowly(t *testing.T, d *database.Database, master, _ *lab.Node) {
+func restoreSlowly(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	output := master.Run(t, "sh", "-ec", `cssc pause; systemctl stop cssc-postgresql; install -o postgres /dev/null $1/recovery.signal
 		pg_conftool $0 main set restore_command 'sleep 6; false'; cssc-postgresql adopt
 		pg_conftool $0 main remove restore_command; cssc resume --yes`, d.Version, d.Data)
 	if !strings.Contains(output, noCommits) {
 		t.Errorf("want %q among the states:\n%s", noCommits, output)
+	}
+	d.RemoveKept(vice)
+}
+
+// TestTrialPostgreSQLTablesOnADeadDisk
+//
+// Goal: a primary whose tables are on a disk that answers nothing is replaced as fast as with one disk, although it can still write its log.
+// Method: pg_wal is a link to another file system.
+func TestTrialPostgreSQLTablesOnADeadDisk(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{Suite: lab.Bookworm, HasVolumes: true})
+	master, vice := d.Settle("with one disk")
+	master.Run(t, "cssc", "pause")
+	for _, node := range []*lab.Node{vice, master} {
+		node.Run(t, "sh", "-ec", "systemctl stop $0; mv $1/pg_wal /srv/wal; ln -s /srv/wal $1/pg_wal; systemctl start $0", database.Unit, d.Data)
+	}
+	d.AwaitWrites("with two disks")
+	master.Run(t, "cssc", "resume", "--yes")
+	playCasesOn(t, d, databaseCase{"takeover", stallTables})
+}
+
+// TestTrialPostgreSQLTablespaceOnADeadDisk is the same for a tablespace. A primary without a successor is reported, and left alone.
+func TestTrialPostgreSQLTablespaceOnADeadDisk(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{Suite: lab.Trixie, HasVolumes: true, Volume: "/srv"})
+	master, _ := d.Settle("with one disk")
+	for _, node := range d.Servers {
+		node.Run(t, "install", "-d", "-o", "postgres", "-m", "700", "/srv/space")
+	}
+	d.Query(master, "create tablespace space location '/srv/space'")
+	d.Query(master, "create table spaced tablespace space as select 7")
+	playCasesOn(t, d, databaseCase{"takeover", stallTables}, databaseCase{"no-successor", stallTablesOfLonePrimary})
+}
+
+// stallTables keeps the clients out, because their writes could reveal the fault by chance.
+func stallTables(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	defer master.HealVolume()
+	serveSteadily(d)
+	lockClientsOut(d, master)
+	d.Query(master, "checkpoint")
+	since := time.Now()
+	master.StopVolume()
+	lab.Eventually(t, takeoverLimit, "the takeover", func() error {
+		if text, err := d.TryQuery(vice, "select pg_is_in_recovery()"); text != "f" {
+			return errors.Join(errors.New(vice.Name+" is a standby"), err)
+		}
+
+		return nil
+	})
+	t.Logf("the takeover came after %v", time.Since(since))
+	d.Query(vice, "alter role shop login")
+	d.AwaitWrites("after the takeover")
+}
+
+func stallTablesOfLonePrimary(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	defer master.HealVolume()
+	defer leaveSet(d, master, vice)()
+	started := d.Query(master, startTime)
+	master.StopVolume()
+	awaitBadStatus(t, master, "read its tables")
+	requireRunning(d, master, hangTimeout)
+	master.HealVolume()
+	if d.AwaitWrites("after the stall"); d.Query(master, startTime) != started {
+		t.Error("the server has restarted")
 	}
 }

@@ -158,8 +158,8 @@ func acceptDataLoss(t *testing.T, d *database.Database, master, vice *lab.Node) 
 	})
 	d.AwaitWrites("after the override")
 	master.Boot(t)
+	rescueKept(t, d, master, "precious")
 	d.Settle("after the return")
-	master.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
 
 	restore = leaveSet(d, vice, master)
 	vice.PowerCut(t)
@@ -440,8 +440,7 @@ func TestTrialPostgreSQLAsynchronous(t *testing.T) {
 			d.Writers.Forget()
 			d.AwaitWrites("after the power cut")
 			master.Boot(t)
-			d.Settle("after the return")
-			master.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
+			rescueKept(t, d, master, "precious")
 		}})
 }
 

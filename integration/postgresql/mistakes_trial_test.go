@@ -217,8 +217,7 @@ func startPrimaryByHand(t *testing.T, d *database.Database, master, vice *lab.No
 	master.Run(t, "cssc", "resume", "--yes")
 	d.AwaitQuery(vice, "select pg_is_in_recovery()", "f")
 	harness.AwaitSuccess(t, master, "systemctl start "+database.Unit+" && systemctl is-active "+database.Unit)
-	d.Settle("after the handover")
-	master.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
+	rescueKept(t, d, master, "precious")
 }
 
 // returnOldData hides the standby's data until it has a new copy, as a missing mount does. Then they return, and the master is lost.
@@ -236,6 +235,7 @@ func returnOldData(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	hasNoWrites(d, 8*time.Second)
 	restore()
 	master.Boot(t)
+	d.RemoveKept(vice) // nobody knows what they hold
 }
 
 // joinWithAnotherToken uses the token of a node with another password, which must leave the standby alone.
@@ -269,7 +269,7 @@ func removeAndSetUpAgain(t *testing.T, d *database.Database, master, vice *lab.N
 	d.Query(vice, "create table own as select 'irreplaceable'")
 	master.Run(t, "cssc-postgresql", "init")
 	vice.Run(t, "cssc-postgresql", "join", "--token", master.Run(t, "cssc-postgresql", "token"))
-	vice.Run(t, "sh", "-c", "grep -rq irreplaceable "+d.Data+".kept-*/")
+	rescueKept(t, d, vice, "irreplaceable")
 }
 
 // fillDataDisk moves the data of the vice to a small file system, makes it the master, and fills that.

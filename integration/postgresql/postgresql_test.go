@@ -29,17 +29,22 @@ func playDatabaseCases(t *testing.T, config database.Config, cases ...databaseCa
 	for _, suite := range lab.Suites() {
 		t.Run(suite, func(t *testing.T) {
 			config.Suite = suite
-			d := database.New(t, config)
-			master, vice := d.Settle("at the beginning")
-			for _, c := range cases {
-				if !t.Run(c.name, func(t *testing.T) {
-					c.play(t, d.In(t), master, vice)
-					master, vice = d.In(t).Settle("at the end")
-				}) {
-					return
-				}
-			}
+			playCasesOn(t, database.New(t, config), cases...)
 		})
+	}
+}
+
+// playCasesOn is playDatabaseCases for one cluster.
+func playCasesOn(t *testing.T, d *database.Database, cases ...databaseCase) {
+	t.Helper()
+	master, vice := d.Settle("at the beginning")
+	for _, c := range cases {
+		if !t.Run(c.name, func(t *testing.T) {
+			c.play(t, d.In(t), master, vice)
+			master, vice = d.In(t).Settle("at the end")
+		}) {
+			return
+		}
 	}
 }
 

@@ -79,7 +79,7 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 		}
 	}
 	reads, _ := reader.Answers()
-	restoreAll(t, d, master)
+	restoreAll(t, d, master, "")
 	t.Logf("%d sequences passed, with %d acknowledged rows and %d reads from a standby", count, d.Writers.Count(), reads)
 }
 
@@ -108,8 +108,8 @@ func setUpArchive(t *testing.T, d *database.Database) *lab.Node {
 	return master
 }
 
-// restoreAll replaces the data by the last backup and the whole archive.
-func restoreAll(t *testing.T, d *database.Database, master *lab.Node) {
+// restoreAll replaces the data by the last backup and the whole archive. The options are those of pgBackRest.
+func restoreAll(t *testing.T, d *database.Database, master *lab.Node, options string) {
 	t.Helper()
 	lockClientsOut(d, master)
 	last := d.Query(master, "select pg_create_restore_point('end'); select pg_walfile_name(pg_switch_wal())")
@@ -117,8 +117,9 @@ func restoreAll(t *testing.T, d *database.Database, master *lab.Node) {
 	harness.AwaitSuccess(t, master, "cssc insync list >/run/list && ! grep archive /run/list")
 	t.Log("the archive has", strings.Fields(master.Run(t, "sh", "-c", "find /lab/backup/archive -name '0*' -type f -printf '%f\\n' | cut -d- -f1 | sort")))
 	master.Run(t, "sh", "-ec", "cssc pause; systemctl stop cssc-postgresql; rm -r "+d.Data+"/*; "+
-		"su - postgres -c 'pgbackrest --stanza=main --type=name --target=end restore'; cssc-postgresql adopt; cssc resume --yes")
+		"su - postgres -c 'pgbackrest --stanza=main --type=name --target=end "+options+" restore'; cssc-postgresql adopt; cssc resume --yes")
 	d.Query(master, "alter role shop login")
+	d.RemoveKept(slices.DeleteFunc(slices.Clone(d.Servers), func(node *lab.Node) bool { return node == master })...)
 	d.Settle("after the restore")
 }
 

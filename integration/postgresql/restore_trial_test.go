@@ -36,6 +36,7 @@ func restoreFiles(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	vice.PowerOn(t)
 	master.Boot(t)
 	awaitOutput(t, master, "was restored from a backup", "journalctl", "-b", "-u", harness.AgentUnit)
+	d.RemoveKept(master)
 }
 
 func restoreSnapshotInPair(t *testing.T, d *database.Database, master, vice *lab.Node) {
@@ -51,6 +52,7 @@ func restoreSnapshotInPair(t *testing.T, d *database.Database, master, vice *lab
 	awaitOutput(t, master, master.Name+" was restored from a backup", "cssc", "status")
 	awaitOutput(t, vice, "cssc failover --accept-data-loss --fenced "+master.Name, "cssc", "status")
 	vice.Run(t, "cssc", "failover", "--accept-data-loss", "--fenced", master.Name, "--yes")
+	d.RemoveKept(master)
 }
 
 // restoreSoleVoter lets the old data serve, because no node is there to know better.
@@ -71,8 +73,7 @@ func restoreSoleVoter(t *testing.T, d *database.Database, master, vice *lab.Node
 	for _, node := range d.Servers {
 		awaitOutput(t, node, "became master with the old data", "sh", "-c", "! cssc status --check >/dev/null && cssc status")
 	}
-	d.AwaitInSync(master, vice, true)
-	vice.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
+	rescueKept(t, d, vice, "precious")
 	master.Run(t, "systemctl", "restart", harness.AgentUnit)
 }
 
@@ -106,8 +107,7 @@ func restoreWithoutState(t *testing.T, d *database.Database, master, vice *lab.N
 	vice.PowerOn(t)
 	awaitOutput(t, master, "cssc merge", "cssc", "status")
 	harness.AwaitSuccess(t, master, "cssc merge --yes")
-	d.AwaitInSync(master, vice, true)
-	vice.Run(t, "sh", "-c", "grep -rq irreplaceable "+d.Data+".kept-*/")
+	rescueKept(t, d, vice, "irreplaceable")
 }
 
 // awaitLaterMark waits until the other node has saved that the node has saved again.

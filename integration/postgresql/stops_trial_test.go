@@ -51,7 +51,11 @@ func TestTrialPostgreSQLStoppedByHand(t *testing.T) {
 
 func controlServer(t *testing.T, d *database.Database, node *lab.Node, arguments string) {
 	t.Helper()
-	node.Run(t, "su", "-", "postgres", "-c", fmt.Sprintf("/usr/lib/postgresql/%s/bin/pg_ctl -D %s -l /tmp/log %s", d.Version, d.Data, arguments))
+	harness.Shell(t, node, controlCommand(d, arguments))
+}
+
+func controlCommand(d *database.Database, arguments string) string {
+	return fmt.Sprintf(`su - postgres -c "/usr/lib/postgresql/%s/bin/pg_ctl -D %s -l /tmp/log %s"`, d.Version, d.Data, arguments)
 }
 
 // startAfterStop requires that the stop lasts and is reported, and then ends it.

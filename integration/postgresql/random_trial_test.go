@@ -29,6 +29,8 @@ type databaseSequence struct {
 	random *rand.Rand
 	// repairs end the faults that last, other than a loss of power.
 	repairs []func()
+	// lateRepairs follow the operations, whose effect they end.
+	lateRepairs []func()
 	// operations run in the background, so that faults hit them.
 	operations sync.WaitGroup
 	// hasLostLog is set if the primary's files were deleted before they were archived. That needs a new backup.
@@ -43,7 +45,8 @@ type databaseSequence struct {
 // quorum run, and all servers get in sync when all faults have ended. No reader gets old data, and a restore from a slow archive has
 // every row. Planned work also keeps the rows of a client that commits asynchronously.
 // Method: a third of the sequences are planned work. The others have four steps, up to 3 s apart, and most faults last until the end.
-// In either kind, the disk may stall while a server stops or starts.
+// A quarter of the steps on a server are an administrator's mistakes with PostgreSQL's own tools. Before a quarter of the sequences,
+// a restored backup writes to the archive, which the servers also read. In either kind, the disk may stall while a server stops or starts.
 // CSSC_TRIALS is the number of sequences, at least five. CSSC_SEED fixes the choices,
 // among them PostgreSQL 15 or 17, and a witness or a third server.
 func TestTrialPostgreSQLRandomFaults(t *testing.T) {
@@ -62,7 +65,11 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	d.Writers.StartPreparing(t)
 	for number := range count {
 		s := &databaseSequence{t: t, d: d, random: rand.New(rand.NewPCG(seed, uint64(number)))}
-		begin, endDelays := time.Now(), s.drawDelays(master)
+		begin := time.Now()
+		if s.random.IntN(4) == 0 {
+			tryBackup(t, d, master)
+		}
+		endDelays := s.drawDelays(master)
 		isPlanned := s.random.IntN(3) == 0
 		d.RetriesFailedStarts = !isPlanned // a kill beside a stalled disk can make a start fail
 		if isPlanned {
@@ -73,13 +80,14 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 		d.Settle("after the last step") // servers may still start
 		endDelays()
 		master, _ = d.Settle(fmt.Sprintf("after sequence %d", number+1))
+		d.MayKeep = nil
 		t.Logf("sequence %d took %v", number+1, time.Since(begin).Round(time.Second))
 		if s.hasLostLog {
 			master.Run(t, "su", "-", "postgres", "-c", backupCommand)
 		}
 	}
 	reads, _ := reader.Answers()
-	restoreAll(t, d, master, "")
+	restoreAll(t, d, master, fmt.Sprint("--target-timeline=", timelineOf(t, d, master))) // the latest may be that of a mistake
 	t.Logf("%d sequences passed, with %d acknowledged rows and %d reads from a standby", count, d.Writers.Count(), reads)
 }
 
@@ -95,7 +103,8 @@ func setUpArchive(t *testing.T, d *database.Database) *lab.Node {
 	for _, node := range d.Servers {
 		node.WriteFile(t, "/etc/pgbackrest.conf", "[global]\nrepo1-path=/lab/backup\n[main]\npg1-path="+d.Data+"\n")
 		node.Run(t, "sh", "-ec", `set="pg_conftool $0 main set"; $set archive_mode on; $set max_prepared_transactions 100
-			$set archive_command 'sleep 1; pgbackrest --stanza=main --compress-type=lz4 archive-push %p'`, d.Version)
+			$set archive_command 'sleep 1; pgbackrest --stanza=main --compress-type=lz4 archive-push %p'
+			$set restore_command 'pgbackrest --stanza=main archive-get %f %p'`, d.Version)
 	}
 	master, _ := d.Settle("before the archive")
 	master.Run(t, "su", "-", "postgres", "-c", "pgbackrest --stanza=main stanza-create")
@@ -167,6 +176,9 @@ func (s *databaseSequence) play(master *lab.Node) {
 	}
 	s.d.Heal(s.t)
 	s.operations.Wait()
+	for _, repair := range s.lateRepairs {
+		repair()
+	}
 	off := slices.DeleteFunc(slices.Clone(s.d.Nodes()), (*lab.Node).Running)
 	if len(off) == 0 {
 		return
@@ -215,6 +227,19 @@ func (s *databaseSequence) operate(node *lab.Node, script string) {
 	})
 }
 
+// runSQL runs statements in the background.
+func (s *databaseSequence) runSQL(node *lab.Node, statements ...string) {
+	args := []string{"-Xq"}
+	for _, statement := range statements {
+		args = append(args, "-c", statement)
+	}
+	s.operations.Go(func() {
+		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
+		defer cancel()
+		_, _, _ = node.ExecContext(ctx, s.d.Client("psql", args...)...) // a fault may make it fail
+	})
+}
+
 // load starts work that a fault may then interrupt.
 func (s *databaseSequence) load(master *lab.Node) {
 	const (
@@ -222,17 +247,7 @@ func (s *databaseSequence) load(master *lab.Node) {
 		subtransactions = "do $$ begin for i in 1..100 loop begin insert into side default values; exception when others then end; end loop; " +
 			"perform pg_sleep(6); end $$"
 	)
-	run := func(node *lab.Node, statements ...string) {
-		args := []string{"-Xq"}
-		for _, statement := range statements {
-			args = append(args, "-c", statement)
-		}
-		s.operations.Go(func() {
-			ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
-			defer cancel()
-			_, _, _ = node.ExecContext(ctx, s.d.Client("psql", args...)...) // a fault may make it fail
-		})
-	}
+	run := s.runSQL
 	switch s.random.IntN(6) {
 	case 0:
 		run(master, switchLog, switchLog, switchLog)
@@ -249,6 +264,39 @@ func (s *databaseSequence) load(master *lab.Node) {
 	}
 }
 
+type fault struct {
+	name string
+	do   func()
+}
+
+// mistakes are those that fit the role which the node had at the beginning of the sequence. None empties synchronous_standby_names:
+// until that is undone, PostgreSQL acknowledges rows that no standby has.
+func (s *databaseSequence) mistakes(node *lab.Node, isMaster bool) []fault {
+	sql := func(statements ...string) func() { return func() { s.runSQL(node, statements...) } }
+	control := func(arguments string) func() { return func() { s.operate(node, controlCommand(s.d, arguments)) } }
+	promote := func(do func()) func() { return func() { s.d.MayKeep = append(s.d.MayKeep, node); do() } }
+	settings := []string{
+		"recovery_target_timeline = 'latest'", "primary_conninfo = ''", "primary_slot_name = 'other'", "hot_standby = off",
+		"wal_log_hints = off", "recovery_target = 'immediate'", "port = 5433",
+	}
+	alter := "alter system set " + settings[s.random.IntN(len(settings))]
+	all := []fault{{alter, sql(alter, "select pg_reload_conf()")}}
+	if isMaster {
+		return append(all,
+			fault{"slots dropped", sql("select pg_terminate_backend(active_pid, 1000), pg_drop_replication_slot(slot_name) from pg_replication_slots")},
+			fault{"senders ended", sql("select pg_terminate_backend(pid) from pg_stat_replication")},
+			fault{"backup abandoned", sql("select pg_backup_start('abandoned', true)")})
+	}
+
+	return append(all,
+		fault{"pg_ctl promote", promote(control("-W promote"))},
+		fault{"pg_promote()", promote(sql("select pg_promote(false)"))},
+		fault{"replay paused", func() {
+			s.runSQL(node, "select pg_wal_replay_pause()")
+			s.lateRepairs = append(s.lateRepairs, func() { _, _ = s.d.TryQuery(node, "select pg_wal_replay_resume()") }) // it may have restarted
+		}})
+}
+
 func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 	t, d := s.t, s.d
 	kill := func(processes string) func() { return func() { database.Signal(node, processes, syscall.SIGKILL) } }
@@ -257,10 +305,6 @@ func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 			database.Signal(node, processes, syscall.SIGSTOP)
 			s.repairs = append(s.repairs, func() { database.Signal(node, processes, syscall.SIGCONT) })
 		}
-	}
-	type fault struct {
-		name string
-		do   func()
 	}
 	faults := []fault{
 		{"power cut", func() { node.PowerCut(t) }},
@@ -278,6 +322,7 @@ func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 			{"disk fails writes", func() { s.repairs = append(s.repairs, database.FailWrites(node)) }},
 			{"disk is slow", func() { node.SlowVolume(200 * time.Millisecond); s.repairs = append(s.repairs, node.HealVolume) }},
 			{"disk stalls", func() { node.StallVolume(); s.repairs = append(s.repairs, node.HealVolume) }},
+			{"disk stops", func() { node.StopVolume(); s.repairs = append(s.repairs, node.HealVolume) }},
 			{"postmaster killed", kill(database.Postmaster)},
 			{"checkpointer killed", kill("checkpointer")},
 			{"cssc-postgresql killed", kill(database.Supervisor)},
@@ -289,6 +334,9 @@ func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 		if isFirst { // later, the node may be the only member
 			emptied := fault{"data directory emptied", func() { d.EmptyData(node); s.hasLostLog = isMaster }}
 			faults = append(faults, emptied, emptied, emptied)
+		}
+		if s.random.IntN(4) == 0 {
+			faults = s.mistakes(node, isMaster)
 		}
 	}
 	chosen := faults[s.random.IntN(len(faults))]

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -89,6 +90,20 @@ func failArchive(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	awaitReport(t, d, vice, master, "archive_command fails for")
 	master.Run(t, "chown", "postgres", "/lab/archive")
 	awaitArchived(t, d, names)
+}
+
+// TestTrialPostgreSQLArchiveAfterACrash checks that a primary which restarts in place archives a file whose status the crash has lost.
+func TestTrialPostgreSQLArchiveAfterACrash(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{Suite: lab.Bookworm})
+	shareArchive(t, d)
+	playCasesOn(t, d, databaseCase{"lost-status", func(t *testing.T, d *database.Database, master, _ *lab.Node) {
+		signalServer(t, master, "archiver", syscall.SIGSTOP)
+		name := d.Query(master, switchSegment)
+		master.Run(t, "rm", d.Data+"/pg_wal/archive_status/"+name+".ready")
+		signalServer(t, master, database.AllOfServer, syscall.SIGKILL)
+		awaitArchived(t, d, []string{name})
+	}})
 }
 
 // lockClientsOut lasts until "alter role shop login".

@@ -33,6 +33,10 @@ func (m *Machine) noteRestarting(isObserved func(unit string) bool, ended []Memb
 	}
 }
 
+func (m *Machine) noteRestartingMembers(isUnread func(unit string) bool, ended []Member) {
+	m.noteRestarting(func(unit string) bool { return m.targetByUnit[unit] > 0 && !isUnread(unit) }, ended)
+}
+
 // outsidePrimaries returns the primaries that are no members, so that the recovery does not know of their stops.
 func (m *Machine) outsidePrimaries() []string {
 	return slices.DeleteFunc(m.Primaries(), func(unit string) bool { return m.targetByUnit[unit] > 0 })

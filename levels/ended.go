@@ -46,7 +46,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 		return // the units may have changed since they were read
 	}
 	isUnread := func(unit string) bool { return slices.Contains(ev.Synced, unit) || m.isSyncing(unit) }
-	m.noteRestarting(func(unit string) bool { return m.targetByUnit[unit] > 0 && !isUnread(unit) }, ev.Members)
+	m.noteRestartingMembers(isUnread, ev.Members)
 	ev.Members = m.withReturning(m.withoutSynced(ev.Members, isUnread))
 	ended := m.keptEnded(ev.Members, isUnread)
 	ev.Members = m.observeStops(ev.Members)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -89,8 +90,8 @@ func (s *server) readBacklog() backlog {
 	if err != nil {
 		return found
 	}
-	v4, _ := proc.NetTCP()
-	v6, _ := proc.NetTCP6() // the kernel may lack it
+	v4, _ := proc.NetTCP()  //nolint:staticcheck // netlink is faster, but only a slow shutdown reads this
+	v6, _ := proc.NetTCP6() //nolint:staticcheck // the same; the kernel may lack it
 	for _, socket := range slices.Concat(v4, v6) {
 		if socket.LocalPort == uint64(s.Port) && socket.RemPort != 0 && socket.Inode != 0 {
 			found[socket.Inode] = socket.TxQueue
@@ -122,8 +123,9 @@ func (s *server) stop(members []string) {
 	defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
 	defer s.progress.text.Store(nil)
 	s.disconnect()
-	children, unsent := s.childrenOf(s.process.Pid), s.readBacklog() // to turn new clients away is no work
-	_ = s.process.Signal(syscall.SIGINT)                             // it may have ended
+	unsent := sync.OnceValue(s.readBacklog)
+	children := s.childrenOf(s.process.Pid) // to turn new clients away is no work
+	_ = s.process.Signal(syscall.SIGINT)    // it may have ended
 	begin := time.Now()
 	for workedAt := begin; time.Since(workedAt) < s.HangTimeout; {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
@@ -131,7 +133,7 @@ func (s *server) stop(members []string) {
 		}
 		if postmaster := process.Inspect(s.process.Pid); postmaster.IsKilled {
 			break
-		} else if !postmaster.WaitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) && !unsent.follow(s.readBacklog()) {
+		} else if !postmaster.WaitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) && !unsent().follow(s.readBacklog()) {
 			continue
 		}
 		if workedAt = time.Now(); workedAt.Sub(begin) >= s.HangTimeout && s.progress.text.Load() == nil {

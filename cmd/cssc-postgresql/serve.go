@@ -20,10 +20,8 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/base/async"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
-	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -152,7 +150,8 @@ func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installati
 
 // supervise runs the server until the end of ctx, and stops it.
 func (s *supervisor) supervise(ctx context.Context, installed *installation) {
-	s.machine, s.spooler, s.keeper = replica.New(installed.machineConfig()), &spooler{installation: installed}, &keeper{installation: installed}
+	s.machine = replica.New(installed.machineConfig())
+	s.spooler, s.keeper = &spooler{installation: installed}, &keeper{installation: installed}
 	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed)}
 	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	s.workers.Go(func() { s.spooler.run(ctx) })
@@ -367,83 +366,4 @@ func (s *supervisor) run(ctx context.Context, task *replica.Action) replica.Fini
 	}
 
 	return result
-}
-
-// perform gives a time limit only to the tasks that can be repeated without a loss.
-func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
-	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
-	switch recordPrimary(task); task.Kind {
-	case replica.Inspect:
-		result.Data, err = s.inspect(ctx)
-	case replica.StartPrimary, replica.StartStandby:
-		err = s.start(ctx, task)
-	case replica.Stop:
-		s.stop(task.Nodes)
-	case replica.StopUnit:
-		err = s.stopUnit(ctx)
-	case replica.Kill:
-		s.kill()
-	case replica.Observe, replica.Heartbeat:
-		err = s.takeSample(ctx, task.Kind == replica.Heartbeat, result)
-	case replica.Configure:
-		watch(func(ctx context.Context) error { return s.configure(ctx, task.Settings) })
-	case replica.Promote:
-		watch(func(ctx context.Context) error { return s.promote(ctx, task.Nodes) })
-	case replica.EndReaders:
-		watch(s.endReaders)
-	case replica.FreeLog:
-		watch(s.freeLog)
-	case replica.Add, replica.Remove:
-		err = s.changeInSync(ctx, task)
-	case replica.Adopt:
-		err = s.adoptOwnData(ctx, task)
-	case replica.Maintain:
-		watch(func(ctx context.Context) error { return s.maintain(ctx, task.Nodes) })
-	case replica.Probe:
-		result.Source, err = s.probe(ctx, task.Node)
-	case replica.Peek:
-		result.Source, err = s.peek(ctx, task.Node)
-	case replica.Vouch:
-		result.Position, err = s.vouch(ctx)
-	case replica.TakeHistory:
-		result.WasMisled, err = s.takeHistory(task.Fork.Timeline, task.History)
-	case replica.Rewind:
-		err = s.rewind(ctx, task)
-	case replica.Copy:
-		err = s.copyData(ctx, task)
-	case replica.Confirm:
-		result.Position, err = s.confirm(ctx, s.agent.HostOf(task.Node))
-	case replica.Barrier:
-		result.Position, err = s.barrier(ctx, task.Settings)
-	case replica.Cancel, replica.Answer:
-	}
-
-	return err
-}
-
-// recordPrimary notes that this program makes a primary of the data. A full root disk must not prevent that.
-func recordPrimary(task *replica.Action) {
-	if task.Kind == replica.StartPrimary || task.Kind == replica.Promote {
-		_ = changeRecord(func(r *record) { r.Voter, r.IsStandby = cmp.Or(task.Voter, r.Voter), false })
-	}
-}
-
-func (s *server) takeSample(ctx context.Context, isHeartbeat bool, result *replica.Finished) (err error) {
-	result.IsAtWork, err = s.watch(ctx, func(ctx context.Context) (err error) {
-		result.Sample, err = s.observe(ctx, isHeartbeat)
-
-		return err
-	})
-	s.explain(err, result)
-
-	return err
-}
-
-func (s *server) changeInSync(ctx context.Context, task *replica.Action) error {
-	change := s.agent.AddInSync
-	if task.Kind == replica.Remove {
-		change = s.agent.RemoveInSync
-	}
-
-	return change(ctx, levels.Term(task.Term), lists.Convert[levels.NodeID](task.Nodes)...)
 }

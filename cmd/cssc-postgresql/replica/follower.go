@@ -169,13 +169,15 @@ func (m *Machine) compare(source *Source) Action {
 // compareAncestor decides for a standby that has replayed nothing which the source lacks.
 func (m *Machine) compareAncestor(source *Source) Action {
 	hasGap := source.Local.Timeline != 0 && max(source.Local.LSN, source.Received) < source.Oldest
+	history := historyToTake(source)
+	awaitsHistory := history.Timeline != 0 && m.server != nil && history != m.server.history // without it, the archive cannot help
 	switch {
-	case hasGap && m.now-m.follower.replayedAt >= gapDelay:
+	case hasGap && !awaitsHistory && m.now-m.follower.replayedAt >= gapDelay:
 		return Action{Kind: Copy, Reason: "the primary no longer has the log that this node needs"}
 	case m.isDamaged():
 		return m.replace(source, "the standby does not start")
 	default:
-		return Action{Kind: StartStandby, Fork: source.Local, History: historyToTake(source)}
+		return Action{Kind: StartStandby, Fork: source.Local, History: history}
 	}
 }
 

@@ -107,5 +107,6 @@ func historyToTake(source *Source) History {
 func (m *Machine) tookHistory(task Action, result Finished) {
 	if m.server != nil {
 		m.server.history, m.server.wasMisled = task.History, result.WasMisled
+		m.follower.replayedAt = m.now
 	}
 }

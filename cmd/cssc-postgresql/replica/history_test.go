@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 )
@@ -86,4 +87,21 @@ func TestStandbyThatWasPromotedByHandIsComparedAgain(t *testing.T) {
 	d.finish(replica.Inspect, replica.Finished{Data: replica.Data{State: replica.DataPrimary, Position: at(1, 50), KeepReason: "by hand"}})
 	d.finish(replica.Probe, replica.Finished{Source: source})
 	d.finish(replica.Copy, replica.Finished{})
+}
+
+func TestGapCountsOnlyOnceTheStandbyHasTheHistory(t *testing.T) {
+	t.Parallel()
+	source := replica.Source{Term: 2, Position: at(2, 900), Ends: ends{1: 100}, History: "text", Local: at(1, 100), Oldest: 500}
+	d := newDriver(t, "n2", replica.Data{State: replica.DataStandby, Position: at(1, 100)})
+	d.finish(replica.StartStandby, replica.Finished{})
+	d.next()
+	d.now += hangTimeout / 2
+	d.finish(replica.Probe, replica.Finished{Source: source})
+	d.finish(replica.Configure, replica.Finished{})
+	d.finish(replica.TakeHistory, replica.Finished{})
+	for begin := d.now; d.now < begin+3*time.Second; d.next() { // the archive gets its time
+		d.finish(replica.Probe, replica.Finished{Source: source})
+	}
+	d.finish(replica.Probe, replica.Finished{Source: source})
+	d.finish(replica.Stop, replica.Finished{})
 }

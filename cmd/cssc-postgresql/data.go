@@ -208,7 +208,9 @@ func (i *installation) describeRemains(ctx context.Context, r *record, data *rep
 	c, err := i.control(ctx)
 	isStandby, _ := exists(i.path("standby.signal")) // else they count as a primary's
 	switch {
-	case err != nil, i.isUnfinishedCopy(r), r.IsRewound && len(r.Cleared) == 0:
+	case i.isUnfinishedCopy(r):
+		data.Position.Timeline = r.Timeline
+	case err != nil, r.IsRewound && len(r.Cleared) == 0:
 	case c[systemIdentifierField] != i.SystemIdentifier, i.isOtherCopy(r), len(r.Cleared) > 0:
 		data.KeepReason = cmp.Or(data.KeepReason, "they are not the data that this node has last copied")
 	default:

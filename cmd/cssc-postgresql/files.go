@@ -37,6 +37,8 @@ type record struct {
 	IsRewound bool `json:"rewound,omitempty"`
 	// KeepReason is set with it if the old data must be kept, because a later attempt may no longer see why.
 	KeepReason string `json:"keep_reason,omitempty"`
+	// Timeline is that of the primary with which an unfinished copy has compared the old data.
+	Timeline uint32 `json:"timeline,omitempty"`
 	// IsStandby is set from the start of a standby until this program makes a primary of it.
 	IsStandby bool `json:"standby,omitempty"`
 	// MayRecover is set from an adoption until its server is a primary. Otherwise data with recovery.signal are refused.

@@ -173,6 +173,9 @@ func (s *server) copyData(ctx context.Context, task *replica.Action) error {
 			return err
 		}
 	}
+	if err = changeRecord(func(r *record) { r.Timeline = task.Timeline }); err != nil {
+		return err
+	}
 	if err = s.clear(ctx, slices.Concat(rows...), task.Keep, task.Reason); err != nil {
 		return fmt.Errorf("set the old data aside: %w", err)
 	}

@@ -135,7 +135,7 @@ func (m *Machine) probed(task Action, result Finished) {
 	if plan.Kind != StartStandby && m.follower.obstacle != "" && m.data.State != DataMissing {
 		return
 	}
-	plan.Node, plan.Term = task.Node, task.Term
+	plan.Node, plan.Term, plan.Timeline = task.Node, task.Term, result.Source.Position.Timeline
 	plan.Settings = Settings{Upstream: task.Node, Origin: result.Source.Origin}
 	m.follower.plan = plan
 	if plan.Kind == StartStandby {

@@ -259,6 +259,8 @@ type Action struct {
 	Keep     bool
 	Fork     Position
 	History  History
+	// Timeline is that of Node when it was compared with the data.
+	Timeline uint32
 	// MustBranch makes StartPrimary, or the one after Adopt, begin a new timeline.
 	MustBranch bool
 	// Voter is saved as Data.Voter by StartPrimary and Promote.

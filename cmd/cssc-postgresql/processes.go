@@ -115,12 +115,14 @@ func (b backlog) follow(now backlog) (hasMoved bool) {
 
 // stop makes a fast shutdown, however long that takes, in which the members get the whole log. It kills a server that has done no work
 // for HangTimeout.
-func (s *server) stop(members []string) {
+func (s *server) stop(ctx context.Context, members []string) {
 	if s.process == nil {
 		return
 	}
 	senders := s.optionalSenders(members)
-	defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	go s.terminate(ctx, s.process.Pid, senders)
 	defer s.progress.text.Store(nil)
 	s.disconnect()
 	unsent := sync.OnceValue(s.readBacklog)
@@ -140,12 +142,12 @@ func (s *server) stop(members []string) {
 			text := fmt.Sprintf("the server still computes or waits for its disk or a standby; to end it like a crash, run: kill -KILL %d",
 				s.process.Pid)
 			s.progress.text.Store(&text)
-			s.log.Warn("the shutdown is slow", "state", text)
+			s.log.WarnContext(ctx, "the shutdown is slow", "state", text)
 			_, _ = daemon.SdNotify(false, "STATUS="+text)
 			defer func() { _, _ = daemon.SdNotify(false, "STATUS=") }()
 		}
 	}
-	s.log.Warn("the server does not stop; it does no work, or was killed", "waited", time.Since(begin).Round(time.Second))
+	s.log.WarnContext(ctx, "the server does not stop; it does no work, or was killed", "waited", time.Since(begin).Round(time.Second))
 	s.kill()
 }
 
@@ -171,11 +173,14 @@ func (s *server) endsWithin(limit time.Duration) bool {
 	}
 }
 
-// terminate ends the processes in the first column of the rows.
-func (s *server) terminate(rows [][]string) {
-	for _, row := range rows {
-		if pid, _ := strconv.Atoi(row[0]); pid > 0 {
-			_ = s.owner.do(func() error { return syscall.Kill(pid, syscall.SIGTERM) }) // it may have ended
+// terminate ends the senders in the first column of the rows after consumerTimeout. It repeats that, because one with a full socket
+// blocks while it tells its client, and gives that up only at the next signal.
+func (i *installation) terminate(ctx context.Context, postmaster int, rows [][]string) {
+	for async.Sleep(ctx, consumerTimeout) {
+		for _, row := range rows {
+			if pid, _ := strconv.Atoi(row[0]); pid > 0 && process.Inspect(pid).Parent == postmaster {
+				_ = i.owner.do(func() error { return syscall.Kill(pid, syscall.SIGTERM) }) // it may have ended
+			}
 		}
 	}
 }

@@ -18,7 +18,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.StartPrimary, replica.StartStandby:
 		err = s.start(ctx, task)
 	case replica.Stop:
-		s.stop(task.Nodes)
+		s.stop(ctx, task.Nodes)
 	case replica.StopUnit:
 		err = s.stopUnit(ctx)
 	case replica.Kill:

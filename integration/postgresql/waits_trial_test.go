@@ -94,6 +94,7 @@ func switchOverBesideSilentConsumer(t *testing.T, d *database.Database, master, 
 	receiveLog(t, d, master, "slotless")
 	d.AwaitQuery(master, "select state from pg_stat_replication where application_name = 'pg_receivewal'", "streaming")
 	master.Run(t, "systemctl", "kill", "--signal=STOP", "consumer", "slotless")
+	d.Query(master, "select count(pg_logical_emit_message(true, 'test', repeat('x', 1000))) from generate_series(1, 10000)") // fills their sockets
 	d.AwaitWrites("beside the consumer")
 	master.Run(t, "cssc", "switchover", "--yes")
 	d.Settle("after the switchover")

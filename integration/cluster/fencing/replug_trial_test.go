@@ -34,14 +34,10 @@ func (p *twoNodes) replugBehindBlockedPort(t *testing.T, node *lab.Node) (unbloc
 	}
 }
 
-// TestTrialRepluggedViceWaitsForItsPort
-//
-// Goal: a vice that knows neither a gateway nor a client spares the master while a spanning tree blocks its port. If the master stays
-// silent for longer than that can last, it is replaced.
-// Method: the boards stay within reach of the vice, as on a network of their own.
-func TestTrialRepluggedViceWaitsForItsPort(t *testing.T) {
-	t.Parallel()
-	const lease, blockedTime = 2 * time.Second, 30 * time.Second
+// bootOnSilentNetwork returns a fenced pair whose network for clients has no other machine.
+func bootOnSilentNetwork(t *testing.T) (*twoNodes, harness.Roles) {
+	t.Helper()
+	const lease = 2 * time.Second
 	cluster, boards := lab.NewFencedCluster(t, lab.ClusterConfig{
 		Size: 2, ClientNetwork: true, Mastership: fmt.Sprintf("lease = %q\ntwo_node = \"fence\"\n", lease),
 		More: fmt.Sprintf("[[address]]\nip = \"%s/24\"\n", harness.ClientAddress),
@@ -51,25 +47,43 @@ func TestTrialRepluggedViceWaitsForItsPort(t *testing.T) {
 		p.boards[node] = boards[i]
 	}
 	p.Boot(t)
-	before := p.waitReady()
 
-	unblock := p.replugBehindBlockedPort(t, before.Vice)
-	p.SleepLeases(float64(blockedTime) / float64(lease))
-	if p.powerOffs(before.Master) != 0 {
-		t.Fatal("the vice has powered off the master from behind its blocked port")
-	}
-	unblock()
-	if after := p.waitReady(); after.Term != before.Term || p.powerOffs(before.Master) != 0 {
-		t.Fatalf("got %s leading in term %d, want %s in term %d still", after.Master.Name, after.Term, before.Master.Name, before.Term)
-	}
+	return p, p.waitReady()
+}
 
-	p.replugBehindBlockedPort(t, before.Vice)
-	lab.Eventually(t, election.DoubtDelay+5*lease, "the power-off of a master that stays silent", func() error {
-		if count := p.powerOffs(before.Master); count != 1 {
-			return fmt.Errorf("got %d power-offs", count)
+// TestTrialRepluggedViceWaitsForItsPort
+//
+// Goal: a vice that knows neither a gateway nor a client spares the master while a spanning tree blocks its port. If the master stays
+// silent for longer than that can last, it is replaced.
+// Method: the boards stay within reach of the vice, as on a network of their own. Each case has its own pair, because the first uses up
+// most of the vice's right to take over, and nothing shows when the master has extended that.
+func TestTrialRepluggedViceWaitsForItsPort(t *testing.T) {
+	t.Parallel()
+	t.Run("port-opens", func(t *testing.T) {
+		t.Parallel()
+		const blockedTime = 30 * time.Second
+		p, before := bootOnSilentNetwork(t)
+		unblock := p.replugBehindBlockedPort(t, before.Vice)
+		p.SleepLeases(float64(blockedTime) / float64(p.Lease))
+		if p.powerOffs(before.Master) != 0 {
+			t.Fatal("the vice has powered off the master from behind its blocked port")
 		}
-
-		return nil
+		unblock()
+		if after := p.waitReady(); after.Term != before.Term || p.powerOffs(before.Master) != 0 {
+			t.Fatalf("got %s leading in term %d, want %s in term %d still", after.Master.Name, after.Term, before.Master.Name, before.Term)
+		}
 	})
-	p.WaitRoles(before.Vice)
+	t.Run("master-stays-silent", func(t *testing.T) {
+		t.Parallel()
+		p, before := bootOnSilentNetwork(t)
+		p.replugBehindBlockedPort(t, before.Vice)
+		lab.Eventually(t, election.DoubtDelay+5*p.Lease, "the power-off of a master that stays silent", func() error {
+			if count := p.powerOffs(before.Master); count != 1 {
+				return fmt.Errorf("got %d power-offs", count)
+			}
+
+			return nil
+		})
+		p.WaitRoles(before.Vice)
+	})
 }

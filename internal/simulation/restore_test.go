@@ -167,8 +167,8 @@ func TestStaleNodeNamesTheCopyThatWasLastInSync(t *testing.T) {
 		"nodes=n1,n2 cssc_witness=1 keyring=yes": {"last in sync: n1", "accept-data-loss"},
 	} {
 		text := "settings " + cluster + moved
-		if shown, _ := statusTexts(statusAfter(t, text+"boot n2")); !strings.Contains(shown, c.says) {
-			t.Errorf("%s: want %q in:\n%s", cluster, c.says, shown)
+		if shown, _ := statusTexts(statusAfter(t, text+"boot n2")); !strings.Contains(shown, c.says) || strings.Contains(shown, "the data is on") {
+			t.Errorf("%s: want %q, and no other place for the data, in:\n%s", cluster, c.says, shown)
 		}
 		status := statusAfter(t, text+"failover n1 "+c.advised+"\n+30s boot n2")
 		if shown, _ := statusTexts(status); status.Master != "n1" || strings.Contains(shown, c.says) {

@@ -39,7 +39,10 @@ func replicationProblems(status *levels.Status) []levels.Problem {
 // outOfSyncText says what it means that a node is outside an in-sync set. It has no lag, so that it seldom changes.
 func outOfSyncText(status *levels.Status, view *levels.ReplicationView, replica levels.ReplicaView) string {
 	text := fmt.Sprintf("%s is not in sync for %s, so it is not promoted", replica.Node, view.Component)
-	if members := view.Members(); status.Master == "" && len(members) > 0 {
+	// A node that has discarded its state may have known a later set.
+	node := FindNode(status.Nodes, replica.Node)
+	isRestored := node.ReportedProblem().Kind == levels.ProblemStateDamaged
+	if members := view.Members(); status.Master == "" && len(members) > 0 && !isRestored {
 		text += "; the data is on " + JoinNodes(members, ", ")
 	}
 	if replica.Obstacle != "" {

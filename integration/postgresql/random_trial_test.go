@@ -100,8 +100,10 @@ const backupCommand = "pgbackrest --stanza=main --start-fast --compress-type=lz4
 func setUpArchive(t *testing.T, d *database.Database) *lab.Node {
 	t.Helper()
 	d.Servers[0].Run(t, "install", "-d", "-o", "postgres", "/lab/backup")
-	for _, node := range d.Servers {
+	for _, node := range d.Nodes() { // the witness's machine tests backups
 		node.WriteFile(t, "/etc/pgbackrest.conf", "[global]\nrepo1-path=/lab/backup\n[main]\npg1-path="+d.Data+"\n")
+	}
+	for _, node := range d.Servers {
 		node.Run(t, "sh", "-ec", `set="pg_conftool $0 main set"; $set archive_mode on; $set max_prepared_transactions 100
 			$set archive_command 'sleep 1; pgbackrest --stanza=main --compress-type=lz4 archive-push %p'
 			$set restore_command 'pgbackrest --stanza=main archive-get %f %p'`, d.Version)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/drbd"
+	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 // TestTrialDRBDRestore
@@ -35,6 +36,35 @@ func TestTrialDRBDLostState(t *testing.T) {
 	master.Await(t, "cssc failover --last-resort --yes")
 	c.AwaitWrites("after the last resort", master)
 	master.Await(t, "grep 'ds:UpToDate/Inconsistent' /proc/drbd")
+}
+
+// TestTrialDRBDKeptCopy
+//
+// Goal: after each node has served alone, the standby's copy stays until an operator gives it up, and can be saved as cssc-drbd(8) says.
+// Method: the first node serves by the last resort, and so knows nothing of the loss that was accepted on the second.
+func TestTrialDRBDKeptCopy(t *testing.T) {
+	c := drbd.New(t, drbd.Config{})
+	plot{"TwoHistories", (*story).twoHistories}.run(t, c)
+}
+
+func (s *story) twoHistories() {
+	const onlyCopy = "written-by-the-standby-alone"
+	s.strand()
+	s.standby.Run(s.t, "cssc failover --accept-data-loss --yes")
+	s.AwaitWrites("after the accepted loss", s.standby)
+	s.standby.Run(s.t, "echo "+onlyCopy+" >"+drbd.Mount+"/only && sync")
+	s.Witness.PowerCut(s.t)
+	s.standby.Kill()
+	s.Writer.Forget()
+	s.master.PowerOn(s.t)
+	s.master.Await(s.t, "cssc failover --last-resort --yes")
+	s.AwaitWrites("after the last resort", s.master)
+	s.standby.PowerOn(s.t)
+	const mark = "/var/lib/cssc-drbd/" + drbd.Name + ".unshared"
+	s.master.Await(s.t, "cssc status | grep 'its disk is kept.*rm "+mark+"'")
+	s.standby.Run(s.t, "systemctl stop "+adapterUnit+" && cp "+lab.DataDiskPath+" /run/data.img && systemctl start "+adapterUnit)
+	s.standby.Run(s.t, "grep -q "+onlyCopy+" /run/data.img && rm /run/data.img "+mark)
+	s.Witness.Boot(s.t)
 }
 
 // rollBackStandby leaves the standby off. Its snapshot lacks some writes, and saves of the agent by which the others notice it.

@@ -44,7 +44,7 @@ func TestTrialSharedDiskPage(t *testing.T) {
 // TestTrialHolderIsPoweredOff
 //
 // Goal: the next master powers off an unreachable holder whose mount is busy, and mounts only after a confirmation.
-// Method: fence_ipmilan and a simulated board, which is dead at first.
+// Method: fence_ipmilan and a simulated board, which is dead at first. The first elected node then lets the other one try.
 func TestTrialHolderIsPoweredOff(t *testing.T) {
 	t.Parallel()
 	c, boards := lab.NewFencedCluster(t, lab.ClusterConfig{Size: 3, Mastership: "require_stopped = true\nlease = \"5s\"\n"})
@@ -52,18 +52,28 @@ func TestTrialHolderIsPoweredOff(t *testing.T) {
 		harness.NodeOf(t, node).InstallUnit(fixture.BusyMount, "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n[Install]\nWantedBy=cssc-master-0.target\n")
 	}
 	c.Boot(t)
-	n1, n2 := c.Members()[0], c.Members()[1]
+	n1, n2, n3 := c.Members()[0], c.Members()[1], c.Members()[2]
+	awaitOnEither := func(what, script string) {
+		lab.Eventually(t, vmLimit, what, func() error {
+			if tryScript(n2, script) == nil {
+				return nil
+			}
+
+			return tryScript(n3, script)
+		})
+	}
 	harness.AwaitSuccess(t, n1, "findmnt /srv/data && cssc status --check")
 	fixture.OccupyMount((&harness.Cluster{Cluster: c, T: t}), n1)
 	boards[0].Hang(t)
 	c.Isolate(t, n1)
-	lab.Eventually(t, vmLimit, "a failed power-off", func() error { return tryScript(n2, "cssc status --json | grep 'power-off has failed'") })
+	awaitOnEither("a failed power-off", "cssc status --json | grep 'power-off has failed'")
 	harness.Shell(t, n1, "findmnt /srv/data")
 	harness.Shell(t, n2, "! findmnt /srv/data")
+	harness.Shell(t, n3, "! findmnt /srv/data")
 	boards[0].Recover(t)
-	lab.Eventually(t, vmLimit, "the mount on n2", func() error { return tryScript(n2, "findmnt /srv/data") })
+	awaitOnEither("the mount", "findmnt /srv/data")
 	if events := boards[0].Events(); len(events) == 0 || events[0].IsOn {
-		t.Fatalf("n2 has mounted after these events of the board of n1: %v", events)
+		t.Fatalf("the next master has mounted after these events of the board of n1: %v", events)
 	}
 	lab.Eventually(t, vmLimit, "n1 is switched on again", func() error {
 		if events := boards[0].Events(); !events[len(events)-1].IsOn || !n1.Running() {

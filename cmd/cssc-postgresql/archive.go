@@ -117,7 +117,8 @@ func (i *installation) markArchived(name string) error {
 }
 
 // queueForgottenLog gives the archiver the complete files of a primary's timeline that have no status. A crash can lose that, and the
-// server would notice only when it recycles the file. The archive would have a gap until then.
+// server would notice only when it recycles the file. The archive would have a gap until then. The history file has no status if the
+// timeline is older than the archive, and a restore cannot select the timeline without it.
 func (s *server) queueForgottenLog(ctx context.Context) error {
 	if s.hasQueuedLog || !s.risks.archive.IsOn {
 		return nil
@@ -137,7 +138,8 @@ func (i *installation) queueBefore(current string) error {
 	files, err := listData(i.path("pg_wal"))
 	for _, file := range files {
 		name := file.Name()
-		isComplete := isSegment(name) && name < current && name[:timelineDigits] == current[:timelineDigits]
+		isComplete := isSegment(name) && name < current && name[:timelineDigits] == current[:timelineDigits] ||
+			name == current[:timelineDigits]+".history"
 		if isComplete && !mayExist(i.archiveStatus(name+".ready")) && !mayExist(i.archiveStatus(name+".done")) {
 			err = errors.Join(err, os.WriteFile(i.archiveStatus(name+".ready"), nil, privateMode))
 		}

@@ -252,6 +252,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 		return sample, err
 	}
 	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t", Note: s.risks.note}
+	sample.UnreadFor = s.testReads(ctx)
 	sample.IsOutdated = s.auditor.result.Load().outdated == s.process.Pid
 	if !sample.IsPrimary {
 		sample.NeedsRestart, sample.IsBlocked = row[4] == "paused" && s.needsHigherLimits(ctx), row[5] == "t"
@@ -265,7 +266,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 
 		return sample, err
 	}
-	sample.Note, sample.UnreadFor = joinNotes(s.primaryLosses(), sample.Note), s.testReads(ctx)
+	sample.Note = joinNotes(s.primaryLosses(), sample.Note)
 	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
 	sample.Archive.IsBusy, sample.IsWaiting, sample.AwaitsNobody = row[6] == "t", row[8] == "t", row[9] == "t"
 	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {

@@ -215,7 +215,8 @@ func TestTrialPostgreSQLTablespaceOnADeadDisk(t *testing.T) {
 	}
 	d.Query(master, "create tablespace space location '/srv/space'")
 	d.Query(master, "create table spaced tablespace space as select 7")
-	playCasesOn(t, d, databaseCase{"takeover", stallTables}, databaseCase{"no-successor", stallTablesOfLonePrimary})
+	playCasesOn(t, d, databaseCase{"takeover", stallTables}, databaseCase{"no-successor", stallTablesOfLonePrimary},
+		databaseCase{"standby", stallTablesOfStandby})
 }
 
 // stallTables keeps the clients out, because their writes could reveal the fault by chance.
@@ -249,4 +250,12 @@ func stallTablesOfLonePrimary(t *testing.T, d *database.Database, master, vice *
 	if d.AwaitWrites("after the stall"); d.Query(master, startTime) != started {
 		t.Error("the server has restarted")
 	}
+}
+
+func stallTablesOfStandby(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	defer vice.HealVolume()
+	vice.StopVolume()
+	awaitBadStatus(t, master, "read its tables")
+	requireRefusal(t, master, "cssc switchover --yes", vice.Name)
+	d.AwaitWrites("beside the standby's stalled disk")
 }

@@ -69,6 +69,8 @@ func (m *Machine) defect() string {
 		return m.server.fault
 	case m.server != nil && m.server.delay != "" && !m.leads():
 		return m.server.delay
+	case m.server != nil && m.server.sample != nil && m.server.sample.UnreadFor >= m.config.HangTimeout && !m.leads():
+		return "the standby has not been able to read its tables for " + m.config.HangTimeout.String() + "; see: journalctl -k"
 	case m.leads() && m.leader.term == m.view.Term && !m.isMember(m.view.Self) && m.now >= m.leader.since+viewDelay:
 		if len(m.view.Members) == 0 {
 			return advice.NoSetForPrimary

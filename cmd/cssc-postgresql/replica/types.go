@@ -138,7 +138,7 @@ type Sample struct {
 	IsShortOfSpace bool
 	// IsWaiting means that a process of a primary waits for the disk, or for an internal lock.
 	IsWaiting bool
-	// UnreadFor is for how long a file system with tables of a primary has answered no read.
+	// UnreadFor is for how long a file system with tables has answered no read.
 	UnreadFor time.Duration
 	// AwaitsNobody means that commits still wait for a standby, although none is required. Only the checkpointer releases them, and not
 	// while it waits for the disk. A heartbeat waits for no standby, so it does not show that.

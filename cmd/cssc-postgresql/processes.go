@@ -15,6 +15,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/prometheus/procfs"
 
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/linux/process"
@@ -170,6 +171,24 @@ func (s *server) endsWithin(limit time.Duration) bool {
 		return true
 	case <-time.After(limit):
 		return false
+	}
+}
+
+// stopStandby also waits until an asynchronous primary has removed this node from the set, because the node's shutdown may take the
+// majority for that away. It would then count as in sync without the primary's last commits.
+func (s *server) stopStandby(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.HangTimeout)
+	defer cancel()
+	isStreaming := false
+	if s.process != nil && s.Mode == replica.Asynchronous {
+		asking, cancel := context.WithTimeout(ctx, probeTimeout)
+		if s.connect(asking) == nil {
+			_, _, isStreaming = s.localPosition(asking)
+		}
+		cancel()
+	}
+	for s.stop(ctx, nil); isStreaming && async.Sleep(ctx, consumerTimeout/10); {
+		isStreaming, _ = s.agent.IsInSync(ctx) // without an answer, nobody can remove it
 	}
 }
 

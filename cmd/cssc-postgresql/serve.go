@@ -161,7 +161,7 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 	if s.awaitWorkers() {
 		s.handOver(context.WithoutCancel(ctx))
-		s.server.stop(ctx, nil)
+		s.server.stopStandby(context.WithoutCancel(ctx))
 	}
 }
 

@@ -203,7 +203,7 @@ differ.
 *The master shuts down, or its unit is stopped*
 	The primary sends its whole log to the standbys in the set, however slow the link is. One that has not confirmed the end 5 s after
 	that leaves the set, so it is not promoted. This holds in every mode. If an asynchronous primary is killed in such a stop, all standbys
-	leave the set, because none is known to have its last commits.
+	leave the set, because none is known to have its last commits. An asynchronous standby that stops first waits until it has left the set.
 
 *The primary crashes*
 	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over. Each failover interrupts

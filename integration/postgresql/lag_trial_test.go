@@ -34,6 +34,27 @@ func TestTrialPostgreSQLAsynchronousReboot(t *testing.T) {
 	)
 }
 
+// TestTrialPostgreSQLAsynchronousPoweroffOfAll
+//
+// Goal: a plain poweroff of all machines at once loses no row, although the standby stops first and boots first.
+func TestTrialPostgreSQLAsynchronousPoweroffOfAll(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{Suite: lab.Bookworm, HasWitness: true, Options: asynchronous})
+	master, vice := d.Settle("at the beginning")
+	witness := d.Nodes()[2]
+	for _, node := range []*lab.Node{vice, witness, master} {
+		_, _, _ = node.Exec("systemctl", "poweroff") // the node may end first
+	}
+	for _, node := range d.Nodes() {
+		node.WaitExitWithin(t, harness.SettleLimit)
+	}
+	witness.Boot(t)
+	vice.Boot(t)
+	harness.AwaitSuccess(t, vice, "cssc status | grep 'not in sync' || su postgres -c \"psql -XAtc 'select pg_is_in_recovery()'\" | grep f")
+	master.Boot(t)
+	d.Settle("after the boot")
+}
+
 // TestTrialPostgreSQLAsynchronousSuccessor
 //
 // Goal: a standby that stays behind another one is not promoted, also while its lag is below max_lag.

@@ -330,8 +330,14 @@ func (i *installation) barrier(ctx context.Context, settings replica.Settings) (
 }
 
 // promote does what pg_ctl does, which needs no session.
-func (s *server) promote(ctx context.Context, followers []string) error {
-	if _, err := s.execute(ctx, fmt.Sprintf(reserveStatement, slotList(followers))); err != nil {
+// promote lets a standby that may lack commits take them from the archive first.
+func (s *server) promote(ctx context.Context, task *replica.Action) error {
+	if task.MayLackCommits && s.archiveContinuesLog(ctx) {
+		if err := s.limitRestore(allSegments); err != nil {
+			s.log.WarnContext(ctx, "cannot replay the archive before the promotion", "error", err)
+		}
+	}
+	if _, err := s.execute(ctx, fmt.Sprintf(reserveStatement, slotList(task.Nodes))); err != nil {
 		s.log.WarnContext(ctx, "cannot keep the log for the other nodes, so they may need a new copy", "error", err)
 	}
 	if err := s.reserveTimelines(ctx); err != nil {

@@ -19,8 +19,8 @@ import (
 const (
 	probeTimeout = 5 * time.Second
 
-	oldestQuery = `select min(substr(name, 9)), pg_size_bytes(current_setting('wal_segment_size'))
-  from pg_ls_dir('pg_wal', true, false) name where name ~ '^[0-9A-F]{24}$'`
+	segmentsQuery = `select distinct substr(name, 9) collate "C", pg_size_bytes(current_setting('wal_segment_size'))
+  from pg_ls_dir('pg_wal', true, false) name where name ~ '^[0-9A-F]{24}$' order by 1 desc`
 )
 
 var errOtherDatabase = errors.New("it is another database")
@@ -106,17 +106,36 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 	if err := cmp.Or(s.readSource(ctx, node, &source), s.includeSwitch(ctx, node, &source)); err != nil {
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
-	switch {
-	case isStreaming || s.waits != nil && s.runningServer() != 0: // under a lock, each further question would keep one of max_wal_senders
-	case source.Local.Timeline == 0:
+	if isStreaming || s.waits != nil && s.runningServer() != 0 { // under a lock, each further question would keep one of max_wal_senders
+		return source, nil
+	}
+	if source.Local.Timeline == 0 {
 		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.rewindObstacle(ctx))
-	default:
-		if rows, err := s.askRemote(ctx, node, oldestQuery); err == nil && len(rows) == 1 {
-			source.Oldest = segmentStart(rows[0][0], rows[0][1])
+	}
+	rows, _ := s.askRemote(ctx, node, segmentsQuery) // Oldest stays unknown
+	var name string
+	if name, source.Oldest = oldestSegment(rows, source.Position.LSN); name == "" {
+		return source, nil
+	}
+
+	return source, s.limitRestore(name)
+}
+
+// oldestSegment returns the file from which the primary has its log without a gap, from the rows of segmentsQuery. An older file may be
+// left, because it has waited for the archive.
+func oldestSegment(rows [][]string, position replica.LSN) (name string, start replica.LSN) {
+	for _, row := range rows {
+		size, _ := strconv.ParseUint(row[1], 10, 64) // segmentStart rejects it too
+		switch at := segmentStart(row[0], row[1]); {
+		case at > position: // prepared for later use
+		case at == 0, name != "" && at+replica.LSN(size) != start:
+			return name, start
+		default:
+			name, start = row[0], at
 		}
 	}
 
-	return source, nil
+	return name, start
 }
 
 // includeSwitch keeps a standby from seeming to be ahead of its primary. Once it has replayed a switch of the WAL segment, its position is

@@ -46,8 +46,8 @@ type server struct {
 
 	// configuredValues are the settings of the user's files that this program needs, as of the last start.
 	configuredValues map[string]string
-	// restoreScript is the text of restoreScriptPath.
-	restoreScript string
+	// restore is the rule in restoreScriptPath.
+	restore restoreRule
 	// limits are the values of matchedSettings with which the standby runs.
 	limits   map[string]int
 	settings replica.Settings
@@ -197,7 +197,7 @@ func (s *server) wait(ctx context.Context, command *exec.Cmd, abandon <-chan str
 
 // prepareData returns the arguments that the data need.
 func (s *server) prepareData(ctx context.Context, task *replica.Action) (args []string, err error) {
-	if err = errors.Join(s.dropFutureTwoPhaseFiles(ctx), s.writeRestoreScript(s.configuredValues["restore_command"])); err != nil {
+	if err = errors.Join(s.dropFutureTwoPhaseFiles(ctx), s.setRestoreRule(restoreRule{command: s.configuredValues["restore_command"]})); err != nil {
 		return nil, err
 	}
 	if s.isRecovering = false; task.Kind == replica.StartStandby {

@@ -28,7 +28,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.Configure:
 		watch(func(ctx context.Context) error { return s.configure(ctx, task.Settings) })
 	case replica.Promote:
-		watch(func(ctx context.Context) error { return s.promote(ctx, task.Nodes) })
+		watch(func(ctx context.Context) error { return s.promote(ctx, task) })
 	case replica.EndReaders:
 		watch(s.endReaders)
 	case replica.FreeLog:

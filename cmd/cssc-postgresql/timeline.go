@@ -15,7 +15,7 @@ import (
 )
 
 // A standby follows the highest timeline of which it finds a history file. Anybody who restores a backup can add one to the archive. So
-// the server gets none from there, and finds only those of the cluster's primaries in pg_wal. It takes their log from the archive as usual.
+// the server gets none from there, and finds only those of the cluster's primaries in pg_wal.
 
 const (
 	// branchMark tells this program's recovery.signal from that of a restore.
@@ -23,42 +23,7 @@ const (
 	// placeholder is the history file of a timeline that is not the cluster's. It names no parent, so no server can follow it. The
 	// server counts up to the first missing file, both to find the highest timeline and to choose the next one.
 	placeholder = "# Written by cssc-postgresql(8): this number is taken, but not by an ancestor of these data.\n"
-
-	// restoreScriptPath runs the user's restore_command for the values of %f, %p and %r. A reload changes the script, because only the
-	// command line overrides ALTER SYSTEM.
-	restoreScriptPath = runDirectory + "/restore_command"
-	restoreOnlyLog    = "restore_command=case %f in *.history) exit 1 ;; esac; set -- %f %p %r; . " + restoreScriptPath
-	noRestore         = "exit 1\n"
 )
-
-// restoreScript replaces the placeholders as the server does, also between quotes.
-func restoreScript(command string) string {
-	if command == "" {
-		return noRestore
-	}
-
-	return "eval '" + strings.NewReplacer("'", `'\''`, "%f", `'"$1"'`, "%p", `'"$2"'`, "%r", `'"$3"'`, "%%", "%").Replace(command) + "'\n"
-}
-
-// loadRestoreCommand updates the script. It returns errInvalidSettings if the user's files have an error.
-func (s *server) loadRestoreCommand(ctx context.Context) error {
-	command, err := s.configured(ctx, "restore_command")
-	if err != nil {
-		return err
-	}
-
-	return s.writeRestoreScript(command)
-}
-
-func (s *server) writeRestoreScript(command string) (err error) {
-	if text := restoreScript(command); text != s.restoreScript {
-		if err = s.writeSecret(restoreScriptPath, text); err == nil {
-			s.restoreScript = text
-		}
-	}
-
-	return err
-}
 
 func historyName(timeline uint32) string { return fmt.Sprintf("pg_wal/%08X.history", timeline) }
 
@@ -94,7 +59,7 @@ func (i *installation) knownTimelines() ([]uint32, error) {
 
 // reserveTimelines makes the next timeline one that the archive does not have.
 func (s *server) reserveTimelines(ctx context.Context) error {
-	if s.restoreScript == noRestore {
+	if s.restore.command == "" {
 		return nil
 	}
 	c, err := s.control(ctx)
@@ -102,7 +67,7 @@ func (s *server) reserveTimelines(ctx context.Context) error {
 		if s.historyOf(timeline) != "" {
 			continue
 		}
-		if isTaken, err := s.isArchived(ctx, timeline); !isTaken {
+		if _, isTaken, err := s.fetchArchived(ctx, strings.TrimPrefix(historyName(timeline), "pg_wal/")); !isTaken {
 			return err
 		}
 		s.log.InfoContext(ctx, "skip a timeline that the archive has", "timeline", timeline)
@@ -110,24 +75,6 @@ func (s *server) reserveTimelines(ctx context.Context) error {
 	}
 
 	return err
-}
-
-// isArchived takes a failure of restore_command for a missing file, as the server does.
-func (s *server) isArchived(ctx context.Context, timeline uint32) (bool, error) {
-	const target, noRestartPoint = "pg_wal/cssc_history", "000000000000000000000000"
-	name := strings.TrimPrefix(historyName(timeline), "pg_wal/")
-	remove := func() error { return s.owner.do(func() error { return os.Remove(s.path(target)) }) }
-	command := s.owner.command(ctx, "/bin/sh", restoreScriptPath, name, target, noRestartPoint)
-	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
-	if err := s.addEnvironment(command); err != nil {
-		return false, err
-	}
-	_ = remove() // an interrupted attempt may have left it
-	if failure := errors.Join(command.Run(), remove()); ctx.Err() == nil {
-		return failure == nil, nil
-	}
-
-	return false, fmt.Errorf("restore_command for %s: %w", name, ctx.Err())
 }
 
 // dropReservations removes what an interrupted promotion has left. A standby does not start below a placeholder.

@@ -9,10 +9,21 @@ import (
 
 func TestRestoreScriptReplacesLikeTheServer(t *testing.T) {
 	t.Parallel()
-	script := restoreScript(`printf '%%s|' '%f' "%p" %r 'it'\''s' %%f`)
+	script := restoreRule{`printf '%%s|' '%f' "%p" %r 'it'\''s' %%f`, "z"}.script()
 	text, err := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", "name", "pg_wal/file", "first").Output()
 	if want := "name|pg_wal/file|first|it's|%f|"; string(text) != want || err != nil {
 		t.Errorf("got %q and %v, want %q", text, err, want)
+	}
+}
+
+func TestRestoreScriptObeysItsLimit(t *testing.T) {
+	t.Parallel()
+	for limit, isAllowed := range map[string]bool{"": false, "0000000100000009": false, "000000010000000A": true, allSegments: true} {
+		script := restoreRule{"true", limit}.script()
+		err := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", "000000FF0000000100000009", "file", "first").Run()
+		if (err == nil) != isAllowed {
+			t.Errorf("below %q: got %v, want it allowed: %t", limit, err, isAllowed)
+		}
 	}
 }
 
@@ -25,5 +36,16 @@ func TestAncestorHistoryIsTheOriginalFile(t *testing.T) {
 		if got := ancestorHistory(history, timeline); got != want {
 			t.Errorf("timeline %d has %q, want %q", timeline, got, want)
 		}
+	}
+}
+
+func TestOldestSegmentIgnoresFilesBeforeAGap(t *testing.T) {
+	t.Parallel()
+	var rows [][]string
+	for _, name := range []string{"0000000100000005", "0000000100000001", "0000000100000000", "00000000000000FF", "0000000000000002"} {
+		rows = append(rows, []string{name, "16777216"})
+	}
+	if name, start := oldestSegment(rows, 0x101000028); name != "00000000000000FF" || start != 0xFF000000 {
+		t.Errorf("got %s at %X", name, start)
 	}
 }

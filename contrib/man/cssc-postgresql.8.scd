@@ -292,7 +292,9 @@ and a switchover to that node is refused.
   up the shutdown, and so the clients, for 15 s.
 - The program cannot suspend an archive_library, or a command that was set with ALTER SYSTEM. A switchover then waits for all files. If a
   library hangs for 15 s, its remaining files are not archived.
-- A standby restores the log of its own timeline and of the primary's, and follows no other timeline of the archive.
+- A standby follows no timeline of the archive other than its own and the primary's. It restores only files that its primary no longer has,
+  because a copy of the database may have archived another log under the same name. Before an asynchronous failover or an accepted loss
+  it also replays what the archive has beyond its own log, if that continues the log.
 - Each promotion begins a timeline, and so do *--accept-data-loss* and *adopt*, after which you need a new backup. Set restore_command,
   which tells the primary the numbers that the archive has. Otherwise, or while the archive is unreachable, it may reuse one, and archiving
   fails. That command must not hang.

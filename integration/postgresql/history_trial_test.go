@@ -67,9 +67,9 @@ func shareArchive(t *testing.T, d *database.Database) {
 	}
 }
 
-// tryBackup restores a new backup with the primary's archive settings: on the third machine, or else beside the primary. It stops that
-// server when the archive has a file of its timeline, and returns the number of that.
-func tryBackup(t *testing.T, d *database.Database, primary *lab.Node) int {
+// startBackup starts a new backup with the primary's archive settings: on the third machine, or else beside the primary. The files are
+// created in it first. run runs a script there as its owner, and end stops the server and removes its data.
+func startBackup(t *testing.T, d *database.Database, primary *lab.Node, files string) (run func(string) string, end func(mode string)) {
 	t.Helper()
 	const data = "/lab/restored"
 	settings := primary.Run(t, "grep", "-E", "^(archive_|restore_command|max_prepared_transactions)", settingsFile(d, "postgresql.conf"))
@@ -78,28 +78,38 @@ func tryBackup(t *testing.T, d *database.Database, primary *lab.Node) int {
 			"PATH=/usr/lib/postgresql/"+d.Version+"/bin:/usr/bin", "PGDATA="+data, "PGBACKREST_PG1_PATH="+data, "sh", "-ec", script, settings))
 	}
 	primary.Run(t, "install", "-d", "-o", "postgres", "-m", "700", data)
-	asOwner(primary, `pg_basebackup -D . --checkpoint=fast --no-sync --no-manifest; touch recovery.signal pg_ident.conf
+	asOwner(primary, `pg_basebackup -D . --checkpoint=fast --no-sync --no-manifest; touch pg_ident.conf `+files+`
 		printf '%s\n' "$0" 'port = 5499' "listen_addresses = ''" 'fsync = off' 'recovery_target_timeline = current' >postgresql.conf
 		echo local all postgres peer >pg_hba.conf`)
 	third := d.Nodes()[2]
 	if !third.Running() {
 		third = primary
 	}
+	asOwner(third, "pg_ctl -l log start || { cat log; false; }")
+
+	return func(script string) string { return asOwner(third, script) }, func(mode string) {
+		asOwner(third, "pg_ctl stop -m "+mode)
+		third.Run(t, "rm", "-r", data)
+	}
+}
+
+// tryBackup restores a backup. It stops that server when the archive has a file of its timeline, and returns the number of that.
+func tryBackup(t *testing.T, d *database.Database, primary *lab.Node) int {
+	t.Helper()
+	run, end := startBackup(t, d, primary, "recovery.signal")
 	await := func(condition string) {
 		lab.Eventually(t, harness.SettleLimit, condition+" in the restored backup", func() error {
-			if asOwner(third, `psql -XAt -p 5499 -c "select `+condition+`"`) != "t" {
-				return errors.New(asOwner(third, "tail log"))
+			if run(`psql -XAt -p 5499 -c "select `+condition+`"`) != "t" {
+				return errors.New(run("tail log"))
 			}
 
 			return nil
 		})
 	}
-	asOwner(third, "pg_ctl -l log start || { cat log; false; }")
 	await("not pg_is_in_recovery()")
-	name := asOwner(third, `psql -XAt -p 5499 -c "`+switchSegment+`"`)
+	name := run(`psql -XAt -p 5499 -c "`+switchSegment+`"`)
 	await("last_archived_wal >= '" + name + "' from pg_stat_archiver")
-	asOwner(third, "pg_ctl stop -m immediate")
-	third.Run(t, "rm", "-r", data)
+	end("immediate")
 	t.Logf("a restored backup has archived %s", name)
 
 	return timelineIn(t, name)

@@ -23,6 +23,8 @@ type follower struct {
 	// replayed is the position of the last sample, which has not changed since replayedAt.
 	replayed   LSN
 	replayedAt time.Duration
+	// hadGap is that of the last answer. The standby may use the archive only from the first such answer on.
+	hadGap bool
 	// hasRewound and hasCopied are set until the node is in sync again, so that a repair that does not help is not repeated.
 	hasRewound, hasCopied       bool
 	failedStarts, failedRewinds int
@@ -127,6 +129,10 @@ func (m *Machine) probed(task Action, result Finished) {
 		m.follower.failedStarts = 0
 	}
 	m.follower.obstacle = result.Source.Obstacle
+	if result.Source.hasGap() && !m.follower.hadGap {
+		m.follower.replayedAt = m.now
+	}
+	m.follower.hadGap = result.Source.hasGap()
 	plan := m.compare(&result.Source)
 	isStarting := m.server != nil && result.Source.Local.Timeline == 0 && m.now < m.server.busySince+m.config.HangTimeout
 	if plan.Kind == Copy && !plan.Keep && isStarting { // its answer may allow a rewind
@@ -166,13 +172,16 @@ func (m *Machine) compare(source *Source) Action {
 	}
 }
 
+func (s *Source) hasGap() bool {
+	return s.Local.Timeline != 0 && max(s.Local.LSN, s.Received) < s.Oldest
+}
+
 // compareAncestor decides for a standby that has replayed nothing which the source lacks.
 func (m *Machine) compareAncestor(source *Source) Action {
-	hasGap := source.Local.Timeline != 0 && max(source.Local.LSN, source.Received) < source.Oldest
 	history := historyToTake(source)
 	awaitsHistory := history.Timeline != 0 && m.server != nil && history != m.server.history // without it, the archive cannot help
 	switch {
-	case hasGap && !awaitsHistory && m.now-m.follower.replayedAt >= gapDelay:
+	case source.hasGap() && !awaitsHistory && m.now-m.follower.replayedAt >= gapDelay:
 		return Action{Kind: Copy, Reason: "the primary no longer has the log that this node needs"}
 	case m.isDamaged():
 		return m.replace(source, "the standby does not start")

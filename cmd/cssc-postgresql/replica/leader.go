@@ -226,7 +226,8 @@ func (m *Machine) promote() {
 		return
 	}
 	m.server.mayBePrimary, m.server.busySince = true, m.now
-	m.run(Action{Kind: Promote, Nodes: m.leader.formerMembers})
+	mayLack := m.data.Origin.IsAsynchronous || m.data.Origin.Overrides != m.view.Overrides
+	m.run(Action{Kind: Promote, Nodes: m.leader.formerMembers, MayLackCommits: mayLack})
 }
 
 func (m *Machine) remove(nodes []string, reason string) {

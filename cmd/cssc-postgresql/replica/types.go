@@ -261,6 +261,8 @@ type Action struct {
 	History  History
 	// Timeline is that of Node when it was compared with the data.
 	Timeline uint32
+	// MayLackCommits tells Promote that the last primary has not waited for this standby.
+	MayLackCommits bool
 	// MustBranch makes StartPrimary, or the one after Adopt, begin a new timeline.
 	MustBranch bool
 	// Voter is saved as Data.Voter by StartPrimary and Promote.

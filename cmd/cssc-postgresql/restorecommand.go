@@ -1,0 +1,108 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// A standby prefers a file of the archive to its own, and replaces that. But a copy of the database that somebody has started with the same
+// archive_command can store another log under the name of the cluster's. So a standby restores only files that its primary no longer has.
+
+const (
+	// restoreScriptPath runs the user's restore_command for the values of %f, %p and %r. A reload changes the script, because only the
+	// command line overrides ALTER SYSTEM.
+	restoreScriptPath = runDirectory + "/restore_command"
+	restoreOnlyLog    = "restore_command=case %f in *.history) exit 1 ;; esac; set -- %f %p %r; . " + restoreScriptPath
+	// allSegments is above every name.
+	allSegments = "G"
+)
+
+// restoreRule says which log files the server may restore, and how.
+type restoreRule struct {
+	command string
+	// limit is the first file that it must not restore, without the timeline. The empty one allows none.
+	limit string
+}
+
+// script replaces the placeholders as the server does, also between quotes. A fourth argument lifts the limit.
+func (r restoreRule) script() string {
+	if r.command == "" {
+		return "exit 1\n"
+	}
+	command := strings.NewReplacer("'", `'\''`, "%f", `'"$1"'`, "%p", `'"$2"'`, "%r", `'"$3"'`, "%%", "%").Replace(r.command)
+
+	return `test $# = 4 || test "${1#????????}" \< '` + r.limit + "' || exit 1\neval '" + command + "'\n"
+}
+
+// loadRestoreCommand updates the script. It returns errInvalidSettings if the user's files have an error.
+func (s *server) loadRestoreCommand(ctx context.Context) error {
+	command, err := s.configured(ctx, "restore_command")
+	if err != nil {
+		return err
+	}
+
+	return s.setRestoreRule(restoreRule{command, s.restore.limit})
+}
+
+func (s *server) limitRestore(limit string) error {
+	if limit == s.restore.limit {
+		return nil
+	}
+
+	return s.setRestoreRule(restoreRule{s.restore.command, limit})
+}
+
+func (s *server) setRestoreRule(rule restoreRule) error {
+	err := s.writeSecret(restoreScriptPath, rule.script())
+	if err == nil {
+		s.restore = rule
+	}
+
+	return err
+}
+
+// fetchArchived takes a failure of restore_command for a missing file, as the server does.
+func (s *server) fetchArchived(ctx context.Context, name string) (content []byte, exists bool, _ error) {
+	const target, noRestartPoint = "pg_wal/cssc_fetched", "000000000000000000000000"
+	remove := func() error { return s.owner.do(func() error { return os.Remove(s.path(target)) }) }
+	command := s.owner.command(ctx, "/bin/sh", restoreScriptPath, name, target, noRestartPoint, "unlimited")
+	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
+	if err := s.addEnvironment(command); err != nil {
+		return nil, false, err
+	}
+	_ = remove() // an interrupted attempt may have left it
+	failure := command.Run()
+	content = s.readFile(target)
+	if failure = errors.Join(failure, remove()); ctx.Err() == nil {
+		return content, failure == nil, nil
+	}
+
+	return nil, false, fmt.Errorf("restore_command for %s: %w", name, ctx.Err())
+}
+
+// archiveContinuesLog reports whether the archive's version of the standby's last file begins with all that the standby has of it.
+func (s *server) archiveContinuesLog(ctx context.Context) bool {
+	const halfBits = 32
+	local, received, _ := s.localPosition(ctx)
+	c, _ := s.control(ctx) // there is no size then
+	size, _ := strconv.ParseUint(c["Bytes per WAL segment"], 10, 64)
+	end := uint64(max(local.LSN, received))
+	if local.Timeline == 0 || size == 0 || s.restore.command == "" {
+		return false
+	}
+	nextRecord := s.tool(ctx, "pg_waldump", "--quiet", "--limit=1", "--path", s.path("pg_wal"), fmt.Sprint("--timeline=", local.Timeline),
+		fmt.Sprintf("--start=%X/%X", end>>halfBits, uint32(end)))
+	if nextRecord.Run() == nil { // after a start, the replay has yet to find the end
+		return false
+	}
+	name, length := fmt.Sprintf("%08X%08X%08X", local.Timeline, (end-1)>>halfBits, uint64(uint32(end-1))/size), (end-1)%size+1
+	archived, exists, _ := s.fetchArchived(ctx, name)
+	own := s.readFile("pg_wal/" + name)
+
+	return exists && uint64(len(own)) >= length && bytes.HasPrefix(archived, own[:length])
+}

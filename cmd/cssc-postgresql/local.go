@@ -329,8 +329,7 @@ func (i *installation) barrier(ctx context.Context, settings replica.Settings) (
 	return parseLSN(row[0]), nil
 }
 
-// promote does what pg_ctl does, which needs no session.
-// promote lets a standby that may lack commits take them from the archive first.
+// promote does what pg_ctl does, which needs no session. A standby that may lack commits takes them from the archive first.
 func (s *server) promote(ctx context.Context, task *replica.Action) error {
 	if task.MayLackCommits && s.archiveContinuesLog(ctx) {
 		if err := s.limitRestore(allSegments); err != nil {
@@ -373,7 +372,7 @@ func (s *server) maintain(ctx context.Context, peers []string) error {
 	s.refreshUserFiles(ctx)
 
 	return errors.Join(s.dropUnusedSlots(ctx, peers), s.queueForgottenLog(ctx),
-		changeRecord(func(r *record) { r.MayRecover, r.MustBranch = false, false }))
+		changeRecord(func(r *record) { r.MayRecover, r.MustBranch, r.IsStandby = false, false, false })) // recordPrimary may have failed
 }
 
 // scramVerifier returns the form in which the server stores a password (RFC 5803), so that no statement contains the password.

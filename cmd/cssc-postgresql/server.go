@@ -197,7 +197,8 @@ func (s *server) wait(ctx context.Context, command *exec.Cmd, abandon <-chan str
 
 // prepareData returns the arguments that the data need.
 func (s *server) prepareData(ctx context.Context, task *replica.Action) (args []string, err error) {
-	if err = errors.Join(s.dropFutureTwoPhaseFiles(ctx), s.setRestoreRule(restoreRule{command: s.configuredValues["restore_command"]})); err != nil {
+	rule := restoreRule{command: s.configuredValues["restore_command"]}
+	if err = errors.Join(s.dropFutureTwoPhaseFiles(ctx), s.setRestoreRule(rule)); err != nil {
 		return nil, err
 	}
 	if s.isRecovering = false; task.Kind == replica.StartStandby {

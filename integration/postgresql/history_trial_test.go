@@ -107,7 +107,7 @@ func tryBackup(t *testing.T, d *database.Database, primary *lab.Node) int {
 		})
 	}
 	await("not pg_is_in_recovery()")
-	name := run(`psql -XAt -p 5499 -c "`+switchSegment+`"`)
+	name := run(`psql -XAt -p 5499 -c "` + switchSegment + `"`)
 	await("last_archived_wal >= '" + name + "' from pg_stat_archiver")
 	end("immediate")
 	t.Logf("a restored backup has archived %s", name)

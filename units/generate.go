@@ -120,6 +120,7 @@ func (o *orderBuilder) wantedEdges() []edge {
 
 // higherLevelEdges returns the edges to the members of higher levels. A unit that is also a member
 // of this level or a lower one is left out, because it belongs to the lowest of its levels.
+// So is a socket or path: its edge would close a cycle through basic.target and any service below.
 func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[string]bool) []edge {
 	var out []edge
 	for _, later := range r.later {
@@ -127,7 +128,8 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 			break
 		}
 		for _, member := range o.installed.Wanted[o.installed.targetUnit(later)] {
-			if e := (edge{unit, member}); !isLevelTarget(member) && !below[member] && !slices.Contains(out, e) {
+			isOrdered := isLevelTarget(member) || below[member] || slices.Contains(o.installed.early, member)
+			if e := (edge{unit, member}); !isOrdered && !slices.Contains(out, e) {
 				out = append(out, e)
 			}
 		}

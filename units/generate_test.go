@@ -147,6 +147,18 @@ func TestGenerateOrdersTargetsBeforeHigherMembers(t *testing.T) {
 }
 
 // TestCheckGraphReportsEachKind checks a unit tree with every kind of mistake.
+func TestSocketIsNotOrderedAfterLowerLevels(t *testing.T) {
+	t.Parallel()
+	root := writeTree(t, map[string]string{
+		"a.socket": "", "late.socket": "[Unit]\nDefaultDependencies=no\n",
+		"cssc-init-5.target.wants/a.socket": "-> ../a.socket", "cssc-init-5.target.wants/late.socket": "-> ../late.socket",
+	})
+	text := Generate(defaultLevelRanges(), Scan(root)).Files["cssc-init-4.target"]
+	if got := namesIn(text, "Before"); !slices.Equal(got, []string{"late.socket"}) {
+		t.Errorf("Before=%v", got)
+	}
+}
+
 func TestCheckGraphReportsEachKind(t *testing.T) {
 	t.Parallel()
 	etc := "/etc/systemd/system/"

@@ -41,7 +41,9 @@ type Installed struct {
 	// ignored has the unit of each link that does not count, by its linkName.
 	ignored map[string]string
 	// generated are the members that other generators have added.
-	generated       map[string]bool
+	generated map[string]bool
+	// early are the sockets and paths that systemd orders before every ordinary service.
+	early           []string
 	ignoresSubunits bool
 }
 
@@ -146,7 +148,9 @@ func (i *Installed) read(name string) []string {
 		switch unitType(name) {
 		case "service":
 			after = append(after, "sysinit.target", "basic.target")
-		case "socket", "timer", "path":
+		case "socket", "path":
+			after, i.early = append(after, "sysinit.target"), append(i.early, name)
+		case "timer":
 			after = append(after, "sysinit.target")
 		case "target":
 			after = append(after, i.tree.wanted(name)...)

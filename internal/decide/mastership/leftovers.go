@@ -29,7 +29,7 @@ type leftovers struct {
 	// hasFailed reports that a stop has failed, and that this node has neither stopped nor served all since. stuckAt follows from it.
 	hasFailed bool
 	stuckAt   levels.Instant
-	// isMounted reports that systemd unmounts something of the mastership only after the agent has stopped, in a shutdown.
+	// isMounted reports that systemd stops a mount, socket or path of the mastership only after the agent, in a shutdown.
 	isMounted bool
 	// lostTerm is the newest mastership whose demote has outlasted its lease.
 	lostTerm levels.Term

@@ -2,6 +2,7 @@ package mastership
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -34,7 +35,9 @@ func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (ans
 	left := &m.leftovers
 	switch {
 	case f.IsLeftToSystemd && !f.IsAlone && f.HasLease: // the node keeps its lease; the sequences go on, because systemd waits for them
-		isMount := func(unit string) bool { return strings.HasSuffix(unit, ".mount") }
+		isMount := func(unit string) bool {
+			return slices.Contains([]string{".mount", ".automount", ".socket", ".path"}, path.Ext(unit))
+		}
 		left.add(masterUnits)
 		left.isUnknown, left.isMounted = false, slices.ContainsFunc(left.units, isMount)
 		left.units = slices.DeleteFunc(left.units, isMount)

@@ -3,6 +3,10 @@ package sdnotify
 
 import (
 	"errors"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -49,4 +53,24 @@ func (n *Notifier) send(state string, control []byte) bool {
 	}
 
 	return false
+}
+
+// Store gives systemd a file descriptor to keep for the next process. The service needs FileDescriptorStoreMax=.
+func (n *Notifier) Store(name string, fd int) {
+	n.SendDescriptor("FDSTORE=1\nFDPOLL=0\nFDNAME="+name, fd)
+}
+
+// Remove lets systemd close a stored descriptor.
+func (n *Notifier) Remove(name string) { n.Send("FDSTOREREMOVE=1\nFDNAME=" + name) }
+
+// Inherited returns the descriptor that an earlier process has stored under the name.
+func Inherited(name string) (fd int, exists bool) {
+	const first = 3 // see sd_listen_fds(3)
+	index := slices.Index(strings.Split(os.Getenv("LISTEN_FDNAMES"), ":"), name)
+	if index < 0 || os.Getenv("LISTEN_PID") != strconv.Itoa(os.Getpid()) {
+		return 0, false
+	}
+	unix.CloseOnExec(first + index)
+
+	return first + index, true
 }

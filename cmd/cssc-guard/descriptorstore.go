@@ -1,22 +1,13 @@
 package main
 
 import (
-	"os"
-	"slices"
-	"strconv"
-	"strings"
-
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/sdnotify"
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 )
 
-const (
-	descriptorName = "watchdog"
-	// firstDescriptor is SD_LISTEN_FDS_START.
-	firstDescriptor = 3
-)
+const descriptorName = "watchdog"
 
 // descriptorStore keeps the watchdog open in systemd while the guard restarts. One goroutine must own it.
 type descriptorStore struct{ notify *sdnotify.Notifier }
@@ -31,13 +22,12 @@ type storedDevice struct {
 
 // inherited returns the device that an earlier guard has stored, or nil.
 func (s descriptorStore) inherited() watchdog.Device {
-	index := slices.Index(strings.Split(os.Getenv("LISTEN_FDNAMES"), ":"), descriptorName)
-	if index < 0 || os.Getenv("LISTEN_PID") != strconv.Itoa(os.Getpid()) {
+	fd, exists := sdnotify.Inherited(descriptorName)
+	if !exists {
 		return nil
 	}
-	unix.CloseOnExec(firstDescriptor + index)
 
-	return storedDevice{watchdog.NewDriver(firstDescriptor + index), firstDescriptor + index, s}
+	return storedDevice{watchdog.NewDriver(fd), fd, s}
 }
 
 // open opens and stores a device. If systemd does not take it, the guard's exit feeds it once, as a stop of the guard does.
@@ -46,13 +36,13 @@ func (s descriptorStore) open(path string) (watchdog.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.notify.SendDescriptor("FDSTORE=1\nFDPOLL=0\nFDNAME="+descriptorName, fd)
+	s.notify.Store(descriptorName, fd)
 
 	return storedDevice{watchdog.NewDriver(fd), fd, s}, nil
 }
 
 // Close implements [watchdog.Device].
 func (d storedDevice) Close() {
-	d.store.notify.Send("FDSTOREREMOVE=1\nFDNAME=" + descriptorName)
+	d.store.notify.Remove(descriptorName)
 	_ = unix.Close(d.fd)
 }

@@ -65,7 +65,7 @@ func newShippingCluster(t *testing.T, tables string) (*harness.Cluster, harness.
 		}
 		harness.NodeOf(t, node).InstallUnit("replica.socket", "[Socket]\nListenStream=7001\nAccept=yes\n[Install]\nWantedBy=cssc-vice-0.target\n")
 		harness.NodeOf(t, node).InstallUnit("veto.service",
-			"[Service]\nType=oneshot\nExecStart=/usr/bin/test ! -e /lab/veto\n[Install]\nWantedBy=cssc-demote-0.target\n")
+			"[Service]\nType=oneshot\nExecStart=/usr/bin/test ! -e /lab/veto-%H\n[Install]\nWantedBy=cssc-demote-0.target\n")
 		write("shipper.service", senderText("7000", harness.SharedAddress))
 		write("primary.service", senderText("7001", addresses...))
 	}
@@ -90,9 +90,9 @@ func senderText(port string, addresses ...string) string {
 func failShutdownOfAll(c *harness.Cluster, roles harness.Roles) {
 	c.T.Helper()
 	c.Fault("shutdown of all that the master cannot follow")
-	c.TouchShared("/lab/veto")
+	c.TouchShared("/lab/veto-" + roles.Master.Name)
 	c.Expect(roles.Master, 1, "cssc shutdown --all --poweroff --yes", "failed: the master")
-	c.RemoveShared("/lab/veto")
+	c.RemoveShared("/lab/veto-" + roles.Master.Name)
 	for _, node := range c.Members() {
 		harness.AwaitSuccess(c.T, node, "systemctl is-active shipper.service")
 	}

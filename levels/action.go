@@ -113,6 +113,8 @@ type (
 		KeepVoting bool `json:"Linger"`
 		// BySystem means that the operating system had begun its shutdown, so that it ends the node itself.
 		BySystem bool `json:",omitempty"`
+		// IsUrgent means that an operator has forced the shutdown, so that no inhibitor may delay its end.
+		IsUrgent bool `json:",omitempty"`
 	}
 )
 

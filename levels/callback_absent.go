@@ -202,7 +202,8 @@ func (m *Machine) noteEndedClient(a *absentCallback, member Member) {
 func (m *Machine) awaitAbsent() {
 	run := m.state.Run
 	for _, a := range m.state.Callbacks.Absent {
-		if a.Position == run.position() && !slices.Contains(run.MissingComponents, a.Component) && !a.isGoneFor(run) {
+		isDue := a.Position == run.position() && !m.skipsCall(run, &a.Registration)
+		if isDue && !slices.Contains(run.MissingComponents, a.Component) && !a.isGoneFor(run) {
 			m.await(m.addParticipant(ParticipantState{Participant: m.newCallbackParticipant(a.Component)}), a.Registration, reasonAbsent)
 		}
 	}
@@ -286,7 +287,8 @@ func (m *Machine) noteUncalled() {
 	run := m.state.Run
 	for _, a := range m.state.Callbacks.Absent {
 		i, isParticipant := m.byComponent[a.Component]
-		if a.Position == run.position() && run.LevelInvoked && (!isParticipant || run.Participants[i].IsAwaited) {
+		if a.Position == run.position() && run.LevelInvoked && !m.skipsCall(run, &a.Registration) &&
+			(!isParticipant || run.Participants[i].IsAwaited) {
 			m.forgetMissed(a.key())
 			m.miss(&a.Registration, a.reason())
 		}

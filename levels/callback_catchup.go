@@ -126,7 +126,7 @@ func (m *Machine) dropMissed(matches func(registrationKey) bool) {
 
 // outdateCatchUps cancels the calls for the role that a new run ends. Those of init are still due, with the next role.
 func (m *Machine) outdateCatchUps(run *RunState) {
-	if run.StopsClients {
+	if run.StopsClients && !m.state.Operation.Clients.HasCalled {
 		return
 	}
 	for i, c := range m.state.Callbacks.CatchUps {

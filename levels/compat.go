@@ -53,6 +53,7 @@ const (
 const (
 	CompatSpareCallbackServices   CompatKey = "spare_callback_services"
 	CompatAllowUnreachedCallbacks CompatKey = "allow_unreached_callbacks"
+	CompatCallbacksReplicate      CompatKey = "callbacks_replicate"
 )
 
 // Compat lists the keys that are in effect, sorted.

@@ -169,7 +169,15 @@ type (
 		// continues it, and AbortRequested for shut ends it.
 		AwaitsStandbys bool `json:",omitempty"`
 		// AwaitsMaster makes the shutdown of a standby stop only the clients of the master, and then wait in the same way.
+		// With OnlyWaits it stops nothing before the wait.
 		AwaitsMaster bool `json:",omitempty"`
+		OnlyWaits    bool `json:",omitempty"`
+		// Unit is the oneshot service that a rolling reboot runs on each node. It also marks the lock for that.
+		Unit string `json:",omitempty"`
+		// Cancels ends the rolling reboot in progress before its next node, instead of beginning one.
+		Cancels bool `json:",omitempty"`
+		// IsOfAll makes a start include the nodes that a shutdown of all has left down. The owner implements it.
+		IsOfAll bool `json:",omitempty"`
 		// DryRun only checks the request: Result.Err says why it would be rejected, Result.Plan
 		// what it would do.
 		DryRun bool

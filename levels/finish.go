@@ -29,6 +29,11 @@ func (m *Machine) finishRun(outcome, reason string) {
 // applyCompletedRun applies what a completed run changes on the node.
 func (m *Machine) applyCompletedRun(run *RunState) {
 	op := m.operationOf(run)
+	if run.StopsClients {
+		m.noteClientRun(op, run.Sequence)
+
+		return
+	}
 	switch run.Sequence {
 	case Init:
 		m.state.Ready = true
@@ -55,11 +60,6 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.setStateAndRole(m.state.State, RoleSpare)
 		m.emit(ReportQualified{Node: m.state.Config.Node, Qualified: true})
 	case Shut:
-		if run.StopsClients {
-			m.noteStoppedClients(op)
-
-			break
-		}
 		m.state.ReachedAny, m.state.Reached = false, 0
 		if op != nil {
 			op.Shut = true

@@ -62,7 +62,8 @@ func (m *Machine) missingComponents() []string {
 	position := m.state.Run.position()
 	var missing []string
 	for _, name := range m.required[position] {
-		if _, registered := m.registrationByKey[registrationKey{name, position}]; !registered {
+		_, registered := m.registrationByKey[registrationKey{name, position}]
+		if !registered && !m.skipsCall(m.state.Run, &Registration{Component: name, Position: position}) {
 			missing = append(missing, name)
 		}
 	}

@@ -3,6 +3,8 @@ package levels
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // startOperation starts an operation or returns an error that names the unmet precondition.
@@ -13,24 +15,30 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 	if err := m.checkPreconditions(ev); err != nil {
 		return fmt.Errorf("%v: %w", ev.Kind, err)
 	}
+	if m.state.State.HasLeft() || ev.DryRun { // it has nothing to stop in two parts
+		ev.AwaitsStandbys, ev.AwaitsMaster = false, false
+	}
 	running := m.state.Operation
 	roleToRelease := m.roleToRelease(ev.Kind)
 	op := &OperationState{
 		OperationView: OperationView{
 			ID: m.state.NextOperation, Kind: ev.Kind, Node: m.state.Config.Node, Mode: ev.Mode, To: ev.To,
-			By: ev.By, Reason: ev.Reason, Started: m.now,
+			By: ev.By, Reason: ev.Reason, Started: m.now, Unit: ev.Unit,
 		},
 		Forced:            ev.isForced(),
+		IsUrgent:          ev.isUrgent(),
 		CallbacksOnly:     ev.CallbacksOnly,
 		BySystem:          ev.CallbacksOnly || isSystemRequest(ev.By),
 		KeepVoting:        ev.KeepVoting,
 		AwaitsStandbys:    ev.AwaitsStandbys,
 		AwaitsMaster:      ev.AwaitsMaster,
+		OnlyWaits:         ev.OnlyWaits,
+		Clients:           m.planClientPart(ev),
 		HasRole:           roleToRelease.Leads(),
 		RoleToRelease:     roleToRelease,
 		Term:              m.state.Term,
 		HadTakeoverTarget: !ev.AwaitsStandbys && !ev.AwaitsMaster && m.hasTakeoverTarget(ev),
-		Shut:              m.state.State == StateLeaving,
+		Shut:              ev.Kind == OperationShutdown && m.state.State.HasLeft(),
 		PreviousState:     m.state.State,
 	}
 	if ev.Kind == OperationSwitchover && ev.To == "" {
@@ -114,6 +122,10 @@ func (ev OperationRequested) isForced() bool {
 	return ev.Force || ev.CallbacksOnly || isSystemRequest(ev.By)
 }
 
+func (ev OperationRequested) isUrgent() bool {
+	return ev.Kind == OperationShutdown && ev.Force && !ev.CallbacksOnly && !isSystemRequest(ev.By)
+}
+
 // isCanceledShutdown reports whether the operating system has canceled its shutdown, so that the
 // node stays up.
 func isCanceledShutdown(ev OperationRequested) bool {
@@ -125,12 +137,18 @@ func (m *Machine) takeOverShutdown(running *OperationState, ev OperationRequeste
 	m.result.ID = uint64(running.ID)
 	running.AwaitsStandbys = running.AwaitsStandbys && ev.AwaitsStandbys
 	running.AwaitsMaster = running.AwaitsMaster && ev.AwaitsMaster
+	isOfAll := (&RunRecord{OperationReason: ev.Reason}).ClusterOperation() == OperationClusterShutdown
+	if running.StartsAgain || ev.isUrgent() && isOfAll {
+		running.Mode, running.Reason, running.StartsAgain = ev.Mode, ev.Reason, false
+	}
 	if !ev.isForced() {
 		return
 	}
-	running.Forced = true
+	running.Forced, running.IsUrgent = true, running.IsUrgent || ev.isUrgent()
+	running.HadTakeoverTarget = running.HadTakeoverTarget && m.hasTakeoverTarget(ev)
 	running.BySystem = running.BySystem || ev.CallbacksOnly || isSystemRequest(ev.By)
-	if isSystemRequest(ev.By) && (running.Mode != ModeStandalone && running.Mode != ModeSoftReboot || ev.Mode != ModeReboot) {
+	keepsMode := running.IsUrgent || ev.Mode == ModeReboot && (running.Mode == ModeStandalone || running.Mode == ModeSoftReboot)
+	if isSystemRequest(ev.By) && !keepsMode {
 		running.Mode = ev.Mode
 	}
 	if isCanceledShutdown(ev) {
@@ -168,7 +186,9 @@ func (m *Machine) abandonUnitTasks() {
 // leave is the last step of a shutdown.
 func (m *Machine) leave(mode Mode) {
 	op := m.state.Operation
-	leaving := LeaveCluster{Mode: mode, Reason: op.Reason, KeepVoting: op.KeepVoting, BySystem: op.BySystem && mode != ModeNoboot}
+	leaving := LeaveCluster{
+		Mode: mode, Reason: op.Reason, KeepVoting: op.KeepVoting, BySystem: op.BySystem && mode != ModeNoboot, IsUrgent: op.IsUrgent,
+	}
 	m.state.Leave = &leaving
 	m.state.RoleReceived, m.state.MasterKnown, m.state.ElectionRole, m.state.DesiredRole = false, false, RoleChanged{}, RoleUnknown
 	m.state.Master, m.state.Vice, m.state.MasterProgress = "", "", MasterProgress{}
@@ -178,6 +198,13 @@ func (m *Machine) leave(mode Mode) {
 		state = StateDown
 	}
 	m.setStateAndRole(state, RoleUnknown)
+	if op.StartsAgain {
+		op.PreviousState = state
+		m.finishOperation(ResultFailed, advice.ShutdownEndedEarly)
+		_ = m.startOperation(OperationRequested{Kind: OperationStart, By: op.By}) // a node that is down refuses no start
+
+		return
+	}
 	m.finishOperation(ResultDone, "")
 	m.emit(leaving)
 }
@@ -191,6 +218,7 @@ func (m *Machine) finishOperation(result OperationResult, reason string) {
 	m.state.Operation = nil
 	if op.Kind == OperationShutdown && result == ResultFailed {
 		m.setStateAndRole(op.PreviousState, m.state.Role)
+		m.state.PromoteAgain = m.state.PromoteAgain || op.Clients.HasCalled && m.state.Role.Leads()
 	}
 	if op.Kind == OperationSwitchover && result == ResultDone {
 		m.forget(func(f failure) bool { return f.Kind == askedInVain })

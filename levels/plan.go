@@ -146,9 +146,10 @@ func (m *Machine) planOperation(op *OperationState) []planStep {
 		})
 		role = to
 	}
-	if m.mustStopClients(op) {
-		run(Shut, role)
-	} else if op.Kind != OperationQualify && op.Kind != OperationStart && role.Leads() && !op.AwaitsMaster {
+	for _, sequence := range m.clientSequences(op) {
+		run(sequence, map[Sequence]Role{Demote: RoleSpare, Disqualify: RoleOffline, Shut: role}[sequence])
+	}
+	if !op.AwaitsMaster && op.Kind != OperationQualify && op.Kind != OperationStart && role.Leads() {
 		run(Demote, RoleSpare)
 	}
 	if op.awaitsOthers() {

@@ -18,6 +18,8 @@ type ClusterSummary struct {
 	// Candidates are the other eligible nodes, in the order of the node table. The target of a
 	// switchover is included even if it is not eligible.
 	Candidates []TakeoverCandidate `json:"others"`
+	// Replicas are the components that have an in-sync set, and the units of this node with callbacks in a named group.
+	Replicas []string `json:"replicas,omitempty"`
 }
 
 // TakeoverCandidate is a node that might take over a role.
@@ -121,6 +123,8 @@ func (m *Machine) unmetPreconditions(ev OperationRequested) []Problem {
 		return m.unmetRolePreconditions(ev)
 	case ev.Kind == OperationStart && state != StateDown:
 		return obstacle(ProblemWrongState, fmt.Sprintf("the node is %v; only a node that is down can be started", state))
+	case ev.isUrgent() && ev.Mode != ModeNoboot: // it ends the system even after the services have stopped
+		return nil
 	case ev.Kind == OperationShutdown && state == StateDown:
 		return obstacle(ProblemNoChange, "the node is already down")
 	case ev.Kind == OperationShutdown && state == StateLeaving && !isCanceledShutdown(ev):

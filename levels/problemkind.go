@@ -83,6 +83,7 @@ const (
 	ProblemLogindDelayShort   ProblemKind = "logind-delay-short"   // InhibitDelayMaxSec= is too short for a shutdown
 	ProblemSystemStopping     ProblemKind = "system-stopping"      // the operating system is shutting down
 	ProblemShutdownCanceled   ProblemKind = "shutdown-canceled"    // the operating system canceled its shutdown after the node had left
+	ProblemRollingStopped     ProblemKind = "rolling-stopped"      // a rolling reboot that runs a unit has failed, and has left a node locked
 	ProblemEndpointsFailed    ProblemKind = "endpoints-failed"     // health checks and metrics cannot be served
 	ProblemCheckerFailed      ProblemKind = "checker-failed"       // cssc-check.service does not answer, so the checks are unknown
 	ProblemAlertFailed        ProblemKind = "alert-failed"         // the command or unit of an alert has failed

@@ -127,7 +127,7 @@ func (m *Machine) mayWait() bool { return !m.state.Run.LostLease && !m.isHurried
 func (m *Machine) isHurried() bool {
 	op := m.state.Operation
 
-	return op != nil && op.Kind == OperationShutdown && op.Forced && !op.BySystem
+	return op != nil && op.Kind == OperationShutdown && op.Forced && (!op.BySystem || op.IsUrgent)
 }
 
 // extend lets a participant and its task take at least so long from now on.

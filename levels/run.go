@@ -132,13 +132,16 @@ func (m *Machine) invokeAll() {
 	position := run.position()
 	for _, id := range m.registrationsAt[position] {
 		registration, _ := m.registration(id)
+		if m.skipsCall(run, &registration) {
+			continue
+		}
 		i := m.addParticipant(ParticipantState{Participant: m.newCallbackParticipant(registration.Component), Registration: registration})
 		m.invoke(i, registration)
 	}
 	m.awaitAbsent()
 	target := SequenceTarget(position)
 	m.markActive(target)
-	if len(m.members[target]) > 0 && !m.unitsLeftToSystemd() {
+	if len(m.members[target]) > 0 && !m.unitsLeftToSystemd() && !m.skipsCall(run, &Registration{Position: position}) {
 		m.startUnblocked(target)
 	}
 	missing := run.MissingComponents
@@ -258,6 +261,9 @@ func (m *Machine) startRun(st planStep) {
 	m.noteRun(run)
 	run.Info = m.info()
 	m.state.Run = run
+	if op := m.operationOf(run); run.StopsClients {
+		op.Clients.HasCalled = op.Clients.HasCalled || m.callsClients(&op.Clients, run.Sequence)
+	}
 	m.outdateCatchUps(run)
 	m.listPrimaries()
 	m.emit(ReportSequenceStarted{Run: run.Number, Sequence: run.Sequence, Term: m.state.Term, Cause: run.Cause})

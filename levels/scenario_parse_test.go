@@ -244,7 +244,9 @@ func (s *scenarioRunner) setClusterSummary(first string, named map[string]string
 	if !summary.Quorate {
 		summary.VotersHeard = 1
 	}
+	summary.Replicas = strings.Fields(named["sets"])
 	delete(named, "quorate")
+	delete(named, "sets")
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		node := NodeView{Node: NodeID(name), State: StateUp, Eligible: true, Qualified: true, Alive: true, InStep: true}
 		for word := range strings.SplitSeq(named[name], ",") {

@@ -8,9 +8,6 @@ import (
 
 // stages returns the stages of one level. Only this file knows which targets belong to which level.
 func (m *Machine) stages(run *RunState, index int) []Stage {
-	if run.StopsClients {
-		return m.clientStages(run, index)
-	}
 	level, last := run.LevelRange.At(index), index == run.LevelRange.Len()-1
 	stages := append(m.preInvokeStages(run, index), Stage{Kind: StageInvoke})
 	switch run.Sequence {
@@ -37,6 +34,9 @@ func (m *Machine) stages(run *RunState, index int) []Stage {
 			stages = append(stages, plainStartStages(RoleSpare)...)
 		}
 	case SequenceUnknown, MasterChange, Reconnect, NodeChange:
+	}
+	if run.StopsClients {
+		return m.clientStages(run, index, stages)
 	}
 
 	return stages
@@ -171,7 +171,7 @@ func (m *Machine) shutStages(run *RunState, index int) []Stage {
 func (r *RunState) stopIndex(target Target) (index int, isStopped bool) {
 	started, isStopped := r.RoleLevelRange, r.Sequence == Demote && target.Group == r.From.String()
 	if r.Sequence == Shut {
-		started, isStopped = r.InitLevelRange, !r.StopsClients && isOfAllRoles(target)
+		started, isStopped = r.InitLevelRange, isOfAllRoles(target)
 	}
 	switch at, inside := started.Index(target.Level); {
 	case target.Plain:
@@ -181,25 +181,6 @@ func (r *RunState) stopIndex(target Target) (index int, isStopped bool) {
 	default:
 		return 0, false // the range has changed since its start
 	}
-}
-
-// clientStages stops the clients of the master among the units that a shut level stops.
-func (m *Machine) clientStages(run *RunState, index int) (stages []Stage) {
-	targets := slices.DeleteFunc(m.mirroredTargets(run, index), func(target Target) bool { // the targets of earlier levels are still active
-		at, inside := run.InitLevelRange.Index(target.Level)
-
-		return inside && at >= run.InitLevelRange.Len()-index
-	})
-	if index == 0 {
-		targets = append([]Target{ReadyTarget(), PlainTarget(RoleVice.String())}, targets...)
-	}
-	for _, target := range targets {
-		if units := m.clientsOf(target); len(units) > 0 {
-			stages = append(stages, Stage{Kind: StageStopUnits, Units: units})
-		}
-	}
-
-	return stages
 }
 
 // mirroredTargets returns the targets with levels that a shut level stops, those of the roles

@@ -1,14 +1,34 @@
 package levels
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // In a shutdown of all nodes with replicas, each node stops in two parts. First the standbys stop the clients of the master, whose last
 // requests it must still answer. Then the master stops its services, so that the replicas have every write. It keeps its term, so that
 // no standby is promoted. Each node waits until a second request for a shutdown lets it continue.
+//
+// The first part of a standby runs demote, disqualify and shut for the clients alone, and changes no role. The second part runs them for
+// the rest. So each program gets its callbacks once, and in the usual order.
+
+// clientPart is what the first part of a standby's shutdown covers. It is fixed at the start, so that both parts agree.
+type clientPart struct {
+	// Replicas is that of the ClusterSummary, joined by spaces.
+	Replicas string `json:"replicas,omitempty"`
+	// ShutLevels is the number of the levels of shut that belong to it.
+	ShutLevels int `json:"shut_levels,omitempty"`
+	// Done has a bit for each sequence that has run. HasCalled means that one of them had a callback or a unit.
+	Done      uint8 `json:"done,omitempty"`
+	HasCalled bool  `json:"called,omitempty"`
+}
+
+func (p *clientPart) hasRun(sequence Sequence) bool { return p.Done&(1<<sequence) != 0 }
 
 func (op *OperationState) awaitsOthers() bool { return op.AwaitsStandbys || op.AwaitsMaster }
 
@@ -25,29 +45,86 @@ func (m *Machine) StandbyWait() (isPlanned, isReached bool) {
 	return isPlanned, isPlanned && m.state.Run == nil && m.state.Release == nil && m.nextStep().kind == stepAwaitStandbys
 }
 
-// abortStandbyWait ends a shutdown that waits for other nodes, and reports whether there was one. The node then takes its role again.
+// HasReplicas reports whether a service runs in both roles. An in-sync set makes a replica too, but only the owner knows those.
+func (m *Machine) HasReplicas() bool {
+	return !m.state.Config.Compat.Has(CompatCallbacksReplicate) &&
+		m.hasMember(func(_ Target, unit string) bool { return m.runsInBothRoles(unit) })
+}
+
+// abortStandbyWait ends the wait for other nodes, and reports whether there was one. A forced shutdown then continues. After any other,
+// the node serves again. Only init undoes the callbacks of shut, so a node that has called them first stops the rest.
 func (m *Machine) abortStandbyWait() bool {
 	_, isReached := m.StandbyWait()
-	if isReached {
+	switch op := m.state.Operation; {
+	case !isReached:
+	case op.Forced:
+		op.AwaitsStandbys, op.AwaitsMaster = false, false
+	case op.Clients.HasCalled && (m.callsClients(&op.Clients, Shut) || m.callsClients(&op.Clients, Disqualify)):
+		op.AwaitsMaster, op.KeepVoting, op.Mode, op.Reason, op.StartsAgain = false, false, ModeNoboot, "", true
+	default:
 		m.finishOperation(ResultFailed, advice.ShutdownEndedEarly)
 	}
 
 	return isReached
 }
 
-// noteStoppedClients makes the clients new members, so that a sync starts them again if the shutdown fails.
-func (m *Machine) noteStoppedClients(op *OperationState) {
-	op.StoppedClients = true
-	for target := range m.members {
-		for _, unit := range m.clientsOf(target) {
-			delete(m.outcomes, memberKey{target, unit})
-		}
+// planClientPart leaves nothing to do for a standby that only waits.
+func (m *Machine) planClientPart(ev OperationRequested) (part clientPart) {
+	if !ev.AwaitsMaster || ev.OnlyWaits {
+		return part
 	}
+	if ev.ClusterSummary != nil {
+		part.Replicas = strings.Join(ev.ClusterSummary.Replicas, " ")
+	}
+	run, lowest := m.blankRun(planStep{sequence: Shut}), max(1, m.replicaHeight(&part))
+	for level := range run.LevelRange.All() {
+		mirror := run.InitLevelRange.Len() - 1 - part.ShutLevels
+		isAbove := level != Last && mirror >= 0 && height(Target{Level: run.InitLevelRange.At(mirror)}) >= lowest
+		if ofClients, ofReplicas := m.calledAt(&part, Position{Shut, level}); ofReplicas || ofClients && !isAbove {
+			break
+		}
+		part.ShutLevels++
+	}
+
+	return part
 }
 
-func (m *Machine) mustStopClients(op *OperationState) bool {
-	for target := range m.members {
-		if op.AwaitsMaster && !op.StoppedClients && len(m.clientsOf(target)) > 0 {
+// calledAt reports whom a level calls. The groups wait for the second part, but no unit waits for them.
+func (m *Machine) calledAt(part *clientPart, position Position) (clients, replicas bool) {
+	note := func(isReplica bool) { clients, replicas = clients || !isReplica, replicas || isReplica }
+	if len(m.members[SequenceTarget(position)]) > 0 {
+		note(m.state.Config.Compat.Has(CompatCallbacksReplicate))
+	}
+	for r := range m.knownCallbacks() {
+		if r.Position == position && r.Component != names.GroupsComponent {
+			note(m.isOfReplica(part, r))
+		}
+	}
+
+	return clients, replicas
+}
+
+// isClientCall reports whether a callback belongs to the first part. One without a component stands for the units of its level.
+func (m *Machine) isClientCall(part *clientPart, r *Registration) bool {
+	index, _ := m.levelRange(Shut).Index(r.Position.Level)
+
+	return (r.Position.Sequence != Shut || index < part.ShutLevels) && !m.isOfReplica(part, r)
+}
+
+// skipsCall reports whether a run leaves a callback to the other part of its shutdown.
+func (m *Machine) skipsCall(run *RunState, r *Registration) bool {
+	op := m.operationOf(run)
+	if op == nil || !run.StopsClients && !op.Clients.hasRun(run.Sequence) {
+		return false
+	}
+
+	return m.isClientCall(&op.Clients, r) != run.StopsClients
+}
+
+func (m *Machine) callsClients(part *clientPart, sequence Sequence) bool {
+	levelRange := m.levelRange(sequence)
+	for index := range levelRange.Len() {
+		if clients, _ := m.calledAt(part, Position{sequence, levelRange.At(index)}); clients && (sequence != Shut || index < part.ShutLevels) {
 			return true
 		}
 	}
@@ -55,34 +132,103 @@ func (m *Machine) mustStopClients(op *OperationState) bool {
 	return false
 }
 
-// clientsOf returns the members of a target that can stop while the replicas run on. A replica may need the levels below its own, and
-// the storage of its own. Level 0 and the units of a spare stay too, because a replica there need not be known as one.
-func (m *Machine) clientsOf(target Target) []string {
-	if !isOfAllRoles(target) && target.Group != RoleVice.String() || !m.mayBeActive(target) || height(target) == 0 {
+// clientSequences returns the runs that the first part of a standby still needs.
+func (m *Machine) clientSequences(op *OperationState) []Sequence {
+	if !op.AwaitsMaster {
 		return nil
 	}
-	clients := slices.Clone(m.members[target])
-	for other, units := range m.members {
-		if !isOfAllRoles(other) && other.Group != RoleVice.String() || !slices.ContainsFunc(units, m.mayReplicate) {
-			continue
+	part, role := &op.Clients, m.state.Role
+	hasClients := slices.ContainsFunc(slices.Collect(maps.Keys(m.members)), func(t Target) bool { return len(m.clientsOf(part, t)) > 0 })
+
+	return slices.DeleteFunc([]Sequence{Demote, Disqualify, Shut}, func(sequence Sequence) bool {
+		isDue := sequence == Shut || role.Leads() || sequence == Disqualify && role == RoleSpare
+		hasWork := m.callsClients(part, sequence) || sequence == Shut && hasClients && part.ShutLevels > 0 ||
+			sequence == Demote && hasClients && m.callsClients(part, Shut) // the units of the role stop before those callbacks
+
+		return op.OnlyWaits || part.hasRun(sequence) || !isDue || !hasWork
+	})
+}
+
+// clientStages keeps those of the usual stages that concern the clients.
+func (m *Machine) clientStages(run *RunState, index int, usual []Stage) (stages []Stage) {
+	part := &m.state.Operation.Clients
+	if run.Sequence == Shut && index >= part.ShutLevels {
+		return nil
+	}
+	for _, stage := range usual {
+		units := m.clientsOf(part, stage.Target)
+		if stage.Units != nil {
+			units = slices.DeleteFunc(units, func(unit string) bool { return !slices.Contains(stage.Units, unit) })
 		}
-		if height(other) > height(target) {
-			return nil
-		}
-		if height(other) == height(target) {
-			clients = slices.DeleteFunc(clients, func(unit string) bool { return m.mayReplicate(unit) || !isService(unit) })
+		// The targets stay active, so the last level names them again.
+		earlier, _ := run.stopIndex(stage.Target)
+		isRepeated := stage.Units == nil && !stage.Target.Plain && earlier < index
+		if stage.Kind == StageWait || stage.Kind == StageInvoke {
+			stages = append(stages, stage)
+		} else if stage.Kind != StageStart && len(units) > 0 && !isRepeated {
+			stages = append(stages, Stage{Kind: StageStopUnits, Units: units})
 		}
 	}
 
-	return clients
+	return stages
 }
 
-// mayReplicate reports whether a unit runs in both roles, or has callbacks. Those must not stop before their callbacks anyway.
-func (m *Machine) mayReplicate(unit string) bool {
-	unitOf := m.unitsOfComponents()
+// noteClientRun makes the clients new members, so that a sync starts them again if the shutdown fails.
+func (m *Machine) noteClientRun(op *OperationState, sequence Sequence) {
+	op.Clients.Done |= 1 << sequence
+	for target := range m.members {
+		for _, unit := range m.clientsOf(&op.Clients, target) {
+			delete(m.outcomes, memberKey{target, unit})
+		}
+	}
+}
 
-	return m.wantedBy(RoleMaster, unit) && m.wantedBy(RoleVice, unit) && isService(unit) ||
-		slices.ContainsFunc(slices.Collect(m.knownCallbacks()), func(r *Registration) bool {
-			return unitOf[r.Component] == unit && !r.Position.Sequence.isNotification()
-		})
+func runsOnVice(target Target) bool { return isOfAllRoles(target) || target.Group == RoleVice.String() }
+
+// clientsOf returns the members of a target that can stop while the replicas run on. A replica may need the levels below its own, and
+// the storage of its own. Level 0 and the units of a spare stay too, because the services of a group may need them.
+func (m *Machine) clientsOf(part *clientPart, target Target) []string {
+	lowest := m.replicaHeight(part)
+	if !runsOnVice(target) || !m.mayBeActive(target) || height(target) < max(1, lowest) {
+		return nil
+	}
+
+	return slices.DeleteFunc(slices.Clone(m.members[target]), func(unit string) bool {
+		return height(target) == lowest && (m.isReplica(part, unit) || !isService(unit))
+	})
+}
+
+// replicaHeight returns the height of the highest replica, or 0.
+func (m *Machine) replicaHeight(part *clientPart) (highest int) {
+	for target, units := range m.members {
+		if runsOnVice(target) && slices.ContainsFunc(units, func(unit string) bool { return m.isReplica(part, unit) }) {
+			highest = max(highest, height(target))
+		}
+	}
+
+	return highest
+}
+
+func (m *Machine) runsInBothRoles(unit string) bool {
+	return m.wantedBy(RoleMaster, unit) && m.wantedBy(RoleVice, unit) && isService(unit)
+}
+
+func (m *Machine) isReplica(part *clientPart, unit string) bool {
+	for r := range m.knownCallbacks() {
+		if m.unitOfCallback(r) == unit && !r.Position.Sequence.isNotification() && m.isOfReplica(part, r) {
+			return true
+		}
+	}
+
+	return m.runsInBothRoles(unit) || slices.Contains(strings.Fields(part.Replicas), unit)
+}
+
+// isOfReplica includes the adapters and the groups, which are not tracked.
+func (m *Machine) isOfReplica(part *clientPart, r *Registration) bool {
+	return m.state.Config.Compat.Has(CompatCallbacksReplicate) || !m.isTracked(r) || m.runsInBothRoles(m.unitOfCallback(r)) ||
+		slices.Contains(strings.Fields(part.Replicas), r.Component)
+}
+
+func (m *Machine) unitOfCallback(r *Registration) string {
+	return cmp.Or(m.state.Config.Components[r.Component].Unit, r.Unit)
 }

@@ -160,7 +160,7 @@ type RunState struct {
 	Info             Info    `json:"info"`
 	Cause            string  `json:"cause"`
 	Started          Instant `json:"started"`
-	// StopsClients marks a shut that stops only the clients of the master, and calls nobody.
+	// StopsClients marks a run that concerns only the clients of the master.
 	StopsClients bool `json:"stops_clients,omitempty"`
 
 	// The fields from here to Wake belong to the current level.
@@ -306,8 +306,15 @@ type OperationState struct {
 	// AwaitsStandbys and AwaitsMaster are those of the request, until another request continues the shutdown.
 	AwaitsStandbys bool `json:"awaits_standbys,omitempty"`
 	AwaitsMaster   bool `json:"awaits_master,omitempty"`
-	// StoppedClients means that the run of AwaitsMaster has completed.
+	// OnlyWaits is that of the request. Clients is the first part of the shutdown with AwaitsMaster.
+	OnlyWaits bool       `json:"only_waits,omitempty"`
+	Clients   clientPart `json:"clients,omitzero"`
+	// Deprecated: StoppedClients is not set.
 	StoppedClients bool `json:"stopped_clients,omitempty"`
+	// StartsAgain means that the shutdown was aborted too late, so that a start follows it.
+	StartsAgain bool `json:"starts_again,omitempty"`
+	// IsUrgent means that an operator has forced the shutdown, and not only the operating system.
+	IsUrgent bool `json:"urgent,omitempty"`
 	// HasRole means that the operation must release RoleToRelease. Released is set afterwards.
 	HasRole       bool `json:"holds"`
 	RoleToRelease Role `json:"gives"`

@@ -87,13 +87,23 @@ func (m *Machine) roleToAwait(op *OperationState) Role {
 	switch {
 	case op.Kind == OperationSwitchover:
 		return RoleMaster
-	case op.Forced || op.Shut || op.KeepVoting || !op.HadTakeoverTarget:
+	case op.skipsSuccessor() || op.Shut || op.KeepVoting:
 		return RoleUnknown
 	case op.RoleToRelease == RoleMaster || m.state.DesiredRole == RoleMaster:
 		return RoleMaster
+	case op.Forced:
+		return RoleUnknown
 	default:
 		return op.RoleToRelease
 	}
+}
+
+// skipsSuccessor reports whether an operation other than a switchover waits for no new master. logind gives the time for that, so that
+// the callbacks of shut can still use the services. Without logind the master's units run until those callbacks have ended.
+func (op *OperationState) skipsSuccessor() bool {
+	isByLogind := op.BySystem && op.By != "signal" && !op.CallbacksOnly && op.Mode != ModeNoboot
+
+	return !op.HadTakeoverTarget || op.Forced && (op.IsUrgent || !isByLogind)
 }
 
 // beginSuccessorWait starts the wait. It is called when the role has been released.
@@ -121,7 +131,7 @@ func (m *Machine) updateSuccessorWait() bool {
 	switch {
 	case op == nil || op.SuccessorWait == nil:
 		return false
-	case op.Forced && op.Kind != OperationSwitchover:
+	case op.skipsSuccessor() && op.Kind != OperationSwitchover:
 		op.SuccessorWait = nil
 
 		return true

@@ -206,6 +206,8 @@ type OperationView struct {
 	Ended   Instant         `json:"ended,omitempty"`
 	// Waiting means that the step waits for another node or a component, and not for a run.
 	Waiting bool `json:"waiting,omitempty"`
+	// Unit is that of OperationRequested.
+	Unit string `json:"unit,omitempty"`
 }
 
 // NodeView describes a node of the cluster as this node sees it: its configuration, and its last

@@ -62,6 +62,7 @@ func compatKeys() levels.Compat {
 		levels.CompatSeparateGroups,
 		levels.CompatSpareCallbackServices,
 		levels.CompatAllowUnreachedCallbacks,
+		levels.CompatCallbacksReplicate,
 	}
 }
 

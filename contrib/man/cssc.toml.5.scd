@@ -656,7 +656,8 @@ NAME is master or vice. Nodes may have different values.
 	takeovers and reading need no entry. Default: all.
 
 	- disqualify, qualify, shutdown, switchover, start: the operations. *cssc merge* needs shutdown and start.
-	- cluster-shutdown, rolling-reboot: asked of the master, which then requests shutdown on every node.
+	- cluster-shutdown, rolling-reboot: asked of the master, which then requests shutdown on every node. A rolling reboot with *--run* also
+	  needs apply, disqualify and qualify there.
 	- apply: replace cssc.toml here, and try its checks and resources first. Start and restart a service.
 	- pause, failover: asked of the master, by *cssc pause* and *cssc resume*, and by *cssc failover --fenced* while it waits for a stop.
 	- keys: *cssc keys rotate* and *cssc keys remove*, which every other node must allow.
@@ -723,6 +724,11 @@ and a master whose promote is held or retried keeps the role.
 *spare_callback_services*
 	Neither the agent nor the guard ends a service whose demote callback has not succeeded, so it can be primary beside the service of the next
 	master. The status reports that it may still be primary. Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
+
+*callbacks_replicate*
+	In a shutdown of all nodes with an in-sync set or a group, each program with callbacks counts as a replica. On a standby it then stops
+	after the master's services, and so do the levels below its callbacks. In other clusters nothing counts as a replica. Set after 0.1, 0.2,
+	0.3, 0.4, 0.5 and 0.6.
 
 *allow_unreached_callbacks*
 	A callback whose unit does not run at its level is not a problem of the status. *cssc registrations* still shows it as missed.

@@ -143,6 +143,10 @@ const (
 	CheckpointsOfPair    = `%w: with two_node = "available" no service could save its checkpoint; see which ones exist: cssc checkpoint list`
 	RemovalWithoutMaster = "%w: %s must stay: the cluster has no master, and would have no majority without %s; see why there is no master: cssc explain"
 	RemovalLosesMajority = "%w: %s %s: without %s, the reachable voters would be no majority, because %s cannot be reached; first start %[6]s, or remove it: cssc node remove %[6]s; to leave the master without a successor: --force"
+	NoSurvey             = "%s has not said which of its checks pass; repeat the command, or use --force"
+	NotStarted           = "no start on %s: off, unreachable, or not stopped by cssc shutdown --all; run there: cssc start"
+	LockedByEarlierRun   = "an earlier rolling reboot has left it locked; repair it, and run: cssc unlock %s"
+	UnlockAfterRepair    = "; repair it, run \"cssc unlock %s\", and repeat the command"
 	RemovalLosesData     = "acknowledged writes may be only on %s: no other node is in sync; see: cssc insync list"
 	AddressUnanswered    = "the master no longer answers ARP or neighbor discovery for its address; check the switch ports of both nodes" + OrSwitchOver
 	OrSwitchOver         = "; if clients get no answer, run: cssc switchover"
@@ -172,6 +176,10 @@ const (
 	PrimaryUnfit        = "[replica-unfit] %s on the master %s reports: %s; details: {cssc insync list}"
 	ReplicaUnfit        = "[replica-unfit] %s refuses a switchover to %s: %s; details: {cssc insync list}"
 	ReplicaStale        = "[replica-stale] the copy of %s on %s is too old for readers; details: {cssc insync list}"
+	AgentCannotRun      = "[unknown-request] the agent of %s is too old to run a unit; upgrade cssc there first"
+	NodeCannotRun       = "[unit-unstartable] %s cannot run %s: %s"
+	RollingStopped      = "[rolling-stopped] the rolling reboot has stopped at %s, which stays locked; %s; to go on, repair that, run {cssc unlock %[1]s}, and repeat the rolling reboot"
+	ShutdownDelayed     = "[inhibited] the shutdown waits for %s, which holds an inhibitor; to end it now: cssc shutdown --force --%v\n{systemd-inhibit --list}"
 	SetAside            = "[set-aside] %s on %s has set aside %s; it may have the only copy of some writes, so take what you need, then run on %[2]s: rm -r %[4]s"
 	SetAsideOld         = "[set-aside-old] %s on %s has set aside %s; it is from before the upgrade, so take what you need, then run on %[2]s: rm -r %[4]s"
 	ServiceDown         = "[service-down] %s; details: {cssc explain}"
@@ -425,7 +433,7 @@ const (
 	AbsentNodeMayHave  = "%w: %s does not answer, and may still have %s in %s; start it, or remove it: cssc node remove NODE"
 	RivalMaster        = "%w: %s still answers as the master of a separate cluster; see: cssc status"
 	FounderLocked      = "%w: %s would be the first master of group %s, and is locked; prefer another node, or first run: cssc unlock %[2]s"
-	AllNeedMaster      = "%w: the default group has no master to coordinate it; run on each node instead: cssc shutdown --force"
+	AllNeedMaster      = "%w: only the master runs it, and there is none; to shut down the nodes that this one reaches, use --force"
 	GroupCannotRemove  = "%w: no other master answers that could take the vote of %s; see: cssc status --group %s"
 )
 

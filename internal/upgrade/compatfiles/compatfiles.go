@@ -53,6 +53,8 @@ const text06 = `# An upgrade wrote this file, so that the cluster behaves as wit
 spare_callback_services = true
 # A callback whose unit does not run at its level is not a problem of the status.
 allow_unreached_callbacks = true
+# In a shutdown of all nodes with an in-sync set or a group, each program with callbacks counts as a replica.
+callbacks_replicate = true
 `
 
 // Texts has the text of each file by its name. A missing file has the empty text.

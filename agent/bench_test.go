@@ -51,7 +51,11 @@ func (e *echoBus) Alive(context.Context, []levels.ClientID) (map[levels.ClientID
 }
 
 // idleSystem is a systemd without members and a logind without shutdowns.
-type idleSystem struct{ silence chan levels.Mode }
+type idleSystem struct {
+	port.System // nil, for what an idle node never calls
+
+	silence chan levels.Mode
+}
 
 func (idleSystem) PreparingForShutdown(context.Context) (bool, error)  { return false, nil }
 func (idleSystem) Running(context.Context, string) (bool, error)       { return true, nil }
@@ -147,7 +151,7 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 	bus.agent = New(Options{
 		Ports: Ports{
 			Units: port.Units(idleUnits{make(chan struct{})}), RoleFiles: port.RoleFiles(noRoleFiles{}),
-			System: port.System(idleSystem{make(chan levels.Mode)}), Bus: bus, Store: port.Store(counted),
+			System: port.System(idleSystem{silence: make(chan levels.Mode)}), Bus: bus, Store: port.Store(counted),
 			Clock:      func() levels.Instant { return levels.Instant(time.Since(start)) + 1 },
 			LeaseClock: func() election.Instant { return election.Instant(time.Since(start)) + 1 },
 		},

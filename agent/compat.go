@@ -108,10 +108,23 @@ func (oldRoleFiles) SetDemoting(bool) error             { return nil }
 func (oldRoleFiles) SetEnvironment([]string) error      { return nil }
 func (oldRoleFiles) SetNonlocalBind(string, bool) error { return nil }
 
-// oldSystem lets the agent end without a handover.
+// oldSystem lets the agent end without a handover, knows no delay inhibitors, and runs no unit.
 type oldSystem struct{ System }
 
 func (oldSystem) HasStopJob(context.Context, string) (bool, error) { return false, nil }
+func (oldSystem) Delayers(context.Context) ([]string, error)       { return nil, nil }
+func (oldSystem) OneshotObstacle(context.Context, string) (string, error) {
+	return "", errors.ErrUnsupported
+}
+func (oldSystem) RunOneshot(context.Context, string, string) error { return errors.ErrUnsupported }
+
+func (oldSystem) OneshotResult(context.Context, string, string) (bool, string, error) {
+	return false, "", errors.ErrUnsupported
+}
+
+func (s oldSystem) EndAtOnce(ctx context.Context, mode levels.Mode, report func(string, error)) error {
+	return s.End(ctx, mode, report)
+}
 
 // oldStore tests no disk, and what it cannot save ends with the process.
 type oldStore struct{ Store }

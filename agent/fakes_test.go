@@ -362,6 +362,19 @@ func (f *fakeSystem) End(_ context.Context, mode levels.Mode, report func(string
 	return f.endingFails
 }
 
+func (f *fakeSystem) EndAtOnce(ctx context.Context, mode levels.Mode, report func(string, error)) error {
+	(*testEnv)(f).set(func() { f.log = append(f.log, "skip logind") })
+
+	return f.End(ctx, mode, report)
+}
+
+func (f *fakeSystem) Delayers(context.Context) ([]string, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return f.delayers, nil
+}
+
 // fakeNotify is the notify socket of systemd.
 type fakeNotify testEnv
 

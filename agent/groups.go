@@ -174,9 +174,7 @@ func (b groupBus) Publish(status *levels.Status, notices []levels.Action) {
 
 // Invoke tells a callback how the machine ends. The shutdown of a group itself never reboots.
 func (b groupBus) Invoke(call levels.Invoke) error {
-	if machine := b.family.Machine.Load(); machine.IsStopping() {
-		call.Noboot = call.Noboot && machine.Shutdown.Mode == levels.ModeNoboot
-	}
+	call.Noboot = call.Noboot && !b.family.Machine.Load().EndsSystem
 
 	return b.Bus.Invoke(call)
 }

@@ -43,11 +43,11 @@ func TestRemoteOperationsCoverEveryChange(t *testing.T) {
 	const apply = `"apply", "shutdown", "start"`
 	for list, want := range map[string]string{
 		``: "check-configuration check-fence-devices confirm-keys confirm-off merge migrate migration-state operation pause " +
-			"probe-addresses remove-voters start-service stop-clients try-checks validate-configuration",
-		apply:                           "check-fence-devices confirm-keys confirm-off pause",
-		apply + `, "pause", "keys"`:     "check-fence-devices confirm-off",
-		apply + `, "fence", "failover"`: "confirm-keys pause",
-		`"apply", "pause", "keys", "fence", "failover"`: "merge operation stop-clients",
+			"probe-addresses remove-voters run-unit start-service stop-clients try-checks validate-configuration",
+		apply:                           "check-fence-devices confirm-keys confirm-off pause run-unit",
+		apply + `, "pause", "keys"`:     "check-fence-devices confirm-off run-unit",
+		apply + `, "fence", "failover"`: "confirm-keys pause run-unit",
+		`"apply", "pause", "keys", "fence", "failover"`: "merge operation run-unit stop-clients",
 	} {
 		if got := refusedMethods(t, "[security]\nremote_operations = ["+list+"]\n"); got != want {
 			t.Errorf("[%s] refuses %q, want %q", list, got, want)

@@ -70,6 +70,10 @@ type testEnv struct {
 	noSoftReboot bool
 	inhibited    bool
 	inhibitors   []string
+	delayers     []string
+	// oneshots has the installed oneshot services with the failure of their next run, and receipts the runs by their keys.
+	oneshots map[string]string
+	receipts map[string]time.Time
 	// lateInhibit delays the requests for an inhibitor until it is closed.
 	lateInhibit chan struct{}
 	window      time.Duration

@@ -3,6 +3,7 @@ package dbusapi
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -162,7 +163,9 @@ func parseOperation(body []any) (levels.OperationRequested, error) {
 	if err != nil {
 		return request, fmt.Errorf("operation %s: %w", quote(text), err)
 	}
-	allowed := []option{{"mode", "s"}, {"to", "s"}, {"force", "b"}, {"reason", "s"}, {"callbacks-only", "b"}}
+	allowed := []option{
+		{"mode", "s"}, {"to", "s"}, {"force", "b"}, {"reason", "s"}, {"callbacks-only", "b"}, {"run", "s"}, {"cancel", "b"}, {"all", "b"},
+	}
 	values, reason, err := decodeRequest(body[3], allowed)
 	if err != nil {
 		return request, err
@@ -170,8 +173,26 @@ func parseOperation(body []any) (levels.OperationRequested, error) {
 	request = levels.OperationRequested{Kind: kind, Reason: reason}
 	request.Force, _ = values["force"].(bool)
 	request.CallbacksOnly, _ = values["callbacks-only"].(bool)
-	if request.CallbacksOnly && kind != levels.OperationShutdown {
-		return request, fmt.Errorf("%w: option callbacks-only applies to shutdown, not to %s", levels.ErrInvalid, kind)
+	request.Unit, _ = values["run"].(string)
+	request.Cancels, _ = values["cancel"].(bool)
+	request.IsOfAll, _ = values["all"].(bool)
+	for _, own := range []struct {
+		key     string
+		isGiven bool
+		kind    levels.OperationKind
+	}{
+		{"callbacks-only", request.CallbacksOnly, levels.OperationShutdown},
+		{"run", request.Unit != "", levels.OperationRollingReboot},
+		{"cancel", request.Cancels, levels.OperationRollingReboot},
+		{"all", request.IsOfAll, levels.OperationStart},
+	} {
+		if own.isGiven && kind != own.kind {
+			return request, fmt.Errorf("%w: option %s applies to %s, not to %s", levels.ErrInvalid, own.key, own.kind, kind)
+		}
+	}
+	if _, hasUnit := values["run"]; hasUnit && !regexp.MustCompile(`^[\w:.@\\-]{1,247}\.service$`).MatchString(request.Unit) {
+		return request, fmt.Errorf("%w: option run is %s, want the name of a service, such as apt-upgrade.service",
+			levels.ErrInvalid, quote(request.Unit))
 	}
 	if request.To, err = parseTo(kind, values); err != nil {
 		return request, err

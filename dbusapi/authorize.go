@@ -77,7 +77,11 @@ func (s *session) authorize(ctx context.Context, p *callerQueue, c *call, prepar
 	callCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(p.connection, cancel)()
-	switch err := s.askPolkit(callCtx, c, prepared); {
+	err := s.askPolkit(callCtx, c, prepared)
+	if err == nil && prepared.runsCode {
+		err = s.askPolkit(callCtx, c, &preparedCall{permission: needs(actionApply), details: prepared.details})
+	}
+	switch {
 	case err == nil && prepared.isSlow:
 		return &job{call: c, granted: prepared, speed: slowOfRoot}
 	case err == nil:

@@ -99,6 +99,8 @@ type preparedCall struct {
 
 	// details are variables for polkit rules.
 	details map[string]string
+	// runsCode makes the call need the action apply too, which allows commands as root anyway.
+	runsCode bool
 	// isSlow is set if the call may take long, for reasons other than the event loop. Every user may make such calls, so
 	// they have a limit that leaves workers for root and for callbacks.
 	isSlow bool

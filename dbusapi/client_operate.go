@@ -25,10 +25,18 @@ type OperationRequest struct {
 	Reason string
 	// CallbacksOnly is used by shutdown when systemd itself stops the units.
 	CallbacksOnly bool
+	// Unit is a oneshot service that a rolling-reboot runs on each node. Cancels ends the one in progress before its next node.
+	Unit    string
+	Cancels bool
+	// IsOfAll makes a start include the nodes that a cluster-shutdown has left down.
+	IsOfAll bool
 }
 
 func (r *OperationRequest) arguments() []any {
-	options := givenOptions(map[string]any{"reason": r.Reason, "to": string(r.To), "force": r.Force, "callbacks-only": r.CallbacksOnly})
+	options := givenOptions(map[string]any{
+		"reason": r.Reason, "to": string(r.To), "force": r.Force, "callbacks-only": r.CallbacksOnly,
+		"run": r.Unit, "cancel": r.Cancels, "all": r.IsOfAll,
+	})
 	if r.Mode != levels.ModeNone {
 		options["mode"] = dbus.MakeVariant(r.Mode.String())
 	}

@@ -196,6 +196,7 @@ func (s *Server) prepareOperation(verb string, dryRun bool) preparer {
 // operationCall returns the call that starts or plans an operation. self is the name of this node.
 func (s *Server) operationCall(request levels.OperationRequested, node, self levels.NodeID) preparedCall {
 	return preparedCall{
+		runsCode: request.Unit != "",
 		details: map[string]string{
 			"operation": request.Kind.String(), "node": string(cmp.Or(node, self)), "mode": request.Mode.String(), "to": string(request.To),
 		},

@@ -145,6 +145,21 @@ func TestPolkitDenies(t *testing.T) {
 	}
 }
 
+func TestRollingRebootWithAUnitNeedsApplyToo(t *testing.T) {
+	bus, _ := unprivileged(t)
+	startPolkit(t, bus, func(action string, _ uint32) (bool, bool) { return action == "org.cssc.agent1.rolling-reboot", false })
+	for _, member := range []string{".RequestOperation", ".PlanOperation"} {
+		conn := bus.Connect(t)
+		if _, name, text := ask(t, conn, RootPath, ManagerInterface+member, "rolling-reboot", "", uint64(0), options()); name != "" {
+			t.Errorf("%s without a unit: %s", member, text)
+		}
+		_, _, text := ask(t, conn, RootPath, ManagerInterface+member, "rolling-reboot", "", uint64(0), options("run", "a.service"))
+		if !strings.Contains(text, "org.cssc.agent1.apply") {
+			t.Errorf("%s with a unit: %q, want it denied", member, text)
+		}
+	}
+}
+
 // TestPolkitTimeout has a polkit that does not answer. Other calls must not be delayed, and the
 // number of open requests is limited.
 func TestPolkitTimeout(t *testing.T) {

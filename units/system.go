@@ -47,6 +47,9 @@ type System struct {
 	lockStale bool
 	// kind is the type from PrepareForShutdownWithMetadata, for the signal that follows it.
 	kind string
+	// keep is that of KeepInhibitor, and isKept reports that it has the lock.
+	keep   func(*os.File)
+	isKept bool
 }
 
 // NewSystem returns a System that is not connected yet.
@@ -66,10 +69,10 @@ func NewSystem(options Options) *System {
 	return s
 }
 
-// Run keeps the connection and a requested inhibitor until ctx ends. Then it releases the inhibitor
-// and returns nil.
+// Run keeps the connection and a requested inhibitor until ctx ends. Then it releases the inhibitor,
+// unless that is kept for the next process, and returns nil.
 func (s *System) Run(ctx context.Context) error {
-	defer func() { _ = s.Release() }()
+	defer func() { _ = s.closeLock(true) }()
 	retryCtx, stop := context.WithCancel(ctx)
 	var retry sync.WaitGroup
 	retry.Go(func() { s.retake(retryCtx) })
@@ -110,6 +113,7 @@ func (s *System) handleSignal(signal *dbus.Signal) {
 func (s *System) announce() {
 	s.mu.Lock()
 	kind := s.kind
+	s.setKept(true)
 	s.mu.Unlock()
 	if kind != "" {
 		async.Offer(s.announced, modeOf(kind))
@@ -216,13 +220,14 @@ func (s *System) request(address string) error {
 		return nil
 	}
 	lock, err := callForDescriptor(address, loginObject(), loginManager+".Inhibit",
-		"shutdown", "cssc", "cluster services are stopped in order first", "delay")
+		"shutdown", inhibitorOwner, "cluster services are stopped in order first", "delay")
 	if err != nil {
 		return fmt.Errorf("take the delay inhibitor: %w", err)
 	}
 	s.mu.Lock()
 	old := s.lock
 	if s.wanted {
+		s.setKept(false)
 		s.lock, s.lockStale = lock, false
 	} else {
 		old = lock
@@ -237,7 +242,12 @@ func (s *System) request(address string) error {
 
 // Release releases the inhibitor. It is idempotent.
 func (s *System) Release() error {
+	return s.closeLock(false)
+}
+
+func (s *System) closeLock(mayStayKept bool) error {
 	s.mu.Lock()
+	s.setKept(s.isKept && mayStayKept)
 	lock := s.lock
 	s.wanted, s.lock = false, nil
 	s.mu.Unlock()
@@ -313,6 +323,19 @@ const (
 // End returns nil when one step was accepted. It passes each attempted step to report, with its
 // error or nil. It returns levels.ErrInvalid for a mode that does not end the system.
 func (s *System) End(ctx context.Context, mode levels.Mode, report func(step string, err error)) error {
+	return s.end(ctx, mode, report, true)
+}
+
+// EndAtOnce is End without logind, and so waits for no inhibitor.
+func (s *System) EndAtOnce(ctx context.Context, mode levels.Mode, report func(step string, err error)) error {
+	if isPreparing, _ := s.PreparingForShutdown(ctx); isPreparing { // its own reboot would race with this power-off
+		_ = s.step(ctx, targetTimeout, request{managerObject(), systemdManager + ".StopUnit", []any{"systemd-logind.service", "replace"}})
+	}
+
+	return s.end(ctx, mode, report, false)
+}
+
+func (s *System) end(ctx context.Context, mode levels.Mode, report func(step string, err error), asksLogind bool) error {
 	calls, ok := endings()[mode]
 	if !ok {
 		return fmt.Errorf("%w: end the system by %s, want reboot, poweroff, halt, standalone or soft-reboot", levels.ErrInvalid, mode)
@@ -328,6 +351,9 @@ func (s *System) End(ctx context.Context, mode levels.Mode, report func(step str
 		{stepLogind, loginTimeout, request{loginObject(), loginManager + "." + calls.login, []any{calls.flags}}},
 		{stepTarget, targetTimeout, request{managerObject(), systemdManager + ".StartUnit", []any{calls.target, "replace-irreversibly"}}},
 		{stepForce, targetTimeout, request{managerObject(), systemdManager + "." + calls.force, calls.arguments}},
+	}
+	if !asksLogind {
+		steps = steps[1:]
 	}
 	var errs []error
 	for _, step := range steps {

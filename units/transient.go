@@ -67,15 +67,10 @@ func (s *System) startTransient(ctx context.Context, t Transient) (net.Conn, err
 }
 
 func (s *session) startTransient(ctx context.Context, t Transient, socket string) error {
-	type command struct {
-		Path          string
-		Arguments     []string
-		IgnoreFailure bool
-	}
 	limit := uint64(t.Timeout.Microseconds())
 	properties := []unitProperty{
 		{"Description", t.Description},
-		{"ExecStart", []command{{Path: t.Command[0], Arguments: t.Command}}},
+		{"ExecStart", []execCommand{{Path: t.Command[0], Arguments: t.Command}}},
 		{"StandardInputFile", socket},
 		{"StandardOutputFile", socket}, // for the same path, systemd connects once
 		{"StandardError", "journal"},
@@ -90,6 +85,13 @@ func (s *session) startTransient(ctx context.Context, t Transient, socket string
 	}
 
 	return s.startTransientUnit(ctx, t.Unit, properties)
+}
+
+// execCommand is a command line of a transient unit, (sasb).
+type execCommand struct {
+	Path          string
+	Arguments     []string
+	IgnoreFailure bool
 }
 
 // unitProperty is a setting of a transient unit, (sv).

@@ -120,6 +120,9 @@ type groupSystem struct{ *units.System }
 // End leaves that to the default group.
 func (groupSystem) End(context.Context, levels.Mode, func(string, error)) error { return nil }
 
+// EndAtOnce does nothing.
+func (groupSystem) EndAtOnce(context.Context, levels.Mode, func(string, error)) error { return nil }
+
 // groupNotifier keeps the states of a group from systemd, which knows only the whole agent.
 type groupNotifier struct {
 	process agent.Notifier

@@ -125,10 +125,30 @@ func newNode(ctx context.Context, s settings, log *slog.Logger, group string, sh
 	}
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.componentContext, n.stop = context.WithCancel(context.WithoutCancel(ctx))
+	if group == "" { // it waits for the other groups
+		keepInhibitor(n.system)
+	}
 	n.start("talk to systemd", n.driver.Run)
 	n.start("talk to logind", n.system.Run)
 
 	return n
+}
+
+// keepInhibitor lets systemd hold the inhibitor while the agent restarts during a shutdown.
+func keepInhibitor(system *units.System) {
+	const name = "inhibitor"
+	var inherited *os.File
+	if fd, exists := sdnotify.Inherited(name); exists {
+		inherited = os.NewFile(uintptr(fd), name)
+	}
+	manager := sdnotify.New(os.Getenv("NOTIFY_SOCKET"))
+	system.KeepInhibitor(inherited, func(lock *os.File) {
+		if lock == nil {
+			manager.Remove(name)
+		} else {
+			manager.Store(name, int(lock.Fd()))
+		}
+	})
 }
 
 func (n *node) start(what string, run func(context.Context) error) {

@@ -105,6 +105,7 @@ operations[].error                             string, optional
 operations[].started                           instant
 operations[].ended                             instant, optional
 operations[].waiting                           boolean, optional
+operations[].unit                              string, optional
 pending[]                                      object
 pending[].tag                                  number
 pending[].registration                         object, like registrations[]

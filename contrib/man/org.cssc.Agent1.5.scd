@@ -129,7 +129,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 *RequestOperation(s operation, s node, t flags, a{sv} options, out o operation\_path)*
 	Starts an operation of *cssc*(1): disqualify (lock), qualify (unlock), shutdown, switchover, start, cluster-shutdown or rolling-reboot. An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the operation's object report the result. An operation on another node also has a local object, with a number above 1000000.
 
-	Flag 1 is noboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; for shutdown and cluster-shutdown, and soft-reboot also for rolling-reboot), to (s; for switchover), force (b), reason (s), callbacks-only (b: in a shutdown of this node, leave the units to systemd).
+	Flag 1 is noboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; for shutdown and cluster-shutdown, and soft-reboot also for rolling-reboot), to (s; for switchover), force (b), reason (s), callbacks-only (b: in a shutdown of this node, leave the units to systemd), run (s: a oneshot service for rolling-reboot, which then needs the action apply too), cancel (b: end the rolling-reboot in progress), all (b: for start, as *cssc start --all*).
 
 *PlanOperation(s operation, s node, t flags, a{sv} options, out as steps)*
 	Checks a request as RequestOperation does, and only returns its steps as text.
@@ -673,6 +673,7 @@ reload-needed       warning  the configuration files differ from the active conf
 replica-stale       warning  the node's copy is too old for readers
 replica-unfit       warning  a replicated service reports an obstacle on the node
 role-given-up       error    a node of version 0.2 has given up the master role for a failed member
+rolling-stopped     warning  a rolling reboot that runs a unit has failed, and has left a node locked
 service-down        error    a service of the master does not run, or a check of the master fails
 service-stopped     warning  a service is stopped on all nodes by "cssc service stop"
 set-aside           warning  a service has set data aside, which may be the only copy of some writes

@@ -48,6 +48,7 @@ type System interface {
 	PreparingForShutdown(ctx context.Context) (bool, error)
 	Stopping(ctx context.Context) (bool, error)
 	Inhibitors(ctx context.Context) ([]string, error)
+	Delayers(ctx context.Context) ([]string, error)
 	CanSoftReboot(ctx context.Context) (bool, error)
 	Running(ctx context.Context, service string) (bool, error)
 	HasStopJob(ctx context.Context, unit string) (bool, error)
@@ -56,4 +57,8 @@ type System interface {
 	InhibitDelay(ctx context.Context) (time.Duration, error)
 	ShutdownAnnounced() <-chan levels.Mode
 	End(ctx context.Context, mode levels.Mode, report func(step string, err error)) error
+	EndAtOnce(ctx context.Context, mode levels.Mode, report func(step string, err error)) error
+	OneshotObstacle(ctx context.Context, service string) (string, error)
+	RunOneshot(ctx context.Context, service, key string) error
+	OneshotResult(ctx context.Context, service, key string) (isOver bool, failure string, err error)
 }

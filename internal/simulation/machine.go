@@ -109,6 +109,10 @@ type boot struct {
 	// upgrades has a unit for each package manager that runs.
 	upgrades []string
 
+	// patchKey is that of the last run of a rolling reboot's unit, which lasts until patchEnd.
+	patchKey string
+	patchEnd time.Duration
+
 	isFrozen bool
 	// postponed is the work that became due while the machine was frozen.
 	postponed []func()

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/explain/alert"
 	agentport "github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -313,6 +314,40 @@ func (s systemPort) End(_ context.Context, mode levels.Mode, _ func(string, erro
 
 		return nil
 	})
+}
+
+func (s systemPort) EndAtOnce(ctx context.Context, mode levels.Mode, report func(string, error)) error {
+	return s.End(ctx, mode, report)
+}
+
+func (systemPort) Delayers(context.Context) ([]string, error)              { return nil, nil }
+func (systemPort) OneshotObstacle(context.Context, string) (string, error) { return "", nil }
+
+// RunOneshot takes ten seconds, in which it restarts the agent as an upgrade of cssc does.
+func (s systemPort) RunOneshot(_ context.Context, _, key string) error {
+	return s.p.do(func() error {
+		if b := s.p.boot; b.patchKey != key {
+			b.patchKey, b.patchEnd = key, s.p.world.now()+10*time.Second
+			s.p.checkWithdrawn("lock for a unit")
+			s.p.after(3*time.Second, func() { s.p.injectRunning(history.Step{Kind: "restart-agent"}) })
+		}
+
+		return nil
+	})
+}
+
+// OneshotResult lets the unit "broken" fail.
+func (s systemPort) OneshotResult(_ context.Context, service, key string) (isOver bool, failure string, err error) {
+	err = s.p.do(func() error {
+		hasRun := s.p.patchKey == key
+		if isOver = !hasRun || s.p.world.now() >= s.p.patchEnd; isOver && (!hasRun || service == unitOf("broken")) {
+			failure = "exit status 100"
+		}
+
+		return nil
+	})
+
+	return isOver, failure, err
 }
 
 // alertPort runs the commands of alerts.

@@ -57,6 +57,20 @@ type (
 		Node    levels.NodeID
 		Request levels.OperationRequested
 	}
+	// RunUnit starts a oneshot service on a node, once for each Key. ItemReplied and then ItemEnded answer it. With HasBegun it only follows
+	// the unit, because a run that has failed leaves no trace of its key.
+	RunUnit struct {
+		ID        ItemRequestID
+		Node      levels.NodeID
+		Unit, Key string
+		HasBegun  bool
+	}
+	// QueryReturn asks whether a node serves again, with the Checks of the Survey. ReturnReplied must follow.
+	QueryReturn struct {
+		ID     ItemRequestID
+		Node   levels.NodeID
+		Checks []string
+	}
 	// PersistPlan saves the cluster-wide operation before the next action is carried out. Plan is
 	// nil if there is none.
 	PersistPlan struct{ Plan *Plan }
@@ -76,6 +90,8 @@ func (ReplyPermit) action()     {}
 func (ReportEnd) action()       {}
 func (QueryIdle) action()       {}
 func (StartItem) action()       {}
+func (RunUnit) action()         {}
+func (QueryReturn) action()     {}
 func (PersistPlan) action()     {}
 func (ReportStarted) action()   {}
 func (ReportFinished) action()  {}

@@ -30,6 +30,8 @@ type Node struct {
 	IsOutOfSync bool
 	// HasReplica reports that a service reports on a copy of its data there, which lets the node catch up without a role.
 	HasReplica bool
+	// LeadsGroup reports that it is the master of a named group.
+	LeadsGroup bool
 	// NeededFor says what else keeps a rolling reboot from the node now, or is empty.
 	NeededFor string
 	// Incarnation identifies the node's boot. It is empty if unknown.
@@ -68,7 +70,7 @@ type Cluster struct {
 	// HasState reports that the cluster has an agreed state, which then holds the permit. Until all nodes are upgraded, the
 	// master grants it from its memory.
 	HasState bool
-	// HasReplicas reports that there is an in-sync set, or a named group, which may have one.
+	// HasReplicas reports that there is an in-sync set or a service of both roles, or a named group, which may have one.
 	HasReplicas bool
 	// AwaitsStandbys reports that the shutdown of this node has ended its demote and waits for the other nodes.
 	AwaitsStandbys bool

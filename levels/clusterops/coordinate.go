@@ -10,6 +10,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// The reasons for which a node is left out.
+const (
+	reasonLeft = "had already left"
+	reasonAway = "is unreachable, and may still run"
+)
+
 // advance continues the cluster-wide operation as far as possible now.
 func (m *Machine) advance() {
 	for range maxIterations {
@@ -26,6 +32,11 @@ func (m *Machine) advance() {
 			return
 		}
 		group := m.plan.Items[from:to]
+		if m.plan.CanceledBy != "" && m.plan.mayStopAt(from) {
+			m.finish(levels.ResultCanceled, "canceled by "+m.plan.CanceledBy)
+
+			return
+		}
 		if why := m.coordinationLost(group); why != "" {
 			m.finish(levels.ResultFailed, why)
 
@@ -54,7 +65,7 @@ func (m *Machine) failOnNodeError() bool {
 	} else if item.DemoteOnly {
 		subject = "the master " + subject
 	}
-	m.finish(levels.ResultFailed, subject+" "+item.Reason)
+	m.finish(levels.ResultFailed, subject+" "+item.Reason+m.plan.nextSteps(item))
 
 	return true
 }
@@ -68,21 +79,21 @@ func (m *Machine) continuesOnFailure() bool {
 func (m *Machine) coordinationLost(group []PlanItem) string {
 	self := m.cluster.node(m.config.Self)
 	own := group[0].Node == m.config.Self
-	demotion := m.plan.demotion()
+	demotion, hasHandedOver := m.plan.demotion(), own && group[0].Action != ItemShutdown && group[0].Action != ItemSwitchover
 	switch {
-	case own && group[0].Ordered && !group[0].DemoteOnly:
+	case m.continuesOnFailure(), own && group[0].Ordered && !group[0].DemoteOnly:
 		return "" // the last group ends the mastership as planned
 	case self.State == levels.StateShuttingDown && !demotion.Ordered, self.State.HasLeft():
 		return fmt.Sprintf("the coordinator %s is %v because of another request", m.config.Self, self.State)
 	case demotion.State == StateDone && self.State != levels.StateShuttingDown:
 		return fmt.Sprintf("the shutdown of the coordinator %s was aborted", m.config.Self)
-	case m.cluster.IsMaster && own && group[0].Action == ItemReboot:
-		return fmt.Sprintf("%s became master again after its switchover", m.config.Self)
-	case m.cluster.IsMaster, own && group[0].Action == ItemReboot:
+	case m.cluster.IsMaster && hasHandedOver && group[0].Action != ItemAwait && !m.plan.FollowsCheck:
+		return fmt.Sprintf(advice.MasterAgain, m.config.Self)
+	case m.cluster.IsMaster, hasHandedOver:
 		return ""
 	case m.cluster.Master != "" && m.cluster.Master != m.config.Self:
 		return fmt.Sprintf("the mastership moved from the coordinator %s to %s", m.config.Self, m.cluster.Master)
-	case m.now < m.masterWaitUntil, m.continuesOnFailure():
+	case m.now < m.masterWaitUntil:
 		return ""
 	default:
 		return fmt.Sprintf("the coordinator %s has lost the mastership", m.config.Self)
@@ -102,6 +113,11 @@ func (m *Machine) advanceItem(item *PlanItem) {
 	node := m.cluster.node(item.Node)
 	if item.Since == 0 {
 		item.Since = m.now
+	}
+	if item.Action == ItemAwait {
+		m.queryReturn(item)
+
+		return
 	}
 	m.trackNode(item, node)
 	if done, state, why := m.itemOutcome(item, node); done {
@@ -159,13 +175,13 @@ func (m *Machine) itemOutcome(item *PlanItem, node Node) (done bool, state ItemS
 	case ItemShutdown:
 		switch {
 		case item.DemoteOnly:
-			done = item.Ordered && m.cluster.AwaitsStandbys && !m.cluster.HasLeftovers
+			done = item.Ordered && (m.cluster.AwaitsStandbys && !m.cluster.HasLeftovers || node.State.HasLeft())
 		case item.Node == m.config.Self:
 			done = item.EndedWell || item.Ordered && node.State.HasLeft()
 		case node.hasLeft() && !item.Ordered:
-			return true, StateSkipped, "had already left"
+			return true, StateSkipped, reasonLeft
 		case !node.Alive && !node.hasLeft() && !item.Ordered && m.now >= item.LostAt.Add(m.config.Limits.NodeTimeout):
-			return true, StateSkipped, "is away"
+			return true, StateSkipped, reasonAway
 		default:
 			done = item.EndedWell || node.hasLeft() || item.Ordered && item.rebooted(node) ||
 				item.Ordered && item.KeepVoting && item.Incarnation == node.Incarnation && node.State.HasLeft()
@@ -175,6 +191,11 @@ func (m *Machine) itemOutcome(item *PlanItem, node Node) (done bool, state ItemS
 	case ItemSwitchover:
 		done = item.Ordered && m.cluster.Master != "" && m.cluster.Master != m.config.Self &&
 			(item.EndedWell || item.State == StateWaiting && node.Operation != levels.OperationSwitchover)
+	case ItemLock, ItemUnlock: // without a reply, or after a restart of the agent, only the node's state tells
+		done = item.EndedWell ||
+			item.Ordered && item.State == StateWaiting && node.Qualified == (item.Action == ItemUnlock) && !node.isChangingLock()
+	case ItemRun, ItemAwait:
+		done = item.EndedWell
 	}
 
 	return done, StateDone, ""
@@ -186,6 +207,8 @@ func (m *Machine) timeoutReason(item *PlanItem, node Node) string {
 	switch {
 	case item.EndError != "":
 		return item.EndError
+	case item.Action == ItemRun: // the unit has its own time limit
+		return ""
 	case item.DemoteOnly && m.cluster.AwaitsStandbys && len(m.cluster.StillRunning) > 0:
 		return "cannot stop " + strings.Join(m.cluster.StillRunning, ", ")
 	case item.Action == ItemShutdown && item.LostAt != 0 && m.now >= item.LostAt.Add(limits.NodeTimeout):
@@ -219,28 +242,15 @@ func presence(node Node) string {
 
 // unmetPrecondition returns the precondition for which the item must wait, or "".
 func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
-	isSelf := item.Node == m.config.Self
 	switch {
-	case item.Action == ItemSwitchover && m.cluster.vice() == "":
-		return "no vice is ready to take over"
-	case item.Action == ItemSwitchover && !m.plan.Force && m.cluster.unfitViceReason() != "":
-		return m.cluster.unfitViceReason()
-	case item.Action != ItemShutdown && m.cluster.outOfSyncReason(item.Node, m.plan.Force) != "":
-		return m.cluster.outOfSyncReason(item.Node, m.plan.Force)
-	case !node.Alive && (item.Action == ItemReboot || item.Action == ItemShutdown && !isSelf):
+	case item.Action == ItemRun:
+		return "" // the node waits for the end of its lock
+	case item.Action != ItemShutdown:
+		return m.rollingPrecondition(item, node)
+	case !node.Alive && item.Node != m.config.Self:
 		return "it is unreachable"
-	case item.Action != ItemReboot:
-		return ""
-	case node.State != levels.StateUp:
-		return fmt.Sprintf("it is %v", node.State)
-	case node.NeededFor != "" && !m.plan.Force:
-		return node.NeededFor
-	case isSelf && (m.cluster.Master == "" || !m.cluster.Ready):
-		return "the new master is not ready"
-	case isSelf && m.cluster.Unserved != "" && !m.plan.Force:
-		return "the new master does not serve: " + m.cluster.Unserved
 	default:
-		return m.cluster.quorumLossReason(m.config.Hold, item.Node)
+		return ""
 	}
 }
 
@@ -258,6 +268,11 @@ func (m *Machine) startItem(item *PlanItem, node Node) {
 	case ItemSwitchover:
 		// Without a target, the vice takes over, or another node if the vice reports an obstacle.
 		r.Kind, r.Mode, r.Force = levels.OperationSwitchover, levels.ModeNone, m.plan.Force
+	case ItemLock:
+		r.Kind, r.Mode, r.Force, r.Unit = levels.OperationDisqualify, levels.ModeNone, m.plan.Force || m.plan.FollowsCheck, m.plan.Unit
+	case ItemUnlock:
+		r.Kind, r.Mode = levels.OperationQualify, levels.ModeNone
+	case ItemRun, ItemAwait:
 	}
 	if !item.Ordered {
 		item.Incarnation, item.OperationBefore = node.Incarnation, node.Incarnation
@@ -266,7 +281,11 @@ func (m *Machine) startItem(item *PlanItem, node Node) {
 	item.Attempts++
 	m.nextItemRequest++
 	m.set(item, StateOrdered, "")
-	m.emit(StartItem{ID: item.RequestID, Node: item.Node, Request: r})
+	if key := fmt.Sprint(m.config.Self, "-", m.plan.ID, "-", m.plan.Incarnation); item.Action == ItemRun {
+		m.emit(RunUnit{ID: item.RequestID, Node: item.Node, Unit: m.plan.Unit, Key: key, HasBegun: item.HasBegun})
+	} else {
+		m.emit(StartItem{ID: item.RequestID, Node: item.Node, Request: r})
+	}
 }
 
 func (m *Machine) item(id ItemRequestID) *PlanItem {
@@ -292,6 +311,7 @@ func (m *Machine) handleItemReply(ev ItemReplied) {
 	switch {
 	case ev.Answer == ItemAccepted:
 		item.Number, item.Incarnation = ev.Number, cmp.Or(ev.Incarnation, item.Incarnation)
+		item.HasBegun = true
 		m.set(item, StateAccepted, "")
 		m.handleOwnItemEnd(m.lastOwnEnded) // an operation that fails at once ends before its reply
 	case ev.Answer == ItemUnanswered && item.Attempts < maxAttempts:
@@ -312,10 +332,13 @@ func (m *Machine) handleItemEnd(ev ItemEnded) {
 }
 
 func (m *Machine) finishItem(item *PlanItem, result levels.OperationResult, reason string) {
-	if result == levels.ResultDone {
+	switch {
+	case result == levels.ResultDone:
 		item.EndedWell = true
-	} else if item.EndError = fmt.Sprintf("%v: %s", result, reason); reason == "" {
-		item.EndError = result.String()
+	case item.Action == ItemRun:
+		item.EndError = "is not rebooted, because " + reason
+	default:
+		item.EndError = strings.TrimSuffix(fmt.Sprintf("%v: %s", result, reason), ": ")
 	}
 }
 

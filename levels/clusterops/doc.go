@@ -24,6 +24,7 @@
 //	cluster shutdown   members and spares │ vice │ master
 //	  with replicas    clients on the standbys │ members │ demote of the master │ spares │ vice │ master
 //	rolling reboot     member │ … │ spare │ … │ vice │ switchover │ old master
+//	  for each node    [lock │ unit] │ reboot │ [unlock] │ wait until it serves
 //
 // An item waits for its preconditions. Then the coordinator sends a [StartItem] to its node. The item
 // is done when the node has left the cluster, has stopped but keeps voting, or is up in another boot.
@@ -35,7 +36,8 @@
 //     would cost the majority.
 //   - A cluster shutdown stops the master's clients before its services, and replicas after them. The master
 //     keeps its term until the others have stopped, and enough voters keep voting for its majority.
-//   - Every operation ends. A failed one lists the nodes that are done, in progress and not begun.
+//   - A forced cluster shutdown replaces any other operation, and needs no master.
+//   - Every operation ends, unless its unit does not. A failed one lists the nodes that are done, in progress and not begun.
 //   - A rejection names the operation in progress, its node, who requested it, its age and its step.
 //   - Equal machines that take equal steps return equal results.
 //

@@ -5,7 +5,9 @@ import (
 	"slices"
 )
 
-func actionNames() []string { return []string{"shutdown", "reboot", "switchover"} }
+func actionNames() []string {
+	return []string{"shutdown", "reboot", "switchover", "lock", "run", "unlock", "await"}
+}
 
 func stateNames() []string {
 	return []string{"waiting", "ordered", "taken", "done", "skipped", "failed"}

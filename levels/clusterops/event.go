@@ -81,13 +81,21 @@ type (
 	}
 )
 
-// Events that concern cluster-wide operations, which only the master runs.
+// Events that concern cluster-wide operations, which the master runs. Any node can run a forced shutdown.
 type (
 	// ClusterOperationRequested asks for a cluster-wide operation under the given number. Result.Err
 	// rejects it. With DryRun, Result.Plan describes it and nothing begins.
 	ClusterOperationRequested struct {
 		Request levels.OperationRequested
 		Number  levels.OperationID
+		// Survey belongs to a rolling reboot, and can be nil.
+		Survey *Survey
+	}
+	// ReturnReplied is the result of a QueryReturn. Why is empty if the node serves. HasFailed tells a failure from a wait.
+	ReturnReplied struct {
+		ID        ItemRequestID
+		Why       string
+		HasFailed bool
 	}
 	// ItemReplied is the result of a StartItem.
 	ItemReplied struct {
@@ -188,3 +196,4 @@ func (IdleReplied) event()               {}
 func (ClusterOperationRequested) event() {}
 func (ItemReplied) event()               {}
 func (ItemEnded) event()                 {}
+func (ReturnReplied) event()             {}

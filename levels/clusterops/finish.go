@@ -17,10 +17,9 @@ func (m *Machine) resume() {
 		return
 	}
 	m.planChecked = true
-	last := &m.plan.Items[len(m.plan.Items)-1]
 	if m.plan.Incarnation != m.incarnation {
-		m.plan.Started = m.now
-		m.finishAfterReboot(last)
+		m.plan.Started, m.plan.Incarnation = m.now, m.incarnation
+		m.finishAfterReboot()
 
 		return
 	}
@@ -43,9 +42,10 @@ func (m *Machine) resume() {
 }
 
 // finishAfterReboot decides the result after the coordinator has rebooted.
-func (m *Machine) finishAfterReboot(last *PlanItem) {
-	switch {
-	case last.Node != m.config.Self || !last.Ordered:
+func (m *Machine) finishAfterReboot() {
+	at := slices.IndexFunc(m.plan.Items, func(i PlanItem) bool { return i.Node == m.config.Self && i.endsNode() })
+	switch last := &m.plan.Items[max(at, 0)]; {
+	case at < 0 || !last.Ordered || last.Action == ItemReboot && last.isFinal():
 		m.finish(levels.ResultFailed, fmt.Sprintf("the coordinator %s was rebooted before the end", m.config.Self))
 	case m.plan.Kind == levels.OperationClusterShutdown:
 		m.set(last, StateDone, "")
@@ -57,14 +57,14 @@ func (m *Machine) finishAfterReboot(last *PlanItem) {
 
 // finish ends the cluster-wide operation and reports its result.
 func (m *Machine) finish(result levels.OperationResult, why string) {
-	if result == levels.ResultFailed {
+	if result == levels.ResultDone {
+		why = m.leftOut()
+	} else {
 		why += m.resultSummary()
-	} else if failed := m.nodeList(func(i PlanItem) bool { return i.State == StateFailed }, true); failed != "" {
-		why = "without " + failed
 	}
 	view := m.planView()
 	view.Step, view.Result, view.Error, view.Ended = "ended", result, why, m.now
-	m.plan, m.dirty = nil, false
+	m.plan, m.dirty = nil, true
 	if m.permit != nil && m.permit.forPlan {
 		m.permit = nil
 	}
@@ -73,39 +73,63 @@ func (m *Machine) finish(result levels.OperationResult, why string) {
 	if extra := len(m.ended) - maxFinishedOperations; extra > 0 {
 		m.ended = slices.Delete(m.ended, 0, extra)
 	}
-	m.emit(PersistPlan{})
 	m.emit(ReportFinished{Operation: view})
+}
+
+// leftOut names the nodes that the operation has not reached or finished, with what is known of each. It is empty if there are none.
+func (m *Machine) leftOut() string {
+	var texts []string
+	add := func(node levels.NodeID, reason string) {
+		if reason != reasonLeft || m.plan.Mode != levels.ModeNoboot {
+			texts = append(texts, fmt.Sprintf("%s (%s)", node, reason))
+		}
+	}
+	for _, item := range m.plan.Items {
+		if item.endsNode() && (item.State == StateFailed || item.State == StateSkipped) {
+			add(item.Node, item.Reason)
+		}
+	}
+	for _, node := range m.plan.Absent {
+		add(node, map[bool]string{true: reasonLeft, false: reasonAway}[m.cluster.node(node).hasLeft()])
+	}
+	if len(texts) == 0 {
+		return ""
+	}
+
+	return "without " + strings.Join(texts, ", ")
 }
 
 // resultSummary lists the nodes that are done, in progress and not begun.
 func (m *Machine) resultSummary() string {
 	var text strings.Builder
 	add := func(label string, is func(PlanItem) bool) {
-		if nodes := m.nodeList(is, false); nodes != "" {
+		if nodes := m.nodeList(is); nodes != "" {
 			text.WriteString("; " + label + ": " + nodes)
 		}
 	}
-	add("done", func(i PlanItem) bool { return i.State == StateDone && i.endsNode() })
+	has := func(i PlanItem, action ItemAction, state ItemState) bool {
+		return slices.ContainsFunc(m.plan.Items, func(o PlanItem) bool { return o.Node == i.Node && o.Action == action && o.State == state })
+	}
+	add("done", func(i PlanItem) bool { return i.State == StateDone && i.endsNode() && !has(i, ItemAwait, StateFailed) })
 	add("in progress", func(i PlanItem) bool { return i.State == StateOrdered || i.State == StateAccepted })
-	add("not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.endsNode() })
+	add("not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.endsNode() && !has(i, ItemLock, StateDone) })
+	add("still locked", func(i PlanItem) bool {
+		return i.Action == ItemUnlock && i.State != StateDone && has(i, ItemLock, StateDone)
+	})
 
 	return text.String()
 }
 
-// nodeList lists the nodes of the selected items without duplicates, with their reasons if wanted.
-func (m *Machine) nodeList(which func(PlanItem) bool, reasons bool) string {
-	var texts []string
+// nodeList lists the nodes of the selected items without duplicates.
+func (m *Machine) nodeList(which func(PlanItem) bool) string {
+	var nodes []levels.NodeID
 	for _, item := range m.plan.Items {
-		text := string(item.Node)
-		if reasons && item.Reason != "" {
-			text += " (" + item.Reason + ")"
-		}
-		if which(item) && !slices.Contains(texts, text) {
-			texts = append(texts, text)
+		if which(item) && !slices.Contains(nodes, item.Node) {
+			nodes = append(nodes, item.Node)
 		}
 	}
 
-	return strings.Join(texts, ", ")
+	return join(nodes)
 }
 
 // planText describes the operation in progress for a rejected request.
@@ -126,18 +150,32 @@ func (m *Machine) planStep() string {
 	all := lists.Count(m.plan.Items, func(i PlanItem) bool { return i.endsNode() })
 	done := lists.Count(m.plan.Items, func(i PlanItem) bool { return i.endsNode() && i.isFinal() })
 
-	return strings.Join(append(texts, fmt.Sprintf("%d of %d done", done, all)), ", ")
+	texts = append(texts, fmt.Sprintf("%d of %d done", done, all))
+	if m.plan.CanceledBy != "" {
+		texts = append(texts, "canceled after this node")
+	}
+	if leftOut := m.leftOut(); leftOut != "" { // the command may lose its node before the end
+		texts = append(texts, leftOut)
+	}
+
+	return strings.Join(texts, ", ")
 }
 
 func (m *Machine) itemText(item *PlanItem) string {
 	node := m.cluster.node(item.Node)
 	switch {
+	case item.Action == ItemAwait && item.Reason == "":
+		return "waiting until it serves"
+	case item.Action == ItemAwait:
+		return "waiting until it serves, " + item.Reason
 	case item.State == StateWaiting && item.Reason != "":
 		return "waiting, " + item.Reason
 	case item.State == StateWaiting:
 		return "waiting"
-	case item.Action == ItemSwitchover:
-		return "switchover"
+	case item.Action == ItemRun:
+		return "running " + m.plan.Unit
+	case item.Action == ItemSwitchover, item.Action == ItemLock, item.Action == ItemUnlock:
+		return item.Action.String()
 	case item.DemoteOnly:
 		return "stopping the services of the master"
 	case !node.Alive:
@@ -156,6 +194,7 @@ func (m *Machine) planView() levels.OperationView {
 
 	return levels.OperationView{
 		ID: p.ID, Kind: p.Kind, Node: m.config.Self, Mode: p.Mode, By: p.By, Reason: p.Reason, Step: m.planStep(), Started: p.Started,
+		Unit: p.Unit,
 	}
 }
 
@@ -174,11 +213,11 @@ func (m *Machine) planWake() levels.Instant {
 	consider(m.masterWaitUntil, m.now < m.masterWaitUntil)
 	from, to := m.plan.group()
 	for _, item := range m.plan.Items[from:to] {
-		if item.isFinal() {
+		consider(item.RetryAt, item.State == StateWaiting && item.RetryAt > m.now)
+		consider(item.Since.Add(limits.PreconditionTimeout), item.State == StateWaiting && item.Action != ItemAwait)
+		if item.isFinal() || item.Action == ItemAwait || item.Action == ItemRun {
 			continue
 		}
-		consider(item.Since.Add(limits.PreconditionTimeout), item.State == StateWaiting)
-		consider(item.RetryAt, item.State == StateWaiting && item.RetryAt > m.now)
 		consider(item.Since.Add(limits.ShutdownTimeout), item.Ordered && item.LeftAt == 0)
 		consider(item.LeftAt.Add(limits.RebootTimeout), item.LeftAt != 0)
 		consider(item.LostAt.Add(limits.NodeTimeout), item.LostAt != 0 && m.now < item.LostAt.Add(limits.NodeTimeout))

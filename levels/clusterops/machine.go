@@ -75,6 +75,8 @@ type Result struct {
 	Err error
 	// Plan answers a ClusterOperationRequested with DryRun, one line for each step.
 	Plan []string
+	// Number is the operation that a ClusterOperationRequested has begun, joined or canceled.
+	Number levels.OperationID
 }
 
 // Machine grants permits and runs cluster-wide operations for one node. It is not safe for
@@ -182,7 +184,9 @@ func (m *Machine) applyEvent(event Event) {
 	case IdleReplied:
 		m.idleAnswered(event)
 	case ClusterOperationRequested:
-		m.handleClusterRequest(event.Request, event.Number)
+		m.handleClusterRequest(event)
+	case ReturnReplied:
+		m.handleReturn(event)
 	case ItemReplied:
 		m.handleItemReply(event)
 	case ItemEnded:

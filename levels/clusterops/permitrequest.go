@@ -39,6 +39,8 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 		m.emit(BeginOperation{RequestID: ev.RequestID, Why: exemption})
 	case r.Kind == levels.OperationStart, r.By == levels.ByClusterState:
 		m.emit(BeginOperation{RequestID: ev.RequestID})
+	case r.By == levels.ByFailedMember && m.isRolling(): // clients cannot wait for its end, and the change of master ends it
+		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case ev.Coordinator != "" && ev.Coordinator != m.config.Self && ev.Coordinator != m.cluster.Master:
 		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %s is not the master, which is %s; only the master may coordinate it",
 			r.Kind, levels.ErrRefused, ev.Coordinator, m.masterName()))
@@ -53,6 +55,11 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 	default:
 		m.ownRequests = append(m.ownRequests, permitRequest{id: ev.RequestID, request: r, until: m.now.Add(m.config.Limits.RequestTimeout)})
 	}
+}
+
+func (m *Machine) isRolling() bool {
+	return m.plan != nil && m.plan.Kind == levels.OperationRollingReboot ||
+		slices.ContainsFunc(m.cluster.Nodes, func(n Node) bool { return n.Alive && n.Operation == levels.OperationRollingReboot })
 }
 
 // permitExemption explains why an operation needs no permit. It is empty if it needs one.

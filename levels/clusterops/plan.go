@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -28,6 +28,12 @@ type Plan struct {
 	Items []PlanItem `json:"items"`
 	// Absent are the nodes that were not alive at the start and are left out.
 	Absent []levels.NodeID `json:"away"`
+	// Unit is that of the request. FollowsCheck and Checks are those of the Survey.
+	Unit         string                     `json:"unit,omitempty"`
+	FollowsCheck bool                       `json:"follows_check,omitempty"`
+	Checks       map[levels.NodeID][]string `json:"checks,omitempty"`
+	// CanceledBy, unless empty, has asked a rolling reboot to end before its next node.
+	CanceledBy string `json:"canceled_by,omitempty"`
 }
 
 // PlanItem is one action on one node.
@@ -49,8 +55,10 @@ type PlanItem struct {
 	Incarnation     string `json:"incarnation"`
 	OperationBefore string `json:"shown,omitempty"`
 	// Ordered reports that a StartItem was sent, also before a restart of the agent.
-	Ordered bool   `json:"ordered"`
-	Reason  string `json:"reason"`
+	Ordered bool `json:"ordered"`
+	// HasBegun reports that the node has accepted one.
+	HasBegun bool   `json:"begun,omitempty"`
+	Reason   string `json:"reason"`
 
 	// The fields below are not saved. Since is the start of the current state, RetryAt the time of
 	// the next StartItem. LostAt is the time since which the node is lost, LeftAt since which it is
@@ -63,6 +71,8 @@ type PlanItem struct {
 	// EndError is the reported failure of the item's operation, EndedWell its reported success.
 	EndError  string `json:"-"`
 	EndedWell bool   `json:"-"`
+	// FailingSince is the first failure of the node of an ItemAwait. ServesSince is the first of its good answers in a row, or 0.
+	FailingSince, ServesSince levels.Instant `json:"-"`
 }
 
 // ItemAction is the action of an item. The zero value is ItemShutdown.
@@ -73,6 +83,10 @@ const (
 	ItemShutdown ItemAction = iota
 	ItemReboot
 	ItemSwitchover
+	ItemLock
+	ItemRun // Plan.Unit
+	ItemUnlock
+	ItemAwait // until the node serves
 )
 
 // ItemState is the progress of an item. The zero value is StateWaiting.
@@ -94,6 +108,7 @@ func (p *Plan) clone() *Plan {
 	}
 	copied := *p
 	copied.Items, copied.Absent = slices.Clone(p.Items), slices.Clone(p.Absent)
+	copied.Checks = maps.Clone(p.Checks)
 
 	return &copied
 }
@@ -103,7 +118,7 @@ func (p *PlanItem) isFinal() bool { return p.State >= StateDone }
 
 // endsNode reports whether the node goes down in this item. Each node has one such item.
 func (p *PlanItem) endsNode() bool {
-	return p.Action != ItemSwitchover && !p.DemoteOnly && !p.ClientsOnly
+	return (p.Action == ItemShutdown || p.Action == ItemReboot) && !p.DemoteOnly && !p.ClientsOnly
 }
 
 // demotion returns the item that stops the master's services, or a zero one.
@@ -130,36 +145,54 @@ func (p *Plan) group() (from, to int) {
 	return from, to
 }
 
+// isUrgent reports whether a request is a forced shutdown of all nodes. Nothing refuses that, because the power may be about to fail.
+func isUrgent(r levels.OperationRequested) bool {
+	return r.Force && r.Kind == levels.OperationClusterShutdown
+}
+
 // handleClusterRequest begins or rejects a cluster-wide operation.
-func (m *Machine) handleClusterRequest(r levels.OperationRequested, number levels.OperationID) {
-	plan, err := m.newPlan(r)
+func (m *Machine) handleClusterRequest(ev ClusterOperationRequested) {
+	r := ev.Request
+	if r.Cancels {
+		m.cancelRolling(r)
+
+		return
+	}
+	plan, err := m.newPlan(r, cmp.Or(ev.Survey, &Survey{}))
 	m.planWaiting = errors.Is(err, levels.ErrTryAgain)
-	if err != nil {
+	switch {
+	case err != nil:
 		m.result.Err = fmt.Errorf("%v: %w", r.Kind, err)
-
-		return
-	}
-	if r.DryRun {
+	case r.DryRun:
 		m.result.Plan = m.describePlan(plan)
-
-		return
+	case m.plan != nil && m.continuesOnFailure() && m.plan.Mode == plan.Mode: // all nodes may ask at once
+		m.result.Number = m.plan.ID
+	default:
+		plan.ID, plan.Incarnation, plan.Started = ev.Number, m.incarnation, m.now
+		m.begin(plan)
 	}
-	plan.ID, plan.Incarnation, plan.Started = number, m.incarnation, m.now
-	m.plan, m.planChecked, m.dirty = plan, true, true
-	m.permit = &permit{
-		term: m.cluster.Term, owner: m.config.Self, kind: r.Kind, by: r.By, since: m.now, forPlan: true,
+}
+
+func (m *Machine) begin(plan *Plan) {
+	if m.plan != nil {
+		m.finish(levels.ResultCanceled, fmt.Sprintf("replaced by operation %d, %v by %s", plan.ID, plan.Kind, plan.By))
+	}
+	m.plan, m.planChecked, m.dirty, m.result.Number = plan, true, true, plan.ID
+	if m.cluster.IsMaster {
+		m.permit = &permit{term: m.cluster.Term, owner: m.config.Self, kind: plan.Kind, by: plan.By, since: m.now, forPlan: true}
 	}
 	m.emit(ReportStarted{Operation: m.planView()})
 }
 
 // newPlan checks the preconditions of a cluster-wide operation and returns its plan.
-func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
+func (m *Machine) newPlan(r levels.OperationRequested, survey *Survey) (*Plan, error) {
 	switch {
 	case !r.Kind.OfCluster():
 		return nil, fmt.Errorf("%w: it is not a cluster-wide operation", levels.ErrInvalid)
 	case r.Mode > levels.ModeSoftReboot,
 		r.Mode != levels.ModeNone && r.Mode != levels.ModeSoftReboot && r.Kind == levels.OperationRollingReboot:
 		return nil, fmt.Errorf("%w: mode %v", levels.ErrInvalid, r.Mode)
+	case isUrgent(r):
 	case m.plan != nil:
 		return nil, fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, m.planText())
 	case !m.cluster.IsMaster:
@@ -172,17 +205,34 @@ func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
 	}
 	plan := &Plan{Kind: r.Kind, Mode: r.Mode, Force: r.Force, By: r.By, Reason: r.Reason}
 	if r.Kind == levels.OperationClusterShutdown {
-		plan.Mode = cmp.Or(plan.Mode, levels.ModeReboot)
-		m.draftShutdown(plan)
+		if plan.Mode = cmp.Or(plan.Mode, levels.ModeReboot); m.cluster.IsMaster {
+			m.draftShutdown(plan)
+		} else {
+			m.draftWithoutMaster(plan)
+		}
 
 		return plan, nil
 	}
-	if why := m.rollingObstacles(r.Force); len(why) > 0 {
+	if why := append(m.rollingObstacles(r.Force, survey.FollowsCheck), survey.Obstacles...); len(why) > 0 {
 		return nil, &levels.RefusalError{Reason: strings.Join(levels.ProblemTexts(why), "; "), Obstacles: why}
 	}
+	plan.Unit, plan.Checks, plan.FollowsCheck = r.Unit, survey.Checks, survey.FollowsCheck
 	m.draftRolling(plan)
 
 	return plan, nil
+}
+
+// draftWithoutMaster stops this node last, so that it can tell what has become of the others. They keep voting, because a group may still
+// have a master.
+func (m *Machine) draftWithoutMaster(plan *Plan) {
+	others, vice := m.others(plan)
+	if vice != nil {
+		others = append(others, *vice)
+	}
+	for _, node := range others {
+		plan.Items = append(plan.Items, PlanItem{Node: node.Node, Role: node.Role, KeepVoting: true})
+	}
+	plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 1, Role: m.cluster.node(m.config.Self).Role})
 }
 
 // others returns the alive nodes except this one and the vice. It adds the others to plan.Absent.
@@ -238,58 +288,12 @@ func (m *Machine) draftShutdown(plan *Plan) {
 		add(*vice, 4)
 	}
 	clients := lists.FilterMap(plan.Items, func(i PlanItem) (PlanItem, bool) {
-		return PlanItem{Node: i.Node, Role: i.Role, KeepVoting: i.KeepVoting, ClientsOnly: true}, i.Group > 2 && m.cluster.HasReplicas
+		// A node that knows of a forced shutdown completes it even if the master is lost before its turn.
+		isTold := plan.Force && !i.DemoteOnly && (m.cluster.HasReplicas || i.Group > plan.Items[0].Group)
+
+		return PlanItem{Node: i.Node, Role: i.Role, KeepVoting: i.KeepVoting, ClientsOnly: true}, i.Group > 2 && m.cluster.HasReplicas || isTold
 	})
 	plan.Items = append(append(clients, plan.Items...), PlanItem{Node: m.config.Self, Group: 5, Role: own})
-}
-
-// draftRolling plans members and spares one by one, then the vice, then the master after a
-// switchover.
-func (m *Machine) draftRolling(plan *Plan) {
-	others, vice := m.others(plan)
-	if vice != nil {
-		others = append(others, *vice)
-	}
-	for _, node := range others {
-		plan.Items = append(plan.Items, PlanItem{Node: node.Node, Action: ItemReboot, Group: len(plan.Items), Role: node.Role})
-	}
-	own := m.cluster.node(m.config.Self).Role
-	for _, action := range []ItemAction{ItemSwitchover, ItemReboot} {
-		plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Action: action, Group: len(plan.Items), Role: own})
-	}
-}
-
-// rollingObstacles returns all unmet preconditions of a rolling reboot.
-func (m *Machine) rollingObstacles(isForced bool) []levels.Problem {
-	var why []levels.Problem
-	quorumLoss := ""
-	for i := range m.cluster.Nodes {
-		node := &m.cluster.Nodes[i]
-		if !node.Alive || node.IsWitness {
-			continue
-		}
-		if node.State != levels.StateUp {
-			text := fmt.Sprintf("%s is %v; wait until it is up", node.Node, node.State)
-			why = append(why, levels.NewProblem(levels.ProblemWrongState, text).WithNode(node.Node))
-		}
-		if quorumLoss == "" {
-			quorumLoss = m.cluster.quorumLossReason(m.config.Hold, node.Node)
-		}
-	}
-	if quorumLoss != "" {
-		why = append(why, levels.NewProblem(levels.ProblemNoQuorum, quorumLoss+"; bring the missing voters back first"))
-	}
-	if m.cluster.vice() == "" {
-		why = append(why, levels.NewProblem(levels.ProblemNoSuccessor,
-			"no vice is ready to take over from the master; unlock a node or bring one back"))
-	}
-	if reason := m.cluster.unfitViceReason(); reason != "" && !isForced {
-		unfit := advice.Problem(levels.NewProblem, advice.ViceUnfit, reason, m.cluster.vice())
-		unfit.Forceable = true
-		why = append(why, unfit.WithNode(m.cluster.vice()))
-	}
-
-	return append(why, m.cluster.syncObstacles(isForced)...)
 }
 
 // describePlan returns one line for each group of the plan.
@@ -300,7 +304,9 @@ func (m *Machine) describePlan(plan *Plan) []string {
 		for to < len(plan.Items) && plan.Items[to].Group == plan.Items[from].Group {
 			to++
 		}
-		lines = append(lines, m.outlineGroup(plan, plan.Items[from:to]))
+		if plan.Items[from].Action != ItemAwait || plan.Unit != "" { // otherwise the line of the reboot covers it
+			lines = append(lines, m.outlineGroup(plan, plan.Items[from:to]))
+		}
 		from = to
 	}
 	if len(plan.Absent) > 0 {
@@ -314,25 +320,22 @@ func (m *Machine) outlineGroup(plan *Plan, items []PlanItem) string {
 	names := lists.Map(items, func(i PlanItem) string { return fmt.Sprintf("%s (%v)", i.Node, i.Role) })
 	staying := lists.FilterMap(items, func(i PlanItem) (levels.NodeID, bool) { return i.Node, i.KeepVoting })
 	line := strings.Join(names, ", ")
-	switch items[0].Action {
-	case ItemSwitchover:
-		return line + ": switchover to the vice, whichever node that is by then"
-	case ItemReboot:
-		return line + ": reboot, and wait until it is up"
-	case ItemShutdown:
-		if items[0].DemoteOnly {
-			return line + ": stop the services of the master, and keep the role"
-		}
-		if items[0].ClientsOnly {
-			return line + ": stop the clients of the master, and keep the replicas"
-		}
-		line += ": shutdown (" + plan.Mode.String() + ")"
-		if len(items) > 1 {
-			line += ", in parallel"
-		}
-		if len(staying) > 0 {
-			line += fmt.Sprintf("; voting until %s has stopped: %s", m.config.Self, join(staying))
-		}
+	switch first := &items[0]; {
+	case first.Action != ItemShutdown:
+		return line + ": " + plan.outlineRolling(first)
+	case first.DemoteOnly:
+		return line + ": stop the services of the master, and keep the role"
+	case first.ClientsOnly && !m.cluster.HasReplicas:
+		return line + ": wait for its turn, or for the loss of the master"
+	case first.ClientsOnly:
+		return line + ": stop the clients of the master, and keep the replicas"
+	}
+	line += ": shutdown (" + plan.Mode.String() + ")"
+	if len(items) > 1 {
+		line += ", in parallel"
+	}
+	if len(staying) > 0 && m.cluster.IsMaster {
+		line += fmt.Sprintf("; voting until %s has stopped: %s", m.config.Self, join(staying))
 	}
 
 	return line

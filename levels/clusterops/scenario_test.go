@@ -144,7 +144,9 @@ func (s *scenarioRunner) line(line string) {
 		idle, number := s.machine.Idle(levels.NodeID(first), levels.Term(s.number(plain[1])))
 		s.print("  idle: %t, newest ended operation: %d", idle, number)
 	case "cluster-shutdown", "rolling-reboot":
-		s.step(ClusterOperationRequested{Request: s.request(list[0], plain, named), Number: 100})
+		s.step(ClusterOperationRequested{Request: s.request(list[0], plain, named), Number: 100, Survey: survey(named)})
+	case "returned":
+		s.step(ReturnReplied{ID: ItemRequestID(s.number(first)), Why: named["why"], HasFailed: slices.Contains(plain, "failed")})
 	case "item-replied":
 		s.step(s.itemReplied(plain, named))
 	case "item-ended":
@@ -248,6 +250,10 @@ func (s *scenarioRunner) change(node *Node, plain []string, named map[string]str
 			node.Faults++
 		case "drifted":
 			node.InStep = false
+		case "unlocked":
+			node.Qualified = true
+		case "leads-group":
+			node.LeadsGroup = true
 		case "locked":
 			node.Qualified, node.Role = false, levels.RoleOffline
 		default:
@@ -268,8 +274,9 @@ func (s *scenarioRunner) change(node *Node, plain []string, named map[string]str
 
 func (s *scenarioRunner) request(kind string, plain []string, named map[string]string) levels.OperationRequested {
 	r := levels.OperationRequested{
-		By: "uid 0", Reason: named["reason"], Force: slices.Contains(plain, "force"),
-		DryRun: slices.Contains(plain, "dry-run"), CallbacksOnly: slices.Contains(plain, "callbacks-only"),
+		By: "uid 0", Reason: named["reason"], Force: slices.Contains(plain, "force"), Unit: named["run"],
+		Cancels: slices.Contains(plain, "cancel"),
+		DryRun:  slices.Contains(plain, "dry-run"), CallbacksOnly: slices.Contains(plain, "callbacks-only"),
 	}
 	r.Kind, _ = levels.ParseOperationKind(kind)
 	if text := named["mode"]; text != "" {
@@ -290,6 +297,16 @@ func (s *scenarioRunner) operation(text string) levels.OperationID {
 	}
 
 	return levels.OperationID(s.number(text))
+}
+
+// survey awaits the same checks on the nodes n1 to n3.
+func survey(named map[string]string) *Survey {
+	if named["checks"] == "" {
+		return nil
+	}
+	checks := strings.Split(named["checks"], ",")
+
+	return &Survey{Checks: map[levels.NodeID][]string{"n1": checks, "n2": checks, "n3": checks}}
 }
 
 func result(plain []string, named map[string]string) levels.OperationResult {

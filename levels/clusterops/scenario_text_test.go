@@ -52,6 +52,10 @@ func actionText(action Action) string {
 		}
 
 		return text + ", " + a.Request.Reason
+	case RunUnit:
+		return fmt.Sprintf("item %d: run %s on %s as %s, begun: %t", a.ID, a.Unit, a.Node, a.Key, a.HasBegun)
+	case QueryReturn:
+		return fmt.Sprintf("item %d: ask whether %s serves, with the checks %v", a.ID, a.Node, a.Checks)
 	case PersistPlan:
 		if a.Plan == nil {
 			return "persist nothing"

@@ -4,6 +4,7 @@ package host
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -105,9 +106,11 @@ func (h *Host) Add(hooks Hooks) { h.Hooks = append(h.Hooks, hooks) }
 // AbandonDelay outlasts the time that gossip needs to show that a shutdown of all nodes has begun.
 const AbandonDelay = 10 * time.Second
 
-// MasterStopsAll reports whether gossip shows that the master coordinates a shutdown of all nodes.
+// MasterStopsAll reports whether gossip shows that the master coordinates a shutdown of all nodes. Without a master, any node can.
 func (h *Host) MasterStopsAll() bool {
-	master := h.GossipState(h.Election.Master())
+	master := h.Election.Master()
 
-	return master.Alive && master.Operation == levels.OperationClusterShutdown
+	return slices.ContainsFunc(h.GossipStates(), func(state levels.GossipState) bool {
+		return state.Alive && state.Operation == levels.OperationClusterShutdown && (master == "" || master == state.Node)
+	})
 }

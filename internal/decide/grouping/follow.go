@@ -20,6 +20,8 @@ type Machine struct {
 	Shutdown levels.OperationRequested
 	// AllStop reports that the master coordinates a shutdown of all nodes, which may not have reached this one.
 	AllStop bool
+	// EndsSystem reports that a shutdown has begun after which the machine does not stay up. The groups may not have to follow yet.
+	EndsSystem bool
 	// IsOfAll reports that Shutdown is a part of that, and has not ended.
 	IsOfAll bool
 }
@@ -82,7 +84,7 @@ func nextShutdown(m Machine, i Instance) levels.OperationRequested {
 	request, running := m.Shutdown, i.Operation
 	isMoreUrgent := request.Force && !running.Force || request.CallbacksOnly && !running.CallbacksOnly
 	switch isOfAll := m.IsOfAll && !request.CallbacksOnly && request.By != ByLogind; {
-	case i.State.HasLeft(), running.Kind == levels.OperationShutdown && (isOfAll || !isMoreUrgent):
+	case i.State.HasLeft(), running.Kind == levels.OperationShutdown && !isMoreUrgent:
 		return levels.OperationRequested{}
 	case isOfAll && !i.WasRefused:
 		request.Kind, request.KeepVoting = levels.OperationClusterShutdown, false

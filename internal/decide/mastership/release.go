@@ -2,7 +2,6 @@ package mastership
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 
@@ -36,7 +35,7 @@ func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (ans
 	switch {
 	case f.IsLeftToSystemd && !f.IsAlone && f.HasLease: // the node keeps its lease; the sequences go on, because systemd waits for them
 		isMount := func(unit string) bool {
-			return slices.Contains([]string{".mount", ".automount", ".socket", ".path"}, path.Ext(unit))
+			return slices.Contains([]string{".mount", ".automount", ".socket", ".path"}, unit[max(0, strings.LastIndexByte(unit, '.')):])
 		}
 		left.add(masterUnits)
 		left.isUnknown, left.isMounted = false, slices.ContainsFunc(left.units, isMount)

@@ -95,7 +95,7 @@ func (p *machinePart) publish() {
 		IsLocked:  !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
 		IsOutcast: verdict.IsLikely, IsReplaced: verdict.IsCertain, MayBeReplaced: verdict.IsOpen,
 	}
-	next.AllStop = p.MasterStopsAll()
+	next.AllStop, next.EndsSystem = p.MasterStopsAll(), operation.Kind == levels.OperationShutdown && operation.Mode != levels.ModeNoboot
 	if operation.Kind == levels.OperationShutdown && !p.Levels.AwaitsMaster() { // the clients may need the masters of the groups too
 		next.Shutdown = operation
 		next.IsOfAll = !p.View.State.HasLeft() && (operation.KeepVoting || next.AllStop && namesAll(operation))

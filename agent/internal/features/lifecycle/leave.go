@@ -45,10 +45,10 @@ func (f *Feature) endShutdown(action levels.LeaveCluster) {
 
 // begin makes a shutdown pending. It returns false if one is pending already, or the node is leaving.
 func (p *leavePart) begin(action levels.LeaveCluster) bool {
-	if p.pending != nil && action.Mode == levels.ModeNoboot {
-		p.pending.Mode, p.pending.Reason = action.Mode, action.Reason // the shutdown was canceled
+	if p.pending != nil && (action.Mode == levels.ModeNoboot || action.IsUrgent) { // the shutdown was canceled, or forced
+		p.pending.Mode, p.pending.Reason, p.pending.IsUrgent = action.Mode, action.Reason, action.IsUrgent
 	}
-	if p.pending != nil || p.Facts.IsLeaving {
+	if p.pending != nil || p.Facts.IsLeaving && !action.IsUrgent {
 		return false
 	}
 	p.pending, p.votesFor, p.abandonAt = &action, p.Election.Master(), 0
@@ -83,7 +83,7 @@ func (p *leavePart) stayUp() {
 }
 
 func (p *leavePart) deadline() levels.Instant {
-	return timers.If(p.pending != nil && !p.Role.WaitsForSystemd(), p.leaveAt.Earlier(p.abandonAt))
+	return timers.If(p.pending != nil && !p.Facts.IsLeaving && !p.Role.WaitsForSystemd(), p.leaveAt.Earlier(p.abandonAt))
 }
 
 // followMaster makes the shutdown an ordinary one if the shutdown of all nodes has failed. The master then goes on serving, and this
@@ -102,7 +102,7 @@ func (p *leavePart) followMaster() {
 
 // endWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
 func (p *leavePart) endWhenFree() {
-	if p.pending == nil {
+	if p.pending == nil || p.Facts.IsLeaving {
 		return
 	}
 	p.followMaster()
@@ -139,6 +139,8 @@ func (p *leavePart) leaveElection(action levels.LeaveCluster) {
 func (p *leavePart) isVoteNeeded() bool {
 	master := p.Election.Master()
 	switch {
+	case p.Facts.HasLeft:
+		return false
 	case !p.pending.KeepVoting:
 		return p.Clock() < p.leaveAt && !p.Election.Machine.Summary().MayLeave
 	case p.shutdown.announced, p.Clock() >= p.leaveAt:

@@ -1,7 +1,9 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -9,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -21,6 +24,8 @@ type systemState struct {
 	// window is the time for which logind waits. inhibit is the error of the request for an inhibitor.
 	window  time.Duration
 	inhibit error
+	// delayers are the other programs for which an announced shutdown waits.
+	delayers []string
 }
 
 func (f *Feature) joinResync(query *resync.Query) host.Resync {
@@ -57,6 +62,9 @@ func (f *Feature) queryLogind(ctx context.Context, found *systemState, inhibit b
 	if inhibit && !found.preparing { // no announcement would come to release it
 		found.inhibit = system.Inhibit(ctx)
 	}
+	if found.preparing {
+		found.delayers, _ = system.Delayers(ctx) // the next query tells whether logind answers
+	}
 	found.window, found.logindErr = system.InhibitDelay(ctx)
 }
 
@@ -69,6 +77,7 @@ func (f *Feature) allowFirstRole(found systemState) {
 		f.Role.Allow()
 		f.shutdown.leaveUnitsToSystemd()
 	case found.stopping, found.preparing && !isRestored:
+		f.shutdown.callRelease() // an earlier process may have left one
 		f.Problems.Set("preparing", levels.ProblemSystemStopping, "the operating system is shutting down, init does not begin")
 	case found.preparing:
 		f.Role.Allow()
@@ -90,6 +99,9 @@ func (s *shutdownPart) applyLogind(found systemState) {
 	}
 	s.Problems.SetIf(found.inhibit != nil && !s.announced, "inhibitor", levels.ProblemLogindFailed,
 		"logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+problems.Text(found.inhibit))
+	if s.Problems.Clear("delayers"); len(found.delayers) > 0 && s.Group == "" {
+		s.Problems.Put("delayers", problems.Of(advice.ShutdownDelayed, strings.Join(found.delayers, ", "), cmp.Or(s.mode, levels.ModeReboot)))
+	}
 	s.window = found.window
 	s.Problems.Clear("window")
 	for _, problem := range config.Verify(*s.Config(), found.window, 0) {

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
@@ -40,6 +41,7 @@ type shutdownPart struct {
 	released bool
 	// accepted reports that a shutdown operation runs or is done, waiting that its request is in the queue.
 	accepted, waiting bool
+	hasEndedWait      bool
 }
 
 func (s *shutdownPart) handleAnnounced(mode levels.Mode) {
@@ -48,8 +50,9 @@ func (s *shutdownPart) handleAnnounced(mode levels.Mode) {
 	}
 	window := cmp.Or(max(s.window, 0), defaultWindow)
 	margin := min(s.Config().Shutdown.Margin, window/2)
-	s.announced, s.mode = true, mode
+	s.announced, s.mode, s.hasEndedWait = true, mode, false
 	s.inhibitorDeadline = s.Clock().Add(window - margin)
+	s.Resync.Within(resync.BusyInterval) // it finds the other inhibitors
 	s.Journal.Log(journal.ShutdownAnnounced, "mode", mode, "window", window)
 }
 
@@ -107,6 +110,7 @@ func (s *shutdownPart) follow(now levels.Instant) {
 	if now >= s.deadline() {
 		s.releaseInhibitorInTime()
 	}
+	s.endVainWait()
 	if !s.announced || !s.Startup.AcceptsRequests || s.accepted || s.waiting || s.released {
 		return
 	}
@@ -123,6 +127,19 @@ func (s *shutdownPart) follow(now levels.Instant) {
 		s.PushThen(levels.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: s.mode, By: "logind", Reason: "the operating system announced its shutdown",
 		}, s.handleReply)
+	}
+}
+
+// endVainWait repeats the request if all other nodes are going down too. The levels then learn that no successor will come.
+func (s *shutdownPart) endVainWait() {
+	if !s.announced || s.hasEndedWait || !slices.ContainsFunc(s.View.Operations, func(o levels.OperationView) bool { return o.Waiting }) {
+		return
+	}
+	if s.View.State == levels.StateShuttingDown && !slices.ContainsFunc(s.Roster.Cluster().Nodes, func(node roster.Node) bool {
+		return !node.Self && node.Eligible && node.Alive && node.State == levels.StateUp
+	}) {
+		s.hasEndedWait = true
+		s.Push(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: s.mode, By: "logind"})
 	}
 }
 
@@ -226,12 +243,15 @@ func (s *shutdownPart) prepareEnding(action levels.LeaveCluster) func(context.Co
 			mode = levels.ModeReboot
 			s.logFailedStep("mark the next boot as standalone", s.ports.Store.SetStandalone())
 		}
-		s.logFailedStep("give the inhibitor back", s.ports.System.Release())
 		s.Journal.Log(journal.Ending, "mode", action.Mode, "reason", action.Reason, "announced", announced)
-		if announced {
+		end, release := s.ports.System.End, func() { s.logFailedStep("give the inhibitor back", s.ports.System.Release()) }
+		if action.IsUrgent && (announced || s.isDelayed(ctx)) {
+			end = s.ports.System.EndAtOnce
+			defer release() // not before, or logind would end the system in its own way
+		} else if release(); announced {
 			return nil
 		}
-		err := s.ports.System.End(ctx, mode, func(step string, err error) {
+		err := end(ctx, mode, func(step string, err error) {
 			if err != nil {
 				s.Journal.Log(journal.EndingFailed, "mode", action.Mode, "step", step, "error", err.Error())
 			}
@@ -242,6 +262,15 @@ func (s *shutdownPart) prepareEnding(action levels.LeaveCluster) func(context.Co
 
 		return nil
 	}
+}
+
+// isDelayed reports whether logind might wait for another program. Without one, logind is the better way, because it tells the users.
+func (s *shutdownPart) isDelayed(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, core.QueryTimeout)
+	defer cancel()
+	delayers, err := s.ports.System.Delayers(ctx)
+
+	return err != nil || len(delayers) > 0
 }
 
 func (s *shutdownPart) logFailedStep(step string, err error) {

@@ -49,7 +49,8 @@ type clusterOpsPart struct {
 // start creates the machine, with the saved plan of an earlier process.
 func (c *clusterOpsPart) start() {
 	if active := c.Config(); !active.ClusterOfOne() {
-		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(*active), Incarnation: c.Incarnation, Plan: c.Disk.Durable().Plan})
+		plan := cmp.Or(c.Disk.Durable().Plan, c.Disk.Durable().RollingPlan)
+		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(*active), Incarnation: c.Incarnation, Plan: plan})
 	}
 }
 
@@ -65,7 +66,7 @@ func (f *Feature) followClusterOps(now levels.Instant) {
 	f.clusterOps.abortOrphanedShutdown(now)
 }
 
-// abortOrphanedShutdown lets a node serve again if the shutdown of all nodes has failed while the node waits for the others.
+// abortOrphanedShutdown ends the wait of a node for the others if the shutdown of all nodes has ended without it.
 func (c *clusterOpsPart) abortOrphanedShutdown(now levels.Instant) {
 	_, isWaiting := c.Levels.StandbyWait()
 	switch {
@@ -116,11 +117,12 @@ func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request le
 
 // requestClusterOperation gets the permit for an operation on the whole cluster, unless that would be refused or needs none.
 func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
-	if f.clusterOps.machine != nil && f.Register.Exists() && !request.DryRun && f.checkLastSwitchover(now, next) == nil {
+	needsPermit := !request.DryRun && !request.Cancels && !isForcedShutdownOfAll(request)
+	if f.clusterOps.machine != nil && f.Register.Exists() && needsPermit && f.checkLastSwitchover(now, next) == nil {
 		try := request
 		try.DryRun = true
 		f.sendClusterState(now)
-		if f.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: try}).Err == nil {
+		if f.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: try, Survey: next.survey}).Err == nil {
 			next.permitRequestID = f.permits.nextID()
 			f.permits.waiting[next.permitRequestID] = next
 			f.acquirePermit(next.permitRequestID, request)
@@ -136,13 +138,13 @@ func (f *Feature) startClusterOperation(now levels.Instant, next queuedEvent, re
 	var given core.Response
 	if f.clusterOps.machine == nil {
 		given.Err = fmt.Errorf(advice.NoClusterToOperate, request.Kind, core.ErrNoCluster)
-	} else if err := cmp.Or(f.checkUnpaused(request.Kind), f.checkLastSwitchover(now, next)); err != nil {
+	} else if err := cmp.Or(f.checkUnpaused(request.Kind), f.checkLastSwitchover(now, next)); err != nil && !request.Cancels {
 		given.Err = fmt.Errorf("%s: %w", request.Kind, err)
 	} else {
 		number := f.clusterOps.nextNumber(now)
 		f.sendClusterState(now)
-		result := f.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: request, Number: number})
-		given = core.Response{Result: levels.Result{ID: uint64(number), Plan: result.Plan}, Err: result.Err}
+		result := f.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: request, Number: number, Survey: next.survey})
+		given = core.Response{Result: levels.Result{ID: uint64(result.Number), Plan: result.Plan}, Err: result.Err}
 	}
 	if !errors.Is(given.Err, levels.ErrTryAgain) {
 		f.responses.add(next.idempotencyKey, given)
@@ -166,6 +168,9 @@ func (f *Feature) checkLastSwitchover(now levels.Instant, next queuedEvent) erro
 		return nil
 	}
 	try := levels.OperationRequested{Kind: levels.OperationSwitchover, DryRun: true}
+	if next.survey != nil && next.survey.FollowsCheck {
+		try.Kind = levels.OperationShutdown
+	}
 	try.ClusterSummary = f.clusterSummary(try, next.obstacles)
 
 	return f.Levels.Step(now, try).Err
@@ -212,8 +217,16 @@ func (f *Feature) performClusterOps(action clusterops.Action) {
 		f.old.sendIdleRequest(action)
 	case clusterops.StartItem:
 		f.Disk.AfterSave(func(error) { f.startItem(action) }) // the plan must survive the reboot of this node
+	case clusterops.RunUnit:
+		f.Disk.AfterSave(func(error) { f.patch.run(action) })
+	case clusterops.QueryReturn:
+		f.queryReturn(action)
 	case clusterops.PersistPlan:
-		f.Disk.ChangeDurable(func(s *store.DurableState) { s.Plan = action.Plan })
+		f.Disk.ChangeDurable(func(s *store.DurableState) {
+			if s.Plan, s.RollingPlan = action.Plan, nil; action.Plan != nil && action.Plan.Kind == levels.OperationRollingReboot {
+				s.Plan, s.RollingPlan = nil, action.Plan
+			}
+		})
 	case clusterops.ReportStarted:
 		f.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: action.Operation})
 		f.Journal.Note(eventlog.OfOperation(f.Self(), action.Operation, action.Operation.By))
@@ -231,7 +244,7 @@ func (f *Feature) startItem(item clusterops.StartItem) {
 		if isLocal {
 			id, _, err := f.operate(ctx, item.Request, origin{coordinator: item.Node})
 
-			return func() { step(itemReply(item.ID, operationResponse{ID: id}, err)) }
+			return func() { step(itemReply(item.ID, operationResponse{ID: id}, busyForLock(item, err))) }
 		}
 		answer, err := f.requestRemote(ctx, item.Node, item.Request, true)
 
@@ -248,11 +261,20 @@ func (f *Feature) startItem(item clusterops.StartItem) {
 			case r.AwaitsMaster:
 				f.remotes.followUntilWaiting(view, answer, end)
 			default:
-				f.remotes.follow(view, answer, func(ended levels.OperationView) { end(ended.Result, ended.Error) })
+				f.remotes.track(view, f.followRemote(answer), func(ended levels.OperationView) { end(ended.Result, ended.Error) })
 			}
-			step(itemReply(item.ID, answer, err))
+			step(itemReply(item.ID, answer, busyForLock(item, err)))
 		}
 	})
+}
+
+// busyForLock has a lock or an unlock repeated if another operation is in progress, which need not be the same.
+func busyForLock(item clusterops.StartItem, err error) error {
+	if changesLock(item.Request.Kind) && errors.Is(err, levels.ErrOperationInProgress) {
+		return fmt.Errorf("%w: %s", levels.ErrTryAgain, err.Error())
+	}
+
+	return err
 }
 
 // itemReply translates the response to a StartItem. A node that is already shutting down has accepted it.

@@ -47,6 +47,12 @@ func inProgress(view *levels.View) levels.OperationView {
 	return operation
 }
 
+// hasReplicas reports whether a shutdown of all nodes has two parts. A named group needs them too: its master may be on any node, and
+// must outlast the clients on all of them.
+func (f *Feature) hasReplicas() bool {
+	return len(f.Register.Stored().InSync) > 0 || f.Levels.HasReplicas() || f.Group == "" && len(f.Family.Members()) > 0
+}
+
 func (f *Feature) sendClusterState(now levels.Instant) {
 	f.clusterOps.sentLocalState, f.clusterOps.sentAt = f.ownPart(), now
 	records := f.Roster.Cluster()
@@ -56,7 +62,7 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 		Master: master, Term: levels.Term(seen.Term), IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
 		HasState: f.Register.Exists(), Unserved: f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
 		HasLeftovers: f.Role.HasLeftovers(), StillRunning: f.Role.StillRunning(),
-		HasReplicas: len(f.Register.Stored().InSync) > 0 || f.Group == "" && len(f.Family.Members()) > 0,
+		HasReplicas: f.hasReplicas(),
 	}
 	_, cluster.AwaitsStandbys = f.Levels.StandbyWait()
 	for i := range records.Nodes {

@@ -2,7 +2,9 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -149,4 +151,9 @@ type idleResponse struct {
 	Idle bool `json:"idle"`
 	// Number is the newest operation that has ended.
 	Number levels.OperationID `json:"number,omitempty"`
+}
+
+// isOldShutdownOfAll reports whether a master of version 0.6 has refused a second shutdown of all. It ends this node for the first.
+func isOldShutdownOfAll(err error) bool {
+	return errors.Is(err, levels.ErrOperationInProgress) && strings.Contains(err.Error(), levels.OperationClusterShutdown.String()+" by ")
 }

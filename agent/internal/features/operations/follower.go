@@ -44,16 +44,27 @@ type remotePart struct {
 	list []levels.OperationView // in the order of their numbers
 }
 
-// follow gives an operation on another node a local number and follows it. onEnd can be nil.
-func (r *remotePart) follow(view levels.OperationView, there operationResponse, onEnd func(levels.OperationView)) levels.OperationID {
+// tracker returns the result of an operation, or levels.ResultRunning if ctx ends first. It calls report after it has changed the view.
+type tracker func(ctx context.Context, view *levels.OperationView, report func()) (levels.OperationResult, string)
+
+// followRemote returns the tracker of an operation that another node has accepted.
+func (f *Feature) followRemote(there operationResponse) tracker {
+	return func(ctx context.Context, view *levels.OperationView, report func()) (levels.OperationResult, string) {
+		return (&remoteFollower{feature: f, shown: view, there: there}).follow(ctx, report)
+	}
+}
+
+// track gives a local number to an operation that the levels do not know, and follows it. onEnd can be nil.
+func (r *remotePart) track(view levels.OperationView, follow tracker, onEnd func(levels.OperationView)) levels.OperationID {
 	now := r.Clock()
 	view.ID, view.Started, view.Step = r.clusterOps.nextNumber(now), now, "about to begin"
 	r.list = append(r.list, view)
 	r.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: view})
 	r.Journal.Note(eventlog.OfOperation(view.Node, view, view.By+" on "+string(r.Self())))
-	follower := &remoteFollower{feature: r.Feature, shown: view, there: there}
+	id := view.ID
 	r.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
-		result, reason := follower.follow(ctx, func(progress levels.OperationView) {
+		result, reason := follow(ctx, &view, func() {
+			progress := view
 			r.Tasks.Send(ctx, func() { r.update(progress) })
 		})
 		if result == levels.ResultRunning {
@@ -61,7 +72,6 @@ func (r *remotePart) follow(view levels.OperationView, there operationResponse, 
 		}
 
 		return func() {
-			view := follower.shown
 			view.Step, view.Waiting, view.Result, view.Error, view.Ended = "ended", false, result, reason, r.Clock()
 			r.update(view)
 			if onEnd != nil {
@@ -70,14 +80,14 @@ func (r *remotePart) follow(view levels.OperationView, there operationResponse, 
 		}
 	})
 
-	return view.ID
+	return id
 }
 
 // followUntilWaiting follows the first part of a shutdown. The status shows that operation only with its second part.
 func (r *remotePart) followUntilWaiting(view levels.OperationView, there operationResponse, onEnd func(levels.OperationResult, string)) {
-	follower := &remoteFollower{feature: r.Feature, shown: view, there: there, endsAtWait: true}
+	follower := &remoteFollower{feature: r.Feature, shown: &view, there: there, endsAtWait: true}
 	r.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
-		result, reason := follower.follow(ctx, func(levels.OperationView) {})
+		result, reason := follower.follow(ctx, func() {})
 		if result == levels.ResultRunning {
 			return nil
 		}
@@ -119,7 +129,7 @@ func (r *remotePart) describe(report *host.Report) {
 // remoteFollower polls the state of an operation on another node. One goroutine owns it.
 type remoteFollower struct {
 	feature *Feature
-	shown   levels.OperationView
+	shown   *levels.OperationView
 	// there is the response of the node that has accepted the operation.
 	there operationResponse
 	// endsAtWait counts the operation as done once it waits for another node.
@@ -129,7 +139,7 @@ type remoteFollower struct {
 }
 
 // follow returns the result of the operation, or levels.ResultRunning if ctx ends first.
-func (r *remoteFollower) follow(ctx context.Context, report func(levels.OperationView)) (result levels.OperationResult, reason string) {
+func (r *remoteFollower) follow(ctx context.Context, report func()) (result levels.OperationResult, reason string) {
 	pause, request := pollFirst, stateRequest{ID: r.there.ID, Incarnation: r.there.Incarnation}
 	for {
 		if !async.Sleep(ctx, pause) {
@@ -160,7 +170,7 @@ func (r *remoteFollower) follow(ctx context.Context, report func(levels.Operatio
 			step, to := peer.Clean(answer.Operation.Step), levels.NodeID(peer.Clean(string(answer.Operation.To)))
 			if r.shown.Step != step || r.shown.To != to {
 				r.shown.Step, r.shown.To, r.shown.Waiting, pause = step, to, answer.Operation.IsWaiting(), pollFirst
-				report(r.shown)
+				report()
 			}
 		}
 	}

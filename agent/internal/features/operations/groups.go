@@ -82,21 +82,6 @@ func (f *Feature) checkGroupsForReboot(isForced bool) error {
 	return nil
 }
 
-// withoutCoordinator turns a forced shutdown of all nodes into that of the last one, if the default group has no master. Another group
-// may still serve there.
-func (f *Feature) withoutCoordinator(operation levels.OperationRequested) (levels.OperationRequested, error) {
-	status := f.Status()
-	if operation.Kind != levels.OperationClusterShutdown || status == nil || status.Master != "" || len(status.Groups) == 0 {
-		return operation, nil
-	}
-	if !operation.Force || slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Alive && !n.Self && !n.Witness }) {
-		return operation, fmt.Errorf(advice.AllNeedMaster, levels.ErrRefused)
-	}
-	operation.Kind = levels.OperationShutdown
-
-	return operation, nil
-}
-
 // markNeeded tells a rolling reboot which nodes a group cannot spare.
 func (f *Feature) markNeeded(nodes []clusterops.Node) {
 	members := f.Family.Members()
@@ -106,6 +91,11 @@ func (f *Feature) markNeeded(nodes []clusterops.Node) {
 	present := lists.FilterMap(nodes, func(node clusterops.Node) (levels.NodeID, bool) { return node.Node, node.Alive })
 	for i := range nodes {
 		nodes[i].NeededFor = groupNeeding(members, nodes[i].Node, present)
+		nodes[i].LeadsGroup = slices.ContainsFunc(members, func(m host.Member) bool {
+			status := m.Status()
+
+			return status != nil && status.Master == nodes[i].Node
+		})
 	}
 }
 

@@ -31,6 +31,8 @@ type Feature struct {
 	locks      lockPart
 	presence   presencePart
 	old        oldPermits
+	patch      patchPart
+	start      startPart
 
 	operation   peer.Method[operationRequest, operationResponse]
 	stopClients peer.Method[operationRequest, operationResponse]
@@ -48,10 +50,12 @@ func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 	f.locks = lockPart{Feature: f, writer: h.Register.NewKeeper("own lock and permit", register.RetryInterval)}
 	f.presence = presencePart{Feature: f, writer: h.Register.NewKeeper("left nodes", register.RetryInterval)}
 	f.old.register(f)
+	f.patch.register(f)
+	f.start.register(f)
 	read := func(name string, timeout time.Duration) peer.Spec {
 		return peer.Spec{Name: name, Access: peer.Members(), Timeout: timeout}
 	}
-	access := peer.NeedsFor(func(request operationRequest, _ string) []string { return []string{request.Kind.String()} })
+	access := peer.NeedsFor(operationRequest.needs)
 	f.operation = peer.Register(h.Peers, peer.Spec{Name: "operation", Access: access, Timeout: peer.RequestTimeout}, f.handleOperation)
 	f.stopClients = peer.Register(h.Peers, peer.Spec{Name: "stop-clients", Access: access, Timeout: peer.RequestTimeout}, f.handleOperation)
 	f.state = peer.Register(h.Peers, read("operation-state", pollLimit), f.handleState)
@@ -69,6 +73,8 @@ func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 	h.Add(host.Hooks{Follow: f.unsaved.follow, Deadline: f.unsaved.deadline, Describe: f.unsaved.describe})
 	h.Add(host.Hooks{Follow: f.reconcileLock, Deadline: f.locks.deadline, Hold: f.locks.hold, Describe: f.locks.describe})
 	h.Add(host.Hooks{Follow: f.recordPresence, Deadline: f.presence.deadline})
+	h.Add(host.Hooks{Follow: f.patch.follow, Deadline: f.patch.deadline, Hold: f.patch.hold, Describe: f.patch.describe})
+	h.Add(host.Hooks{Follow: f.start.follow, Deadline: f.start.deadline})
 
 	return f
 }

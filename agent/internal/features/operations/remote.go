@@ -1,12 +1,14 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -21,13 +23,17 @@ const requestTries = 3
 func (f *Feature) StartOn(
 	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
 ) (levels.OperationID, []string, error) {
-	operation, err := f.withoutCoordinator(operation)
-	if err != nil {
-		return 0, nil, fmt.Errorf("%s: %w", operation.Kind, err)
-	}
-	status := f.Status()
-	ofMaster := operation.Kind == levels.OperationSwitchover || operation.Kind.OfCluster()
-	if node == "" && ofMaster && status != nil {
+	switch status := f.Status(); {
+	case node != "" || status == nil:
+	case isForcedShutdownOfAll(operation):
+		return f.forceShutdown(ctx, operation)
+	case operation.IsOfAll:
+		return f.start.startAll(ctx, operation)
+	case operation.Cancels:
+		node = cmp.Or(f.rollingCoordinator(), status.Master)
+	case operation.Kind == levels.OperationClusterShutdown && status.Master == "" && !f.Config().ClusterOfOne():
+		return 0, nil, fmt.Errorf("%s: %w", operation.Kind, fmt.Errorf(advice.AllNeedMaster, levels.ErrRefused))
+	case operation.Kind == levels.OperationSwitchover || operation.Kind.OfCluster():
 		node = status.Master
 	}
 	here, err := f.IsLocal(node)
@@ -37,10 +43,18 @@ func (f *Feature) StartOn(
 	if here {
 		return f.Start(ctx, operation)
 	}
-	if operation.CallbacksOnly {
-		return 0, nil, fmt.Errorf("%s: %w: callbacks-only belongs to this node", operation.Kind, levels.ErrInvalid)
+	if operation.CallbacksOnly || operation.IsOfAll {
+		return 0, nil, fmt.Errorf("%s: %w: the options callbacks-only and all belong to this node", operation.Kind, levels.ErrInvalid)
 	}
-	if status != nil && openRemoteOperations(status.Operations) >= maxRemote {
+
+	return f.forward(ctx, node, operation)
+}
+
+// forward requests an operation of another node, and follows it.
+func (f *Feature) forward(
+	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
+) (levels.OperationID, []string, error) {
+	if status := f.Status(); status != nil && openRemoteOperations(status.Operations) >= maxRemote {
 		return 0, nil, fmt.Errorf("%s: %w: %d operations on other nodes are followed already", operation.Kind, levels.ErrBusy, maxRemote)
 	}
 	answer, err := f.requestRemote(ctx, node, operation, false)
@@ -49,9 +63,15 @@ func (f *Feature) StartOn(
 	}
 	view := levels.OperationView{
 		Kind: operation.Kind, Node: node, Mode: operation.Mode, To: operation.To, By: operation.By, Reason: operation.Reason,
+		Unit: operation.Unit,
+	}
+	follow := func(ctx context.Context, view *levels.OperationView, report func()) (levels.OperationResult, string) {
+		result, reason := f.followRemote(answer)(ctx, view, report)
+
+		return f.takeOverShutdown(ctx, operation, result, reason)
 	}
 	id := make(chan levels.OperationID, 1)
-	if err := f.Tasks.Enter(ctx, func() { id <- f.remotes.follow(view, answer, nil) }); err != nil {
+	if err := f.Tasks.Enter(ctx, func() { id <- f.remotes.track(view, follow, nil) }); err != nil {
 		return 0, nil, fmt.Errorf("%s: %w", operation.Kind, err)
 	}
 
@@ -71,7 +91,7 @@ func (f *Feature) requestRemote(
 	request := operationRequest{
 		Kind: operation.Kind, Mode: operation.Mode, To: operation.To, Force: operation.Force, Reason: operation.Reason,
 		By: operation.By, KeepVoting: operation.KeepVoting, DryRun: operation.DryRun, Part: part, Key: rand.Text(),
-		AwaitsMaster: operation.AwaitsMaster,
+		AwaitsMaster: operation.AwaitsMaster, Unit: operation.Unit, Cancels: operation.Cancels,
 	}
 	method := f.operation
 	if operation.AwaitsMaster { // so that a node of version 0.5 or earlier says that it does not know the request
@@ -116,10 +136,22 @@ type operationRequest struct {
 	DryRun     bool   `json:"dry_run,omitempty"`
 	// AwaitsMaster is sent only in the request stop-clients.
 	AwaitsMaster bool `json:"awaits_master,omitempty"`
+	// Unit and Cancels are new in version 0.7. An earlier one refuses a request that has them.
+	Unit    string `json:"unit,omitempty"`
+	Cancels bool   `json:"cancels,omitempty"`
 	// Part means that it belongs to a cluster-wide operation that the sender coordinates.
 	Part bool `json:"part,omitempty"`
 	// Key identifies the request. A repetition with the same key starts no second operation.
 	Key string `json:"key"`
+}
+
+// needs returns the values that security.remote_operations must have.
+func (r operationRequest) needs(string) []string {
+	if r.Unit != "" {
+		return []string{r.Kind.String(), config.RemoteApply}
+	}
+
+	return []string{r.Kind.String()}
 }
 
 type operationResponse struct {
@@ -146,7 +178,7 @@ type stateResponse struct {
 
 // handleOperation starts an operation for another node.
 func (f *Feature) handleOperation(ctx context.Context, from levels.NodeID, received operationRequest) (operationResponse, error) {
-	for _, text := range []string{received.Reason, received.By, string(received.To), received.Key} {
+	for _, text := range []string{received.Reason, received.By, string(received.To), received.Key, received.Unit} {
 		if text != peer.Clean(text) {
 			return operationResponse{}, fmt.Errorf("%w: a text of the request is longer than %d bytes or holds control characters",
 				levels.ErrInvalid, peer.TextLimit)
@@ -162,7 +194,7 @@ func (f *Feature) handleOperation(ctx context.Context, from levels.NodeID, recei
 	id, plan, err := f.operate(ctx, levels.OperationRequested{
 		Kind: received.Kind, Mode: received.Mode, To: received.To, Force: received.Force, Reason: received.Reason,
 		By: fmt.Sprintf("%s on %s", received.By, from), KeepVoting: received.KeepVoting, DryRun: received.DryRun,
-		AwaitsMaster: received.AwaitsMaster && received.Part,
+		AwaitsMaster: received.AwaitsMaster && received.Part, Unit: received.Unit, Cancels: received.Cancels,
 	}, r)
 
 	return operationResponse{ID: id, Incarnation: f.Incarnation, Plan: plan}, err

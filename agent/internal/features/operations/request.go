@@ -27,6 +27,8 @@ type origin struct {
 	coordinator levels.NodeID
 	// obstacles say what keeps other nodes from taking over, as they report it themselves.
 	obstacles map[levels.NodeID]takeover.Evidence
+	// survey belongs to a rolling reboot.
+	survey *clusterops.Survey
 	// permitRequestID is set for an operation that has its permit or needs none.
 	permitRequestID clusterops.RequestID
 }
@@ -56,6 +58,11 @@ func (f *Feature) Start(ctx context.Context, operation levels.OperationRequested
 
 // operate is Start for any origin.
 func (f *Feature) operate(ctx context.Context, operation levels.OperationRequested, from origin) (levels.OperationID, []string, error) {
+	if operation.Cancels {
+		result, err := f.Ask(ctx, core.Request{Event: operation, Data: from})
+
+		return levels.OperationID(result.ID), result.Plan, err
+	}
 	bypass := operation.Kind == levels.OperationShutdown && !operation.DryRun && f.stopping(ctx)
 	operation.CallbacksOnly = operation.CallbacksOnly || bypass
 	if err := f.checkInhibitors(ctx, operation); err != nil {
@@ -69,7 +76,7 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 	if err != nil {
 		return 0, nil, err
 	}
-	from.obstacles = obstacles
+	from.obstacles, from.survey = obstacles, f.survey(ctx, operation)
 	r := core.Request{Event: operation, LeavesUnits: bypass, Data: from}
 	result, err := f.Ask(ctx, r)
 	for range idleCheckTries { // a new master refuses cluster-wide operations during its idle check
@@ -110,6 +117,7 @@ func (f *Feature) admit(now levels.Instant, batch []core.Request) []core.Request
 			continue
 		}
 		operation.ClusterSummary = f.clusterSummary(operation, next.obstacles)
+		operation.OnlyWaits = operation.AwaitsMaster && !f.hasReplicas()
 		next.Event = operation
 		kept = append(kept, next.Request)
 	}

@@ -3,7 +3,6 @@ package operations
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -19,6 +18,8 @@ type successorState struct {
 	unserved string
 	term     levels.Term
 	isAsking bool
+	// servesSince is the time of the first of its good answers in a row.
+	servesSince levels.Instant
 }
 
 // askSuccessor returns why clients cannot use the new master yet, or "", and asks it again.
@@ -34,17 +35,24 @@ func (c *clusterOpsPart) askSuccessor(master levels.NodeID, term levels.Term) st
 		s.isAsking = true
 		c.Tasks.Run(peer.RequestTimeout, func(ctx context.Context) tasks.Result {
 			unserved := unknown
-			var document levels.StatusDocument
-			if text, err := c.NodeStatus(ctx, master); err == nil && json.Unmarshal([]byte(text), &document) == nil {
-				verdict := diagnose.MasterVerdict(document.Merged())
+			if status, err := statusOf(ctx, c.Host, master); err == nil {
+				verdict := diagnose.MasterVerdict(status)
 				unserved = peer.Clean(cmp.Or(verdict.Failure, verdict.Pending))
 			}
 
-			return func() { *s = successorState{unserved: unserved, term: term} }
+			return func() {
+				if s.unserved != "" || s.term != term {
+					s.servesSince = c.Clock()
+				}
+				s.unserved, s.term, s.isAsking = unserved, term, false
+			}
 		})
 	}
 	if s.term != term {
 		return unknown
+	}
+	if s.unserved == "" && c.Clock() < s.servesSince.Add(clusterOpsConfig(*c.Config()).Limits.NodeTimeout) {
+		return "its services have only just started"
 	}
 
 	return s.unserved

@@ -1,6 +1,9 @@
 package operations
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -11,6 +14,9 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, answers map[
 	observed := &records.View
 	b := &levels.ClusterSummary{
 		Quorate: observed.Quorate, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Candidates: []levels.TakeoverCandidate{},
+	}
+	if request.AwaitsMaster {
+		b.Replicas = append(slices.Sorted(maps.Keys(f.Register.Stored().InSync)), f.unitsOfGroupCallbacks()...)
 	}
 	for i := range records.Nodes {
 		if node := &records.Nodes[i]; !node.Self && (node.Eligible || node.Node == request.To) {
@@ -42,4 +48,20 @@ func (f *Feature) purposeOf(request levels.OperationRequested) takeover.Purpose 
 	default:
 		return takeover.Switchover
 	}
+}
+
+// unitsOfGroupCallbacks must run until their groups shut down, which is after the clients.
+func (f *Feature) unitsOfGroupCallbacks() (units []string) {
+	if f.Group != "" {
+		return nil
+	}
+	for _, group := range f.allGroups()[1:] {
+		for _, r := range group.Status().Registrations {
+			if r.Unit != "" && !slices.Contains(units, r.Unit) {
+				units = append(units, r.Unit)
+			}
+		}
+	}
+
+	return units
 }

@@ -150,7 +150,9 @@
          standalone, soft-reboot; shutdown and cluster-shutdown only, and soft-reboot also for
          rolling-reboot), to (s: the node that shall take over;
          switchover only), force (b), reason (s), callbacks-only (b: leave the units to systemd,
-         which is stopping them itself; shutdown of this node only). The end is told by
+         which is stopping them itself; shutdown of this node only), run (s: a oneshot service that a
+         rolling-reboot runs on each node; needs the action apply too), cancel (b: end the
+         rolling-reboot in progress), all (b: start the other nodes too). The end is told by
          OperationRemoved and the properties of the operation's object. Action: that of the
          operation. -->
     <method name="RequestOperation">

@@ -548,20 +548,31 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	after the time limit, and at once with *--force* or if no other node can take over.
 
 	The plan warns if the node could not become master again without a voter that does not answer. Without *--force*, the shutdown is refused
-	while a process holds an inhibitor, see *systemd-inhibit*(1).
+	while a process holds a blocking inhibitor, and the machine waits for one that delays it; see *systemd-inhibit*(1).
 
 *cssc shutdown* *--all*
-	Shut down all nodes, the master last. The master's services stop after their clients on the other nodes, and before the replicas of an
-	in-sync set, see *OPERATIONS*. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_.
-	Stopped nodes keep voting while the master needs them.
+	Shut down all nodes, the master last. The master's services stop after their clients on the other nodes, and before their replicas, see
+	*OPERATIONS*. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_. With it, the nodes
+	that can be reached shut down, and always this one. Stopped nodes keep voting while the master needs them.
 
 *cssc start*
 	Rejoin the cluster after *cssc shutdown --noboot*, and start the services that it stopped.
 
+	*--all*
+		Also start the other nodes that *cssc shutdown --all --noboot* has stopped, and wait until all are up. A node that was stopped on its own
+		stays down, and the command then fails.
+
 *cssc reboot* *--rolling*
 	Reboot the nodes one at a time, the master last; *OPERATIONS* has the order and the conditions. It is also refused if *cssc switchover*
 	would be. Before each node, it waits up to two minutes for the conditions. *--force* proceeds even if no
-	other node can run the master's services, or another operation is in progress.
+	other node can run the master's services, or another operation is in progress, and waits for no check.
+
+	*--run* _UNIT_
+		Lock each node, and run this service of _Type=oneshot_ there before the reboot. The command is refused if a node lacks the unit, or runs
+		cssc 0.6 or earlier. It needs the polkit action _apply_ too.
+
+	*--cancel*
+		End the rolling reboot in progress before its next node.
 
 	*--soft-reboot*
 		As for *cssc shutdown*.
@@ -1045,28 +1056,40 @@ that are done. Nodes that have begun their shutdown complete it.
 
 The vice reboots after the other standbys. The master then switches over and reboots last, so that clients are interrupted once. The command
 is refused if a node is not _up_, if no vice can take over, or if the loss of one node would cost the majority. It also works with two
-voters. It ends if a node fails or is not back within 20 minutes, since the next node might fail in the same way.
+voters. It ends if a node fails or is not back within 20 minutes, since the next node might fail in the same way. A
+failover does not wait for the operation, but ends it.
+
+A node is back when its copies are in sync, and each unit and check that worked before the operation has worked for 5 s. A check with
+_one_node_ does not count. If the vice fails only such checks, the master hands over without a switchover, which they would undo. If a unit
+or check still fails two minutes after its first failure, the operation ends. A check in its _start_period_ and a copy that catches up get 20 minutes.
+
+With *--run*, the masters of groups follow the other standbys, so that a unit that fails has moved as few roles as possible. Only the unit's
+own settings limit its time. If it fails or systemd skips it, the node stays locked, and the status reports _rolling-stopped_ until you unlock it. A node that
+you had locked before stays locked in any case.
 
 ## Shutdown of all nodes
 
 The other nodes stop together, then the vice, and then the master. They keep voting until the master has stopped, because the services of a
 master without a majority would be killed. A plain *poweroff* ends that wait.
 
-A replica that stops before its primary misses the last writes. So a cluster with an in-sync set stops in three steps. A cluster with groups
-does the same, because their masters may be on any node.
+A replica that stops before its primary misses the last writes. A replica is a component with an in-sync set, or a service of both master
+and vice. A cluster with one stops in three steps:
 
-. The standbys stop the clients of the master. Then the nodes that are not eligible shut down.
+. The standbys stop the clients of the master, and call their callbacks. Then the nodes that are not eligible shut down.
 . The master stops its services. It keeps its role, so that no other node is promoted.
 . The spares, the vice and the master shut down. Every copy that was in sync still is.
 
-Every unit of *--role all* or *--role vice* counts as a client, unless it may be a replica or be needed by one. These units stop in step 3:
+Every unit of *--role all* or *--role vice* counts as a client, unless it is a replica or may be needed by one. These units stop in step 3:
 
-- a service of both master and vice, and a unit with callbacks;
-- the mounts, resources and addresses of that unit's level, and all units of lower levels;
+- a replica or a unit with callbacks in a named group, the mounts, resources and addresses of its level, and all units of lower levels;
 - all units of level 0, and of the roles _spare_ and _offline_;
 - the master's own units of *--role all*, and all units of a standby that runs 0.5 or earlier.
 
-If the shutdown fails, the remaining nodes serve again if they have a majority. After 10 s, a standby that waits after step 1 starts the
+A shutdown with *--force* replaces any other operation, and several of them at once become one. If no master answers, the node on which you
+type it tells the others that it reaches, and then shuts down itself. Each node still runs its levels in reverse, but the nodes have no order.
+The command names each node that it has left out, and why.
+
+If a shutdown without *--force* fails, the remaining nodes serve again if they have a majority. After 10 s, a standby that waits after step 1 starts the
 clients again, and a node that has only kept voting completes its shutdown.
 
 The shutdown does not wait forever for a held run, because other nodes have already stopped their services. If a demote is held 90 s after

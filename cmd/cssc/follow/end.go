@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
@@ -30,13 +31,19 @@ func (f *follower) isShutDown() bool {
 
 // endShutdown reports the success of a shutdown that ended the connection. An operation on all nodes is still running then.
 func (f *follower) endShutdown() error {
+	known := ""
+	if _, leftOut, exists := strings.Cut(f.step, ", without "); exists {
+		known = "; the operation went on without " + leftOut
+	}
 	switch {
 	case !f.request.Kind.OfCluster():
 		return f.succeed(levels.ResultDone, fmt.Sprintf("%s has left the cluster and is now %s", f.node, endingText(f.request.Mode)))
+	case f.remote && f.request.Force && f.result != nil && f.result.Error != "":
+		return f.succeed(levels.ResultRunning, "this node is going down; "+cli.Printable(f.result.Error))
 	case f.remote:
-		return f.succeed(levels.ResultRunning, "this node is going down as part of the operation, which continues on "+f.node)
+		return f.succeed(levels.ResultRunning, "this node is going down as part of the operation, which continues on "+f.node+known)
 	default:
-		return f.succeed(levels.ResultRunning, "this node is the last to go down; once it has booted, see the result with: cssc operations")
+		return f.succeed(levels.ResultRunning, "this node is the last to go down; once it has booted, see the result with: cssc operations"+known)
 	}
 }
 
@@ -53,6 +60,8 @@ func endingText(mode levels.Mode) string {
 func (f *follower) ended(operation levels.OperationView) error {
 	leavesFirst := f.remote && operation.Kind == levels.OperationClusterShutdown // and so cannot see the master stop
 	switch {
+	case f.request.Cancels && operation.Result == levels.ResultCanceled:
+		return f.succeed(operation.Result, "the rolling reboot is "+cli.Printable(operation.Error))
 	case operation.Result == levels.ResultDone && (endsSystem(f.request) || leavesFirst):
 		return f.endShutdown()
 	case operation.Result == levels.ResultDone:
@@ -86,11 +95,21 @@ func (f *follower) doneText(operation levels.OperationView) string {
 	case levels.OperationQualify:
 		return fmt.Sprintf("%s is unlocked after %s; it may hold a role again", operation.Node, took)
 	case levels.OperationStart:
+		if f.request.IsOfAll {
+			return "all nodes are up after " + took
+		}
+
 		return fmt.Sprintf("%s is back in the cluster after %s", operation.Node, took)
 	case levels.OperationSwitchover:
 		return fmt.Sprintf("%s has handed the mastership over to %s after %s", operation.Node, cli.OrDash(string(operation.To)), took)
 	case levels.OperationClusterShutdown: // here and below, Error names the nodes that were skipped
-		return "all nodes are shut down after " + took + cli.Optional(", ", operation.Error)
+		subject := map[bool]string{true: "all nodes", false: "some nodes"}[operation.Error == ""]
+		if f.request.Mode == levels.ModeNoboot {
+			return subject + " are shut down after " + took + cli.Optional(", ", operation.Error)
+		}
+
+		return subject + " have stopped their services after " + took + " and are now " + endingText(f.request.Mode) +
+			cli.Optional(", ", operation.Error)
 	case levels.OperationRollingReboot:
 		return "all nodes were rebooted after " + took + cli.Optional(", ", operation.Error)
 	case levels.OperationUnknown:

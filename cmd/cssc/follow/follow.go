@@ -61,6 +61,8 @@ type follower struct {
 	step         string
 	remoteStatus *levels.Status
 	remoteReadAt time.Time
+	// foundAt is when the operation was last read.
+	foundAt time.Time
 	// shut means that the shut sequence has finished.
 	shut bool
 	// result is the ended operation; nil before. removed means that its last event was received.
@@ -202,10 +204,18 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 		f.seen[render.LevelText(run)] = run.Participants
 	}
 	index := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.ID == f.id })
-	if index < 0 {
+	var operation levels.OperationView
+	switch {
+	case index >= 0:
+		operation = status.Operations[index]
+	case !f.remote || f.request.Kind != levels.OperationRollingReboot:
 		return true, f.handleUnknownOperation()
+	default:
+		if operation = f.findOnCoordinator(ctx); operation.ID == 0 {
+			return f.awaitCoordinator(status)
+		}
 	}
-	operation := status.Operations[index]
+	f.foundAt = f.app.Now()
 	f.node, f.remote = string(operation.Node), operation.Node != status.Node
 	switch {
 	case f.remote && operation.Kind == levels.OperationRollingReboot && status.State == levels.StateLeaving:
@@ -225,6 +235,28 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 	}
 
 	return false, nil
+}
+
+// findOnCoordinator follows a rolling reboot whose unit has restarted this node's agent. It returns zero if the coordinator is silent.
+func (f *follower) findOnCoordinator(ctx context.Context) (newest levels.OperationView) {
+	for _, operation := range f.readRemote(ctx).Operations {
+		if operation.Kind == f.request.Kind && string(operation.Node) == f.node {
+			newest = operation
+		}
+	}
+
+	return newest
+}
+
+func (f *follower) awaitCoordinator(own *levels.Status) (over bool, err error) {
+	switch {
+	case own.State == levels.StateLeaving:
+		return true, f.endShutdown()
+	case f.app.Now().Sub(f.foundAt) > agentTimeout:
+		return true, f.handleUnknownOperation()
+	default:
+		return false, nil
+	}
 }
 
 // handleUnreachable decides whether to wait after a failed status read.

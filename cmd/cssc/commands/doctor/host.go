@@ -53,6 +53,8 @@ func readHost(ctx context.Context, members []levels.MemberView, address, group s
 	host.HardwareWatchdog.Value = manager.Span("RuntimeWatchdogUSec")
 	host.Virtualization = manager.Text("Virtualization")
 	host.Window = checks.FactOf(system.InhibitDelay(ctx))
+	host.Delayers, _ = system.Delayers(ctx) // Window has the failure
+	host.Blockers, _ = system.Inhibitors(ctx)
 	host.StopTimeout = checks.FactOf(system.StopTimeout(ctx, names.LeaveUnit))
 	host.Synchronized = checks.FactOf(system.ClockSynchronized(ctx))
 	host.Polkit = checks.FactOf(system.Activatable(ctx, "org.freedesktop.PolicyKit1"))

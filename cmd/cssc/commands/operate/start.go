@@ -12,10 +12,11 @@ import (
 
 func startCommand(a *cli.App) *cobra.Command {
 	var flags cli.OperationFlags
+	var all bool
 	cmd := &cobra.Command{
 		Use:     "start",
 		Short:   "Bring this node back into the cluster after cssc shutdown --noboot",
-		Example: "  cssc start",
+		Example: "  cssc start\n  cssc start --all",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return cli.Misuse(cmd, fmt.Sprintf("unexpected argument %q", args[0]),
@@ -25,10 +26,11 @@ func startCommand(a *cli.App) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationStart})
+			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationStart, IsOfAll: all})
 		},
 	}
 	flags.Add(cmd, "")
+	cmd.Flags().BoolVar(&all, "all", false, "also start the other nodes, after cssc shutdown --all --noboot")
 
 	return cmd
 }

@@ -117,6 +117,8 @@ type Host struct {
 	Enabled map[string]Fact[string]
 	// Window is InhibitDelayMaxSec= of logind, StopTimeout TimeoutStopSec= of cssc-leave.service.
 	Window, StopTimeout Fact[time.Duration]
+	// Delayers are the other programs for which logind waits before a shutdown. Blockers forbid one.
+	Delayers, Blockers []string
 	// AgentWatchdog and GuardWatchdog are WatchdogSec= of the two services; 0 = none.
 	AgentWatchdog, GuardWatchdog Fact[time.Duration]
 	// GuardActive is the active state of cssc-guard.service.

@@ -28,8 +28,20 @@ func logind(f Facts) []Result {
 		}
 	}
 
-	return []Result{pass("logind allows %v for a shutdown, which may take %v",
+	results := []Result{pass("logind allows %v for a shutdown, which may take %v",
 		f.Host.Window.Value, f.Config.Value.Shutdown.Timeout+f.Config.Value.Shutdown.Margin)}
+	for _, holder := range f.Host.Delayers { // no warning, because unattended-upgrades always holds one, and releases it at once
+		note := pass("a shutdown without --force waits up to %v for the inhibitor of %s", f.Host.Window.Value, holder)
+		note.IsNote = true
+		results = append(results, note)
+	}
+	for _, holder := range f.Host.Blockers {
+		note := pass("a shutdown without --force is refused for the inhibitor of %s", holder)
+		note.IsNote = true
+		results = append(results, note)
+	}
+
+	return results
 }
 
 // unitGraph reports the findings of cssc verify about the unit dependencies.

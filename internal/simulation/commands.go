@@ -94,10 +94,19 @@ func (s shell) switchover(ctx context.Context) error {
 	return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
 }
 
+// rollingReboot with a unit may leave any node locked.
 func (s shell) rollingReboot(ctx context.Context) error {
+	request := levels.OperationRequested{Kind: levels.OperationRollingReboot, Mode: levels.ModeReboot, Cancels: s.step.Has("cancel")}
 	s.dismissAll()
+	if name := s.step.Option("run"); name != "" {
+		request.Unit = unitOf(name)
+		for i := range s.nodes {
+			s.nodes[i].lock = lockUnknown
+			s.nodes[i].lockCommands++
+		}
+	}
 
-	return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationRollingReboot, Mode: levels.ModeReboot})
+	return s.operate(ctx, "", request)
 }
 
 func (s shell) lock(ctx context.Context) error {
@@ -159,6 +168,9 @@ func (s shell) shutdown(ctx context.Context) error {
 }
 
 func (s shell) start(ctx context.Context) error {
+	if s.step.Has("all") { // the operator still starts each node at the end, because this one may not reach all
+		return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationStart, IsOfAll: true})
+	}
 	err := s.call(func() error {
 		_, _, err := s.process.agent.Operation(ctx, levels.OperationRequested{Kind: levels.OperationStart, By: requester})
 

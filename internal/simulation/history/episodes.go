@@ -168,7 +168,8 @@ func (d dice) insertEpisode(h History, e episode) History {
 func withoutForeignWords(step Step) Step {
 	all := slices.Concat(networkKinds(), faultKinds(), commandKinds(), programKinds(""))
 	if i := slices.IndexFunc(all, func(k kind) bool { return k.name == step.Kind }); i >= 0 && step.Kind != "apply" {
-		pattern := strings.NewReplacer("UNIT", "unit=", "SERVICE", "unit=").Replace(all[i].pattern)
+		pattern := strings.NewReplacer("UNIT", "unit=", "SERVICE", "unit=").Replace(all[i].pattern) +
+			map[string]string{"rolling-reboot": " run= cancel", "start": " all"}[step.Kind]
 		step.Words = slices.DeleteFunc(step.Words, func(word string) bool {
 			key, _, _ := strings.Cut(word, "=")
 

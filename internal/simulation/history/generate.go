@@ -203,7 +203,7 @@ func Generate(seed uint64) History {
 		}
 	}
 	for _, extend := range []func(History, uint64) History{
-		withEpisodes, withWitness, withOldTool, withNetworks, withStandIn, withGroup, withPrograms,
+		withEpisodes, withWitness, withOldTool, withNetworks, withStandIn, withGroup, withPrograms, withMaintenance,
 	} {
 		h = extend(h, seed)
 	}

@@ -181,7 +181,7 @@ func (d *Database) typePage(config Config) {
 	if config.HasThreeServers {
 		d.Servers = d.Nodes()
 		const join = "# cssc-postgresql join --token …\n"
-		replacements = append(replacements, "both# echo", "all# echo", "n2"+join, "n3"+join+"n2"+join)
+		replacements = append(replacements, "both# echo", "all# echo", "n2"+join, "n3"+join+map[bool]string{true: "n2", false: "n1"}[config.Group == ""]+join)
 	}
 	if config.UsesHostNames {
 		for _, node := range d.Nodes() {

@@ -86,6 +86,8 @@ const (
 	WithBackups        Extra = "with-postgresql-pgbackrest" // PostgreSQL and pgBackRest
 	WithTwoPostgreSQLs Extra = "with-postgresql-15-17"      // only on Trixie: the same, and PostgreSQL 15 of Bookworm
 
+	WithMaintenance Extra = "with-postgresql-nginx-nut" // with Network UPS Tools, and what makes an archive of packages
+
 	WithPgBouncer Extra = "with-postgresql-pgbouncer" // PostgreSQL and a pool of connections
 
 	WithProxiedPostgreSQL Extra = "with-postgresql-haproxy" // both
@@ -116,6 +118,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return []string{"postgresql", "pgbackrest"}
 	case WithProxiedPostgreSQL:
 		return []string{"postgresql", "haproxy"}
+	case WithMaintenance:
+		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
 	case WithPgBouncer:
 		return []string{"postgresql", "pgbouncer"}
 	case WithTwoPostgreSQLs:

@@ -1,0 +1,36 @@
+//go:build integration
+
+package operations_test
+
+import (
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// TestForeignInhibitorIsNamedAndForceEndsTheWait
+//
+// Goal: a reboot waits for another program's inhibitor, the status and doctor name that program, and a forced shutdown does not wait.
+func TestForeignInhibitorIsNamedAndForceEndsTheWait(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t, 3, harness.CalmLease)
+	roles := c.WaitStable()
+	spare := c.Spares(roles)[0]
+	for _, node := range []*lab.Node{spare, roles.Master} {
+		node.Run(t, "systemd-run", "systemd-inhibit", "--what=shutdown", "--mode=delay", "--who=guests", "sleep", "infinity")
+		harness.AwaitSuccess(t, node, "cssc doctor | grep 'inhibitor of guests'")
+	}
+	c.WaitCheck(0, "")
+	c.Fault("reboot beside a foreign inhibitor, and a power failure")
+	spare.Run(t, "systemctl", "reboot")
+	harness.AwaitSuccess(t, spare, "cssc status | grep 'the shutdown waits for guests'")
+	for _, node := range []*lab.Node{roles.Vice, spare} {
+		_, _, _ = node.Exec("cssc", "shutdown", "--all", "--poweroff", "--force", "--yes") // the node may end first
+	}
+	for _, node := range c.Members() {
+		if exit := node.WaitExitWithin(t, harness.SettleLimit); exit != lab.PoweredOff {
+			t.Errorf("%s %v, want it powered off", node.Name, exit)
+		}
+	}
+}

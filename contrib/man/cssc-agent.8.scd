@@ -52,12 +52,20 @@ their own stop time. An agent that starts after the end of its lease kills what 
 ## Shutdown of the node
 
 *reboot*, *poweroff* and *shutdown* wait while the agent runs the sequences of *cssc shutdown*, for at most InhibitDelayMaxSec= of
-logind. *cssc status* says if that is too short.
+logind. *cssc status* says if that is too short. The wait outlasts a restart of the agent. logind has one limit for all programs, and cssc
+raises it to an hour. So *cssc doctor* names each other program that may delay a shutdown, and *cssc status* names one that does.
 
-Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
-*cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
-mount unit, the takeover then waits for _restart_grace_. Before systemd 251, root's *reboot*, *poweroff* and *shutdown now* bypass logind
-too, so use *systemctl reboot* or *systemctl poweroff* there.
+Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop *cssc-leave.service*. It calls the
+callbacks, and then systemd stops the units of the levels in reverse order. The network stays until the end. Before systemd 251, root's
+*reboot*, *poweroff* and *shutdown now* bypass logind too, so use *systemctl reboot* or *systemctl poweroff* there.
+
+systemd has queued all its stop jobs by then, and refuses any start. That makes these things impossible in such a shutdown:
+
+- No unit can stop between two callbacks. So the master's units still run during the callbacks of shut, and the next master starts later.
+- No unit of a demote or shut level starts, and an agent that ends is not restarted.
+- systemd stops mounts, sockets and paths only after the agent. If the master has such a unit, the takeover waits for _restart_grace_.
+
+*systemctl reboot --force* stops no unit at all. The other nodes treat it as a crash.
 
 ## The first election
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
@@ -31,19 +30,15 @@ func (f *follower) isShutDown() bool {
 
 // endShutdown reports the success of a shutdown that ended the connection. An operation on all nodes is still running then.
 func (f *follower) endShutdown() error {
-	known := ""
-	if _, leftOut, exists := strings.Cut(f.step, ", without "); exists {
-		known = "; the operation went on without " + leftOut
-	}
 	switch {
 	case !f.request.Kind.OfCluster():
 		return f.succeed(levels.ResultDone, fmt.Sprintf("%s has left the cluster and is now %s", f.node, endingText(f.request.Mode)))
 	case f.remote && f.request.Force && f.result != nil && f.result.Error != "":
 		return f.succeed(levels.ResultRunning, "this node is going down; "+cli.Printable(f.result.Error))
 	case f.remote:
-		return f.succeed(levels.ResultRunning, "this node is going down as part of the operation, which continues on "+f.node+known)
+		return f.succeed(levels.ResultRunning, "this node is going down as part of the operation, which continues on "+f.node)
 	default:
-		return f.succeed(levels.ResultRunning, "this node is the last to go down; once it has booted, see the result with: cssc operations"+known)
+		return f.succeed(levels.ResultRunning, "this node is the last to go down; once it has booted, see the result with: cssc operations")
 	}
 }
 

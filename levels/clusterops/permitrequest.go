@@ -41,7 +41,8 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case r.By == levels.ByFailedMember && m.isRolling(): // clients cannot wait for its end, and the change of master ends it
 		m.emit(BeginOperation{RequestID: ev.RequestID})
-	case ev.Coordinator != "" && ev.Coordinator != m.config.Self && ev.Coordinator != m.cluster.Master:
+	case ev.Coordinator != "" && ev.Coordinator != m.config.Self && ev.Coordinator != m.cluster.Master && m.cluster.Master != "":
+		// An agent that has just restarted knows no master yet. It obeys, because the coordinator checks its own lease.
 		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %s is not the master, which is %s; only the master may coordinate it",
 			r.Kind, levels.ErrRefused, ev.Coordinator, m.masterName()))
 	case ev.Coordinator != "" && (ev.Coordinator != m.config.Self || m.cluster.IsMaster):

@@ -75,7 +75,7 @@ func TestClusterShutdownKeepsTheReplicaOfAnEarlierRelease(t *testing.T) {
 // stopServicesOfMaster begins a shutdown of all nodes, and returns while the master waits for a slow spare.
 func (c *cluster) stopServicesOfMaster() *hardware {
 	c.waitPermits()
-	c.nodes["n3"].register(":1.5", &component{name: "slow", takes: 5 * testLease}, "shut:0")
+	c.nodes["n3"].register(":1.5", &component{name: "db", takes: 5 * testLease}, "shut:0")
 	m := c.shutDownReplicas()
 	m.run("the spare stops", func() bool { return c.nodes["n3"].agent.Status().Role == levels.RoleOffline })
 	if nodes := m.servingNodes(); len(nodes) > 0 {

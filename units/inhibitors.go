@@ -44,7 +44,7 @@ func (s *System) inhibitors(ctx context.Context, mode string) ([]string, error) 
 func (s *System) KeepInhibitor(inherited *os.File, keep func(lock *os.File)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.keep = keep; inherited != nil {
+	if s.keep = &keep; inherited != nil {
 		s.wanted, s.lock, s.isKept = true, inherited, true
 	}
 }
@@ -55,9 +55,9 @@ func (s *System) setKept(isKept bool) {
 	case s.keep == nil, isKept == s.isKept, isKept && s.lock == nil:
 		return
 	case isKept:
-		s.keep(s.lock)
+		(*s.keep)(s.lock)
 	default:
-		s.keep(nil)
+		(*s.keep)(nil)
 	}
 	s.isKept = isKept
 }

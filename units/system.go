@@ -47,8 +47,8 @@ type System struct {
 	lockStale bool
 	// kind is the type from PrepareForShutdownWithMetadata, for the signal that follows it.
 	kind string
-	// keep is that of KeepInhibitor, and isKept reports that it has the lock.
-	keep   func(*os.File)
+	// keep is that of KeepInhibitor, and isKept reports that it has the lock. A pointer keeps System comparable.
+	keep   *func(*os.File)
 	isKept bool
 }
 

@@ -87,6 +87,9 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 		}
 	}
 	reads, _ := reader.Answers()
+	for _, node := range d.Servers { // a rolling reboot may still watch its last node
+		harness.AwaitSuccess(t, node, "! cssc operations | grep 'rolling-reboot.*running'")
+	}
 	restoreAll(t, d, master, fmt.Sprint("--target-timeline=", timelineOf(t, d, master))) // the latest may be that of a mistake
 	t.Logf("%d sequences passed, with %d acknowledged rows and %d reads from a standby", count, d.Writers.Count(), reads)
 }

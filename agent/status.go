@@ -42,7 +42,7 @@ func (l *loop) describe() *host.Report {
 		Election: shown.Phase, Why: shown.Why, WhyKind: shown.WhyKind, Voters: shown.Voters, VotersHeard: shown.VotersHeard,
 		Votes: shown.Votes, MessageVersion: shown.MessageVersion, OldNodes: shown.OldNodes, Clusters: shown.Clusters,
 		Services:     clusterview.NameServices(l.Role.Services(), c, l.Election.Machine.ViceLease().Valid(l.Election.Now)),
-		RecoveryPlan: l.Levels.RecoveryPlan(),
+		RecoveryPlan: l.Levels.RecoveryPlan(), Decisions: lists.Map(l.Levels.Decisions(), diagnose.WordDecision),
 	}}
 	l.Role.Describe(view, report.Found)
 	report.Found.ApplyPeerDisks(shown.Nodes)

@@ -7,6 +7,12 @@ import (
 	"time"
 )
 
+// The rules by which a member that has ended is no fault.
+const (
+	ruleOptional Rule = "optional"
+	ruleSystemd  Rule = "systemd"
+)
+
 // localFault is a fault of this node, with what the recovery needs to know about it.
 type localFault struct {
 	Fault
@@ -132,27 +138,38 @@ func (m *Machine) promoteFaults() []localFault {
 }
 
 // memberFaults returns the ended members that are faults, and the idle ones that are only started like faults: deferred, new, or stopped
-// where no other node runs them. An optional unit is neither.
+// where no other node runs them.
 func (m *Machine) memberFaults() (faults, idle []localFault) {
 	for _, member := range m.endedMembers() {
-		fault := localFault{Fault: Fault{Kind: FaultUnit, Name: member.Name(), Text: member.Reason}, unit: member.Unit, target: member.Target}
-		fault.handicap = m.memberHandicap(member.Target, member.Unit)
-		isIdle := !member.Ended
-		if member.Component != "" {
-			fault.Kind, fault.unit, fault.handicap = FaultComponent, "", handicapService
-		} else if member.Outcome == OutcomeDone {
-			isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.isStopIgnored(member.Unit)
-			fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
-		}
-		switch counts := !member.Optional && !m.isOnlyReported(&fault); {
-		case isIdle && (counts || member.Unstarted):
+		switch fault, isIdle, exemption := m.memberFault(&member); {
+		case exemption != "":
+		case isIdle:
 			idle = append(idle, fault)
-		case counts && (member.Outcome != OutcomeWaiting || m.restartOf(member.Unit).HasFailed): // Restart= must not hide a failed start
+		default:
 			faults = append(faults, fault)
 		}
 	}
 
 	return faults, idle
+}
+
+// memberFault classifies an ended member. exemption is the rule by which the recovery ignores it, if there is one.
+func (m *Machine) memberFault(member *MemberView) (fault localFault, isIdle bool, exemption Rule) {
+	fault = localFault{Fault: Fault{Kind: FaultUnit, Name: member.Name(), Text: member.Reason}, unit: member.Unit, target: member.Target}
+	fault.handicap, isIdle = m.memberHandicap(member.Target, member.Unit), !member.Ended
+	if member.Component != "" {
+		fault.Kind, fault.unit, fault.handicap = FaultComponent, "", handicapService
+	} else if member.Outcome == OutcomeDone {
+		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.isStopIgnored(member.Unit)
+		fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
+	}
+	if isIdle && member.Unstarted {
+		return fault, true, ""
+	}
+	isLeftToSystemd := !isIdle && member.Outcome == OutcomeWaiting && !m.restartOf(member.Unit).HasFailed // Restart= hides no failed start
+
+	return fault, isIdle, due{}.unless(member.Optional, ruleOptional).unless(m.isOnlyReported(&fault), ruleRolesOnly).
+		unless(isLeftToSystemd, ruleSystemd).rule
 }
 
 // checkedTarget returns the active target that wants the unit of a check, and whether the check counts. The target is zero

@@ -57,6 +57,9 @@ type Machine struct {
 	// mayAwait is false if no participant has IsAwaited. It saves a scan in each step.
 	mayAwait bool
 
+	// lastSteps are the decisions behind the last steps of the recovery. They are only shown, so they are not saved.
+	lastSteps []Decision
+
 	// These fields belong to the step in progress.
 	now    Instant
 	result Result

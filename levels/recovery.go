@@ -21,24 +21,42 @@ const (
 	maxMoveWait = time.Second
 )
 
-// situation is a row of the table in cssc-recovery(7), which has the same names.
+// The rows of the table, and the states in which the recovery does not consult it.
+const (
+	ruleReportOnly     Rule = "report only"
+	ruleShared         Rule = "shared"
+	ruleInterrupted    Rule = "interrupted"
+	ruleRestartOnly    Rule = "restart only"
+	ruleForced         Rule = "forced"
+	ruleDownEverywhere Rule = "down everywhere"
+	ruleFlapLimit      Rule = "flap limit"
+	ruleOwnFault       Rule = "own fault"
+
+	rulePause     Rule = "pause"
+	ruleLocked    Rule = "locked"
+	ruleOperation Rule = "operation"
+	ruleMoveFirst Rule = "move first"
+)
+
+// situation is a row of the table in cssc-recovery(7).
 type situation struct {
-	name    string
+	rule    Rule
 	applies func(*Machine, *localFault) bool
-	// moveAt and restartAt return the earliest time of that step.
-	moveAt, restartAt func(*Machine, *localFault) Instant
+	// moveAt returns the earliest time of a move. restartAt adds the row's waits to those that hold for every restart.
+	moveAt    func(*Machine, *localFault) Instant
+	restartAt func(*Machine, *localFault) Instant
 }
 
 func situations() []situation {
 	return []situation{
-		{"report only", (*Machine).isReportOnly, notAtAll, notAtAll},
-		{"shared", (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
-		{"interrupted", (*Machine).mayFollowFromStop, notAtAll, (*Machine).restartTime},
-		{"restart only", (*Machine).isRestartOnly, notAtAll, (*Machine).restartTime},
-		{"forced", (*Machine).isAccepted, (*Machine).forcedMoveTime, (*Machine).restartTime},
-		{"down everywhere", (*Machine).isShared, (*Machine).nextTurn, (*Machine).restartTime},
-		{"flap limit", (*Machine).isDampedFor, func(m *Machine, _ *localFault) Instant { return m.dampedUntil() }, (*Machine).restartTime},
-		{"own fault", func(*Machine, *localFault) bool { return true }, atOnce, (*Machine).restartTime},
+		{ruleReportOnly, (*Machine).isReportOnly, notAtAll, notAtAll},
+		{ruleShared, (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
+		{ruleInterrupted, (*Machine).mayFollowFromStop, notAtAll, atOnce},
+		{ruleRestartOnly, (*Machine).isRestartOnly, notAtAll, atOnce},
+		{ruleForced, (*Machine).isAccepted, (*Machine).forcedMoveTime, atOnce},
+		{ruleDownEverywhere, (*Machine).isShared, (*Machine).nextTurn, atOnce},
+		{ruleFlapLimit, (*Machine).isDampedFor, func(m *Machine, _ *localFault) Instant { return m.dampedUntil() }, atOnce},
+		{ruleOwnFault, func(*Machine, *localFault) bool { return true }, atOnce, atOnce},
 	}
 }
 
@@ -51,6 +69,20 @@ func (m *Machine) situationOf(fault *localFault) situation {
 
 func notAtAll(*Machine, *localFault) Instant { return never }
 func atOnce(*Machine, *localFault) Instant   { return 0 }
+
+// moveAllowed returns when the table allows a move. It begins with the fault, so that no wait which had ended before takes the row's place.
+func (m *Machine) moveAllowed(fault *localFault) due {
+	row := m.situationOf(fault)
+
+	return due{max(fault.since, row.moveAt(m, fault)), row.rule}
+}
+
+// restartDue returns when the unit of the fault is restarted.
+func (m *Machine) restartDue(fault *localFault) due {
+	row := m.situationOf(fault)
+
+	return due{max(fault.since, row.restartAt(m, fault)), row.rule}.after(m.restartTime(fault))
+}
 
 // isReportOnly reports whether the fault is only shown. Either a setting says so, or the check is minor or has never passed, and runs on no
 // other node. Such a check may have a typo, which must not interrupt a service that works.
@@ -161,19 +193,32 @@ func (m *Machine) isDampedFor(fault *localFault) bool {
 	return m.dampedUntil() != 0 && (!fault.handicap.AffectsClients() || m.restartMayHelp(fault))
 }
 
-// planRecovery returns the move or the restarts that are due, or else the time at which that may change without an event. It does
-// nothing during an operation, on a locked node, or in a pause.
+// suspension returns the rule by which the recovery does nothing at all, or "".
+func (m *Machine) suspension() Rule {
+	return due{}.unless(!m.state.Qualified, ruleLocked).unless(m.state.IsPaused, rulePause).unless(m.lettingGo() != nil, ruleOperation).rule
+}
+
+// faultsToHandle returns all faults if the node is idle. During a run or an operation, it returns only those that end a start as master.
+func (m *Machine) faultsToHandle() (faults []localFault, isIdle bool) {
+	hasNoActiveOperation := m.state.Operation == nil || m.isStalled()
+	if m.isAtRest() && m.state.Release == nil && hasNoActiveOperation {
+		return m.localFaults(), true
+	}
+
+	return m.retreatFaults(), false
+}
+
+// isImminent reports whether a move for a fault is so near that a restart in place would only delay it.
+func (m *Machine) isImminent(move *plannedMove) bool {
+	return move.cause != nil && move.at > move.retryAt && move.at <= m.now.Add(maxMoveWait)
+}
+
+// planRecovery returns the move or the restarts that are due, or else the time at which that may change without an event.
 func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake Instant) {
-	isSuspended := !m.state.Qualified || m.state.IsPaused || m.lettingGo() != nil
-	if m.state.Recovery == nil || isSuspended {
+	if m.state.Recovery == nil || m.suspension() != "" {
 		return nil, nil, 0
 	}
-	hasNoActiveOperation := m.state.Operation == nil || m.isStalled()
-	isIdle := m.isAtRest() && m.state.Release == nil && hasNoActiveOperation
-	faults := m.retreatFaults()
-	if isIdle {
-		faults = m.localFaults()
-	}
+	faults, isIdle := m.faultsToHandle()
 	next := m.planMove(faults)
 	if request := m.openRequest(); request != nil && isIdle && !next.letsGo {
 		return nil, nil, request.At
@@ -184,7 +229,7 @@ func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake
 			return &next, nil, 0
 		}
 	}
-	if isImminent := next.cause != nil && next.at > next.retryAt && next.at <= m.now.Add(maxMoveWait); isImminent || !isIdle {
+	if m.isImminent(&next) || !isIdle {
 		return nil, nil, wake
 	}
 	restarts, later := m.dueRestarts(faults)
@@ -196,7 +241,7 @@ func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake
 func (m *Machine) dueRestarts(faults []localFault) (restarts []localFault, wake Instant) {
 	_, idle := m.memberFaults()
 	for _, fault := range slices.Concat(faults, idle) {
-		if at := m.situationOf(&fault).restartAt(m, &fault); at <= m.now {
+		if at := m.restartDue(&fault).at; at <= m.now {
 			restarts = append(restarts, fault)
 		} else if at != never {
 			wake = wake.Earlier(at)
@@ -209,11 +254,14 @@ func (m *Machine) dueRestarts(faults []localFault) (restarts []localFault, wake 
 // handleFailedMembers performs the next step of the recovery, and reports whether there was one.
 func (m *Machine) handleFailedMembers() bool {
 	m.trackFaults()
-	switch move, restarts, _ := m.planRecovery(); {
-	case len(restarts) > 0:
-		m.beginRestart(restarts)
-	case move == nil:
+	move, restarts, _ := m.planRecovery()
+	if move == nil && len(restarts) == 0 {
 		return false
+	}
+	m.noteStep(m.currentDecisions()...)
+	switch {
+	case move == nil:
+		m.beginRestart(restarts)
 	case move.letsGo || m.state.Run != nil || m.state.State == StateInitializing:
 		m.giveRoleBack(move)
 	default:
@@ -221,28 +269,4 @@ func (m *Machine) handleFailedMembers() bool {
 	}
 
 	return true
-}
-
-func (m *Machine) recoveryView() RecoveryView {
-	faults := m.localFaults()
-	view := RecoveryView{Standing: m.standing(m.published(faults)), LetsGo: m.lettingGo() != nil}
-	if m.state.Recovery == nil {
-		return view
-	}
-	for _, fault := range faults {
-		if !m.isMaster() || !fault.handicap.AffectsClients() || !m.isSharedWhileServing(&fault) {
-			continue
-		}
-		if node := m.followsFrom(&fault); node != "" {
-			view.SharedFault, view.SharedWith = fault.Fault, node
-		}
-		if fault.isAtWork() && fault.check.Failure != CheckBusy && m.isRestartable(&fault) {
-			view.SparedUnit = fault.unit
-		}
-	}
-	if next := m.planMove(faults); next.isDamped && !m.state.IsPaused {
-		view.DampedUntil, view.DampedTarget = m.dampedUntil(), next.to
-	}
-
-	return view
 }

@@ -19,16 +19,51 @@ const (
 	moveAnswerTimeout = 5 * time.Second
 )
 
+// The rules that forbid or delay a move which the table allows.
+const (
+	ruleNoLease       Rule = "no lease"
+	ruleStuckUnit     Rule = "stuck unit"
+	ruleNoSuccessor   Rule = "no successor"
+	ruleSameFault     Rule = "same fault"
+	ruleRestarting    Rule = "restarting"
+	ruleSilentNetwork Rule = "silent network"
+	ruleNoGain        Rule = "no gain"
+	ruleDoubt         Rule = "doubt"
+	rulePingDoubt     Rule = "ping doubt"
+	ruleRestartFirst  Rule = "restart first"
+	ruleFailedPeer    Rule = "failed peer"
+	ruleWarmUp        Rule = "warm-up"
+	ruleRefused       Rule = "refused"
+	ruleSlowStart     Rule = "slow start"
+	ruleWorking       Rule = "working"
+	ruleNewMaster     Rule = "new master"
+	ruleSpreading     Rule = "spreading"
+	ruleOldVerdicts   Rule = "old verdicts"
+	ruleSettling      Rule = "settling"
+	ruleEnding        Rule = "ending"
+	ruleUncertain     Rule = "uncertain"
+	ruleSteppedDown   Rule = "stepped down"
+	rulePeerLost      Rule = "peer lost"
+	ruleDeadPorts     Rule = "dead ports"
+	ruleReturnedPeer  Rule = "returned peer"
+	ruleFailback      Rule = "failback"
+)
+
+// RuleNextTurn keeps the role from a node that has failed as master, until no client is served.
+const RuleNextTurn Rule = "next turn"
+
 // plannedMove is a switchover. It has no target if there is none, and no cause if it is a failback.
 type plannedMove struct {
+	due
+
 	to    NodeID
 	cause *localFault
-	// at is when the move is due. It is never before retryAt, which delays another request after a refusal or a failed move.
-	at, retryAt Instant
+	// retryAt delays another request after a refusal or a failed move. The move is never due before.
+	retryAt Instant
 	// expected is the handicap that the target may turn out to have.
 	expected Handicap
-	// isDamped means that flap_limit delays the move. letsGo means that the target cannot be asked, so the master steps down instead.
-	isDamped, letsGo bool
+	// letsGo means that the target cannot be asked, so the master steps down instead.
+	letsGo bool
 }
 
 // has reports whether the node has the fault too. A broken resource fails in its monitor where it has run, and otherwise in its own unit.
@@ -91,109 +126,124 @@ func (m *Machine) peers() []PeerState {
 	return m.state.Recovery.Peers
 }
 
+// mastersVeto applies the rules that forbid every move.
+func (m *Machine) mastersVeto() due {
+	isStuck := func(r UnitRestart) bool { return r.IsStuck && m.hasEnded(r.Unit) && m.wantedBy(RoleMaster, r.Unit) }
+
+	return due{}.unless(!m.state.MasterKnown, ruleNoLease).unless(slices.ContainsFunc(m.state.Recovery.Restarts, isStuck), ruleStuckUnit)
+}
+
 // planMove returns the first move to a node that would serve better, to the best one if several are due. Without one it returns the
 // failback.
 func (m *Machine) planMove(faults []localFault) plannedMove {
-	best, peers := plannedMove{at: never}, m.peers()
-	isStuck := func(r UnitRestart) bool { return r.IsStuck && m.hasEnded(r.Unit) && m.wantedBy(RoleMaster, r.Unit) }
-	if !m.isMaster() || !m.state.MasterKnown || slices.ContainsFunc(m.state.Recovery.Restarts, isStuck) {
+	best, peers := plannedMove{due: due{at: never}}, m.peers()
+	if !m.isMaster() || m.mastersVeto().at == never {
 		return best
 	}
 	// Beginning after this node lets the role go round if all nodes have failed.
 	first := max(slices.IndexFunc(peers, func(peer PeerState) bool { return !peer.IsPreferred }), 0)
 	for _, peer := range slices.Concat(peers[first:], peers[:first]) {
-		next := m.moveTo(&peer, faults)
+		moves := slices.DeleteFunc(m.movesTo(&peer, faults), func(move plannedMove) bool { return move.at == never })
+		if len(moves) == 0 {
+			continue
+		}
+		next := slices.MinFunc(moves, func(a, b plannedMove) int { return cmp.Compare(a.at, b.at) })
 		order := cmp.Or(cmp.Compare(next.at, best.at), cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected))
 		isSoundVice := next.to == m.state.Vice && peer.Standing.Lacked == 0
 		if order < 0 || order == 0 && isSoundVice {
 			best = next
 		}
 	}
-	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
-	delay := m.state.Config.Recovery.Failback
-	hasFailbackTarget := delay > 0 && i >= 0
-	if best.to == "" && hasFailbackTarget && !m.keepsStop() {
-		due := max(peers[i].SteadySince, m.state.Recovery.MasterSince).Add(delay)
-
-		return plannedMove{to: peers[i].Node, at: max(due, m.retryTime(peers[i].Node))}
+	if failback := m.planFailback(); best.to == "" && failback.at != never {
+		return failback
 	}
 
 	return best
 }
 
-// moveTo returns the earliest move to the peer, if the peer may serve better. A standby looks healthy merely because it does not run the
-// master's services. So if a fault of those services is no reason to move, the peer is assumed to have it too. Otherwise that fault would
-// make a worse peer look better.
-func (m *Machine) moveTo(peer *PeerState, faults []localFault) plannedMove {
-	best, own, assumed := plannedMove{at: never}, handicapOf(faults), Handicap(0)
-	var causes []localFault
-	for _, fault := range faults {
-		switch staysAnyway := m.situationOf(&fault).moveAt(m, &fault) == never || m.isRestarting(fault.unit); {
-		case peer.has(fault.Fault):
-		case fault.isOfMaster() && staysAnyway, m.mayShareSilence(peer, &fault):
-			assumed = assumed.plus(fault.handicap)
-		default:
-			causes = append(causes, fault)
-		}
+// planFailback has no target unless failback is set and a preferred node is fit.
+func (m *Machine) planFailback() plannedMove {
+	peers, delay := m.peers(), m.state.Config.Recovery.Failback
+	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
+	if delay <= 0 || i < 0 {
+		return plannedMove{due: due{at: never}}
 	}
-	theirs, isLastResort := peer.Standing.Handicap.plus(assumed), peer.IsLastResort && own.AffectsClients()
+	steady := due{max(peers[i].SteadySince, m.state.Recovery.MasterSince).Add(delay), ruleFailback}
+
+	return plannedMove{to: peers[i].Node, due: steady.notBefore(m.retryTime(peers[i].Node), ruleRefused).unless(m.keepsStop(), ruleStopped)}
+}
+
+// movesTo returns for each fault when it moves the role to the peer. A standby looks healthy merely because it does not run the master's
+// services. So if a fault of those services is no reason to move, the peer is assumed to have it too. Otherwise that fault would make a
+// worse peer look better.
+func (m *Machine) movesTo(peer *PeerState, faults []localFault) []plannedMove {
+	own, assumed, moves := handicapOf(faults), Handicap(0), make([]plannedMove, len(faults))
+	isLastResort := peer.IsLastResort && own.AffectsClients()
 	areBothInitializing := peer.IsInitializing && m.state.State == StateInitializing
-	mayBeHandedRole := peer.CanTakeOver || isLastResort || areBothInitializing
-	mayTakeOver := mayBeHandedRole || peer.MayClaim
-	for _, cause := range causes {
+	mayTakeOver := peer.CanTakeOver || isLastResort || areBothInitializing || peer.MayClaim
+	for i := range faults {
+		fault := &faults[i]
+		allowed, isShared, isSilentThere := m.moveAllowed(fault), peer.has(fault.Fault), m.mayShareSilence(peer, fault)
+		isRestarting := fault.isOfMaster() && m.isRestarting(fault.unit)
+		if staysAnyway := fault.isOfMaster() && allowed.at == never || isRestarting; !isShared && (staysAnyway || isSilentThere) {
+			assumed = assumed.plus(fault.handicap)
+		}
+		moves[i] = plannedMove{to: peer.Node, cause: fault, due: allowed.unless(!mayTakeOver, ruleNoSuccessor).
+			unless(isShared, ruleSameFault).unless(isRestarting, ruleRestarting).unless(isSilentThere, ruleSilentNetwork)}
+	}
+	theirs := peer.Standing.Handicap.plus(assumed)
+	for i := range moves {
+		cause := moves[i].cause
 		isOfService := cause.handicap >= handicapService && !cause.handicap.IsUnreachable()
-		risksNothing := isOfService && m.isDown(&cause) && !m.servesClients()
+		risksNothing := isOfService && m.isDown(cause) && !m.servesClients()
 		mayBeBetter := theirs == own || peer.MayClaim // the faults of an unheard node may have ended
 		mayGain := theirs < own || mayBeBetter && risksNothing
-		isWorthTrying := mayTakeOver && mayGain
-		if next := m.weighMove(peer, &cause, assumed, own); isWorthTrying && next.at < best.at {
-			best = next
-		}
+		moves[i].due = moves[i].unless(!mayGain, ruleNoGain)
+		m.weighMove(&moves[i], peer, assumed, own)
 	}
 
-	return best
+	return moves
 }
 
-// weighMove returns when to move to a peer that looks healthier. It waits if the peer's checks have no result yet, or if the peer has
+// weighMove adds the waits of a move to a peer that looks healthier. It waits if the peer's checks have no result yet, or if the peer has
 // failed as master, because the role might otherwise come straight back.
-func (m *Machine) weighMove(peer *PeerState, fault *localFault, assumed, own Handicap) plannedMove {
-	standing, allowedAt := &peer.Standing, m.situationOf(fault).moveAt(m, fault)
+func (m *Machine) weighMove(move *plannedMove, peer *PeerState, assumed, own Handicap) {
+	standing, fault := &peer.Standing, move.cause
 	remembered := standing.Handicap.plus(max(assumed, standing.Lacked))
-	move := plannedMove{to: peer.Node, cause: fault, expected: remembered.plus(standing.Doubted)}
-	move.at, move.isDamped = max(m.now, allowedAt, m.ownFaultTime(peer, fault)), allowedAt != 0 && allowedAt == m.dampedUntil()
+	move.expected = remembered.plus(standing.Doubted)
+	d := move.after(m.ownFaultTime(peer, fault))
 	risksClients := standing.Doubted.AffectsClients() && !fault.handicap.AffectsClients()
 	mayBeAsBad := standing.Handicap.plus(assumed).plus(standing.Doubted) >= own
 	canPeerTell := !m.runsHereAlone(fault) && !fault.check.NeverPassed
 	if mayBeAsBad && !risksClients && canPeerTell {
-		move.at = max(move.at, fault.since.Add(doubtTime+fault.timing.RiseLag))
+		d = d.notBefore(fault.since.Add(doubtTime+fault.timing.RiseLag), ruleDoubt)
 		if fault.check.isPing() { // clients may be served, so a node that has just booted gets the time for its own verdict
-			move.at = max(move.at, peer.AbleSince.Add(doubtTime+fault.timing.RiseLag))
+			d = d.notBefore(peer.AbleSince.Add(doubtTime+fault.timing.RiseLag), rulePingDoubt)
 		}
-	} else if (move.expected >= own || peer.isSuspectFor(fault)) && !m.needsMove(fault) {
-		move.at = never
+	} else {
+		d = d.unless((move.expected >= own || peer.isSuspectFor(fault)) && !m.needsMove(fault), ruleRestartFirst)
 	}
 	if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better
-		move.at = max(move.at, fault.since.Add(busyTime), m.warmUpEnd(fault))
+		d = d.notBefore(fault.since.Add(busyTime), ruleFailedPeer).notBefore(m.warmUpEnd(fault), ruleWarmUp)
 		if peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil { // else two faults would cause endless failovers
-			move.at = max(move.at, m.nextTurn(fault))
+			d = d.notBefore(m.nextTurn(fault), RuleNextTurn)
 		}
 	}
 	if peer.IsLastResort {
 		move.expected = ^Handicap(0)
 	}
 	if move.letsGo = peer.MayClaim; move.letsGo {
-		move.at = max(move.at, m.letGoTime(peer, fault))
+		d = d.after(m.letGoTime(peer, fault))
 	} else {
 		move.retryAt = m.retryTime(peer.Node)
 	}
-	move.at = max(move.at, move.retryAt)
-
-	return move
+	move.due = d.notBefore(move.retryAt, ruleRefused)
+	move.at = max(move.at, m.now) // of the moves that are due, the one to the best node wins
 }
 
 // warmUpEnd returns how long a restarted unit may still take for its first answer, if a move would interrupt other services, and else 0.
 func (m *Machine) warmUpEnd(fault *localFault) Instant {
-	if at := m.restartTime(fault); at != never && fault.check.SinceStart && !fault.isAtWork() && m.servesDespite(fault) {
+	if at := m.restartTime(fault).at; at != never && fault.check.SinceStart && !fault.isAtWork() && m.servesDespite(fault) {
 		return at
 	}
 
@@ -207,27 +257,30 @@ func (m *Machine) needsMove(fault *localFault) bool {
 
 // ownFaultTime returns when the fault is known to affect only this node. The peer may notice the beginning of a shared fault later, and its
 // end earlier. A failover during either gap would interrupt clients for nothing.
-func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
-	at, noticed := max(fault.since.Add(fault.grace), m.workEnd(fault)), fault.since
+func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) due {
+	d := due{}.notBefore(fault.since.Add(fault.grace), ruleSlowStart).notBefore(m.workEnd(fault), ruleWorking)
 	if m.state.Run != nil { // it gives the role back without asking the peer
-		at = max(at, m.state.Run.Started.Add(riseTime))
+		d = d.notBefore(m.state.Run.Started.Add(riseTime), ruleNewMaster)
 	}
 	if m.runsHereAlone(fault) {
-		return at
+		return d
 	}
+	noticed := due{max(fault.since, peer.AbleSince), ruleSettling}
 	for _, other := range m.peers() {
 		if other.has(fault.Fault) && fault.timing.FallLag > 0 { // two nodes have it, so the peer's next attempt may fail too
-			noticed = max(noticed, other.WorsenedAt.Add(fault.timing.FallLag))
+			noticed = noticed.notBefore(other.WorsenedAt.Add(fault.timing.FallLag), ruleSpreading)
 		}
 	}
 	if peer.AbleSince > fault.since { // an agent that was stopped returns with its old verdicts
-		noticed = max(noticed, peer.AbleSince.Add(fault.timing.RiseLag))
+		noticed = noticed.notBefore(peer.AbleSince.Add(fault.timing.RiseLag), ruleOldVerdicts)
 	}
 	if fault.handicap <= handicapHalfService || m.state.Config.Compat.Has(CompatDelayMoves) {
-		noticed = noticed.Add(settleTime)
+		noticed.at = noticed.at.Add(settleTime)
+	} else if noticed.rule == ruleSettling {
+		noticed = due{}
 	}
 
-	return max(at, noticed, m.sharedEndTime(peer, fault))
+	return d.after(noticed).notBefore(m.sharedEndTime(peer, fault), ruleEnding)
 }
 
 // sharedEndTime gives a fault that has just ended on the peer the time to end here too. There is no wait if the peer had the fault long
@@ -244,26 +297,25 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 // letGoTime returns when a master steps down for a node that it cannot reach. If that node is dead, all services stop in vain, so the fault
 // must be certain and must affect clients. For the same reason, a second attempt needs a complete outage. In a pair, a fault from before
 // this mastership counts as a first attempt, because the other node could have taken the role then; a failed move is exempt.
-func (m *Machine) letGoTime(peer *PeerState, fault *localFault) Instant {
+func (m *Machine) letGoTime(peer *PeerState, fault *localFault) due {
 	since := m.state.Recovery.MasterSince
 	isOld := peer.IsTwin && fault.since <= since && m.recall(askedInVain, Fault{}) == nil
 	hasSteppedDownInVain := m.recall(letGoFor, fault.Fault) != nil && !m.wasSteady(fault)
 	isTried := isOld || m.state.Run != nil || hasSteppedDownInVain
 	hasLostOnlyPeer := len(m.peers()) == 1 && slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.PeerLost })
 	areAllPortsDead := m.judgesPort(&fault.check) && m.answeredPorts() == 0
-	switch isCertain := m.isDown(fault) || m.judgesPort(&fault.check); {
-	case !isCertain, !fault.handicap.AffectsClients(), isTried && m.servesDespite(fault):
-		return never
-	case fault.check.isOfReach() && hasLostOnlyPeer:
-		return never // the other node is off, or cannot serve the clients that this one still reaches
-	case isTried && peer.IsTwin && areAllPortsDead:
-		return never // if all ports are dead, the twin finds the addresses vacant anyway
+	isCertain := m.isDown(fault) || m.judgesPort(&fault.check)
+	d := due{}.unless(!isCertain || !fault.handicap.AffectsClients(), ruleUncertain).
+		unless(isTried && m.servesDespite(fault), ruleSteppedDown).
+		unless(fault.check.isOfReach() && hasLostOnlyPeer, rulePeerLost).
+		unless(isTried && peer.IsTwin && areAllPortsDead, ruleDeadPorts)
+	switch {
 	case isTried:
-		return since.Add(roundTime)
-	case peer.ClaimSince > fault.since.Add(riseTime): // it has just returned, and its answers may be on their way
-		return peer.ClaimSince.Add(riseTime)
+		return d.notBefore(since.Add(roundTime), ruleSteppedDown)
+	case peer.ClaimSince > fault.since.Add(riseTime):
+		return d.notBefore(peer.ClaimSince.Add(riseTime), ruleReturnedPeer)
 	default:
-		return 0
+		return d
 	}
 }
 

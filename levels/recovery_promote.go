@@ -2,6 +2,8 @@ package levels
 
 import "time"
 
+const ruleBackoff Rule = "back-off"
+
 // PromoteBackoff keeps this node without a role after a failed promote. Its duration grows with each failure, and is short
 // while no other node is a ready master. A retry of promote, an unlock, a successful promote and a boot end it.
 type PromoteBackoff struct {

@@ -16,6 +16,20 @@ const (
 	vainRestarts = 3
 )
 
+// The rules that forbid or delay a restart in place.
+const (
+	ruleNoUnit       Rule = "no unit"
+	ruleRolesOnly    Rule = "roles only"
+	ruleMissingUnit  Rule = "missing unit"
+	ruleHeld         Rule = "held"
+	ruleWeakCheck    Rule = "weak check"
+	ruleOtherJob     Rule = "other job"
+	ruleLowerLevel   Rule = "lower level"
+	ruleOtherGroup   Rule = "other group"
+	ruleRestartDelay Rule = "restart delay"
+	ruleStillAnswers Rule = "still answers"
+)
+
 // retryDelay separates the restarts of a unit, and the requests for a move.
 func retryDelay(attempts int) time.Duration { return doubling(attempts, time.Second, 5*time.Second) }
 
@@ -46,14 +60,17 @@ func (m *Machine) isRestarting(unit string) bool {
 	return m.isSyncing(unit) && restart.StopReason != "" && !restart.HasFailed
 }
 
-func (m *Machine) isRestartable(fault *localFault) bool {
+// restartVeto applies the rules by which no restart would help, or none is allowed.
+func (m *Machine) restartVeto(fault *localFault) due {
 	isAllowed := !m.recoversRolesOnly(fault) || m.isRestartOnly(fault) || m.isUnstarted(fault.unit)
 	isGone := fault.Kind == FaultMissing && !m.restartOf(fault.unit).IsStuck // only another kill shows that a stuck one has stopped
-	hasUnit := fault.unit != "" && m.activeTargets[fault.target] && !isGone
-	callsForRestart := !fault.isBlocking && !fault.check.isWeak()
 
-	return isAllowed && hasUnit && callsForRestart
+	return due{}.unless(fault.isBlocking, ruleHeld).unless(isGone, ruleMissingUnit).
+		unless(fault.unit == "" || !m.activeTargets[fault.target], ruleNoUnit).
+		unless(!isAllowed, ruleRolesOnly).unless(fault.check.isWeak(), ruleWeakCheck)
 }
+
+func (m *Machine) isRestartable(fault *localFault) bool { return m.restartVeto(fault).at != never }
 
 // restartMayHelp reports whether a restart is possible, and none has shown that the fault outlasts it.
 func (m *Machine) restartMayHelp(fault *localFault) bool {
@@ -75,50 +92,49 @@ func (m *Machine) isDown(fault *localFault) bool {
 	return !fault.isAtWork() && !fault.check.isWeak() && !m.restartMayHelp(fault)
 }
 
-// restartTime returns when the unit of the fault is restarted. Without a master, no unit of a role starts.
-func (m *Machine) restartTime(fault *localFault) (at Instant) {
+// restartTime applies the rules that hold for a restart in every situation.
+func (m *Machine) restartTime(fault *localFault) due {
 	role, _ := ParseRole(fault.target.Group)
 	restart, interruption := m.restartOf(fault.unit), &m.state.Recovery.Interruption
 	isBlocked := m.blocker(fault.target, fault.unit) != "" && !restart.IsStuck // only another kill shows that it has stopped
-	delay := retryDelay(restart.Attempts)
-	switch {
-	case !m.isRestartable(fault), m.awaitsSync(fault), role.Leads() && !m.state.MasterKnown, isBlocked, m.worksForOtherGroup(fault):
-		return never
+	d := m.restartVeto(fault).unless(m.awaitsSync(fault), ruleOtherJob).unless(role.Leads() && !m.state.MasterKnown, ruleNoLease).
+		unless(isBlocked, ruleLowerLevel).unless(m.worksForOtherGroup(fault), ruleOtherGroup)
+	switch isCold := fault.check.SinceStart && restart.WarmUps > 0; {
 	case fault.Kind == FaultStopped:
-		return m.startTime(fault.unit)
-	case fault.check.SinceStart && restart.WarmUps > 0 && fault.isAtWork():
-		delay = doubling(restart.WarmUps, steadyTime, m.memory())
-	case fault.check.SinceStart && restart.WarmUps > 0: // a slow unit gets enough time in the end
-		delay = doubling(restart.WarmUps, 5*time.Second, 80*time.Second)
-	}
-	if restart.At != 0 {
-		at = restart.At.Add(delay)
+		return d.after(m.startTime(fault.unit))
+	case restart.At == 0:
+	case isCold && fault.isAtWork():
+		d = d.notBefore(restart.At.Add(doubling(restart.WarmUps, steadyTime, m.memory())), ruleWarmUp)
+	case isCold: // a slow unit gets enough time in the end
+		d = d.notBefore(restart.At.Add(doubling(restart.WarmUps, 5*time.Second, 80*time.Second)), ruleWarmUp)
+	default:
+		d = d.notBefore(restart.At.Add(retryDelay(restart.Attempts)), ruleRestartDelay)
 	}
 	if !fault.isAtWork() {
-		return at
+		return d
 	}
-	if at = max(at, m.workEnd(fault)); interruption.Until != 0 || !m.isMaster() {
-		at = max(at, fault.since.Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace))
+	if d = d.notBefore(m.workEnd(fault), ruleWorking); interruption.Until != 0 || !m.isMaster() {
+		d = d.notBefore(max(fault.since.Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace)), ruleStillAnswers)
 	}
 	for _, peer := range m.peers() {
 		if peer.CanTakeOver {
-			at = max(at, fault.since.Add(busyTime), m.sharedEndTime(&peer, fault))
+			d = d.notBefore(fault.since.Add(busyTime), ruleStillAnswers).notBefore(m.sharedEndTime(&peer, fault), ruleEnding)
 		}
 	}
 
-	return at
+	return d
 }
 
 // sharedRestartTime handles a fault that other nodes have too. A process that still works is not restarted while it has clients, because
 // the cause is probably elsewhere. A standby without clients risks nothing, so it tries a restart in the end.
 func (m *Machine) sharedRestartTime(fault *localFault) Instant {
-	switch at := m.restartTime(fault); {
+	switch {
 	case !fault.isAtWork():
-		return at
+		return 0
 	case m.isMaster(), m.state.NodeHealth.HasClients && isOfAllRoles(fault.target):
 		return never
 	default:
-		return max(at, fault.since.Add(m.memory()))
+		return fault.since.Add(m.memory())
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 // deferred, and the recovery starts them all in order. A callback cannot be deferred, so a run stalls at one that has failed or lies
 // above a failure. The recovery works beside a stalled run.
 
+const ruleFailedStart Rule = "failed start"
+
 // followsDefault reports whether no configuration and no registration sets the policy of the participant.
 func (m *Machine) followsDefault(p *ParticipantState) bool {
 	_, isExplicit := m.configuredPolicy(p)
@@ -54,6 +56,8 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 	isListedService := m.isListed(p) && isService(p.Name)
 	isWorthKeeping := m.servesClients() || m.keepsStop() || isListedService
 	if m.state.Run.isPromoteToMaster() && !isWorthKeeping {
+		cause := &localFault{Fault: Fault{Kind: FaultPromote, Name: RoleMaster.String()}}
+		m.noteStep(m.decision(RecoveryMove, cause, due{rule: ruleFailedStart}, ""))
 		m.noteGivingUp()
 
 		return PolicyAbort

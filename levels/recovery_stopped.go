@@ -16,6 +16,14 @@ const (
 	afterCause Instant = 1
 )
 
+// The rules for a unit that something else has stopped.
+const (
+	ruleStopped    Rule = "stopped"
+	ruleUpgrade    Rule = "upgrade"
+	ruleSideEffect Rule = "side effect"
+	ruleStopWindow Rule = "stop window"
+)
+
 // observeStops plans the start of the members that something else has stopped. It returns the members, of which those have failed that
 // the recovery itself has left stopped, or that no start keeps running.
 func (m *Machine) observeStops(members []Member) []Member {
@@ -107,12 +115,18 @@ func (m *Machine) isStopIgnored(unit string) bool {
 }
 
 // startTime returns when the recovery starts a stopped unit.
-func (m *Machine) startTime(unit string) Instant {
-	if at := m.restartOf(unit).StartAt; at != 0 && !m.staysStopped(unit) && !m.state.Recovery.Interruption.IsActive {
-		return at
+func (m *Machine) startTime(unit string) due {
+	restart := m.restartOf(unit)
+	d := due{}.unless(m.staysStopped(unit), ruleStopped).unless(restart.StartAt == 0 && restart.IsInUpgrade, ruleUpgrade).
+		unless(restart.StartAt == 0, ruleStopWindow).unless(m.state.Recovery.Interruption.IsActive, ruleOtherJob)
+	switch {
+	case restart.StartAt != afterCause:
+		return d.notBefore(restart.StartAt, ruleStopWindow)
+	case restart.IsInUpgrade:
+		return d.notBefore(m.now, ruleUpgrade)
+	default:
+		return d.notBefore(m.now, ruleSideEffect)
 	}
-
-	return never
 }
 
 // isAwaited reports whether the member is stopped, and the other services wait for it on this node: it will be started again, or no other

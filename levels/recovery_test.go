@@ -108,7 +108,7 @@ func TestManualHasTheTableOfTheRecovery(t *testing.T) {
 		return reflect.ValueOf(at).Pointer() == reflect.ValueOf(notAtAll).Pointer()
 	}
 	for _, row := range situations() {
-		want = append(want, fmt.Sprint(row.name, isNever(row.moveAt), isNever(row.restartAt)))
+		want = append(want, fmt.Sprint(string(row.rule), isNever(row.moveAt), isNever(row.restartAt)))
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the rows of the manual, with whether the role stays and the unit is left alone:\ngot  %q\nwant %q", got, want)

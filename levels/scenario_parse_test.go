@@ -33,6 +33,8 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 		s.config.Compat = Compat{CompatKey(value)}
 	case "fall_one": // the value is a check that fails at its first attempt
 		s.config.Recovery.Checks = map[string]CheckTiming{value: {FallLag: 2 * time.Second}}
+	case "slow_rise": // the value is a check that needs several attempts to pass
+		s.config.Recovery.Checks = map[string]CheckTiming{value: {RiseLag: 2 * time.Second}}
 	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0
 		s.config.Recovery.Sequences = []Sequence{Init, Promote, Demote}
 		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}
@@ -396,6 +398,8 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 			check.State, check.Failures = CheckPassing, 1
 		case "untested":
 			check.State, check.Untested = CheckPassing, true
+		case "peer-lost":
+			check.State, check.PeerLost = CheckPassing, true
 		case "answer", "backend", "busy":
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
 		case "minor", "major":
@@ -441,6 +445,9 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		}
 		if has("doubt") {
 			peer.Standing.Doubts = 1
+		}
+		if has("doubts-reach") {
+			peer.Standing.Doubts, peer.Standing.Doubted = 1, handicapReach
 		}
 		for _, word := range words {
 			if failed, isPast := strings.CutPrefix(word, "had:"); isPast {

@@ -40,6 +40,7 @@ type scenarioRunner struct {
 	term           Term
 	holders        RoleHoldersObserved
 	clusterSummary *ClusterSummary
+	decisions      []Decision
 }
 
 type openTask struct {
@@ -150,7 +151,7 @@ func (s *scenarioRunner) line(line string) {
 		target, err := ParseTarget(first)
 		s.requireNoError(err)
 		s.members[target] = plain[1:]
-		s.step(MembersObserved{Members: s.members})
+		s.step(MembersObserved{Members: s.members, Missing: s.endedMembers(named)})
 	case "settle":
 		s.finishMembers(first, named)
 	case "finish":
@@ -363,6 +364,11 @@ func (s *scenarioRunner) step(event Event) {
 		s.track(action)
 		s.print("  %s", actionText(action))
 	}
+	decisions := s.machine.Decisions()
+	for _, d := range ChangedDecisions(s.decisions, decisions) {
+		s.print("  rule %s", decisionText(d))
+	}
+	s.decisions = decisions
 	if err := s.machine.Check(); err != nil {
 		s.t.Fatalf("%v after %T\n%s%s", err, event, s.out.String(), s.machine.Describe())
 	}

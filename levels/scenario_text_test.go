@@ -3,6 +3,7 @@ package levels
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // actionText returns an action as text.
@@ -116,4 +117,22 @@ func noticeText(action Action) string {
 	default:
 		return fmt.Sprintf("%T %+v", action, action)
 	}
+}
+
+// decisionText returns a text such as: "doubt": move to n2 for check web at 21s.
+func decisionText(d Decision) string {
+	text := string(d.Action)
+	if d.To != "" {
+		text += " to " + string(d.To)
+	}
+	if d.Fault.Kind != "" {
+		text += fmt.Sprintf(" for %s %s", d.Fault.Kind, d.Fault.Name)
+	}
+	if d.IsWithheld && d.Action != RecoveryWait {
+		text = "no " + text
+	} else if d.At != 0 {
+		text += fmt.Sprint(" at ", time.Duration(d.At))
+	}
+
+	return fmt.Sprintf("%q: %s", d.Rule, text)
 }

@@ -1,7 +1,5 @@
 package levels
 
-import "slices"
-
 // RecoveryAction is something that a node does about a fault. Later versions may add actions.
 type RecoveryAction string
 
@@ -11,6 +9,7 @@ const (
 	RecoveryMove     RecoveryAction = "move"     // hand the master role over to To, which is fitter
 	RecoveryFailback RecoveryAction = "failback" // hand the master role back to To, which is preferred
 	RecoveryPromote  RecoveryAction = "promote"  // take a role again after a failed promote
+	RecoveryWait     RecoveryAction = "wait"     // do nothing about any fault; only a Decision has it
 )
 
 // RecoveryItem is an action that a node has planned.
@@ -25,47 +24,6 @@ type RecoveryItem struct {
 	Damped bool `json:"damped,omitempty"`
 	// InUpgrade means that the start waits until the package manager has finished.
 	InUpgrade bool `json:"in_upgrade,omitempty"`
-}
-
-// RecoveryPlan lists what the recovery will do unless something changes.
-func (m *Machine) RecoveryPlan() []RecoveryItem {
-	var plan []RecoveryItem
-	add := func(item RecoveryItem) {
-		if item.At <= m.now {
-			item.At = 0
-		}
-		if !slices.ContainsFunc(plan, func(other RecoveryItem) bool { return other.Action == item.Action && other.Unit == item.Unit }) {
-			plan = append(plan, item)
-		}
-	}
-	if backoff := m.backoff(); backoff != nil && backoff.Active {
-		add(RecoveryItem{Action: RecoveryPromote, At: backoff.Until, Attempt: backoff.Failures + 1})
-	}
-	if m.state.Recovery == nil || m.state.State != StateUp || !m.state.Qualified || m.state.IsPaused {
-		return plan
-	}
-	faults := m.localFaults()
-	switch next := m.planMove(faults); {
-	case next.to == "":
-	case next.cause == nil:
-		add(RecoveryItem{Action: RecoveryFailback, To: next.to, At: next.at})
-	default:
-		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: next.at, Damped: next.isDamped})
-	}
-	_, idle := m.memberFaults()
-	faults = slices.Concat(faults, idle)
-	for i := range faults {
-		item := RecoveryItem{Action: RecoveryRestart, Unit: faults[i].unit, Attempt: m.restartOf(faults[i].unit).Attempts}
-		item.InUpgrade = faults[i].Kind == FaultStopped && m.restartOf(item.Unit).IsInUpgrade
-		if at := m.situationOf(&faults[i]).restartAt(m, &faults[i]); at != never {
-			item.At, item.Attempt = at, item.Attempt+1
-			add(item)
-		} else if m.isSyncing(item.Unit) || item.InUpgrade {
-			add(item)
-		}
-	}
-
-	return plan
 }
 
 // KeepsFailing returns a unit that fails again after each restart or move, or "". Between the failures it is no fault. It counts until

@@ -56,6 +56,8 @@ type Status struct {
 	OutageCause Outage `json:"outage_cause,omitzero"`
 	// RecoveryPlan lists what this node will do about its faults.
 	RecoveryPlan []RecoveryItem `json:"recovery,omitempty"`
+	// Decisions say by which rules it does that, and why it does nothing else.
+	Decisions []Decision `json:"decisions,omitempty"`
 	// Replication lists the components that have an in-sync set or report on their replicas, by name.
 	Replication []ReplicationView `json:"replication,omitempty"`
 	// SetAside lists the data that the services of all nodes have set aside, by node and component.

@@ -176,7 +176,8 @@ func scriptAgent(ts *testscript.TestScript, _ bool, args []string) {
 			"available": clitest.ScenarioAvailable,
 			"cluster":   clitest.ScenarioCluster, "cut-off": clitest.ScenarioCutOff, "drift": clitest.ScenarioDrift, "barred": clitest.ScenarioInBackoff, "unproven": clitest.ScenarioUnproven, "two": clitest.ScenarioTwo, "odd": clitest.ScenarioOdd, "last": clitest.ScenarioLast, "left": clitest.ScenarioLeft,
 			"delayed": clitest.ScenarioDelayed, "tight": clitest.ScenarioTight, "serving": clitest.ScenarioServing, "failing": clitest.ScenarioFailing,
-			"fence": scenarioFence, "unseen": clitest.ScenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
+			"forced": clitest.ScenarioForced,
+			"fence":  scenarioFence, "unseen": clitest.ScenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
 		}
 		address, err := s.startBus(ts.MkAbs("."))
 		ts.Check(err)

@@ -54,6 +54,11 @@ func TestClusterScreens(t *testing.T) {
   CHECK  STATE    NODE  TARGET                  WHY
   web    failing  n1    http http://127.0.0.1/   [2J<b>503</b> $(id) state=passing
 
+recovery
+  - n1 has reached mastership.flap_limit: it hands the master role over to the healthier node n2 in
+    5m Ns
+  - n1 restarts web.service in 4.Ns (attempt 3)
+
 needs attention
   ! a service is down: n1: check web fails; details: cssc explain
   ! n1 is unhealthy: check web fails:  [2J<b>503</b> $(id) state=passing; details: cssc explain n1

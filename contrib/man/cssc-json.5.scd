@@ -29,6 +29,9 @@ The kind doubt means that a check has no result yet. The _state_ of a node that 
 the lower _handicap_ would serve better. The _failure_ of a failing check is busy, command, answer or backend. The field is missing if the
 unit does not answer at all.
 
+_recovery_ has the steps that this node plans. _decisions_ has them too, with the _rule_ of *cssc-recovery*(7) that decides. It also has the
+steps that a rule forbids (_withheld_), and the last ones that were taken (_taken\_at_). Later versions may add and remove rules.
+
 _guarantee.kind_ says what a takeover needs now: a _majority_, a power-off (_fence_), a vacant address (_available_), proof that the
 last master has stopped (_require-stopped_), or an operator (_hold_). There is no takeover with _single_ and _paused_, and _none_ means that the
 nodes form several clusters. Later versions may add kinds. The field is missing on an agent of an earlier release, on a node outside the
@@ -261,6 +264,24 @@ recovery[].at                                  instant, optional
 recovery[].attempt                             number, optional
 recovery[].damped                              boolean, optional
 recovery[].in_upgrade                          boolean, optional
+decisions[]                                    object, optional
+decisions[].action                             string
+decisions[].unit                               string, optional
+decisions[].to                                 string, optional
+decisions[].at                                 instant, optional
+decisions[].attempt                            number, optional
+decisions[].damped                             boolean, optional
+decisions[].in_upgrade                         boolean, optional
+decisions[].fault                              object, optional
+decisions[].fault.kind                         string
+decisions[].fault.name                         string
+decisions[].fault.text                         string, optional
+decisions[].fault.expected                     boolean, optional
+decisions[].withheld                           boolean, optional
+decisions[].taken_at                           instant, optional
+decisions[].rule                               string
+decisions[].why                                string
+decisions[].advice                             string, optional
 replication[]                                  object, optional
 replication[].component                        string
 replication[].has_set                          boolean
@@ -363,6 +384,12 @@ cluster_checks[].peer_lost                     boolean, optional
 cluster_checks[].weight                        string, optional
 cluster_checks[].of_node                       boolean, optional
 group_replication[]                            object, optional, like replication[]
+cluster_decisions[]                            object, optional
+cluster_decisions[].node                       string
+cluster_decisions[].group                      string, optional
+cluster_decisions[].rule                       string, optional
+cluster_decisions[].text                       string
+cluster_decisions[].advice                     string, optional
 attention[]                                    string
 ```
 

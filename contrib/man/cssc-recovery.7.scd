@@ -26,8 +26,7 @@ The limit of one attempt also applies where the result on a standby misleads:
 
 # WHAT A NODE DOES
 
-For each fault, the first situation that applies counts. A node does nothing in a pause or while it is locked, because an operator is
-working on it.
+For each fault, the first situation that applies counts.
 
 *report only*: the role stays, and the unit is left alone
 	*on_member_failure* says so, or a check that only the master runs is *minor* or has never passed. A check that has never passed is more
@@ -67,6 +66,75 @@ reports that, until the unit has worked twice as long as the last time.
 A new service that does not start is a fault like any other. If a running service has a higher level, the new one is only restarted:
 the same typo on the next master would keep both from starting.
 
+# RULES
+
+*cssc status*, *cssc explain* and the journal name the rule behind each decision. The situations above are rules, and those below can delay or
+forbid what a situation allows. If several rules delay a step, the one with the longest wait decides.
+
+## For any step
+
+- *pause*: the cluster is paused, because an operator is working on it.
+- *locked*: the node is locked, because an operator is working on it.
+- *operation*: a sequence or an operation is in progress, and must end first.
+- *optional*: an optional unit or component causes no fault, so it is only reported.
+- *systemd*: systemd is restarting or stopping the unit, and its result counts.
+- *roles only*: recover_roles_only keeps the recovery of version 0.2, which does not restart this unit.
+- *no lease*: without a master that has its lease, no role is handed over and no unit of a role starts.
+- *failed start*: promote has failed before anything was served, so another node may as well try.
+- *back-off*: after a failed promote the node takes no role for a while, so that another node gets its attempt.
+
+## Against a failover
+
+- *no successor*: no other node can take over.
+- *same fault*: the other node has the same fault now.
+- *no gain*: the other node would serve no better, given its own faults.
+- *silent network*: nobody answers the other node on that network either, so it may only look healthy.
+- *stuck unit*: a unit has survived SIGKILL, and the next master must not start it beside that process.
+- *restarting*: a restart in place is in progress, and its result counts.
+- *restart first*: the other node is in doubt or has failed before, and a restart in place may help or clients notice nothing.
+- *doubt*: a check or unit of the other node has no good result yet, and gets 20 s to show whether it has the same fault.
+- *ping doubt*: the other node has just returned, and its ping gets 20 s too, because clients may still be served.
+- *failed peer*: the other node has lacked as much as master, so the fault gets 10 s to end here.
+- *next turn*: the role has moved for this fault before, so the next attempt is made only while no client is served.
+- *refused*: the last handover was refused or has failed, so the next request waits.
+- *slow start*: a component or a retry may only be slow, so it gets a few seconds.
+- *new master*: a node that is becoming master gives the others 2 s to report the same fault.
+- *spreading*: two nodes have the fault, so the next attempt of the check on the other node may fail too.
+- *old verdicts*: the other node has just returned, and its checks may still show their old results.
+- *settling*: clients lose little meanwhile, so gossip gets 0.2 s to report the same fault of the other node.
+- *failback*: a preferred node gets the role back when it has been healthy for the time that failback sets.
+
+## Against stepping down
+
+- *uncertain*: the other node is unreachable, and a master steps down only for a certain fault that clients notice.
+- *stepped down*: no node has taken over at its last chance, so the master steps down again only after 40 s without service.
+- *peer lost*: another network shows that the other node has stopped answering, so it is off or would serve no better.
+- *dead ports*: all ports of this node are dead, so the other node finds the addresses vacant anyway.
+- *returned peer*: the other node has just been heard of again, and its answers may be on their way.
+
+## Against a failover and a restart
+
+- *working*: the unit computes or waits for a disk without pause, so it gets the time that it asks for to stop.
+- *warm-up*: the unit has not answered since its restart and may only be slow, so each attempt gets twice as long.
+- *ending*: a fault has just ended on the other node, and may end here too.
+
+## Against a restart
+
+- *move first*: the role is about to move, and a restart would delay that.
+- *no unit*: the fault belongs to no unit that this group runs, so there is nothing to restart.
+- *missing unit*: systemd cannot load the unit, so it must be installed or repaired first.
+- *held*: the fault holds a sequence, so on_failure decides what is repeated.
+- *weak check*: a check that is minor or has never passed says nothing about the unit.
+- *other job*: another start or stop is in progress, and must end first.
+- *lower level*: the unit may need a unit or callback of a lower level, which has not started.
+- *other group*: the fault has come with the clients of another group, so it is probably their load.
+- *restart delay*: the restarts of a unit are up to 5 s apart, so that a broken one does not load the node.
+- *still answers*: the unit still answers or works and the cause may be elsewhere, so it gets 10 s before it loses its clients.
+- *stopped*: what somebody has stopped stays stopped and moves to no other node, because its files may be in use.
+- *upgrade*: a package manager has stopped the unit, so it is started when that has finished.
+- *side effect*: the unit has stopped along with one that it requires, so it is started when that is back.
+- *stop window*: with keep_stopped_units = false, a stopped unit is started again after 20 s.
+
 # STEPPING DOWN
 
 A master with a lost carrier, a dead switch port or a unit that does not start steps down even if it cannot reach a standby, because that
@@ -74,13 +142,8 @@ standby may still be working. If no node takes over within three leases, it beco
 clients get nothing. Where the network check cannot work, a failing ping counts too. A standby that was last seen locked or shut down also
 counts, since it may have returned.
 
-The master does not step down where that cannot help:
-
-- In a pair with _hold_ or _fence_, the other node would need its vote.
-- With a third voter, that voter cannot reach the other node either.
-- In a pair, the network check on another interface shows that the other node has stopped answering.
-
-In an _available_ pair, a master whose ports are all dead does not repeat the attempt, because the other node finds the addresses vacant anyway.
+The master does not step down in a pair with _hold_ or _fence_, where the other node would need its vote, nor if a third voter cannot reach
+the other node either.
 
 # RANKS
 

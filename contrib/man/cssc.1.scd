@@ -393,7 +393,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc explain* [_NODE_ | _UNIT_]
 	Explain what the node is waiting for, why it has its role, why there is no master, and which run failed last. Run the suggested commands on
-	that node. For a unit, show its levels, its last result, and what keeps it from starting on this node.
+	that node. For each fault, name the rule of *cssc-recovery*(7) that decides, the end of its wait, and the command that ends it. The rules
+	behind each node's last failover and restart stay in the output until its agent restarts. For a unit, show its levels, its last result, and what keeps it from starting on this node.
 
 *cssc log*
 	Show what has happened in the cluster, the oldest first: changes of master, lost nodes, failures, outages and their length, and who changed
@@ -1183,6 +1184,8 @@ end of a line, and new kinds of lines.
 	*service* _NAME_ *node=* *kind=* *target=* *state=* *why=*
 
 	*check* _NAME_ *node=* *kind=* *target=* *unit=* *state=* *output=*
+
+	*decision* _NODE_ *rule=* *text=* *do=*
 
 	*replica* _COMPONENT_ *node=* *in_sync=* *lag_bytes=* *state=* *obstacle=*
 

@@ -11,8 +11,15 @@ import (
 type busPort struct{ p *process }
 
 // NotifyCanceled does nothing: a client finishes each call that it has received.
-func (busPort) NotifyCanceled(levels.NotifyCanceled)    {}
-func (busPort) Publish(*levels.Status, []levels.Action) {}
+func (busPort) NotifyCanceled(levels.NotifyCanceled) {}
+func (b busPort) Publish(status *levels.Status, _ []levels.Action) {
+	b.p.world.locked(func() {
+		for _, d := range levels.ChangedDecisions(b.p.decisions, status.Decisions) {
+			b.p.world.countRule(d.Rule)
+		}
+		b.p.decisions = status.Decisions
+	})
+}
 
 func (b busPort) Invoke(call levels.Invoke) error {
 	return b.p.do(func() error {

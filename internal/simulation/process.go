@@ -47,6 +47,8 @@ type process struct {
 	lastMessage chan struct{}
 	// taskUnits are the units of the starts and stops in progress.
 	taskUnits map[levels.TaskID][]string
+	// decisions are those of the last status.
+	decisions []levels.Decision
 }
 
 // enter takes the lock for a call of a port. It waits while the process does not run, and fails without the lock after a kill.

@@ -3,6 +3,8 @@ package simulation
 import (
 	"context"
 	"time"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // scoreInterval is the resolution of the score.
@@ -18,6 +20,14 @@ type Counts struct {
 	Predictions int
 	// Exceptions has the uses of each exception, Situations the occurrences of each situation.
 	Exceptions, Situations map[string]int
+	// Rules has how often each rule of the recovery has begun to decide. RulesOfOneFault omits the times when faults had met.
+	Rules, RulesOfOneFault map[string]int
+}
+
+func (w *world) countRule(rule levels.Rule) {
+	if w.counts.Rules[string(rule)]++; !w.judge.isBeyond && !w.operator.hasLied {
+		w.counts.RulesOfOneFault[string(rule)]++
+	}
 }
 
 // keepScore adds up the outages and notes the lasting situations, from the first step on, until a false statement.

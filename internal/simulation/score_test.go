@@ -42,6 +42,7 @@ func printCounts(t *testing.T, outcomes []outcome, explained map[string]int) {
 	}
 	table("histories with each situation:", Situations(), occurred)
 	table("histories that have used each exception:", exceptionNames(t), excused)
+	printRules(&text, outcomes)
 	table("violations with a known cause:", slices.Sorted(maps.Keys(explained)), explained)
 	if !t.Failed() || !*stop {
 		t.Logf("%.0f virtual hours; a false statement in %d histories\n%s", span.Hours(), lies, &text)
@@ -86,5 +87,20 @@ func TestPageListsEveryException(t *testing.T) {
 	}
 	if slices.Sort(listed); len(listed) == 0 || !slices.Equal(listed, exceptionNames(t)) {
 		t.Errorf("docs/internals/simulation.md lists the exceptions %v, want %v", listed, exceptionNames(t))
+	}
+}
+
+// printRules omits the rules of the recovery that have never decided.
+func printRules(text *strings.Builder, outcomes []outcome) {
+	all, ofOneFault := map[string]int{}, map[string]int{}
+	for _, o := range outcomes {
+		for rule := range o.Rules {
+			all[rule]++
+			ofOneFault[rule] += min(o.RulesOfOneFault[rule], 1)
+		}
+	}
+	_, _ = fmt.Fprintln(text, "histories in which each rule of the recovery has decided, and those in which it did under one fault:")
+	for _, rule := range slices.Sorted(maps.Keys(all)) {
+		_, _ = fmt.Fprintf(text, "%6d %6d  %s\n", all[rule], ofOneFault[rule], rule)
 	}
 }

@@ -92,6 +92,7 @@ const (
 func newWorld(h history.History, trace io.Writer) *world {
 	s := &site{begin: time.Now(), trace: trace, credentials: map[string]witness.Credential{}}
 	s.counts, s.meetings = Counts{Exceptions: map[string]int{}, Situations: map[string]int{}}, meetings()
+	s.counts.Rules, s.counts.RulesOfOneFault = map[string]int{}, map[string]int{}
 	if s.addWorld("", h.Settings); h.HasGroup() {
 		s.addWorld(history.Group, h.Settings)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -108,6 +109,16 @@ func (w Writer) LogProblems(before, next *levels.Status) {
 	for _, problem := range old {
 		if !slices.Contains(next.Problems, problem) {
 			w.Log(ProblemSolved, "problem", problem)
+		}
+	}
+}
+
+// LogDecisions writes each decision of the recovery to the journal when its rule changes. A restart in progress has its own message.
+func (w Writer) LogDecisions(before, next *levels.Status, now levels.Instant) {
+	explainer := diagnose.Explainer{Now: now, Duration: func(d time.Duration) string { return d.Round(time.Second / 10).String() }}
+	for _, d := range levels.ChangedDecisions(cmp.Or(before, &levels.Status{}).Decisions, next.Decisions) {
+		if !d.IsInProgress() {
+			w.Log(RecoveryDecided, "decision", explainer.Decision(next, d).Text, "rule", d.Rule, "unit", d.Unit, "advice", d.Advice)
 		}
 	}
 }

@@ -37,6 +37,7 @@ var (
 	TargetLost         = Message{"57d9b1e3f5a74c28960e2d4f6b8a0c82", warn, "level target stopped, but not by the agent"}
 	MemberFailed       = Message{"be896fb394e742ec89cf6cc2b97ab137", alarm, "member failed after its start"}
 	UnitRestarted      = Message{"5f2e9b7c41d64a0e8c3b6d1a97e4f085", warn, "unit is restarted in place"}
+	RecoveryDecided    = Message{"9d4e27b6c1a84f0d8e53a7c0f6b2d918", info, "recovery has decided"}
 	ComponentUnhealthy = Message{"edaa6e56f3094643944ef729d7d42743", alarm, "component reported a failure"}
 	CallbackMissed     = Message{"2e8509553d2e49cea020cf6b0b39df5f", info, "callback is not called at its level"}
 	Dropped            = Message{"eb1d3f5a7c9e4b20846a8c0e2f4d6b93", warn, "event ignored"}

@@ -97,6 +97,7 @@ func (p *Publisher) Update(now levels.Instant, actions []levels.Action) {
 	}
 	before, next := p.ports.Status.Load(), p.ports.Build()
 	p.ports.Journal.LogProblems(before, next)
+	p.ports.Journal.LogDecisions(before, next, now)
 	if before == nil || len(p.notices) > 0 || len(p.waiters) > 0 || !reflect.DeepEqual(withoutTimes(before), withoutTimes(next)) {
 		p.changedAt = now
 		p.ports.Status.Store(next)

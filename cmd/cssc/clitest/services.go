@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,6 +29,16 @@ func ScenarioFailing() *levels.Status {
 
 	return status
 }
+
+// ScenarioForced is the failing cluster with agents that name their rules.
+func ScenarioForced() *levels.Status {
+	status := ScenarioFailing()
+	status.Nodes[0].Faults[0].Text = forcedOutput
+
+	return status
+}
+
+const forcedOutput = "it was forced"
 
 // ScenarioUnseen is the same cluster while the master does not answer requests, and n3 was never seen.
 func ScenarioUnseen() *levels.Status {
@@ -68,6 +79,11 @@ func DescribeServices(status *levels.Status) {
 	}
 	check := levels.CheckView{Name: "web", Kind: "http", Target: "http://127.0.0.1/", Unit: "web.service", State: levels.CheckIdle}
 	switch status.Faults = self.Faults; {
+	case len(self.Faults) > 0 && self.Faults[0].Text == forcedOutput:
+		status.Decisions = []levels.Decision{diagnose.WordDecision(levels.Decision{
+			RecoveryItem: levels.RecoveryItem{Action: levels.RecoveryMove}, Fault: levels.Fault{Kind: levels.FaultCheck, Name: "web"},
+			IsWithheld: true, Rule: "forced",
+		})}
 	case len(self.Faults) > 0:
 		check.State, check.Output = levels.CheckFailing, checkOutput
 		status.Services[0].State, status.Services[0].Reason = levels.ServiceFailed, "check web fails"

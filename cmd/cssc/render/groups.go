@@ -19,7 +19,7 @@ func GroupsOverview(ctx context.Context, a *cli.App, status *levels.Status, node
 	defer cancel()
 	for _, answer := range cli.AskGroups(ctx, a, a.OtherGroups(status), func(own *cli.App, here *levels.Status) (diagnose.Overview, error) {
 		here.Nodes = lists.Filter(here.Nodes, func(n levels.NodeView) bool { return node == "" || n.Node == node })
-		overview := diagnose.NewOverview(here, cli.AskNodes(ctx, own, here))
+		overview := Overview(own, here, cli.AskNodes(ctx, own, here))
 		for _, view := range here.Replication {
 			view.Group = here.Group
 			overview.GroupReplication = append(overview.GroupReplication, view)

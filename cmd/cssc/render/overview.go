@@ -13,6 +13,17 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// Overview merges the status of this node with those of the others, for one group.
+func Overview(a *cli.App, here *levels.Status, others cli.NodeStatuses) diagnose.Overview {
+	overview := diagnose.NewOverview(here, others)
+	overview.Decisions = Explainer(a).NodeDecisions(here, others)
+	for i, d := range overview.Decisions {
+		overview.Decisions[i].Advice = a.Advice(d.Advice)
+	}
+
+	return overview
+}
+
 // OverviewList returns a command "list" that prints a part of the overview.
 func OverviewList(a *cli.App, group, short string, show func(diagnose.Overview) error) *cobra.Command {
 	return &cobra.Command{

@@ -198,6 +198,11 @@ const (
 // Steps that cssc explain adds to a reason.
 const (
 	EndPause         = "when the work is done: cssc resume"
+	EndLock          = "when the work is done: cssc unlock"
+	MoveByHand       = "to switch over all the same: cssc switchover"
+	MoveByHandTo     = "to switch over now: cssc switchover --to %s"
+	ExplainPeer      = "to see what it needs: cssc explain %s"
+	EndWork          = "to end the wait, and lose what it has not saved: systemctl kill --signal=KILL %s"
 	ExtendPause      = "to extend it: cssc pause --for 1h"
 	StartOrBoot      = "on %s: cssc start, or boot it"
 	ReadLog          = "find out why masters are lost: cssc log"

@@ -23,6 +23,8 @@ type Overview struct {
 	Checks   []NodeCheck          `json:"cluster_checks"`
 	// GroupReplication is Status.Replication of the other groups.
 	GroupReplication []levels.ReplicationView `json:"group_replication,omitempty"`
+	// Decisions is set from Explainer.NodeDecisions, because it has times in words.
+	Decisions []NodeDecision `json:"cluster_decisions,omitempty"`
 }
 
 // NodesToAsk returns the other nodes whose status an overview needs: the master, the vice, and then the first eligible ones
@@ -77,7 +79,7 @@ func Join(o, other Overview) Overview {
 
 	return Overview{
 		Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks),
-		GroupReplication: slices.Concat(o.GroupReplication, other.GroupReplication),
+		GroupReplication: slices.Concat(o.GroupReplication, other.GroupReplication), Decisions: slices.Concat(o.Decisions, other.Decisions),
 	}
 }
 

@@ -150,10 +150,9 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 
 		return
 	}
-	for _, other := range r.peers {
-		if report.Role == levels.RoleMaster && other.CanTakeOver && other.Standing.Lacked != 0 &&
-			other.Standing.Handicap < report.Recovery.Standing.Handicap {
-			report.Found.Put("failed peer "+string(other.Node), problems.Of(advice.PeerFailedToo, other.Node).WithNode(other.Node))
+	for _, d := range report.Decisions {
+		if d.Rule == levels.RuleNextTurn && d.IsWithheld && d.TakenAt == 0 {
+			report.Found.Put("failed peer "+string(d.To), problems.Of(advice.PeerFailedToo, d.To).WithNode(d.To))
 		}
 	}
 }

@@ -149,7 +149,7 @@ func agentFacts(ctx context.Context, a *cli.App, agent *cli.Agent, facts *checks
 		return err
 	}
 	facts.Agent.Value = checks.Agent{Status: *status, Attention: diagnose.Local(status), Delayed: takeoverDelay(status)}
-	facts.Agent.Value.Recovery = render.Explainer(a).Recovery(status)
+	facts.Agent.Value.Recovery = recoveryTexts(a, status)
 	if !diagnose.HasSeveralVoters(status) {
 		return nil
 	}
@@ -194,7 +194,7 @@ func readOtherNodes(ctx context.Context, a *cli.App, status *levels.Status) []ch
 		if before.err != nil {
 			return other, before.err
 		}
-		other.Attention, other.Recovery = diagnose.Local(before.status), render.Explainer(a).Recovery(before.status)
+		other.Attention, other.Recovery = diagnose.Local(before.status), recoveryTexts(a, before.status)
 		other.Delayed, other.Master, other.Nodes = takeoverDelay(before.status), before.status.Master, before.status.Nodes
 		async.Sleep(ctx, clockSampleTime)
 		after := read(ctx, a, agent, node, &clock)
@@ -272,3 +272,7 @@ func compareClocks(one, two reading) checks.Fact[checks.Clock] {
 // midpoint returns the middle between request and response, the best estimate for the time of the
 // reading.
 func (r reading) midpoint() int64 { return r.sent + int64(r.took())/2 }
+
+func recoveryTexts(a *cli.App, status *levels.Status) []string {
+	return lists.Map(render.Explainer(a).Recovery(status), func(reason diagnose.Reason) string { return reason.Text })
+}

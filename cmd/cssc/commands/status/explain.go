@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -54,7 +55,7 @@ func explain(ctx context.Context, a *cli.App, args []string) error {
 		if err != nil {
 			return err
 		}
-		reasons = append(reasons, failureReason(records)...)
+		reasons = slices.Concat(reasons, recoveryOfOthers(ctx, a, status), failureReason(records))
 		status.Groups = a.OtherGroups(status)
 		for _, problem := range diagnose.OfGroups(status) {
 			reasons = append(reasons, diagnose.Reason{About: "groups", Bad: true, Kind: problem.Kind, Text: problem.Text, Do: problem.Commands})
@@ -63,6 +64,16 @@ func explain(ctx context.Context, a *cli.App, args []string) error {
 	showReasons(a, node, reasons)
 
 	return nil
+}
+
+// recoveryOfOthers returns what the recovery does and last did on the other nodes. Only the former master knows why the role has moved.
+func recoveryOfOthers(ctx context.Context, a *cli.App, status *levels.Status) (reasons []diagnose.Reason) {
+	others, explainer := cli.AskNodes(ctx, a, status), render.Explainer(a)
+	for _, node := range slices.Sorted(maps.Keys(others)) {
+		reasons = append(reasons, onNode(string(node), append(explainer.Recovery(others[node]), explainer.LastRecovery(others[node])...))...)
+	}
+
+	return reasons
 }
 
 // explainOther shows the reasons as the other node reports them. If it does not answer, it shows
@@ -135,14 +146,18 @@ func reasonsThere(a *cli.App, there *levels.Status, records []cli.Record, name s
 	if err != nil {
 		return levels.NodeView{}, nil, err
 	}
-	reasons := append(render.Explainer(a).Node(there, node), failureReason(records)...)
+
+	return node, onNode(name, append(render.Explainer(a).Node(there, node), failureReason(records)...)), nil
+}
+
+func onNode(name string, reasons []diagnose.Reason) []diagnose.Reason {
 	for i := range reasons {
 		for j, step := range reasons[i].Do {
 			reasons[i].Do[j] = fmt.Sprintf("on %s: %s", name, step)
 		}
 	}
 
-	return node, reasons, nil
+	return reasons
 }
 
 func showReasons(a *cli.App, node levels.NodeView, reasons []diagnose.Reason) {

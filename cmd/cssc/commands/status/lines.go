@@ -33,7 +33,7 @@ func replicaLines(views []levels.ReplicationView) string {
 	return lines.String()
 }
 
-// overviewLines formats the services and the checks for scripts.
+// overviewLines formats the services, the checks and the decisions for scripts.
 func overviewLines(overview diagnose.Overview) string {
 	var lines strings.Builder
 	for _, s := range overview.Services {
@@ -45,6 +45,10 @@ func overviewLines(overview diagnose.Overview) string {
 		fmt.Fprintf(&lines, "check %s node=%s kind=%s target=%s unit=%s state=%s output=%s%s\n",
 			cli.Quoted(c.Name), cli.Quoted(string(c.Node)), cli.Quoted(c.Kind), cli.Quoted(c.Target), cli.Quoted(c.Unit),
 			cli.Quoted(string(c.State)), cli.Quoted(c.Output), cli.Optional(" group=", c.Group))
+	}
+	for _, d := range overview.Decisions {
+		fmt.Fprintf(&lines, "decision %s rule=%s text=%s do=%s%s\n",
+			cli.Quoted(string(d.Node)), cli.Quoted(string(d.Rule)), cli.Quoted(d.Text), cli.Quoted(d.Advice), cli.Optional(" group=", d.Group))
 	}
 
 	return lines.String()

@@ -36,7 +36,9 @@ func TestManualListsThePlainStatus(t *testing.T) {
 	held.Guarantee = diagnose.GuaranteeOf(held)
 	held.Replication = []levels.ReplicationView{{Component: "db", Replicas: []levels.ReplicaView{{}}}}
 	for _, status := range []*levels.Status{held, clitest.ScenarioTrouble(), clitest.ScenarioCluster(), clitest.ScenarioDrift(), clitest.ScenarioCutOff(), clitest.ScenarioFailing()} {
-		for line := range strings.Lines(statusLines(cli.New(), status, diagnose.NewOverview(status, nil))) {
+		overview := diagnose.NewOverview(status, nil)
+		overview.Decisions = []diagnose.NodeDecision{{Node: "n1"}}
+		for line := range strings.Lines(statusLines(cli.New(), status, overview)) {
 			line = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`).ReplaceAllString(line, "-")
 			kind, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 			keys := strings.Join(key.FindAllString(rest, -1), " ")

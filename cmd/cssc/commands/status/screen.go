@@ -26,7 +26,25 @@ func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview)
 		blocks = append(blocks, operationText(a, operation)+"\n")
 	}
 
-	return strings.Join(blocks, "\n") + cli.Optional("\n", attentionScreen(a, status))
+	return strings.Join(blocks, "\n") + cli.Optional("\n", decisionScreen(a, overview)) + cli.Optional("\n", attentionScreen(a, status))
+}
+
+// decisionScreen lists what the nodes do about their faults below a heading; it is empty if there are none.
+func decisionScreen(a *cli.App, overview diagnose.Overview) string {
+	var screen strings.Builder
+	for _, d := range overview.Decisions {
+		text := cli.Optional("in group ", d.Group)
+		if text != "" {
+			text += ", "
+		}
+		text += d.Text
+		if d.Advice != "" {
+			text += fmt.Sprintf("; on %s: %s", d.Node, d.Advice)
+		}
+		fmt.Fprintf(&screen, "  - %s\n", cli.Wrapped(cli.Printable(text), 4, a.Width()))
+	}
+
+	return cli.Optional(a.Paint().Strong("recovery")+"\n", screen.String())
 }
 
 // attentionScreen lists the problems other than a held run below a heading; it is empty if there are none.

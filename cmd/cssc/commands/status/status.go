@@ -60,7 +60,7 @@ func runStatus(ctx context.Context, a *cli.App, args []string, check, wait bool)
 	if missing != nil {
 		a.PrintWarning("not shown: " + missing.Error())
 	}
-	if err := cmp.Or(showStatus(a, status, diagnose.Join(diagnose.NewOverview(status, others), ofGroups)), unasked); err != nil {
+	if err := cmp.Or(showStatus(a, status, diagnose.Join(render.Overview(a, status, others), ofGroups)), unasked); err != nil {
 		return err
 	}
 	if check && (missing != nil || !passesCheck(status) || !diagnose.AreGroupsHealthy(status)) {
@@ -87,7 +87,7 @@ func statusOf(ctx context.Context, a *cli.App, here *levels.Status, name string)
 	if err != nil {
 		bare := *here
 		bare.Nodes, bare.Run, bare.Operations, bare.Problems, bare.LostTargets, bare.NeedReload = known, nil, nil, nil, nil, false
-		bare.Services, bare.Checks, bare.Faults, bare.RecoveryPlan = nil, nil, nil, nil
+		bare.Services, bare.Checks, bare.Faults, bare.RecoveryPlan, bare.Decisions = nil, nil, nil, nil, nil
 
 		return &bare, err, nil
 	}

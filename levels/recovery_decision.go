@@ -1,0 +1,242 @@
+package levels
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Each step of the recovery has a time, which rules can only delay. The rule with the latest time decides, and this file reports it.
+// Each rule is declared in the file that applies it, and worded in internal/explain/diagnose/rules.go.
+
+// Rule names a rule of cssc-recovery(7). Later versions may add and remove rules.
+type Rule string
+
+// due is the earliest time of a step, with the rule that has set it. Of two rules with the same time, the first one stays.
+type due struct {
+	at   Instant
+	rule Rule
+}
+
+func (d due) notBefore(at Instant, rule Rule) due {
+	if at > d.at {
+		return due{at, rule}
+	}
+
+	return d
+}
+
+func (d due) after(other due) due { return d.notBefore(other.at, other.rule) }
+
+func (d due) unless(isForbidden bool, rule Rule) due {
+	if isForbidden {
+		return d.notBefore(never, rule)
+	}
+
+	return d
+}
+
+// Decision is a step that the recovery plans, withholds or has taken, with the rule that has decided so.
+type Decision struct {
+	RecoveryItem
+
+	// Fault is the cause, without its text. It is zero for a failback, and if the decision concerns all faults.
+	Fault Fault `json:"fault,omitzero"`
+	// IsWithheld means that no passing of time leads to the step. To is then the node that the rule speaks of, if any.
+	IsWithheld bool `json:"withheld,omitempty"`
+	// TakenAt is set for a decision of the past. It is when the recovery has moved the role or restarted a unit.
+	TakenAt Instant `json:"taken_at,omitempty"`
+	Rule    Rule    `json:"rule"`
+	// Why states the rule. Advice has the command that ends the wait, if there is one. Only a Status has them.
+	Why    string `json:"why"`
+	Advice string `json:"advice,omitempty"`
+}
+
+// IsInProgress reports whether the decision is a restart that has begun.
+func (d *Decision) IsInProgress() bool {
+	return d.Action == RecoveryRestart && d.Rule == ruleRestarting
+}
+
+// isSame ignores the times, which some rules move with each step.
+func (d *Decision) isSame(other *Decision) bool {
+	return d.Action == other.Action && d.Fault == other.Fault && d.Rule == other.Rule && d.To == other.To && d.IsWithheld == other.IsWithheld
+}
+
+// ChangedDecisions returns the decisions that are new since an earlier list. A step that was planned there is not new when it is taken.
+func ChangedDecisions(before, now []Decision) (changed []Decision) {
+	for _, d := range now {
+		isKnown := func(old Decision) bool { return old.isSame(&d) && (old.TakenAt == 0 || old.TakenAt == d.TakenAt) }
+		if !slices.ContainsFunc(before, isKnown) && !slices.ContainsFunc(changed, func(other Decision) bool { return other.isSame(&d) }) {
+			changed = append(changed, d)
+		}
+	}
+
+	return changed
+}
+
+// Decisions returns why the recovery has last moved the role and last restarted a unit, and then what it decides now.
+func (m *Machine) Decisions() []Decision { return slices.Concat(m.lastSteps, m.currentDecisions()) }
+
+// RecoveryPlan lists what the recovery will do unless something changes.
+func (m *Machine) RecoveryPlan() (plan []RecoveryItem) {
+	decisions := m.backoffDecisions()
+	if m.state.Recovery != nil && m.state.State == StateUp && m.state.Qualified && !m.state.IsPaused {
+		faults := m.localFaults()
+		decisions = slices.Concat(decisions, m.moveDecisions(faults), m.restartDecisions(faults, false))
+	}
+	for _, d := range decisions {
+		isListed := slices.ContainsFunc(plan, func(other RecoveryItem) bool { return other.Action == d.Action && other.Unit == d.Unit })
+		if (!d.IsWithheld || d.InUpgrade) && !isListed {
+			plan = append(plan, d.RecoveryItem)
+		}
+	}
+
+	return plan
+}
+
+// currentDecisions follows planRecovery.
+func (m *Machine) currentDecisions() []Decision {
+	decisions := m.backoffDecisions()
+	if m.state.Recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {
+		return decisions
+	}
+	faults, isIdle := m.faultsToHandle()
+	switch rule := m.suspension(); {
+	case rule == "" && isIdle:
+		next := m.planMove(faults)
+		awaitsMove := m.openRequest() != nil || m.isImminent(&next) || next.at <= m.now
+
+		return slices.Concat(decisions, m.moveDecisions(faults), m.restartDecisions(faults, awaitsMove), m.exemptions())
+	case rule == "" && len(faults) > 0:
+		return append(decisions, m.moveDecisions(faults)...)
+	case len(m.localFaults()) > 0:
+		return append(decisions, m.decision(RecoveryWait, &localFault{}, due{never, cmp.Or(rule, ruleOperation)}, ""))
+	default:
+		return decisions
+	}
+}
+
+func (m *Machine) decision(action RecoveryAction, fault *localFault, when due, node NodeID) Decision {
+	d := Decision{RecoveryItem: RecoveryItem{Action: action, Unit: fault.unit, To: node}, Rule: when.rule, IsWithheld: when.at == never}
+	d.Fault, d.Damped = Fault{Kind: fault.Kind, Name: fault.Name}, action == RecoveryMove && when.rule == ruleFlapLimit
+	if when.at > m.now && !d.IsWithheld {
+		d.At = when.at
+	}
+
+	return d
+}
+
+func (m *Machine) backoffDecisions() []Decision {
+	backoff := m.backoff()
+	if backoff == nil || !backoff.Active {
+		return nil
+	}
+	d := m.decision(RecoveryPromote, &localFault{}, due{backoff.Until, ruleBackoff}, "")
+	d.Attempt = backoff.Failures + 1
+
+	return []Decision{d}
+}
+
+// moveDecisions returns the move that a master plans, or else for each fault why the role stays.
+func (m *Machine) moveDecisions(faults []localFault) (decisions []Decision) {
+	if !m.isMaster() {
+		return nil
+	}
+	if next := m.planMove(faults); next.cause != nil {
+		return []Decision{m.decision(RecoveryMove, next.cause, next.due, next.to)}
+	}
+	if failback := m.planFailback(); failback.to != "" {
+		decisions = append(decisions, m.decision(RecoveryFailback, &localFault{}, m.mastersVeto().after(failback.due), failback.to))
+	}
+	for i := range faults {
+		stay := m.whyRoleStays(faults, i)
+		decisions = append(decisions, m.decision(RecoveryMove, &faults[i], stay.due, stay.to))
+	}
+
+	return decisions
+}
+
+// whyRoleStays returns the veto for one of the faults. Of those of several peers, it prefers that of a node which could take over.
+func (m *Machine) whyRoleStays(faults []localFault, i int) plannedMove {
+	if d := m.moveAllowed(&faults[i]).after(m.mastersVeto()); d.rule == ruleShared {
+		return plannedMove{due: d, to: m.followsFrom(&faults[i])}
+	} else if d.at == never {
+		return plannedMove{due: d}
+	}
+	stay := plannedMove{due: due{never, ruleNoSuccessor}}
+	for _, peer := range m.peers() {
+		if stay.rule == ruleNoSuccessor {
+			stay = m.movesTo(&peer, faults)[i]
+		}
+	}
+
+	return stay
+}
+
+func (m *Machine) restartDecisions(faults []localFault, awaitsMove bool) (decisions []Decision) {
+	_, idle := m.memberFaults()
+	for _, fault := range slices.Concat(faults, idle) {
+		restart, when := m.restartOf(fault.unit), m.restartDue(&fault)
+		if when.at != never {
+			restart.Attempts++
+		} else if m.isSyncing(fault.unit) {
+			when = due{rule: ruleRestarting}
+		}
+		d := m.decision(RecoveryRestart, &fault, when.unless(awaitsMove && when.at <= m.now && when.rule != ruleRestarting, ruleMoveFirst), "")
+		d.Attempt, d.InUpgrade = restart.Attempts, fault.Kind == FaultStopped && restart.IsInUpgrade
+		decisions = append(decisions, d)
+	}
+
+	return decisions
+}
+
+// exemptions returns the decisions about the members that have ended, and are no faults.
+func (m *Machine) exemptions() (decisions []Decision) {
+	for _, member := range m.endedMembers() {
+		if fault, _, rule := m.memberFault(&member); rule != "" {
+			decisions = append(decisions, m.decision(RecoveryRestart, &fault, due{never, rule}, ""))
+		}
+	}
+
+	return decisions
+}
+
+// noteStep keeps the decisions behind a step, because its fault is often gone before anybody asks. A restart on a master keeps the reason
+// why the role has stayed too.
+func (m *Machine) noteStep(decisions ...Decision) {
+	decisions = slices.DeleteFunc(decisions, func(d Decision) bool {
+		isDue := !d.IsWithheld && d.At == 0
+
+		return d.IsInProgress() || !isDue && d.Action != RecoveryMove
+	})
+	for i := range decisions {
+		decisions[i].TakenAt = m.now
+	}
+	isReplaced := func(old Decision) bool {
+		return slices.ContainsFunc(decisions, func(d Decision) bool { return (d.Action == RecoveryRestart) == (old.Action == RecoveryRestart) })
+	}
+	m.lastSteps = append(slices.DeleteFunc(m.lastSteps, isReplaced), decisions...)
+}
+
+func (m *Machine) recoveryView() RecoveryView {
+	faults := m.localFaults()
+	view := RecoveryView{Standing: m.standing(m.published(faults)), LetsGo: m.lettingGo() != nil}
+	if m.state.Recovery == nil || !m.isMaster() {
+		return view
+	}
+	for _, fault := range faults {
+		if !fault.handicap.AffectsClients() || m.situationOf(&fault).rule != ruleShared {
+			continue
+		}
+		if node := m.followsFrom(&fault); node != "" {
+			view.SharedFault, view.SharedWith = fault.Fault, node
+		}
+		if fault.isAtWork() && fault.check.Failure != CheckBusy && m.isRestartable(&fault) {
+			view.SparedUnit = fault.unit
+		}
+	}
+	if next := m.planMove(faults); next.rule == ruleFlapLimit && !m.state.IsPaused {
+		view.DampedUntil, view.DampedTarget = next.at, next.to
+	}
+
+	return view
+}

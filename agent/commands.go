@@ -44,18 +44,18 @@ func (a *Agent) Reload(ctx context.Context) error {
 
 // Apply is ApplyConfiguration that returns only the plan.
 func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
-	return a.cluster.loop.features.configuring.Apply(ctx, request)
+	return a.cluster.loop.features.applying.Apply(ctx, request)
 }
 
 // ApplyConfiguration replaces the agreed configuration, or with DryRun only checks it. It returns when a quorum has saved the text, and
 // needs no master. The nodes install it afterwards, see Rollout. A dry run adds the warnings of all nodes about resources.
 func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
-	return a.cluster.loop.features.configuring.ApplyConfiguration(ctx, request)
+	return a.cluster.loop.features.applying.ApplyConfiguration(ctx, request)
 }
 
 // PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line.
 func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
-	return a.cluster.loop.features.configuring.PlanConfiguration(ctx, request)
+	return a.cluster.loop.features.applying.PlanConfiguration(ctx, request)
 }
 
 // EndCompat removes the files that keep the behavior of earlier releases from every node, and returns the steps. It returns when the

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
+	"github.com/cssc-ha/cssc/agent/internal/features/applying"
 	"github.com/cssc-ha/cssc/agent/internal/features/checkpoints"
 	"github.com/cssc-ha/cssc/agent/internal/features/configuring"
 	"github.com/cssc-ha/cssc/agent/internal/features/eventlog"
@@ -30,6 +31,7 @@ import (
 type features struct {
 	pausing     *pausing.Feature
 	configuring *configuring.Feature
+	applying    *applying.Feature
 	inquiring   *inquiring.Feature
 	replication *replication.Feature
 	checkpoints *checkpoints.Feature
@@ -49,8 +51,9 @@ type features struct {
 func addFeatures(h *host.Host, ports *completePorts, options *Options) (f features) {
 	f.pausing = pausing.New(h, ports.Pause) // first, so that the levels learn of a pause before a sync is requested
 	f.configuring = configuring.New(h, configuring.Ports{
-		Files: ports.Files, Dial: ports.DialChecker, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
+		Files: ports.Files, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
 	})
+	f.applying = applying.New(h, applying.Ports{Files: ports.Files, Dial: ports.DialChecker}, f.configuring)
 	f.inquiring = inquiring.New(h, inquiring.Ports{Files: ports.Files, TryJoin: f.configuring.TryJoin})
 	f.replication = replication.New(h, ports.Store)
 	f.checkpoints = checkpoints.New(h) // after replication, for whose writes the clients of a database wait
@@ -62,7 +65,7 @@ func addFeatures(h *host.Host, ports *completePorts, options *Options) (f featur
 	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
 	f.services = services.New(h)
 	f.migrating = migrating.New(h, migrating.Ports{
-		Units: ports.OldTools, Store: ports.Migration, Files: ports.OldFiles, IsVacant: f.configuring.IsVacant,
+		Units: ports.OldTools, Store: ports.Migration, Files: ports.OldFiles, IsVacant: f.applying.IsVacant,
 		Prober: ports.Addresses, Connect: ports.Connect, RunsHook: ports.RunsHook, Processes: ports.OldProcesses, Loopback: ports.Loopback,
 		Balanced: ports.Balanced, MarkRetired: ports.MarkRetired, MarkMoving: ports.MarkMoving,
 	})

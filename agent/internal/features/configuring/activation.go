@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
@@ -167,7 +168,7 @@ func (p *activationPart) startGuard() {
 
 // stage saves the configuration of a reload for cssc-generator, cssc-address and cssc-resource.
 func (p *activationPart) stage(next config.Config) error {
-	p.isStaged, p.Facts.StopsServices = true, len(changedServices(p.Config(), &next)) > 0
+	p.isStaged, p.Facts.StopsServices = true, len(configchange.ChangedServices(p.Config(), &next)) > 0
 	p.savePrevious(p.Config())
 
 	return p.ports.Store.SaveConfig(next)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
@@ -18,8 +19,6 @@ import (
 const (
 	// minSettleTime is the least time after the start of the agent in which a silent node may still be reachable.
 	minSettleTime = 10 * time.Second
-	// byHand is Configuration.By of an adopted text.
-	byHand = "loaded by hand on all reachable nodes"
 )
 
 // adoptionPart makes the master's own changes to the agreed configuration. It adopts a text that all reachable nodes have loaded, and
@@ -66,12 +65,12 @@ func (p *adoptionPart) restore(c *config.Config, state *agreed.State) func(conte
 	if !p.files.hasMaster() || !p.Election.Machine.IsCurrent() {
 		return nil
 	}
-	change := agreed.Replacement{Next: describeFile(sharedFile(c), c), Base: state.Configuration.Generation}
+	change := agreed.Replacement{Next: configchange.DescribeFile(configchange.SharedFile(c), c), Base: state.Configuration.Generation}
 	change.MinGeneration = p.files.generation()
 	change.Next.By, change.Next.Reason = string(p.Self()), fmt.Sprintf("a takeover had missed generation %d", change.MinGeneration)
 
 	return func(ctx context.Context) {
-		change.Next.Changes = config.Changes(p.agreedConfig(ctx, state), withoutUnlisted(*c))
+		change.Next.Changes = config.Changes(p.AgreedConfig(ctx, state), configchange.WithoutUnlisted(*c))
 		_, _ = p.Register.Update(ctx, func(next *agreed.State) error { return next.Replace(change) })
 	}
 }
@@ -129,7 +128,7 @@ func (p *adoptionPart) propose(now levels.Instant, c *config.Config, state *agre
 
 // adopt writes the text of c, if the other nodes confirm that they have loaded it. Gossip may be outdated.
 func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.State, others []levels.NodeID, change agreed.Replacement) {
-	change.Next = adopted(c)
+	change.Next = configchange.Adopted(c)
 	for _, result := range f.calls.rollout.All(ctx, others, rolloutRequest{}) {
 		answer := result.Answer
 		if answer.Digest != change.Next.Digest || answer.IsInstalling {
@@ -138,7 +137,7 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 		change.MinGeneration = max(change.MinGeneration, answer.Generation)
 	}
 	if state.Configuration.Generation != 0 {
-		change.Next.Changes = config.Changes(f.agreedConfig(ctx, state), withoutUnlisted(*c))
+		change.Next.Changes = config.Changes(f.AgreedConfig(ctx, state), configchange.WithoutUnlisted(*c))
 	}
 	var voters []election.Voter
 	if len(state.Configuration.Groups) > 0 {
@@ -153,53 +152,22 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 			return levels.ErrTryAgain
 		}
 		owners := ownership.Change{Earlier: next.Released, Now: next.Configuration.Owners, Next: c.Owners(), HasGroups: len(c.Groups) > 0}
-		next.Released, next.Dormant = owners.Released(), dormantAfter(next, c, voters)
+		next.Released, next.Dormant = owners.Released(), configchange.DormantAfter(next, c, voters)
 		_ = next.SetAvailable(c.IsAvailable()) // the text is active already, and an in-sync set prevents every takeover by a probe
 
 		return next.Replace(change)
 	})
 }
 
-// adopted describes an active configuration for the cluster state.
-func adopted(c *config.Config) agreed.Configuration {
-	described := describeFile(sharedFile(c), c)
-	described.By, described.IsAdopted = byHand, true
-
-	return described
-}
-
-// describeFile describes a shared text and its configuration for the cluster state.
-func describeFile(shared string, c *config.Config) agreed.Configuration {
-	addresses := map[levels.NodeID][]string{}
-	for _, node := range withoutUnlisted(*c).Nodes {
-		addresses[node.Name] = []string{node.Address}
-	}
-	described := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses}
-	if len(c.Groups) > 0 {
-		described.Groups, described.Owners = groupHashes(c), c.Owners()
-	}
-
-	return described
-}
-
-// agreedConfig returns the settings of the agreed text on this node. It returns the active ones if there is no such text, or if it
+// AgreedConfig returns the settings of the agreed text on this node. It returns the active ones if there is no such text, or if it
 // cannot be parsed here.
-func (f *Feature) agreedConfig(ctx context.Context, state *agreed.State) config.Config {
+func (f *Feature) AgreedConfig(ctx context.Context, state *agreed.State) config.Config {
 	active := f.Config()
 	if c := &state.Configuration; c.Generation != 0 && c.Digest != config.SharedDigest(active.Main) {
-		if parsed, _ := f.checkFile(ctx, c.Text); parsed.Hash != "" {
+		if parsed, _ := f.CheckFile(ctx, c.Text); parsed.Hash != "" {
 			return parsed
 		}
 	}
 
-	return withoutUnlisted(*active)
-}
-
-func withoutUnlisted(c config.Config) config.Config {
-	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(node config.Node) bool { return node.Unlisted })
-	if c.Witness.Unlisted {
-		c.Witness = config.Witness{}
-	}
-
-	return c
+	return configchange.WithoutUnlisted(*active)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -14,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
@@ -179,7 +181,7 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 		switch text, isKnown := f.files.installedText(); {
 		case request.Joining:
 			answer.Compat = compatfiles.Complete(c.CompatFiles)
-			if answer.File = []byte(sharedFile(c)); f.files.installed.Digest != f.files.loadedDigest() {
+			if answer.File = []byte(configchange.SharedFile(c)); f.files.installed.Digest != f.files.loadedDigest() {
 				answer.Generation = 0
 			}
 		case isKnown && answer.Cluster == request.Cluster && answer.Generation > request.Generation:
@@ -218,4 +220,16 @@ func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
 	}
 
 	return nil
+}
+
+// oldSources returns the nodes that may have a newer file during an upgrade. Nodes of version 0.2 pass theirs on only on request.
+func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
+	c := p.Config()
+
+	return lists.FilterMap(seen.Peers, func(other election.PeerView) (levels.NodeID, bool) {
+		mayHaveFile := other.Alive && (other.Node == seen.Master || p.Election.HasLease())
+		mayBeNewer := seen.Master == "" || mayHaveFile && (seen.Master != p.askedMaster || other.Hash != c.Hash)
+
+		return levels.NodeID(other.Node), c.Security.RemoteApply && mayBeNewer
+	})
 }

@@ -1,7 +1,7 @@
-// Package configuring gets a configuration from an operator to every node. An apply checks a text on all nodes and writes it into the
-// cluster state (apply*.go). Each node then installs the committed text (files.go, install.go) by a reload (reload.go), and makes the units
-// of systemd follow (activation.go, membersync.go). The other files cover texts that were loaded by hand, and nodes that are new or
-// were away. oldbehavior.go does the same for the files in which an upgrade keeps the behavior of earlier releases.
+// Package configuring gets the configuration of the cluster state, which package applying writes, to every node. Each node installs the
+// committed text (files.go, install.go) by a reload (reload.go), and makes the units of systemd follow (activation.go, membersync.go). The
+// other files cover texts that were loaded by hand, and nodes that are new or were away. oldbehavior.go does the same for the files in which
+// an upgrade keeps the behavior of earlier releases.
 package configuring
 
 import (
@@ -9,7 +9,6 @@ import (
 	"fmt"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
@@ -29,9 +28,8 @@ import (
 
 // Ports are what the feature uses of agent.Options.
 type Ports struct {
-	// Files and Dial can be nil.
+	// Files can be nil.
 	Files  port.ConfigFiles
-	Dial   checker.Dialer
 	Store  port.Store
 	System port.System
 	Load   func() (config.Config, error)
@@ -60,15 +58,10 @@ type Feature struct {
 }
 
 type calls struct {
-	check          peer.Method[checkRequest, checkResponse]
-	validate       peer.Method[validateRequest, validateResponse]
-	tryChecks      peer.Method[trialRequest, trialResponse]
-	probeAddresses peer.Method[addressProbeRequest, addressProbeResponse]
-	rollout        peer.Method[rolloutRequest, rolloutResponse]
-	file           peer.Method[peerwire.FileRequest, peerwire.FileResponse]
-	announce       peer.Method[announceRequest, struct{}]
-	compat         peer.Method[struct{}, compatResponse]
-	removeOld      peer.Method[removeRequest, struct{}]
+	rollout  peer.Method[rolloutRequest, rolloutResponse]
+	file     peer.Method[peerwire.FileRequest, peerwire.FileResponse]
+	announce peer.Method[announceRequest, struct{}]
+	compat   peer.Method[struct{}, compatResponse]
 }
 
 // New adds the feature.
@@ -102,24 +95,16 @@ func New(h *host.Host, ports Ports) *Feature {
 }
 
 func (f *Feature) registerMethods() {
-	job := func(name string) peer.Spec {
-		return peer.Spec{Name: name, Access: peer.Needs(config.RemoteApply), IsJob: true}
-	}
 	// filePart.isForbidden decides whether a text that arrives this way is installed.
 	outside := func(name string) peer.Spec {
 		return peer.Spec{Name: name, Access: peer.KeyHolders(), Timeout: fileTimeout}
 	}
 	f.calls = calls{
-		check:          peer.Register(f.Peers, job("check-configuration"), f.handleCheck),
-		validate:       peer.Register(f.Peers, job("validate-configuration"), f.handleValidate),
-		tryChecks:      peer.Register(f.Peers, job("try-checks"), f.runTrial),
-		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),
-		rollout:        peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
-		file:           peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
-		compat:         peer.Register(f.Peers, peer.Spec{Name: "compat-files", Access: peer.Members(), Timeout: fileTimeout}, f.handleCompat),
-		announce:       peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
+		rollout:  peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
+		file:     peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
+		compat:   peer.Register(f.Peers, peer.Spec{Name: "compat-files", Access: peer.Members(), Timeout: fileTimeout}, f.handleCompat),
+		announce: peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
 	}
-	f.registerOldMethods()
 }
 
 // Load returns the configuration with which the agent starts. If the files are rejected, that is the one that the last agent of this boot

@@ -106,3 +106,36 @@ func (f *Feature) describeMoved(report *host.Report) {
 		report.Found.Put("moved by an edit", problems.Of(advice.EditMoves, thing))
 	}
 }
+
+// checkOwners refuses a configuration that gives a group what another one still has on this node.
+func (f *Feature) checkOwners(next *config.Config) error {
+	loaded := []*config.Config{f.Config(), f.Outgoing.Load()}
+	for _, m := range f.Family.Members() {
+		if m.Host != nil {
+			loaded = append(loaded, m.Host.Config(), m.Host.Outgoing.Load())
+		}
+	}
+	wanted := next.Owners()
+	for thing, group := range f.contestedOwners() { // holdMoved has kept it there
+		if wanted[thing] == group {
+			delete(wanted, thing)
+		}
+	}
+	for _, c := range slices.DeleteFunc(loaded, func(c *config.Config) bool { return c == nil }) {
+		if err := refuseMove(c.Owners(), wanted); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func refuseMove(from, to map[string]string) error {
+	if thing := ownership.Moved(from, to); thing != "" {
+		return fmt.Errorf("%w: %s is still in %s, so two nodes could have it at once; "+
+			"remove it with one change, and when it has stopped, apply one that adds it to %s", levels.ErrRefused,
+			thing, config.DescribeGroup(from[thing]), config.DescribeGroup(to[thing]))
+	}
+
+	return nil
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -84,7 +85,7 @@ func (f *Feature) awaitCompatEnded(ctx context.Context, nodes []levels.NodeID) e
 	ctx, cancel := context.WithTimeout(ctx, endCompatTimeout)
 	defer cancel()
 	for len(nodes) > 0 {
-		if !async.Sleep(ctx, settleInterval) {
+		if !async.Sleep(ctx, configchange.PollInterval) {
 			return fmt.Errorf(advice.CompatStillLoaded, levels.ErrTryAgain, problems.Names(slices.Sorted(slices.Values(nodes))))
 		}
 		if _, holders, err := f.loadedCompat(ctx, nodes); err == nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
@@ -328,7 +329,7 @@ func (p *filePart) installedText() (text string, isKnown bool) {
 		}
 	}
 
-	return sharedFile(p.Config()), p.installed.Digest == "" || p.installed.Digest == p.loadedDigest()
+	return configchange.SharedFile(p.Config()), p.installed.Digest == "" || p.installed.Digest == p.loadedDigest()
 }
 
 // dropUnlisted removes unlisted nodes that have no vote.
@@ -342,5 +343,19 @@ func (f *Feature) dropUnlisted(levels.Instant) {
 		}
 		next.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), isGone)
 		f.ApplyConfig(&next)
+	}
+}
+
+// AwaitGeneration waits briefly until this node has learned of a commit. The callers of Apply take a status without NeedReload for the end.
+func (f *Feature) AwaitGeneration(ctx context.Context, generation uint64) {
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	for {
+		isKnown, err := tasks.Query(ctx, f.Tasks, func(reply chan<- bool) {
+			reply <- f.Register.Committed() != nil && f.Register.Committed().Configuration.Generation >= generation
+		})
+		if err != nil || isKnown || !async.Sleep(ctx, commitInterval) {
+			return
+		}
 	}
 }

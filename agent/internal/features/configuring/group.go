@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -181,10 +183,19 @@ func (f *Feature) awaitGroups(ctx context.Context) error {
 	for f.hasLaggingGroup() {
 		if answer := f.withGroups(ctx, rolloutResponse{State: levels.RolloutActive}); answer.State == levels.RolloutFailed {
 			return errors.New("reload: " + answer.Detail)
-		} else if !async.Sleep(ctx, settleInterval) {
+		} else if !async.Sleep(ctx, configchange.PollInterval) {
 			return fmt.Errorf("reload: %w: %s", levels.ErrTryAgain, answer.Detail)
 		}
 	}
 
 	return nil
+}
+
+// hasLaggingGroup reports whether a group on this node may have something that the active configuration has taken from it.
+func (f *Feature) hasLaggingGroup() bool {
+	return slices.ContainsFunc(f.Family.Members(), func(m host.Member) bool {
+		wanted, _ := f.Config().OfGroup(m.Name)
+
+		return m.Status() == nil || wanted.Digest != m.Host.Config().Digest || m.Host.Outgoing.Load() != nil
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -20,13 +21,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// sharedFile returns the text of the active cssc.toml without [local].
-func sharedFile(c *config.Config) string {
-	shared, _ := config.SplitLocal(c.Main)
-
-	return shared
-}
-
 // withLocalOf adds the table [local] of a node's file to a shared text.
 func withLocalOf(file, shared string) string {
 	_, local := config.SplitLocal(file)
@@ -36,8 +30,8 @@ func withLocalOf(file, shared string) string {
 
 var errNoFiles = fmt.Errorf("%w: this agent cannot replace its configuration", levels.ErrRefused)
 
-// checkFile checks a shared text together with this node's own settings.
-func (f *Feature) checkFile(ctx context.Context, shared string) (config.Config, error) {
+// CheckFile checks a shared text together with this node's own settings.
+func (f *Feature) CheckFile(ctx context.Context, shared string) (config.Config, error) {
 	c := f.Config()
 	if c == nil {
 		return config.Config{}, core.ErrJustStarted
@@ -154,7 +148,7 @@ func (f *Feature) prepare(ctx context.Context, work *installation) (p preparedFi
 		return p, err
 	}
 	p.isActive = isLoaded && !p.replaces() && p.next.Hash == c.Hash && maps.Equal(p.next.Settings, c.Settings) &&
-		maps.Equal(groupHashes(&p.next), groupHashes(c))
+		maps.Equal(configchange.GroupHashes(&p.next), configchange.GroupHashes(c))
 	if len(p.next.Nodes) == 0 && !c.ClusterOfOne() {
 		return p, fmt.Errorf("%w: the file lists no node, so this node would run all services alone", levels.ErrRefused)
 	}
@@ -170,6 +164,26 @@ func (f *Feature) prepare(ctx context.Context, work *installation) (p preparedFi
 	}
 
 	return p, nil
+}
+
+// Preview finds out what the installation of a shared text would do, and changes nothing.
+func (f *Feature) Preview(ctx context.Context, shared string) (preview configchange.Preview, _ error) {
+	c := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared)}
+	var work *installation
+	if err := f.Tasks.Do(ctx, func() {
+		work, preview.Generation = f.files.newInstallation(c, f.files.cluster), f.files.generation()
+	}); err != nil {
+		return configchange.Preview{}, err
+	}
+	p, err := f.prepare(ctx, work)
+	if err != nil {
+		return configchange.Preview{}, err
+	}
+	if preview.Next, preview.IsActive, preview.GroupLags = p.next, p.isActive, f.hasLaggingGroup(); p.step == agreed.FileKeepEdit {
+		preview.Edit = config.SharedDigest(p.onDisk)
+	}
+
+	return preview, f.checkOwners(&p.next)
 }
 
 // errRestarting means that the agent restarts to load the file. Its next process completes the installation.

@@ -83,7 +83,7 @@ func (f *Feature) joinAgain(ctx context.Context, request levels.JoinRequest, see
 	case len(answer.File) == 0:
 		return nil, fmt.Errorf(advice.JoinedAlready, levels.ErrRefused, request.Address)
 	}
-	next, err := f.checkFile(ctx, string(answer.File))
+	next, err := f.CheckFile(ctx, string(answer.File))
 	if err != nil {
 		return nil, fmt.Errorf("the file of that cluster: %w", err)
 	}
@@ -104,7 +104,7 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	if err != nil {
 		return nil, err
 	}
-	next, err := f.checkFile(ctx, string(answer.File))
+	next, err := f.CheckFile(ctx, string(answer.File))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("the file of that cluster: %w", err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -108,18 +109,12 @@ func (f *Feature) reload(ctx context.Context) (restarts bool, err error) {
 	if err := f.changeRoleUnits(ctx, *now, next); err != nil {
 		return false, err
 	}
-	if newKeys || needsRestart(now, &next) {
+	if newKeys || configchange.NeedsRestart(now, &next) {
 		return true, f.Tasks.Do(ctx, func() { f.Restart.Plan() })
 	}
 	_, err = f.Ask(ctx, f.Change(&next))
 
 	return false, err
-}
-
-// needsRestart reports whether the agent must restart to load the next configuration.
-func needsRestart(now, next *config.Config) bool {
-	return now.ClusterOfOne() && !next.ClusterOfOne() ||
-		!next.ClusterOfOne() && (now.Security.Keyring != next.Security.Keyring || now.Security.Insecure != next.Security.Insecure)
 }
 
 // regenerate generates the units of the active configuration again. previous, unless nil, is the configuration that the
@@ -154,7 +149,7 @@ func (f *Feature) stageUnits(ctx context.Context, next *config.Config) error {
 // changeRoleUnits stops the units of addresses, services and resources that the next configuration does not have here, and
 // changes the addresses that stay.
 func (f *Feature) changeRoleUnits(ctx context.Context, now, next config.Config) error {
-	addresses := compareAddresses(&now, &next)
+	addresses := configchange.CompareAddresses(&now, &next)
 	starts, err := f.stopAddresses(ctx, &addresses)
 	if err != nil {
 		return err
@@ -213,7 +208,7 @@ func (f *Feature) reportSlowStop(ctx context.Context, units []string) {
 
 // changesRoleUnits reports whether changeRoleUnits has anything to do.
 func changesRoleUnits(now, next config.Config) bool {
-	addresses := compareAddresses(&now, &next)
+	addresses := configchange.CompareAddresses(&now, &next)
 
-	return !addresses.isEmpty() || len(config.RemovedResources(now, next))+len(changedServices(&now, &next)) > 0
+	return !addresses.IsEmpty() || len(config.RemovedResources(now, next))+len(configchange.ChangedServices(&now, &next)) > 0
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
@@ -41,7 +42,7 @@ func (f *Feature) ConfigHistory(ctx context.Context) (levels.ConfigHistory, erro
 	if err := f.Tasks.Do(ctx, func() {
 		c := f.Config()
 		mayConfirm = c.ClusterOfOne() || f.files.hasMaster()
-		loaded = agreed.Configuration{Generation: f.files.generation(), Text: sharedFile(c), By: "loaded on " + string(c.Levels.Node)}
+		loaded = agreed.Configuration{Generation: f.files.generation(), Text: configchange.SharedFile(c), By: "loaded on " + string(c.Levels.Node)}
 		if f.Register.Committed() != nil {
 			known = f.Register.Committed().Configurations()
 		} else { // the newest ones may never be committed
@@ -239,4 +240,12 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 	}
 
 	return answer
+}
+
+// Expect notes that this node is about to write the text with that digest into the cluster state, and that the nodes will install it.
+func (f *Feature) Expect(ctx context.Context, digest string, nodes []levels.NodeID) error {
+	return f.Tasks.Do(ctx, func() {
+		f.files.ownDigest = digest
+		f.rollout.expect(nodes)
+	})
 }

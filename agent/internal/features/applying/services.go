@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -40,25 +41,25 @@ type serviceEffect struct {
 }
 
 // checkServices describes the changed services on this node. It refuses a unit that the node would need and cannot start.
-func (f *Feature) checkServices(ctx context.Context, group groupChange) ([]serviceEffect, error) {
-	next := group.next
-	changes, err := f.serviceChanges(ctx, group)
+func (f *Feature) checkServices(ctx context.Context, group configchange.Group) ([]serviceEffect, error) {
+	next := group.Next
+	changes, err := configchange.Services(ctx, f.Host, group)
 	if err != nil {
 		return nil, err
 	}
 	var effects []serviceEffect
 	var refusals []error
 	for _, change := range changes {
-		if obstacle := change.obstacle(next); obstacle != "" {
-			refusals = append(refusals, errors.New("service "+change.name+": "+obstacle))
+		if obstacle := obstacle(&change, next); obstacle != "" {
+			refusals = append(refusals, errors.New("service "+change.Name+": "+obstacle))
 		}
-		effects = append(effects, change.effect(f.statusOf(next)))
+		effects = append(effects, effectOf(&change, configchange.StatusOf(f.Host, next)))
 	}
 	if len(refusals) > 0 {
 		return nil, fmt.Errorf("%w: %w", levels.ErrRefused, firstOf(refusals))
 	}
 
-	if err := f.checkNeeds(ctx, group.now, next); err != nil {
+	if err := f.checkNeeds(ctx, group.Now, next); err != nil {
 		return nil, err
 	}
 
@@ -68,7 +69,7 @@ func (f *Feature) checkServices(ctx context.Context, group groupChange) ([]servi
 // checkNeeds refuses a change after which a service would run although it needs a stopped one. systemd would stop it too, and later start
 // it alone. Two units that need each other are exempt, because neither could be stopped first.
 func (f *Feature) checkNeeds(ctx context.Context, now, next *config.Config) error {
-	services, changed := next.NodeServices(), changedServices(now, next)
+	services, changed := next.NodeServices(), configchange.ChangedServices(now, next)
 	stopped := slices.DeleteFunc(slices.Clone(services), func(s config.Service) bool { return !s.Stopped })
 	if len(changed) == 0 || len(stopped) == 0 {
 		return nil
@@ -114,27 +115,27 @@ func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
 }
 
 // obstacle says why the next configuration cannot have the service on this node, or returns "".
-func (c *serviceChange) obstacle(next *config.Config) string {
+func obstacle(c *configchange.Service, next *config.Config) string {
 	switch _, err := config.ServiceUnit(c.Unit); {
-	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.name)) == 0 || c.isStopped:
+	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.Name)) == 0 || c.IsStopped:
 		return ""
-	case err != nil && c.Unit != c.name:
+	case err != nil && c.Unit != c.Name:
 		return "it is an alias, and " + err.Error()
 	default:
 		return c.Obstacle
 	}
 }
 
-func (c *serviceChange) effect(status *levels.Status) serviceEffect {
-	effect := serviceEffect{Unit: c.name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0 && !c.isStopped}
+func effectOf(c *configchange.Service, status *levels.Status) serviceEffect {
+	effect := serviceEffect{Unit: c.Name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0 && !c.IsStopped}
 	if effect.StartsAtBoot && c.IsGenerated {
 		effect.StartsAtBoot, effect.Warnings = false, []string{"it starts at the next boot whatever the role; to prevent that, " +
 			"remove WantedBy= from its Quadlet file, or for an init script run: systemctl disable " + shell.Quote(c.Unit)}
 	}
 	switch {
-	case c.isWanted && c.IsActive:
+	case c.IsWanted && c.IsActive:
 		effect.Step = serviceKeepsRunning
-	case c.isWanted && len(c.Listed) > 0 && status != nil && !status.State.HasLeft():
+	case c.IsWanted && len(c.Listed) > 0 && status != nil && !status.State.HasLeft():
 		effect.Step = serviceStarts
 	case c.IsActive:
 		effect.Step = serviceStops
@@ -144,8 +145,8 @@ func (c *serviceChange) effect(status *levels.Status) serviceEffect {
 	}
 	if len(c.Listed) > 0 {
 		effect.Warnings = append(effect.Warnings, c.Starters...)
-		effect.Warnings = append(effect.Warnings, c.adapterWarnings(status)...)
-	} else if len(c.Attached) > 0 && !c.isStopped {
+		effect.Warnings = append(effect.Warnings, adapterWarnings(c, status)...)
+	} else if len(c.Attached) > 0 && !c.IsStopped {
 		effect.Warnings = append(effect.Warnings,
 			fmt.Sprintf(advice.StaysAttached, c.Attached[0], shell.Quote(c.Unit)))
 	}
@@ -163,7 +164,7 @@ type servicePlan struct {
 }
 
 // servicePlans returns the answers for each changed unit.
-func (r *applyRun) servicePlans() []*servicePlan {
+func (r *run) servicePlans() []*servicePlan {
 	plans := map[string]*servicePlan{}
 	for i, answer := range r.checks {
 		for _, effect := range answer.Services {
@@ -189,7 +190,7 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 }
 
 // serviceLines describes where the changed services run, start and stop. isDisruptive reports that one of them stops somewhere.
-func (r *applyRun) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive bool) {
+func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive bool) {
 	now, next := r.now.Merged().Services, r.next.Merged().Services
 	for _, p := range r.servicePlans() {
 		isNew, isRemoved := len(config.ServicesOf(now, p.unit)) == 0, len(config.ServicesOf(next, p.unit)) == 0
@@ -251,7 +252,7 @@ func sortedNames(nodes []levels.NodeID) string {
 }
 
 // adapterWarnings names an adapter on this node that already does the work of the unit.
-func (c *serviceChange) adapterWarnings(status *levels.Status) []string {
+func adapterWarnings(c *configchange.Service, status *levels.Status) []string {
 	if status == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 // checkIdle refuses while an operation is in progress. Only a master deletes an operation from the state, so without one
 // the operation must not prevent a repair, unless its owner still shows it.
-func (r *applyRun) checkIdle(state *agreed.State) error {
+func (r *run) checkIdle(state *agreed.State) error {
 	operation := state.Operation
 	owner := r.cluster.Find(operation.Owner)
 	isOver := r.cluster.Election.Master == "" && owner.Operation() == levels.OperationUnknown ||
@@ -28,7 +28,7 @@ func (r *applyRun) checkIdle(state *agreed.State) error {
 }
 
 // sortNodes finds out what the file changes for each node.
-func (r *applyRun) sortNodes() error {
+func (r *run) sortNodes() error {
 	if len(r.next.Nodes) == 0 && len(r.now.Nodes) > 1 {
 		return fmt.Errorf(advice.FileWithoutNodes, levels.ErrRefused, len(r.now.Nodes))
 	}
@@ -63,12 +63,12 @@ func (r *applyRun) sortNodes() error {
 	return nil
 }
 
-func (r *applyRun) removal() membership.Removal {
+func (r *run) removal() membership.Removal {
 	return membership.Removal{Leaving: r.running, Voters: listedVoters(&r.next), Force: r.asked.Force}
 }
 
 // checkPause refuses a file that changes the voters.
-func (r *applyRun) checkPause(ctx context.Context) error {
+func (r *run) checkPause(ctx context.Context) error {
 	if !r.state.IsPaused() || len(r.removed) == 0 && slices.Equal(r.now.Election().Nodes, r.next.Election().Nodes) {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (r *applyRun) checkPause(ctx context.Context) error {
 }
 
 // checkPausedMaster refuses in a pause whose master is missing. No other node may change the state then, so waiting would not help.
-func (r *applyRun) checkPausedMaster() error {
+func (r *run) checkPausedMaster() error {
 	pause := r.seen.Pause
 	switch {
 	case pause == nil, pause.Master == r.Self():

@@ -1,10 +1,11 @@
-package configuring
+package applying
 
 import (
 	"fmt"
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -17,7 +18,7 @@ import (
 )
 
 // plan returns the changes, steps and warnings, or nil if nothing changes.
-func (r *applyRun) plan() []levels.ConfigStep {
+func (r *run) plan() []levels.ConfigStep {
 	plan := plainSteps(config.Changes(r.now, r.next)...)
 	current := &r.state.Configuration
 	isAgreed := current.Generation == 0 || current.Digest == config.SharedDigest(r.text)
@@ -42,7 +43,7 @@ func (r *applyRun) plan() []levels.ConfigStep {
 	if len(r.away) > 0 {
 		lines = append(lines, problems.Names(r.away)+": away; gets the file when it returns")
 	}
-	if needsRestart(&r.now, &r.next) {
+	if configchange.NeedsRestart(&r.now, &r.next) {
 		lines = append(lines, restart)
 	}
 	plan = slices.Concat(plan, plainSteps(append(lines, r.memberSteps()...)...), serviceSteps, r.trial,
@@ -72,7 +73,7 @@ func listedVoters(c *config.Config) []levels.NodeID {
 }
 
 // memberSteps describes the nodes that leave or join.
-func (r *applyRun) memberSteps() (plan []string) {
+func (r *run) memberSteps() (plan []string) {
 	if gone := append(slices.Clone(r.running), r.removed...); len(gone) > 0 {
 		plan = append(plan, problems.Names(gone)+": loses its vote and is no longer a member")
 	}
@@ -84,7 +85,7 @@ func (r *applyRun) memberSteps() (plan []string) {
 }
 
 // voterSteps describes the change of the voters that follows.
-func (r *applyRun) voterSteps() []string {
+func (r *run) voterSteps() []string {
 	before := lists.Map(r.cluster.Election.Record.Voters, func(voter election.Voter) levels.NodeID { return levels.NodeID(voter.Node) })
 	after := listedVoters(&r.next)
 	if len(r.next.Nodes) == 0 || slices.Equal(slices.Sorted(slices.Values(before)), slices.Sorted(slices.Values(after))) {
@@ -95,7 +96,7 @@ func (r *applyRun) voterSteps() []string {
 }
 
 // disruptions describes each change that stops a service or moves a role, or may do so.
-func (r *applyRun) disruptions() []string {
+func (r *run) disruptions() []string {
 	warnings := serviceWarnings(&r.now, &r.next)
 	for _, answer := range r.checks { // a node may have loaded an edit
 		warnings = lists.AppendNew(warnings, answer.Warnings...)
@@ -120,7 +121,7 @@ func (r *applyRun) disruptions() []string {
 }
 
 // notices describes what else an operator may not expect.
-func (r *applyRun) notices() []string {
+func (r *run) notices() []string {
 	notices := slices.Concat(r.removal().Warnings(r.seen), membership.OnlyCopyWarnings(r.seen, slices.Concat(r.running, r.removed)))
 	for _, name := range changedResources(&r.now, &r.next) {
 		if slices.ContainsFunc(r.now.Merged().Resources, func(old config.Resource) bool { return old.Name == name }) {
@@ -132,7 +133,7 @@ func (r *applyRun) notices() []string {
 }
 
 // replacedEdits warns of the edited files that the text replaces.
-func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
+func (r *run) replacedEdits() (steps []levels.ConfigStep) {
 	for i, answer := range r.checks {
 		becomesFirst := r.state.Configuration.Generation == 0 && answer.Edit == config.SharedDigest(r.now.Main) // the history keeps it
 		// A node may not have learned of the agreed text yet.
@@ -149,12 +150,12 @@ func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
 func serviceWarnings(now, next *config.Config) []string {
 	var warnings []string
 	now, next = new(now.Merged()), new(next.Merged())
-	addresses := compareAddresses(now, next)
-	for _, address := range addresses.removed {
+	addresses := configchange.CompareAddresses(now, next)
+	for _, address := range addresses.Removed {
 		warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",
 			address.IP.Addr(), address.Target.Group))
 	}
-	for _, address := range addresses.moved {
+	for _, address := range addresses.Moved {
 		warnings = append(warnings, fmt.Sprintf("address %s is removed and added again: its connections may end", address.IP.Addr()))
 	}
 	stopped := config.RemovedResources(*now, *next)

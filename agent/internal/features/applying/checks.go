@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -73,7 +74,7 @@ func changedChecks(now, next *config.Config) []config.HealthCheck {
 //
 // A script of keepalived may start a service or stop keepalived. A dry run therefore runs it only within a move, which can undo that.
 // The apply of that move does not repeat it.
-func (r *applyRun) tryChecks(ctx context.Context) (spared []levels.ConfigStep, _ error) {
+func (r *run) tryChecks(ctx context.Context) (spared []levels.ConfigStep, _ error) {
 	request := trialRequest{File: []byte(r.text)}
 	for _, check := range changedChecks(&r.now, &r.next) {
 		switch {
@@ -148,18 +149,18 @@ func judgeTrial(checks []string, groups map[string]string, nodes []levels.NodeID
 // runTrial runs checks on this node until each has a verdict, on a connection of their own.
 func (f *Feature) runTrial(ctx context.Context, _ levels.NodeID, asked trialRequest) (answer trialResponse, _ error) {
 	f.logCheck(ctx, string(asked.File))
-	next, err := f.checkFile(ctx, string(asked.File))
+	next, err := f.installer.CheckFile(ctx, string(asked.File))
 	if err != nil {
 		return answer, err
 	}
 	var request checkwire.Request
-	for _, group := range byGroup(f.Config(), &next) {
-		changes, err := f.serviceChanges(ctx, group)
+	for _, group := range configchange.ByGroup(f.Config(), &next) {
+		changes, err := configchange.Services(ctx, f.Host, group)
 		if err != nil {
 			return answer, err
 		}
 		loop := f.Host // a new group has no members yet
-		if m, _ := f.Family.Find(group.next.Group); m.Status() != nil {
+		if m, _ := f.Family.Find(group.Next.Group); m.Status() != nil {
 			loop = m.Host
 		}
 		type plan struct {
@@ -167,7 +168,7 @@ func (f *Feature) runTrial(ctx context.Context, _ levels.NodeID, asked trialRequ
 			hasFault bool
 		}
 		planned, err := tasks.Get(ctx, loop.Tasks, func() plan {
-			return plan{trialOrders(loop.Units, group.next, asked.Names, changes), len(loop.View.Faults) > 0}
+			return plan{trialOrders(loop.Units, group.Next, asked.Names, changes), len(loop.View.Faults) > 0}
 		})
 		if err != nil {
 			return answer, err
@@ -230,11 +231,11 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 
 // trialOrders returns the named checks of a configuration that would run on this node now.
 // The check of a changed service runs only where the service keeps running.
-func trialOrders(units *unitwork.Units, next *config.Config, named []string, changes []serviceChange) (orders []checkwire.Order) {
+func trialOrders(units *unitwork.Units, next *config.Config, named []string, changes []configchange.Service) (orders []checkwire.Order) {
 	for _, check := range next.NodeChecks() {
 		isMember, mustRun := checker.MustRun(units, check, next)
-		if i := slices.IndexFunc(changes, func(c serviceChange) bool { return c.name == check.Unit && len(c.Listed) > 0 }); i >= 0 {
-			mustRun = changes[i].isWanted && changes[i].IsActive
+		if i := slices.IndexFunc(changes, func(c configchange.Service) bool { return c.Name == check.Unit && len(c.Listed) > 0 }); i >= 0 {
+			mustRun = changes[i].IsWanted && changes[i].IsActive
 		}
 		if mustRun && slices.Contains(named, check.Name) {
 			check.Fall, check.Interval, check.StartPeriod = min(check.Fall, maxTrialFall), min(check.Interval, maxTrialInterval), 0

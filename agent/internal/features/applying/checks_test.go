@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"testing"
@@ -17,7 +17,7 @@ func TestApplyKeepsAWorkingNetwork(t *testing.T) {
 	for next, isRefused := range map[[2]string]bool{
 		{"ab", "ab"}: false, {"b", "b"}: false, {"ac", "ac"}: false, {"a", ""}: false, {"a", "a"}: true, {"ab", "a"}: true,
 	} {
-		run := &applyRun{seen: seen}
+		run := &run{seen: seen}
 		for i, networks := range next {
 			if name := string(seen.Nodes[i].Node); networks != "" {
 				node := config.Node{Name: levels.NodeID(name), Address: networks[:1] + name}

@@ -1,7 +1,6 @@
-package configuring
+package applying
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -53,40 +52,33 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 	if from != f.Self() { // else checkHere has logged it
 		f.logCheck(ctx, shared)
 	}
-	c := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared)}
-	var work *installation
-	if err := f.Tasks.Do(ctx, func() {
-		work, answer.Generation = f.files.newInstallation(c, f.files.cluster), f.files.generation()
-	}); err != nil {
-		return checkResponse{}, err
-	}
-	p, err := f.prepare(ctx, work)
+	p, err := f.installer.Preview(ctx, shared)
 	if err == nil {
-		err = cmp.Or(f.checkOwners(&p.next), f.checkNewAddresses(ctx, &p.next))
+		err = f.checkNewAddresses(ctx, &p.Next)
 	}
 	if err != nil {
 		return checkResponse{}, err
 	}
-	if answer.Fingerprint, answer.IsActive = p.next.Fingerprint, p.isActive; p.step == agreed.FileKeepEdit {
-		answer.Edit = config.SharedDigest(p.onDisk)
+	answer = checkResponse{
+		Generation: p.Generation, Fingerprint: p.Next.Fingerprint, IsActive: p.IsActive, Edit: p.Edit,
+		Groups: configchange.GroupHashes(&p.Next), GroupLags: p.GroupLags,
 	}
-	answer.Groups, answer.GroupLags = groupHashes(&p.next), f.hasLaggingGroup()
-	for _, change := range byGroup(f.Config(), &p.next) {
+	for _, change := range configchange.ByGroup(f.Config(), &p.Next) {
 		effects, err := f.checkServices(ctx, change)
 		if err != nil {
 			return checkResponse{}, err
 		}
 		answer.Services = append(answer.Services, effects...)
 	}
-	ofAddresses := lists.FilterMap(p.next.Warnings, func(w config.Problem) (string, bool) { return w.Text, w.Key == "address" })
-	answer.Warnings = append(serviceWarnings(f.Config(), &p.next), ofAddresses...)
-	answer.Names = f.findNames(ctx, new(p.next.Merged()))
+	ofAddresses := lists.FilterMap(p.Next.Warnings, func(w config.Problem) (string, bool) { return w.Text, w.Key == "address" })
+	answer.Warnings = append(serviceWarnings(f.Config(), &p.Next), ofAddresses...)
+	answer.Names = f.findNames(ctx, new(p.Next.Merged()))
 
 	return answer, nil
 }
 
 // checkMembers lets every reachable node check the file.
-func (r *applyRun) checkMembers(ctx context.Context) error {
+func (r *run) checkMembers(ctx context.Context) error {
 	if err := r.checkNetworks(); err != nil {
 		return err
 	}
@@ -102,7 +94,7 @@ func (r *applyRun) checkMembers(ctx context.Context) error {
 }
 
 // joinEqual returns the errors, with one for all nodes that give the same reason.
-func (r *applyRun) joinEqual(refusals []peer.Result[checkResponse]) (errs []error) {
+func (r *run) joinEqual(refusals []peer.Result[checkResponse]) (errs []error) {
 	reasonOf := func(refusal peer.Result[checkResponse]) string {
 		if refusal.Node == r.Self() { // judgeMember has added the name
 			return errors.Unwrap(refusal.Err).Error()
@@ -128,9 +120,9 @@ func (r *applyRun) joinEqual(refusals []peer.Result[checkResponse]) (errs []erro
 	return errs
 }
 
-func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err error) error {
+func (r *run) judgeMember(node levels.NodeID, answer checkResponse, err error) error {
 	differing := config.Differences(r.next.Fingerprint, answer.Fingerprint)
-	if len(differing) == 0 && !maps.Equal(answer.Groups, groupHashes(&r.next)) {
+	if len(differing) == 0 && !maps.Equal(answer.Groups, configchange.GroupHashes(&r.next)) {
 		differing = []string{"group"}
 	}
 	switch {

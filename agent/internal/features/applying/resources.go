@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -82,7 +82,7 @@ func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request v
 	ctx, cancel := context.WithTimeout(ctx, peer.WorkTime(ctx, maxValidateTime))
 	defer cancel()
 	f.LogRun(ctx, "validation of resources", "digest", config.SharedDigest(string(request.File)))
-	next, err := f.checkFile(ctx, string(request.File))
+	next, err := f.installer.CheckFile(ctx, string(request.File))
 	var found []config.Problem
 	if err == nil && len(next.Merged().Resources) > 0 {
 		found, err = f.ports.Files.ValidateResources(ctx, next.Merged(), changedResources(f.Config(), &next))

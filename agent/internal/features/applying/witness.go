@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 )
 
 // checkWitness refuses a new witness that a node could not use, and a replacement that would cost the majority.
-func (r *applyRun) checkWitness() error {
+func (r *run) checkWitness() error {
 	if err := r.checkWitnessForGroups(); err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func checkMajorityWithout(witness levels.NodeID, status *levels.Status) error {
 }
 
 // checkWitnessForGroups refuses a new group whose founding would wait for the witness.
-func (r *applyRun) checkWitnessForGroups() error {
+func (r *run) checkWitnessForGroups() error {
 	isNew := func(group string) bool { return !slices.Contains(r.now.GroupNames(), group) }
 	switch next, seen := r.next.Witness, diagnose.Witness(r.seen); {
 	case next.Name == "" || !slices.ContainsFunc(r.next.GroupNames(), isNew):

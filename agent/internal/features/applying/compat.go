@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"cmp"
@@ -15,13 +15,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/base/advice"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// The cluster has no state while a node runs version 0.1 or 0.2. An apply then can only remove such nodes, and nodes of version 0.2 pass
-// their file on only on request.
+// The cluster has no state while a node runs version 0.1 or 0.2. An apply then can only remove such nodes.
 
 func (f *Feature) registerOldMethods() {
 	spec := peer.Spec{Name: "remove-voters", Access: peer.Needs(config.RemoteApply), Timeout: peer.RequestTimeout}
@@ -40,14 +37,14 @@ func upgradeFirst(nodes string) error {
 	return fmt.Errorf(advice.UpgradeOrCopy, levels.ErrRefused, register.OldNodesError(nodes))
 }
 
-func (r *applyRun) removeOldNodes(ctx context.Context, old []levels.NodeID) error {
+func (r *run) removeOldNodes(ctx context.Context, old []levels.NodeID) error {
 	_, err := r.calls.removeOld.Call(ctx, cmp.Or(levels.NodeID(r.cluster.Election.Master), r.Self()), removeRequest{old})
 
 	return err
 }
 
 // checkOldNodes refuses while the upgrade waits for a node that the file does not remove.
-func (r *applyRun) checkOldNodes(old []levels.NodeID) error {
+func (r *run) checkOldNodes(old []levels.NodeID) error {
 	if slices.ContainsFunc(old, func(node levels.NodeID) bool { return !slices.Contains(r.removed, node) }) {
 		return upgradeFirst(problems.Names(old))
 	}
@@ -67,18 +64,6 @@ func (f *Feature) removeVoters(ctx context.Context, _ levels.NodeID, request rem
 		}
 
 		return voting.ToLevelsError(f.Election.RemoveVoters(request.Nodes))
-	})
-}
-
-// oldSources returns the nodes that may have a newer file during an upgrade.
-func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
-	c := p.Config()
-
-	return lists.FilterMap(seen.Peers, func(other election.PeerView) (levels.NodeID, bool) {
-		mayHaveFile := other.Alive && (other.Node == seen.Master || p.Election.HasLease())
-		mayBeNewer := seen.Master == "" || mayHaveFile && (seen.Master != p.askedMaster || other.Hash != c.Hash)
-
-		return levels.NodeID(other.Node), c.Security.RemoteApply && mayBeNewer
 	})
 }
 

@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -45,7 +45,7 @@ func hasAddress(c *config.Config, ip netip.Addr) bool {
 }
 
 // probeAddresses refuses a new address that is in use, unless the apply is forced. It returns warnings for the plan.
-func (r *applyRun) probeAddresses(ctx context.Context) ([]levels.ConfigStep, error) {
+func (r *run) probeAddresses(ctx context.Context) ([]levels.ConfigStep, error) {
 	request := addressProbeRequest{lists.FilterMap(r.next.Merged().Addresses, func(address config.Address) (probedAddress, bool) {
 		return probedAddress{address.IP, address.Interface}, !hasAddress(&r.now, address.IP.Addr())
 	})}
@@ -65,7 +65,7 @@ func (r *applyRun) probeAddresses(ctx context.Context) ([]levels.ConfigStep, err
 
 // addressProber returns the master, or else a reachable node that could be master. Only the master can tell an address that it holds
 // after a reload by hand from that of another machine.
-func (r *applyRun) addressProber() levels.NodeID {
+func (r *run) addressProber() levels.NodeID {
 	for _, name := range append([]levels.NodeID{r.seen.Master}, r.members...) {
 		isWitness := slices.ContainsFunc(r.next.Nodes, func(node config.Node) bool { return node.Name == name && !node.Eligible })
 		if slices.Contains(r.members, name) && !isWitness {

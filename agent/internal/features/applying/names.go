@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -59,7 +59,7 @@ func (f *Feature) findNames(ctx context.Context, next *config.Config) *namesAnsw
 }
 
 // reviewNames returns the lines of the plan about the names.
-func (r *applyRun) reviewNames() ([]levels.ConfigStep, error) {
+func (r *run) reviewNames() ([]levels.ConfigStep, error) {
 	answers := make([]namesAnswer, len(r.members))
 	for i, node := range r.members {
 		before := needs.Of(new(r.now.Merged()), node)

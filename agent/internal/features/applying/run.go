@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"cmp"
@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
@@ -22,36 +22,19 @@ import (
 )
 
 // The node on which "cssc apply" runs reads the cluster state, lets every reachable node check the text, and changes the state once.
-// Each node then installs the committed text by itself, see files.go.
+// Each node then installs the committed text by itself, see package configuring.
 
-const (
-	// settleTimeout bounds the wait for the end of a shutdown that has just removed a node, settleInterval is the interval of its checks.
-	settleTimeout  = 2 * time.Second
-	settleInterval = 100 * time.Millisecond
-)
+// settleTimeout bounds the wait for the end of a shutdown that has just removed a node.
+const settleTimeout = 2 * time.Second
 
 // Apply is agent.Agent.Apply.
 func (f *Feature) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
 	result, err := f.ApplyConfiguration(ctx, request)
 	if err == nil && result.Generation != result.Base {
-		f.awaitGeneration(ctx, result.Generation)
+		f.installer.AwaitGeneration(ctx, result.Generation)
 	}
 
 	return result.Plan, err
-}
-
-// awaitGeneration waits briefly until this node has learned of a commit. The callers of Apply take a status without NeedReload for the end.
-func (f *Feature) awaitGeneration(ctx context.Context, generation uint64) {
-	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
-	defer cancel()
-	for {
-		isKnown, err := tasks.Query(ctx, f.Tasks, func(reply chan<- bool) {
-			reply <- f.Register.Committed() != nil && f.Register.Committed().Configuration.Generation >= generation
-		})
-		if err != nil || isKnown || !async.Sleep(ctx, commitInterval) {
-			return
-		}
-	}
 }
 
 // ApplyConfiguration is agent.Agent.ApplyConfiguration.
@@ -69,31 +52,31 @@ func (f *Feature) PlanConfiguration(ctx context.Context, request levels.ApplyReq
 	return result.ConfigPlan, err
 }
 
-// applyOutcome is a plan and the generation that a quorum has saved.
-type applyOutcome struct {
+// outcome is a plan and the generation that a quorum has saved.
+type outcome struct {
 	levels.ConfigPlan
 
 	generation uint64
 }
 
-func (f *Feature) runApply(ctx context.Context, request levels.ApplyRequest) (applyOutcome, error) {
+func (f *Feature) runApply(ctx context.Context, request levels.ApplyRequest) (outcome, error) {
 	text, err := config.Normalize(request.File)
 	if err != nil {
-		return applyOutcome{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
+		return outcome{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
 	}
 	ctx = peer.WithRequester(ctx, request.By, "")
 	if !request.DryRun {
 		f.Facts.Applies.Add(1)
 		defer f.Facts.Applies.Add(-1)
 	}
-	run := &applyRun{Feature: f, asked: request, wasMoving: f.Facts.IsMoving.Load()}
-	run.text, _ = config.SplitLocal(f.withActiveLineEnds(text, request.File))
-	result, err := run.perform(ctx)
+	r := &run{Feature: f, asked: request, wasMoving: f.Facts.IsMoving.Load()}
+	r.text, _ = config.SplitLocal(f.withActiveLineEnds(text, request.File))
+	result, err := r.perform(ctx)
 	if err != nil {
-		return applyOutcome{}, fmt.Errorf("apply: %w", err)
+		return outcome{}, fmt.Errorf("apply: %w", err)
 	}
 	if request.DryRun && len(result.Steps) > 0 {
-		result.Steps = append(result.Steps, plainSteps(f.resourceWarnings(ctx, &run.next, []byte(run.text))...)...)
+		result.Steps = append(result.Steps, plainSteps(f.resourceWarnings(ctx, &r.next, []byte(r.text))...)...)
 	}
 
 	return result, nil
@@ -117,8 +100,8 @@ func (f *Feature) withActiveLineEnds(text string, file []byte) string {
 	return saved
 }
 
-// applyRun is the state of one apply.
-type applyRun struct {
+// run is the state of one apply.
+type run struct {
 	*Feature
 
 	asked levels.ApplyRequest
@@ -143,7 +126,7 @@ type applyRun struct {
 }
 
 // checkMove refuses the first addresses once the old tool of a migration may have returned. An apply outlasts its command.
-func (r *applyRun) checkMove() error {
+func (r *run) checkMove() error {
 	hasTurnedBack := r.wasMoving && !r.Facts.IsMoving.Load() || r.Facts.HasOldServices.Load()
 	if hasTurnedBack && len(r.now.Merged().Addresses) == 0 && len(r.next.Merged().Addresses) > 0 {
 		return fmt.Errorf(advice.MoveTurnedBack, levels.ErrRefused)
@@ -153,7 +136,7 @@ func (r *applyRun) checkMove() error {
 }
 
 // perform makes the plan, and without DryRun the change.
-func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error) {
+func (r *run) perform(ctx context.Context) (result outcome, err error) {
 	if err := r.observe(ctx); err != nil {
 		return result, err
 	}
@@ -169,7 +152,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	if err != nil {
 		return result, err
 	}
-	r.now = r.agreedConfig(ctx, &r.state)
+	r.now = r.installer.AgreedConfig(ctx, &r.state)
 	result.Base, result.generation = r.state.Configuration.Generation, r.state.Configuration.Generation
 	if r.asked.Base != nil {
 		if err := r.state.CheckBase(*r.asked.Base); err != nil {
@@ -215,7 +198,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 }
 
 // observe reads what this node knows of the others.
-func (r *applyRun) observe(ctx context.Context) (err error) {
+func (r *run) observe(ctx context.Context) (err error) {
 	r.WaitPublished(ctx)
 	if r.seen = r.Status(); r.seen == nil {
 		return core.ErrJustStarted
@@ -226,7 +209,7 @@ func (r *applyRun) observe(ctx context.Context) (err error) {
 }
 
 // checkHere makes the checks that need no other node, and parses the file.
-func (r *applyRun) checkHere(ctx context.Context) (err error) {
+func (r *run) checkHere(ctx context.Context) (err error) {
 	if err := r.checkPausedMaster(); err != nil {
 		return err
 	}
@@ -240,7 +223,7 @@ func (r *applyRun) checkHere(ctx context.Context) (err error) {
 		}
 	}
 	r.logCheck(ctx, r.text)
-	if r.next, err = r.checkFile(ctx, r.text); err != nil {
+	if r.next, err = r.installer.CheckFile(ctx, r.text); err != nil {
 		return fmt.Errorf("%s: %w", r.Self(), err)
 	}
 
@@ -248,7 +231,7 @@ func (r *applyRun) checkHere(ctx context.Context) (err error) {
 }
 
 // read reads the cluster state. During an upgrade there is none; it then returns the nodes for which the cluster waits.
-func (r *applyRun) read(ctx context.Context) (old []levels.NodeID, err error) {
+func (r *run) read(ctx context.Context) (old []levels.NodeID, err error) {
 	for end := time.Now().Add(settleTimeout); ; {
 		r.state, err = r.Register.Read(ctx)
 		if old = register.OldNodes(err); len(old) > 0 {
@@ -259,17 +242,17 @@ func (r *applyRun) read(ctx context.Context) (old []levels.NodeID, err error) {
 		}
 		isRemoved := func(node *roster.Node) bool { return node.Answers() && !core.IsListed(&r.next, node.Node) }
 		isSettled := r.checkIdle(&r.state) == nil && (r.asked.DryRun || len(r.cluster.Others(isRemoved)) == 0)
-		if isSettled || time.Now().After(end) || !async.Sleep(ctx, settleInterval) {
+		if isSettled || time.Now().After(end) || !async.Sleep(ctx, configchange.PollInterval) {
 			return nil, nil
 		}
 	}
 }
 
 // write changes the cluster state, and returns the new generation.
-func (r *applyRun) write(ctx context.Context) (uint64, error) {
+func (r *run) write(ctx context.Context) (uint64, error) {
 	active := r.Config()
-	first := agreed.Replacement{Next: adopted(active)}
-	change := agreed.Replacement{Next: describeFile(r.text, &r.next), Base: r.state.Configuration.Generation, Removed: r.removed}
+	first := agreed.Replacement{Next: configchange.Adopted(active)}
+	change := agreed.Replacement{Next: configchange.DescribeFile(r.text, &r.next), Base: r.state.Configuration.Generation, Removed: r.removed}
 	change.Next.By, change.Next.Reason = fmt.Sprintf("%s on %s", peer.Clean(r.asked.By), r.Self()), peer.Clean(r.asked.Reason)
 	change.Next.Changes = config.Changes(r.now, r.next)
 	for _, answer := range r.checks {
@@ -279,10 +262,7 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 	if active.IsAvailable() && len(r.members) < len(active.Nodes) && r.state.Probe.IsProven {
 		change.MinGeneration = max(change.MinGeneration, change.Base+1) // the absent node may have a change that nobody has acknowledged
 	}
-	if err := r.Tasks.Do(ctx, func() {
-		r.files.ownDigest = change.Next.Digest
-		r.rollout.expect(r.members)
-	}); err != nil {
+	if err := r.installer.Expect(ctx, change.Next.Digest, r.members); err != nil {
 		return 0, err
 	}
 	state, err := r.Register.ChangeForGood(ctx, func(state *agreed.State) error {
@@ -299,7 +279,7 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}
 
-		state.Released, state.Dormant = r.released(), dormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
+		state.Released, state.Dormant = r.released(), configchange.DormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
 
 		return state.Replace(change)

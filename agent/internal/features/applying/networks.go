@@ -1,4 +1,4 @@
-package configuring
+package applying
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func (f *Feature) checkNewAddresses(ctx context.Context, next *config.Config) er
 }
 
 // checkNetworks refuses a file that leaves two nodes only networks that are silent between them.
-func (r *applyRun) checkNetworks() error {
+func (r *run) checkNetworks() error {
 	for i := range r.seen.Nodes {
 		to := &r.seen.Nodes[i]
 		for _, network := range to.Networks {
@@ -63,7 +63,7 @@ func sharesOnlySilentNetworks(c *config.Config, from, to *levels.NodeView) bool 
 }
 
 // networkNotices returns the warnings about more_addresses that are new with the file.
-func (r *applyRun) networkNotices() []string {
+func (r *run) networkNotices() []string {
 	return lists.FilterMap(r.next.Warnings, func(warning config.Problem) (string, bool) {
 		isKnown := slices.ContainsFunc(r.now.Warnings, func(old config.Problem) bool { return old.Text == warning.Text })
 

@@ -273,7 +273,7 @@ func TestEveryErrorHasAName(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, body, _ := strings.Cut(string(table), "func errorNames()")
-	for file, prefix := range map[string]string{"../levels/errors.go": "levels.", "errors.go": ""} {
+	for file, prefix := range map[string]string{"../levels/api_errors.go": "levels.", "errors.go": ""} {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

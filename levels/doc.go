@@ -3,6 +3,26 @@
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
 //
+// # Files
+//
+// Begin with these five:
+//
+//   - machine.go applies an event.
+//   - run_plan.go chooses the next sequence.
+//   - run.go takes it from level to level.
+//   - run_stage.go says which targets belong to a level.
+//   - run_recovery.go lists what a sequence asks the recovery. With it, the sequences can be read without that part.
+//
+// The first word of a file's name is its part:
+//
+//	api        the exported types, without the machine
+//	machine    its state, view, invariants and restart
+//	run        sequences and levels, with their units, time limits and failures
+//	callback   the programs that have registered
+//	operation  shutdown, switchover, lock and start
+//	notify     the calls that belong to no run
+//	recovery   what follows a fault; recovery.go has the table, and recovery_decision.go says how a rule gets its name
+//
 // # Model
 //
 // [Machine.Step] takes one [Event] and the time, and returns the [Action] values that the caller
@@ -13,9 +33,9 @@
 //	down ◀──noboot── shutting-down ◀──operation──────┘      (from joining and initializing too)
 //	                        └──other endings──▶ leaving
 //
-// At most one run and at most one operation are in progress. When no run is in progress, plan.go
-// compares the actual state with the desired one and selects the next run. Only plan.go knows the
-// table of role changes, and only stage.go knows which targets belong to which level. run.go begins
+// At most one run and at most one operation are in progress. When no run is in progress, run_plan.go
+// compares the actual state with the desired one and selects the next run. Only run_plan.go knows the
+// table of role changes, and only run_stage.go knows which targets belong to which level. run.go begins
 // the next stage or level when no participant is busy.
 //
 // A level consists of stages. Each stage begins when the previous one has finished:
@@ -30,11 +50,11 @@
 // The role changes at the start of init and promote, and at the end of demote, disqualify and
 // qualify. The runs of a shutdown start no role targets.
 //
-// Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notification.go. callback.go says what
+// Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notify.go. callback.go says what
 // the machine knows of a program beyond its registrations.
 //
 // The machine also performs the recovery. The faults of a node, such as failed units and checks,
-// give it a [Handicap] (fitness.go). A master with a fault hands over to a node with a lower one.
+// give it a [Handicap] (recovery_faults.go). A master with a fault hands over to a node with a lower one.
 // Otherwise a node restarts the unit in place, or only reports it (recovery.go). cssc-recovery(7) has
 // these rules.
 //
@@ -54,7 +74,7 @@
 //   - An empty level is not reported, and its targets are not started. Exceptions are the plain
 //     targets, which show the node's state in systemd. They start after the run, without a wait for
 //     the result.
-//   - Units that a switchover retains (retained.go) are stopped without a wait for the result. If
+//   - Units that a switchover retains (run_retained.go) are stopped without a wait for the result. If
 //     the agent fails at that moment, they keep running.
 //   - A unit that survives SIGKILL for ten seconds is reported and no longer waited for. It is the
 //     task of the guard to end the node.
@@ -75,7 +95,7 @@
 //
 // # Errors
 //
-// Step rejects a request with one of the errors in errors.go. Observations never fail: late and
+// Step rejects a request with one of the errors in api_errors.go. Observations never fail: late and
 // repeated ones are ignored, and unexpected ones are reported by [ReportDropped]. Step panics only
 // if it cannot reach a stable state, which is a bug in this package.
 //

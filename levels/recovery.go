@@ -7,7 +7,7 @@ import (
 )
 
 // The recovery acts on the faults of this node until they are gone. If other nodes run the same unit or check, it believes their results.
-// Otherwise it tries once, looks, and remembers (recovery_failures.go). The table below says what may be done about a fault. A move then
+// Otherwise it tries once, looks, and remembers (recovery_memory.go). The table below says what may be done about a fault. A move then
 // needs a node that would serve better (recovery_move.go), and goes before a restart in place (recovery_restart.go).
 
 const (

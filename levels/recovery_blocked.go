@@ -50,10 +50,6 @@ func (m *Machine) neededComponents() (names []string) {
 	return names
 }
 
-func (r *RunState) isPromoteToMaster() bool {
-	return r != nil && r.Sequence == Promote && r.To == RoleMaster
-}
-
 // blockingFaults returns the absent components, and what holds the run or has aborted init.
 func (m *Machine) blockingFaults() (faults []localFault) {
 	if m.state.Recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {

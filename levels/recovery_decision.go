@@ -8,9 +8,6 @@ import (
 // Each step of the recovery has a time, which rules can only delay. The rule with the latest time decides, and this file reports it.
 // Each rule is declared in the file that applies it, and worded in internal/explain/diagnose/rules.go.
 
-// Rule names a rule of cssc-recovery(7). Later versions may add and remove rules.
-type Rule string
-
 // due is the earliest time of a step, with the rule that has set it. Of two rules with the same time, the first one stays.
 type due struct {
 	at   Instant
@@ -33,44 +30,6 @@ func (d due) unless(isForbidden bool, rule Rule) due {
 	}
 
 	return d
-}
-
-// Decision is a step that the recovery plans, withholds or has taken, with the rule that has decided so.
-type Decision struct {
-	RecoveryItem
-
-	// Fault is the cause, without its text. It is zero for a failback, and if the decision concerns all faults.
-	Fault Fault `json:"fault,omitzero"`
-	// IsWithheld means that no passing of time leads to the step. To is then the node that the rule speaks of, if any.
-	IsWithheld bool `json:"withheld,omitempty"`
-	// TakenAt is set for a decision of the past. It is when the recovery has moved the role or restarted a unit.
-	TakenAt Instant `json:"taken_at,omitempty"`
-	Rule    Rule    `json:"rule"`
-	// Why states the rule. Advice has the command that ends the wait, if there is one. Only a Status has them.
-	Why    string `json:"why"`
-	Advice string `json:"advice,omitempty"`
-}
-
-// IsInProgress reports whether the decision is a restart that has begun.
-func (d *Decision) IsInProgress() bool {
-	return d.Action == RecoveryRestart && d.Rule == ruleRestarting
-}
-
-// isSame ignores the times, which some rules move with each step.
-func (d *Decision) isSame(other *Decision) bool {
-	return d.Action == other.Action && d.Fault == other.Fault && d.Rule == other.Rule && d.To == other.To && d.IsWithheld == other.IsWithheld
-}
-
-// ChangedDecisions returns the decisions that are new since an earlier list. A step that was planned there is not new when it is taken.
-func ChangedDecisions(before, now []Decision) (changed []Decision) {
-	for _, d := range now {
-		isKnown := func(old Decision) bool { return old.isSame(&d) && (old.TakenAt == 0 || old.TakenAt == d.TakenAt) }
-		if !slices.ContainsFunc(before, isKnown) && !slices.ContainsFunc(changed, func(other Decision) bool { return other.isSame(&d) }) {
-			changed = append(changed, d)
-		}
-	}
-
-	return changed
 }
 
 // Decisions returns why the recovery has last moved the role and last restarted a unit, and then what it decides now.

@@ -240,3 +240,53 @@ func (m *Machine) followRestarts() {
 		}
 	}
 }
+
+// KeepsFailing returns a unit that fails again after each restart or move, or "". Between the failures it is no fault. It counts until
+// it has worked twice as long as the last time.
+func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
+	if m.state.Recovery == nil {
+		return "", 0
+	}
+	for _, restart := range m.state.Recovery.Restarts {
+		if end := restart.At.Add(2 * restart.Lasted); restart.Lasted > 0 && now < end {
+			return restart.Unit, end
+		}
+	}
+
+	return "", 0
+}
+
+// noteLasted precedes a restart or a move for the fault. It records how long the unit has worked, if it has failed often enough here and
+// on earlier masters.
+func (m *Machine) noteLasted(fault *localFault) {
+	restart, failures := m.restartOf(fault.unit), 1
+	if m.now < restart.At.Add(repairedTime) {
+		failures += restart.Attempts
+	}
+	for _, peer := range m.peers() {
+		if peer.Standing.Failed&fault.bits() == fault.bits() {
+			failures++
+		}
+	}
+	lasted := fault.since.Sub(max(restart.At, m.state.Recovery.MasterSince))
+	hasWorked := lasted > 0 && !restart.HasFailed && !fault.check.SinceStart && fault.Kind != FaultStopped
+	if fault.unit != "" && hasWorked && failures >= vainRestarts && lasted < repairedTime {
+		entry := m.ensureRestart(fault.unit)
+		entry.Lasted, entry.At = lasted, m.now
+	} else if restart.Lasted != 0 {
+		m.ensureRestart(fault.unit).Lasted = 0
+	}
+}
+
+// awaitsSync reports whether the restart for a fault must wait for a sync of that unit, or of one that it follows. Nothing starts beside a
+// stop: a dependency would cancel its job, and the unit would be killed. A hung one is killed anyway, so it waits for no start.
+func (m *Machine) awaitsSync(fault *localFault) bool {
+	restart := m.restartOf(fault.unit)
+	mustStop := fault.Kind == FaultCheck && !m.isHung(fault) || restart.IsStuck || restart.StoppingSince != 0
+	isBelow := func(other MemberView) bool {
+		return m.isSyncing(other.Unit) && m.blocks(other.Target, fault.target, fault.unit)
+	}
+
+	return m.isSyncing(fault.unit) || slices.ContainsFunc(m.state.Ended, isBelow) ||
+		slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return mustStop || s.Task.Stop })
+}

@@ -352,3 +352,7 @@ func (r *RunState) firstFailure() Fault {
 
 	return Fault{}
 }
+
+func (r *RunState) isPromoteToMaster() bool {
+	return r != nil && r.Sequence == Promote && r.To == RoleMaster
+}

@@ -3,12 +3,26 @@
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
 //
+// # Files
+//
+// Begin with machine.go, vote_candidate.go, vote_voter.go, master.go and master_lease.go. The first word of a file's name is its part:
+//
+//	api        the exported types
+//	machine    the step, and what is saved before it acts
+//	vote       how a node follows, votes and stands
+//	master     the lease, the vice and the release of the role
+//	record     who the voters are
+//	register   the replicated value, with the pause and the in-sync sets
+//	fence      retirements and power-offs
+//	vacancy    the takeover of an available pair
+//	statement  what an operator may declare, and the advice on that
+//
 // # Model
 //
 // [Machine.Step] takes one [Event] and the time of the node's lease clock. It returns a [Result]: the
 // [State] to save, and the [Action] values to perform. The owner saves in the background, and reports the end with [Persisted] or
-// [PersistFailed]. Until then the machine keeps back what depends on that save (saving.go). An owner that saves before it acts gets
-// the same machine behind a wrapper (compat.go). The node passes through these phases:
+// [PersistFailed]. Until then the machine keeps back what depends on that save (machine_saving.go). An owner that saves before it acts gets
+// the same machine behind a wrapper (machine_compat.go). The node passes through these phases:
 //
 //	            quorum of pre-votes      quorum of votes
 //	following ────────▶ pre-voting ────────▶ campaigning ────────▶ leading ◀─┐ a quorum answers
@@ -26,24 +40,24 @@
 // Only the master changes the record. It changes one vote at a time, and only after a quorum has saved the
 // current record. So quorums of two successive records share a voter. A new master gives the record the
 // number of its own term. The node table ([Config]) only says which voters the master should add; see
-// reconfigure.go.
+// record_reconfigure.go.
 //
 // A vote or a renewal asks for a promise. For L(1+ρ) after its receipt the voter answers no other node and
 // accepts no other node's record. A promise to a candidate ends when a master of the same or a higher term
 // appears.
 //
-// A master may act until L(1−ρ) after it sent the newest renewal that a quorum has answered; lease.go has
+// A master may act until L(1−ρ) after it sent the newest renewal that a quorum has answered; master_lease.go has
 // the arithmetic. The lease of a master that is a quorum by itself does not end. The master sends the
 // next renewal L/5 after one that is answered, or L/20 after one that is not (see [AnsweredInterval]). They also contain
 // the vice and the progress of the master's init.
 //
 // The register replicates one [Value], the cluster state. Only a master writes it, and every later master has what a quorum
-// has saved (register.go). The election reads two parts of it. A pause is a long promise to one node (pause.go). In-sync sets
-// limit the candidates to the nodes that have every acknowledged write (insync.go).
+// has saved (register.go). The election reads two parts of it. A pause is a long promise to one node (register_pause.go). In-sync sets
+// limit the candidates to the nodes that have every acknowledged write (register_insync.go).
 //
-// What outlasts a lease ends when its voter is retired, on some [Evidence] (retirement.go). A node that cannot save or stop asks
+// What outlasts a lease ends when its voter is retired, on some [Evidence] (fence_retirement.go). A node that cannot save or stop asks
 // for that ([Resignation]). The machine decides every power-off ([Machine.Attempt]), and its owner performs it. After a boot, a node
-// asks the others whether it was retired before it votes (inquiry.go).
+// asks the others whether it was retired before it votes (record_inquiry.go).
 //
 // With [Config.Available], one of two nodes also retires a silent one when ARP probes find nobody with the master's addresses
 // (vacancy.go). That evidence can be false, so this setting gives up the first guarantee below.
@@ -52,8 +66,8 @@
 // such as "rule 6" refers to the tables of docs/internals/fencing.md.
 //
 // A cluster begins with one voter, the first eligible voter of the node table. It founds the cluster when
-// all listed nodes have answered that they know none. An operator can also found it (founding.go). Nodes of
-// release 1 use the node table instead of a record until all nodes are upgraded (upgrade.go).
+// all listed nodes have answered that they know none. An operator can also found it (record_founding.go). Nodes of
+// release 1 use the node table instead of a record until all nodes are upgraded (record_upgrade.go).
 //
 // # Guarantees
 //
@@ -88,7 +102,7 @@
 //
 // # Errors
 //
-// [Result.Err] rejects a request with one of the errors in errors.go. Invalid messages are not errors. They
+// [Result.Err] rejects a request with one of the errors in api_errors.go. Invalid messages are not errors. They
 // are counted ([View.Dropped]) and sometimes logged.
 //
 // # Testing

@@ -53,7 +53,7 @@ func TestForeignWritesAreFound(t *testing.T) {
 		"func f() { m.pausing.boot = m.powerOff.attempt.ID }":        0,
 		"func f() { m.vacancy.start(m.now) }":                        0,
 	} {
-		if got := foreignWrites(t, "pause.go", "package election\n"+text); len(got) != want {
+		if got := foreignWrites(t, "register_pause.go", "package election\n"+text); len(got) != want {
 			t.Errorf("%s: got %q, want %d", text, got, want)
 		}
 	}

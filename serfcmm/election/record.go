@@ -57,10 +57,10 @@ type Voter struct {
 }
 
 // Record lists the voters. Only a master changes it, by one vote at a time, so that quorums of two records
-// in use always share a voter (reconfigure.go).
+// in use always share a voter (record_reconfigure.go).
 //
 // Version 0 is the node table of release 1, with one vote for each listed voter. It is replaced when no
-// node of that release is left (upgrade.go).
+// node of that release is left (record_upgrade.go).
 type Record struct {
 	RecordNumber
 

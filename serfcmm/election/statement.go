@@ -264,7 +264,7 @@ func (m *Machine) takeVotes(gone []Identity) error {
 }
 
 // foundAnew founds the cluster again after an operator has confirmed that no other node is or becomes master. The term leaps above
-// those that the silent nodes may have reached (leap.go).
+// those that the silent nodes may have reached (record_founding.go).
 func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 	switch {
 	case m.isMaster():

@@ -12,7 +12,7 @@ import (
 //
 // A new field needs a new tag. Older nodes ignore it, so their behavior must be safe without it. Otherwise
 // it needs a new version: nodes then send the newest version that the receiver reads, and use the field
-// when all nodes read it (serfcmm/election/upgrade.go).
+// when all nodes read it (serfcmm/election/record_upgrade.go).
 const (
 	tagVoter     = 1  // 8 bytes
 	tagCluster   = 2  // 8 bytes

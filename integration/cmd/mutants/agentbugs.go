@@ -24,7 +24,7 @@ func fencingBugs() []mutant {
 			"the link of a pair is cut and the master's board fails: the vice takes over beside the running master",
 		},
 		{
-			"fencing-by-a-worse-vice", "poweroff.go", "|| !m.servesAsWell()", "|| !m.servesAsWell() && !BUG",
+			"fencing-by-a-worse-vice", "fence_poweroff.go", "|| !m.servesAsWell()", "|| !m.servesAsWell() && !BUG",
 			"the link of a pair is cut: a vice whose service is dead powers off the serving master",
 		},
 		{
@@ -39,11 +39,11 @@ func pauseBugs() []mutant {
 	return []mutant{
 		{
 			"pause-ignored-by-the-recovery", levelsDir + "recovery.go",
-			"!m.state.Qualified || m.state.IsPaused ||", "!m.state.Qualified || m.state.IsPaused && !BUG ||",
+			"unless(m.state.IsPaused, rulePause)", "unless(m.state.IsPaused && !BUG, rulePause)",
 			"a service fails in a pause: it is restarted while the operator works on it",
 		},
 		{
-			"pause-ignores-its-length", "pause.go", "if left = min(left, pause.Length,",
+			"pause-ignores-its-length", "register_pause.go", "if left = min(left, pause.Length,",
 			"if BUG {\npause.Length = MaxPause\n}\nif left = min(left, pause.Length,",
 			"the master dies after a pause of 30 s should have ended: no node takes over for a day",
 		},
@@ -92,7 +92,7 @@ func otherBugs() []mutant {
 			"a locked node reboots: it is unlocked, and takes a role in the middle of its maintenance",
 		},
 		{
-			"recovery-interruption-never-ends", levelsDir + "recovery_window.go",
+			"recovery-interruption-never-ends", levelsDir + "recovery_interruption.go",
 			"recovery.Interruption.IsActive = ev.Active", "recovery.Interruption.IsActive = ev.Active || BUG",
 			"a service breaks on the master at any time after cssc service restart: the role never moves to a healthy node",
 		},

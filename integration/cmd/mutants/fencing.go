@@ -7,7 +7,7 @@ const (
 )
 
 func rights() []mutant {
-	const file = "fenceright.go"
+	const file = "fence_right.go"
 
 	return []mutant{
 		{
@@ -36,7 +36,7 @@ func rights() []mutant {
 			"a successor that lacks a committed write gets the right",
 		},
 		{
-			"two-node-voters-change-early", "reconfigure.go", `if isResized && m.successor().Node != "" {`, "if false {",
+			"two-node-voters-change-early", "record_reconfigure.go", `if isResized && m.successor().Node != "" {`, "if false {",
 			"the master removes a voter that may still take over",
 		},
 		{
@@ -51,7 +51,7 @@ func rights() []mutant {
 }
 
 func powerOffs() []mutant {
-	const file = "poweroff.go"
+	const file = "fence_poweroff.go"
 
 	return []mutant{
 		{
@@ -63,23 +63,23 @@ func powerOffs() []mutant {
 			"the confirmation of a canceled attempt counts",
 		},
 		{
-			"two-node-right-has-no-end", "successor.go", "r.answeredAt.Add(m.config.masterLease(renewal.Window))", "r.answeredAt.Add(longestLease)",
+			"two-node-right-has-no-end", "fence_successor.go", "r.answeredAt.Add(m.config.masterLease(renewal.Window))", "r.answeredAt.Add(longestLease)",
 			"a node takes over with the data of long ago",
 		},
 		{
-			"two-node-late-renewal-extends", "successor.go", "renewal.Extends >= r.answer &&", "renewal.Extends != 0 &&",
+			"two-node-late-renewal-extends", "fence_successor.go", "renewal.Extends >= r.answer &&", "renewal.Extends != 0 &&",
 			"a late renewal revives a right that has ended",
 		},
 		{
-			"two-node-withdrawal-ignored", "successor.go", `m.endRight("the master has withdrawn it")`, "",
+			"two-node-withdrawal-ignored", "fence_successor.go", `m.endRight("the master has withdrawn it")`, "",
 			"the successor answers a withdrawal and keeps its right",
 		},
 		{
-			"two-node-vote-keeps-right", "voter.go", `m.endRight("it has voted for " + string(message.From))`, "",
+			"two-node-vote-keeps-right", "vote_voter.go", `m.endRight("it has voted for " + string(message.From))`, "",
 			"the next master does not know of the right",
 		},
 		{
-			"two-node-vote-during-attempt", "voter.go", "case m.isAttempting():", "case false:",
+			"two-node-vote-during-attempt", "vote_voter.go", "case m.isAttempting():", "case false:",
 			"the power-off hits the master that its sender has just elected",
 		},
 		{
@@ -87,7 +87,7 @@ func powerOffs() []mutant {
 			"a restarted successor powers off a master that it has promised to wait for",
 		},
 		{
-			"two-node-never-fences", "retirement.go", "m.maintainPowerOff()", "",
+			"two-node-never-fences", "fence_retirement.go", "m.maintainPowerOff()", "",
 			"two nodes do not fail over",
 		},
 	}

@@ -18,11 +18,11 @@ func holders() []mutant {
 			"a node starts again under the entry of a term that it has released",
 		},
 		{
-			"holder-release-of-any-term", "retirement.go", "r.voter.is(voter) && r.term >= term {", "r.voter.is(voter) {",
+			"holder-release-of-any-term", "fence_retirement.go", "r.voter.is(voter) && r.term >= term {", "r.voter.is(voter) {",
 			"the evidence for an earlier term counts",
 		},
 		{
-			"holder-refusal-is-a-vote", "retirement.go", "case message.grantsVote() &&", "case message.Kind == KindVoteReply &&",
+			"holder-refusal-is-a-vote", "fence_retirement.go", "case message.grantsVote() &&", "case message.Kind == KindVoteReply &&",
 			"a holder that refuses its vote, because it still serves, counts as stopped",
 		},
 		{
@@ -30,7 +30,7 @@ func holders() []mutant {
 			"the answer that a stop hangs counts as a proof",
 		},
 		{
-			"holder-power-off-at-once", "poweroff.go", "at: m.since.Add(m.config.Lease)", "at: m.since",
+			"holder-power-off-at-once", "fence_poweroff.go", "at: m.since.Add(m.config.Lease)", "at: m.since",
 			"a holder loses its power before it had the time to report its stop",
 		},
 		{
@@ -38,7 +38,7 @@ func holders() []mutant {
 			"the guard feeds once more after the lease, and the next master starts before the reset",
 		},
 		{
-			"holder-no-watchdog-is-zero", "retirement.go", "if s.Watchdog <= 0 ||", "if s.Watchdog < 0 ||",
+			"holder-no-watchdog-is-zero", "fence_retirement.go", "if s.Watchdog <= 0 ||", "if s.Watchdog < 0 ||",
 			"a holder without a watchdog counts as reset at once",
 		},
 		{
@@ -50,7 +50,7 @@ func holders() []mutant {
 			"a founder waits only for the holder that it remembers, and another node has replaced that one",
 		},
 		{
-			"holder-reset-declares-all-off", "reset.go", "bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent",
+			"holder-reset-declares-all-off", "statement_reset.go", "bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent",
 			"bool { return true }, func(id NodeID) { silent",
 			"cssc voter reset counts a node that answers as off",
 		},

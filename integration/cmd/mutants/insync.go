@@ -2,11 +2,11 @@ package main
 
 // inSyncSets returns the bugs of the in-sync sets.
 func inSyncSets() []mutant {
-	const file = "insync.go"
+	const file = "register_insync.go"
 
 	return []mutant{
 		{
-			"insync-any-candidate", "candidate.go", "case !m.isPromotable():", "case false:",
+			"insync-any-candidate", "vote_candidate.go", "case !m.isPromotable():", "case false:",
 			"a node without the newest writes is elected",
 		},
 		{
@@ -36,11 +36,11 @@ func inSyncSets() []mutant {
 			"the service continues alone before a quorum has saved the removal",
 		},
 		{
-			"insync-handover-to-any-node", "release.go", "m.promotableTarget(to)", "to",
+			"insync-handover-to-any-node", "master_release.go", "m.promotableTarget(to)", "to",
 			"the members wait for a successor that cannot be elected",
 		},
 		{
-			"insync-ignores-reports", "inquiry.go", " || !m.isPromotable() ||", " ||",
+			"insync-ignores-reports", "record_inquiry.go", " || !m.isPromotable() ||", " ||",
 			"the only member left has missed its addition, and never becomes a candidate",
 		},
 		{

@@ -10,11 +10,11 @@ func records() []mutant {
 			"half of the votes counts as a quorum, which allows two masters",
 		},
 		{
-			"older-record-renewed", "voter.go", "case m.isOlder(message):\n\t\tm.reply(message, KindPromise, RefusalRecord, Endless)\n\n\t\treturn\n", "",
+			"older-record-renewed", "vote_voter.go", "case m.isOlder(message):\n\t\tm.reply(message, KindPromise, RefusalRecord, Endless)\n\n\t\treturn\n", "",
 			"a voter answers a master with a replaced record",
 		},
 		{
-			"older-record-elected", "voter.go", "case m.isOlder(message):\n\t\treturn RefusalRecord, 0\n", "",
+			"older-record-elected", "vote_voter.go", "case m.isOlder(message):\n\t\treturn RefusalRecord, 0\n", "",
 			"a voter votes for a candidate with a replaced record, which too few votes then elect",
 		},
 		{
@@ -30,7 +30,7 @@ func records() []mutant {
 			"a master that loses its state file and then the state of its boot leaves its services running",
 		},
 		{
-			"campaign-with-older-record", "candidate.go", "m.abandonBallot(string(message.From) + \" has a newer record of the voters\")\n", "",
+			"campaign-with-older-record", "vote_candidate.go", "m.abandonBallot(string(message.From) + \" has a newer record of the voters\")\n", "",
 			"a candidate continues with votes for an older record",
 		},
 		{
@@ -42,23 +42,23 @@ func records() []mutant {
 			"two successive masters each change one record, and the results share no voter",
 		},
 		{
-			"change-before-stored", "reconfigure.go", "return m.isQuorum(m.sumVotes(m.hasStored)) && ", "return ",
+			"change-before-stored", "record_reconfigure.go", "return m.isQuorum(m.sumVotes(m.hasStored)) && ", "return ",
 			"the record changes again before a quorum has stored the last change",
 		},
 		{
-			"change-before-saved", "reconfigure.go", "m.isRecordSaved() && !m.hasDraft()", "!m.hasDraft()",
+			"change-before-saved", "record_reconfigure.go", "m.isRecordSaved() && !m.hasDraft()", "!m.hasDraft()",
 			"the master changes a record that it could not write",
 		},
 		{
-			"answer-for-older-record-counts", "reconfigure.go", "m.answers[id].stored == m.state.Record.RecordNumber", "m.answers[id].stored.Term == m.state.Record.Term",
+			"answer-for-older-record-counts", "record_reconfigure.go", "m.answers[id].stored == m.state.Record.RecordNumber", "m.answers[id].stored.Term == m.state.Record.Term",
 			"an answer for an earlier record counts for the present one",
 		},
 		{
-			"all-votes-in-one-step", "reconfigure.go", "if j == i {\n\t\t\tw.Votes += by\n\t\t}", "if by > 0 && w.answers && w.Votes == 0 || j == i {\n\t\t\tw.Votes += by\n\t\t}",
+			"all-votes-in-one-step", "record_reconfigure.go", "if j == i {\n\t\t\tw.Votes += by\n\t\t}", "if by > 0 && w.answers && w.Votes == 0 || j == i {\n\t\t\tw.Votes += by\n\t\t}",
 			"one voter becomes three in one step, so quorums of both records need not overlap",
 		},
 		{
-			"change-loses-quorum", "reconfigure.go", "next := withVotes(wishes, i, by); answersAreQuorum(next, wishes)", "next := withVotes(wishes, i, by); len(next) > 0",
+			"change-loses-quorum", "record_reconfigure.go", "next := withVotes(wishes, i, by); answersAreQuorum(next, wishes)", "next := withVotes(wishes, i, by); len(next) > 0",
 			"a master removes a vote and loses its quorum",
 		},
 		{
@@ -66,7 +66,7 @@ func records() []mutant {
 			"a lease depends on promises of removed voters",
 		},
 		{
-			"leave-loses-quorum", "reconfigure.go", "m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored))", "true",
+			"leave-loses-quorum", "record_reconfigure.go", "m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored))", "true",
 			"a node leaves in order, and the others cannot elect a master",
 		},
 	}
@@ -74,7 +74,7 @@ func records() []mutant {
 
 // identities returns bugs in the rules for lost and replaced state files.
 func identities() []mutant {
-	const file = "follower.go"
+	const file = "vote_follower.go"
 
 	return []mutant{
 		{
@@ -94,7 +94,7 @@ func identities() []mutant {
 			"nodes promise support to the master of another cluster",
 		},
 		{
-			"invalid-record-stored", "voter.go", " && m.hasValidRecord()", "",
+			"invalid-record-stored", "vote_voter.go", " && m.hasValidRecord()", "",
 			"an invalid record of the voters is stored",
 		},
 	}
@@ -102,7 +102,7 @@ func identities() []mutant {
 
 // foundings returns bugs in the rules that found a cluster.
 func foundings() []mutant {
-	const file = "founding.go"
+	const file = "record_founding.go"
 
 	return []mutant{
 		{
@@ -122,7 +122,7 @@ func foundings() []mutant {
 			"a node with a new disk founds a second cluster beside a master that its table lists without a vote",
 		},
 		{
-			"late-report-hides-a-term", "follower.go", "max(p.term, message.Term)", "message.Term",
+			"late-report-hides-a-term", "vote_follower.go", "max(p.term, message.Term)", "message.Term",
 			"a late report lets a node with a new disk found a second cluster",
 		},
 		{
@@ -151,7 +151,7 @@ func foundings() []mutant {
 
 // upgrades returns bugs in the rules that replace the node table of release 1 by the record.
 func upgrades() []mutant {
-	const file = "upgrade.go"
+	const file = "record_upgrade.go"
 
 	return []mutant{
 		{
@@ -175,7 +175,7 @@ func upgrades() []mutant {
 			"a node that has lost its promises votes by the first record",
 		},
 		{
-			"release-1-answered", "follower.go", "if m.state.Record.Version > 0 {", "if false {",
+			"release-1-answered", "vote_follower.go", "if m.state.Record.Version > 0 {", "if false {",
 			"a node with a record votes for one that counts by the table",
 		},
 		{

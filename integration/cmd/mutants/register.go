@@ -3,33 +3,33 @@ package main
 func saves() []mutant {
 	return []mutant{
 		{
-			"save-vote-not-held", "saving.go", "return m.isVoteSaved() && m.isPromiseSaved()\n\t}", "return true\n\t}",
+			"save-vote-not-held", "machine_saving.go", "return m.isVoteSaved() && m.isPromiseSaved()\n\t}", "return true\n\t}",
 			"a vote leaves before it is on disk",
 		},
 		{
-			"save-promise-not-held", "saving.go", "if !m.isPromiseSaved() {\n\t\treturn\n\t}", "",
+			"save-promise-not-held", "machine_saving.go", "if !m.isPromiseSaved() {\n\t\treturn\n\t}", "",
 			"a promise leaves before it is on disk",
 		},
 		{
-			"save-in-progress-ignored", "saving.go", " && (m.writing == nil || passes(m.writing))", "",
+			"save-in-progress-ignored", "machine_saving.go", " && (m.writing == nil || passes(m.writing))", "",
 			"a save in progress replaces the promise on which an answer relies",
 		},
 		{
-			"save-failure-keeps-old-state", "saving.go", "m.saved.keepCommonPromise(m.writing)", "",
+			"save-failure-keeps-old-state", "machine_saving.go", "m.saved.keepCommonPromise(m.writing)", "",
 			"a failed save has shortened the promise on disk",
 		},
 		{
-			"save-own-vote-counted-early", "saving.go",
+			"save-own-vote-counted-early", "machine_saving.go",
 			"return m.isVoteSaved() && m.isPromiseSaved() && m.survives", "return m.survives",
 			"the end of an earlier save starts the ballot",
 		},
 		{
-			"save-delays-renewal", "saving.go",
+			"save-delays-renewal", "machine_saving.go",
 			"case message.Kind == KindRenew, message", "case message.Kind == KindRenew:\n\t\treturn m.writing == nil\n\tcase message",
 			"a slow disk of the master costs its lease",
 		},
 		{
-			"save-delays-promise", "saving.go", "if !m.isPromiseSaved() {", "if !m.isPromiseSaved() || m.writing != nil {",
+			"save-delays-promise", "machine_saving.go", "if !m.isPromiseSaved() {", "if !m.isPromiseSaved() || m.writing != nil {",
 			"slow disks of the voters cost the lease",
 		},
 		{
@@ -38,7 +38,7 @@ func saves() []mutant {
 			"the master counts a record and a value that a voter has not saved",
 		},
 		{
-			"save-of-candidate-not-awaited", "prevote.go", "m.awaitSaveOf(message.sender())", "",
+			"save-of-candidate-not-awaited", "vote_prevote.go", "m.awaitSaveOf(message.sender())", "",
 			"with slow disks, a candidate without a vote splits the votes again and again",
 		},
 		{
@@ -55,7 +55,7 @@ func saves() []mutant {
 func values() []mutant {
 	return []mutant{
 		{
-			"value-vote-for-older", "voter.go", "case message.Stamp.Compare(m.state.Value.Stamp) < 0:", "case false:",
+			"value-vote-for-older", "vote_voter.go", "case message.Stamp.Compare(m.state.Value.Stamp) < 0:", "case false:",
 			"a new master lacks a committed write",
 		},
 		{
@@ -92,7 +92,7 @@ func values() []mutant {
 			"a master has a value that is not on its disk",
 		},
 		{
-			"value-not-awaited-by-record", "reconfigure.go", " && m.isQuorum(m.sumVotes(m.hasValue))", "",
+			"value-not-awaited-by-record", "record_reconfigure.go", " && m.isQuorum(m.sumVotes(m.hasValue))", "",
 			"the voters that have a committed write are removed",
 		},
 		{
@@ -121,19 +121,19 @@ func caretakers() []mutant {
 			"a node that is not qualified starts the services",
 		},
 		{
-			"caretaker-refused", "voter.go", " && !message.Caretaker:", ":",
+			"caretaker-refused", "vote_voter.go", " && !message.Caretaker:", ":",
 			"nothing can be repaired while no node is qualified",
 		},
 		{
-			"caretaker-stays", "caretaker.go", " || m.now >= m.caretakerEnd()", " || m.now >= m.ceaseAt()",
+			"caretaker-stays", "register_caretaker.go", " || m.now >= m.caretakerEnd()", " || m.now >= m.ceaseAt()",
 			"a command that hangs keeps the cluster without a master",
 		},
 		{
-			"caretaker-followed-as-master", "voter.go", "case message.Caretaker:", "case false:",
+			"caretaker-followed-as-master", "vote_voter.go", "case message.Caretaker:", "case false:",
 			"the other nodes wait for the services of a caretaker",
 		},
 		{
-			"caretaker-goes-first", "caretaker.go", "m.config.Lease/2+time.Duration", "time.Duration",
+			"caretaker-goes-first", "register_caretaker.go", "m.config.Lease/2+time.Duration", "time.Duration",
 			"a command delays a takeover",
 		},
 		{

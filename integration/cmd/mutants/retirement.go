@@ -4,15 +4,15 @@ const rejectionFile = "../../internal/decide/absence/rejection.go"
 
 // inquiries returns the bugs of the inquiry.
 func inquiries() []mutant {
-	const file = "inquiry.go"
+	const file = "record_inquiry.go"
 
 	return []mutant{
 		{
-			"inquiry-voter-does-not-wait", "voter.go", "m.hasOtherVoters() && m.inquiryEnd() != 0 && !isEarly", "isEarly && false",
+			"inquiry-voter-does-not-wait", "vote_voter.go", "m.hasOtherVoters() && m.inquiryEnd() != 0 && !isEarly", "isEarly && false",
 			"a fenced voter returns and votes before a member has answered",
 		},
 		{
-			"inquiry-candidate-does-not-wait", "candidate.go", "m.lettingGoUntil, m.inquiryEnd())", "m.lettingGoUntil)",
+			"inquiry-candidate-does-not-wait", "vote_candidate.go", "m.lettingGoUntil, m.inquiryEnd())", "m.lettingGoUntil)",
 			"a fenced voter returns and stands before a member has answered",
 		},
 		{
@@ -29,7 +29,7 @@ func inquiries() []mutant {
 			"a fenced voter does not save what a member has answered",
 		},
 		{
-			"inquiry-replaced-node-votes", "voter.go", ` || m.state.ReplacedBy != "":`, ":",
+			"inquiry-replaced-node-votes", "vote_voter.go", ` || m.state.ReplacedBy != "":`, ":",
 			"nodes of a replaced cluster elect a second master",
 		},
 		{
@@ -37,7 +37,7 @@ func inquiries() []mutant {
 			"the pause of a replaced cluster prevents the merge",
 		},
 		{
-			"inquiry-replaced-node-stands", "candidate.go", `case m.state.ReplacedBy != "":`, "case false:",
+			"inquiry-replaced-node-stands", "vote_candidate.go", `case m.state.ReplacedBy != "":`, "case false:",
 			"a node of a replaced cluster is elected",
 		},
 		{
@@ -55,11 +55,11 @@ func inquiries() []mutant {
 func rejections() []mutant {
 	return []mutant{
 		{
-			"inquiry-rejection-not-saved", "inquiry.go", "m.storeRecord(told, Identity{})", "",
+			"inquiry-rejection-not-saved", "record_inquiry.go", "m.storeRecord(told, Identity{})", "",
 			"a removed sole voter elects itself after its next boot",
 		},
 		{
-			"inquiry-rejected-master-stays", "inquiry.go",
+			"inquiry-rejected-master-stays", "record_inquiry.go",
 			`m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")`,
 			"",
 			"a removed sole voter stays master beside the members",
@@ -73,7 +73,7 @@ func rejections() []mutant {
 			"removed voters elect a master while the member with the new keys reboots",
 		},
 		{
-			"inquiry-rejected-node-votes", "voter.go", `if m.rejecter() != "" {`, "if false {",
+			"inquiry-rejected-node-votes", "vote_voter.go", `if m.rejecter() != "" {`, "if false {",
 			"a removed sole voter elects another removed node",
 		},
 		{
@@ -85,7 +85,7 @@ func rejections() []mutant {
 
 // resignations returns the bugs of a resignation.
 func resignations() []mutant {
-	const file = "resignation.go"
+	const file = "fence_resignation.go"
 
 	return []mutant{
 		{
@@ -113,11 +113,11 @@ func resignations() []mutant {
 			"each of two nodes retires the other",
 		},
 		{
-			"resign-outlasts-a-vote", "voter.go", "m.askedAfter = m.round", "",
+			"resign-outlasts-a-vote", "vote_voter.go", "m.askedAfter = m.round", "",
 			"a late resignation retires a node that has been elected since",
 		},
 		{
-			"resign-outlasts-a-mastership", "release.go", "m.released, m.askedAfter = m.lease.Term, m.round", "m.released = m.lease.Term",
+			"resign-outlasts-a-mastership", "master_release.go", "m.released, m.askedAfter = m.lease.Term, m.round", "m.released = m.lease.Term",
 			"a late resignation retires a node that has got the right since",
 		},
 		{
@@ -147,7 +147,7 @@ func resignations() []mutant {
 			"the voters stay paused, and nobody powers off the master that has given its pause up",
 		},
 		{
-			"stuck-fenced-by-all", "poweroff.go", "time.Duration(m.rank()) * m.config.Lease", "0",
+			"stuck-fenced-by-all", "fence_poweroff.go", "time.Duration(m.rank()) * m.config.Lease", "0",
 			"all nodes power off the stuck one, and none of them votes meanwhile",
 		},
 	}
@@ -155,7 +155,7 @@ func resignations() []mutant {
 
 // retirements returns the bugs of the evidence, and of what follows from it.
 func retirements() []mutant {
-	const file = "retirement.go"
+	const file = "fence_retirement.go"
 
 	return []mutant{
 		{
@@ -187,7 +187,7 @@ func retirements() []mutant {
 			"the evidence for a new installation counts for the machine that it has replaced",
 		},
 		{
-			"retired-despite-renewal", "voter.go", "m.refute(message)", "",
+			"retired-despite-renewal", "vote_voter.go", "m.refute(message)", "",
 			"a master that renews its lease still counts as retired",
 		},
 		{
@@ -203,15 +203,15 @@ func retirements() []mutant {
 			"a master starts before the reset of the last one",
 		},
 		{
-			"waiver-keeps-the-lease", "pause.go", "if err := m.shortenLease(); err != nil {", "if err := error(nil); err != nil {",
+			"waiver-keeps-the-lease", "register_pause.go", "if err := m.shortenLease(); err != nil {", "if err := error(nil); err != nil {",
 			"a master keeps the long lease of a pause that it has given up",
 		},
 		{
-			"waiver-by-a-voter", "pause.go", "if !m.hasOwnPause() {", "if !m.IsPaused() {",
+			"waiver-by-a-voter", "register_pause.go", "if !m.hasOwnPause() {", "if !m.IsPaused() {",
 			"a voter frees itself from the pause of another node",
 		},
 		{
-			"pause-keeps-lease-for-a-draft", "pause.go", "next.voters != nil || ", "",
+			"pause-keeps-lease-for-a-draft", "register_pause.go", "next.voters != nil || ", "",
 			"the lease gets long again while other voters wait for their save",
 		},
 	}
@@ -219,7 +219,7 @@ func retirements() []mutant {
 
 // targets returns the bugs of the choice of a power-off.
 func targets() []mutant {
-	const file = "poweroff.go"
+	const file = "fence_poweroff.go"
 
 	return []mutant{
 		{
@@ -247,7 +247,7 @@ func targets() []mutant {
 			"a sound machine is powered off for the one that it has replaced",
 		},
 		{
-			"fence-no-right-in-back-off", "fenceright.go", "(r.Qualified || r.InBackoff)", "r.Qualified",
+			"fence-no-right-in-back-off", "fence_right.go", "(r.Qualified || r.InBackoff)", "r.Qualified",
 			"one failed promote leaves two nodes without a failover",
 		},
 	}
@@ -281,11 +281,11 @@ func statements() []mutant {
 			"a new installation takes over without the cluster state of the witness",
 		},
 		{
-			"statement-trusts-a-sole-voter", "insync.go", "&& m.mayTakeOver()", "&& (!m.hasOtherVoters() || m.mayTakeOver())",
+			"statement-trusts-a-sole-voter", "register_insync.go", "&& m.mayTakeOver()", "&& (!m.hasOtherVoters() || m.mayTakeOver())",
 			"a sole voter that was declared off is promoted without the writes made meanwhile",
 		},
 		{
-			"statement-counts-a-resigned-voter", "missing.go", " && m.resignationOf(id) != ResignsUnsaved", "",
+			"statement-counts-a-resigned-voter", "statement_missing.go", " && m.resignationOf(id) != ResignsUnsaved", "",
 			"a statement is refused as not needed, although no election can succeed",
 		},
 		{
@@ -297,11 +297,11 @@ func statements() []mutant {
 			"a wiped master with the only good copy cannot be promoted",
 		},
 		{
-			"statement-without-value", "insync.go", "!hasVotes && m.foundsWithoutValue(gone)", "false",
+			"statement-without-value", "register_insync.go", "!hasVotes && m.foundsWithoutValue(gone)", "false",
 			"a node without a cluster state takes over with an unnoticed loss",
 		},
 		{
-			"statement-needless-record", "inquiry.go", "return m.now < m.catchUpUntil ||", "return !m.hasRecord() ||",
+			"statement-needless-record", "record_inquiry.go", "return m.now < m.catchUpUntil ||", "return !m.hasRecord() ||",
 			"a node that has forgotten its promises takes a record by itself",
 		},
 	}

@@ -27,7 +27,7 @@ func mutants() []mutant {
 }
 
 func arithmetic() []mutant {
-	const file = "lease.go"
+	const file = "master_lease.go"
 
 	return []mutant{
 		{
@@ -50,7 +50,7 @@ func arithmetic() []mutant {
 }
 
 func votes() []mutant {
-	const file = "voter.go"
+	const file = "vote_voter.go"
 
 	return []mutant{
 		{
@@ -103,7 +103,7 @@ func votes() []mutant {
 			"a candidate votes for another and counts the votes for itself",
 		},
 		{
-			"pre-vote-raises-term", "prevote.go", "m.reservePreVote(message)\n",
+			"pre-vote-raises-term", "vote_prevote.go", "m.reservePreVote(message)\n",
 			"m.reservePreVote(message)\n\t\tm.state.Term, m.state.Vote, m.dirty = message.Term, Identity{}, true\n",
 			"a pre-vote raises terms, and a voter forgets its vote",
 		},
@@ -111,7 +111,7 @@ func votes() []mutant {
 }
 
 func promises() []mutant {
-	const file = "voter.go"
+	const file = "vote_voter.go"
 
 	return []mutant{
 		{
@@ -154,7 +154,7 @@ func promises() []mutant {
 }
 
 func releases() []mutant {
-	const file = "voter.go"
+	const file = "vote_voter.go"
 
 	return []mutant{
 		{
@@ -166,11 +166,11 @@ func releases() []mutant {
 			"a late renewal ends the long promise early at a voter that has restarted",
 		},
 		{
-			"elected-before-saved", "compat.go", "return m.isAlone() //", "return true //",
+			"elected-before-saved", "machine_compat.go", "return m.isAlone() //", "return true //",
 			"for an owner that saves before it acts, its own votes elect a candidate in the step in which the state file cannot be written",
 		},
 		{
-			"late-report-allows-founding", "follower.go", "if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {", "if message.Round > 0 {",
+			"late-report-allows-founding", "vote_follower.go", "if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {", "if message.Round > 0 {",
 			"a report from before the replacement of a disk lets the node found a second cluster",
 		},
 		{
@@ -201,7 +201,7 @@ func restarts() []mutant {
 			"a restarted voter counts its promise from before the time at which it may have made it",
 		},
 		{
-			"saved-after-sending", "saving.go", "\tcase m.maySend(message):", "\tcase true:",
+			"saved-after-sending", "machine_saving.go", "\tcase m.maySend(message):", "\tcase true:",
 			"messages leave before the state is saved",
 		},
 		{
@@ -217,11 +217,11 @@ func restarts() []mutant {
 			"an agent that died between the writes of record and lease continues without an end, also after another election",
 		},
 		{
-			"released-after-restart-while-serving", "founding.go", "if m.isMaster() || m.serving || m.phase() == PhaseCampaigning {", "if m.isMaster() || m.phase() == PhaseCampaigning {",
+			"released-after-restart-while-serving", "record_founding.go", "if m.isMaster() || m.serving || m.phase() == PhaseCampaigning {", "if m.isMaster() || m.phase() == PhaseCampaigning {",
 			"a restarted node releases its term while its members run",
 		},
 		{
-			"released-while-campaigning", "founding.go", "if m.isMaster() || m.serving || m.phase() == PhaseCampaigning {", "if m.isMaster() || m.serving {",
+			"released-while-campaigning", "record_founding.go", "if m.isMaster() || m.serving || m.phase() == PhaseCampaigning {", "if m.isMaster() || m.serving {",
 			"a candidate releases the term that it may win",
 		},
 	}
@@ -260,7 +260,7 @@ func leases() []mutant {
 			"members are killed too late",
 		},
 		{
-			"ceases-too-late", "timing.go", "m.lease.Until.Add(-m.schedule().ceaseMargin)", "m.lease.Until",
+			"ceases-too-late", "master_timing.go", "m.lease.Until.Add(-m.schedule().ceaseMargin)", "m.lease.Until",
 			"nothing is demoted or killed before the end of the lease",
 		},
 		{
@@ -272,12 +272,12 @@ func leases() []mutant {
 			"a ceasing master continues while its demote runs",
 		},
 		{
-			"released-while-serving", "release.go",
+			"released-while-serving", "master_release.go",
 			"case m.serving:\n\t\treturn requestError(\"release the mastership\", ErrServing, \"its demote must end first\")\n", "",
 			"a role is released while its members run",
 		},
 		{
-			"record-changes-during-restart", "reconfigure.go", " || m.now < m.restartUntil", "",
+			"record-changes-during-restart", "record_reconfigure.go", " || m.now < m.restartUntil", "",
 			"a new voter without a promise ends the lease while the agent restarts",
 		},
 		{
@@ -288,7 +288,7 @@ func leases() []mutant {
 }
 
 func vices() []mutant {
-	const file = "vice.go"
+	const file = "master_vice.go"
 
 	return []mutant{
 		{
@@ -312,14 +312,14 @@ func vices() []mutant {
 			"the first node that is up is named vice instead of the first one of the table",
 		},
 		{
-			"spare-too-early", "follower.go", "m.vice == \"\" && m.now < m.viceDeadline", "false",
+			"spare-too-early", "vote_follower.go", "m.vice == \"\" && m.now < m.viceDeadline", "false",
 			"a node starts as a spare just before it is named vice",
 		},
 	}
 }
 
 func viceLeases() []mutant {
-	const file = "vicelease.go"
+	const file = "master_vicelease.go"
 
 	return []mutant{
 		{
@@ -354,7 +354,7 @@ func viceLeases() []mutant {
 }
 
 func candidates() []mutant {
-	const file = "candidate.go"
+	const file = "vote_candidate.go"
 
 	return []mutant{
 		{

@@ -1,7 +1,7 @@
 package main
 
 func timings() []mutant {
-	const file = "timing.go"
+	const file = "master_timing.go"
 
 	return []mutant{
 		{
@@ -21,23 +21,23 @@ func timings() []mutant {
 			"an agent that restarts with a longer lease kills the services of the short one",
 		},
 		{
-			"timing-vice-bound-ignored", "vicelease.go", "promiseLength(viceLength(m.state.ViceBound))", "promiseLength(viceLength(m.config.Lease))",
+			"timing-vice-bound-ignored", "master_vicelease.go", "promiseLength(viceLength(m.state.ViceBound))", "promiseLength(viceLength(m.config.Lease))",
 			"a new master with a shorter lease does not wait for the last vice",
 		},
 		{
-			"timing-vice-bound-not-reported", "candidate.go", "m.raiseViceBound(message.ViceBound)", "",
+			"timing-vice-bound-not-reported", "vote_candidate.go", "m.raiseViceBound(message.ViceBound)", "",
 			"a new master that has missed the longer lease does not wait for the last vice",
 		},
 		{
-			"timing-vice-bound-lowered-early", "vicelease.go", "case m.now >= g.boundUntil:", "default:",
+			"timing-vice-bound-lowered-early", "master_vicelease.go", "case m.now >= g.boundUntil:", "default:",
 			"the voters forget the longer lease of a vice that still has it",
 		},
 		{
-			"timing-vice-lease-before-bound", "vicelease.go", "m.lease.From < g.boundSince", "m.lease.From < g.boundSince && false",
+			"timing-vice-lease-before-bound", "master_vicelease.go", "m.lease.From < g.boundSince", "m.lease.From < g.boundSince && false",
 			"the vice gets a longer lease of which no quorum knows",
 		},
 		{
-			"timing-no-echo", "saving.go", "m.openRenewal.echo = m.echo", "",
+			"timing-no-echo", "machine_saving.go", "m.openRenewal.echo = m.echo", "",
 			"a restarted voter keeps the long promise of a planned restart",
 		},
 	}
@@ -50,19 +50,19 @@ func takeovers() []mutant {
 			"a fenced sole voter leads as soon as it boots",
 		},
 		{
-			"takeover-leap-ignores-clock", "leap.go", "seconds < 0 || seconds >= leapSeconds", "true",
+			"takeover-leap-ignores-clock", "record_founding.go", "seconds < 0 || seconds >= leapSeconds", "true",
 			"the term falls with the second failover",
 		},
 		{
-			"takeover-tie-stays", "voter.go", "m.breakTie(message)", "",
+			"takeover-tie-stays", "vote_voter.go", "m.breakTie(message)", "",
 			"two masters of one term ignore each other for ever",
 		},
 		{
-			"takeover-newer-term-ignored", "follower.go", "m.noteNewerTerm(message)", "",
+			"takeover-newer-term-ignored", "vote_follower.go", "m.noteNewerTerm(message)", "",
 			"a master continues although a probe has shown it a newer term",
 		},
 		{
-			"takeover-despite-failed-stop", "follower.go", "m.noteStopping(message, sender)", "",
+			"takeover-despite-failed-stop", "vote_follower.go", "m.noteStopping(message, sender)", "",
 			"another node starts while the last master says that its services still run",
 		},
 	}

@@ -1,0 +1,247 @@
+package levels
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// The rules by which a member that has ended is no fault.
+const (
+	ruleOptional Rule = "optional"
+	ruleSystemd  Rule = "systemd"
+)
+
+// localFault is a fault of this node, with what the recovery needs to know about it.
+type localFault struct {
+	Fault
+
+	// unit is the unit that has failed, or that the check or the component belongs to. target is its active target, if it has one.
+	unit     string
+	target   Target
+	handicap Handicap
+	// check and timing are zero unless the fault is one of a check.
+	check  CheckView
+	timing CheckTiming
+	// isBlocking marks one of blockingFaults. awaitsOperator means that its policy wants no automatic retry.
+	isBlocking, awaitsOperator bool
+	// since is when it began, and grace how long it may last before it moves the role. A relapse has begun less than steadyTime after its end.
+	since     Instant
+	grace     time.Duration
+	isRelapse bool
+}
+
+// isAtWork reports whether a unit fails its check, but answers, uses CPU time or waits for a disk.
+func (f *localFault) isAtWork() bool { return f.unit != "" && f.check.isAtWork() }
+
+// isSilent reports whether a unit that has answered before neither answers nor works.
+func (f *localFault) isSilent() bool {
+	return f.Kind == FaultCheck && f.unit != "" && !f.isAtWork() && !f.check.isWeak()
+}
+
+// runsHereAlone reports whether the fault is one of the master, of which the vice shows nothing.
+func (m *Machine) runsHereAlone(fault *localFault) bool {
+	return fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit)
+}
+
+// isMeasuredElsewhere reports whether a standby runs the same unit or check, and so shows whether it would do better. Lost pings are not
+// measured in that way, because a path that loses some packets passes on each node at times.
+func (m *Machine) isMeasuredElsewhere(fault *localFault) bool {
+	isOfUnitOrCheck := fault.Kind == FaultCheck || fault.Kind == FaultUnit || fault.Kind == FaultStopped
+
+	return isOfUnitOrCheck && !fault.isBlocking && !m.runsHereAlone(fault) && fault.check.Kind != checkByPing && !m.mayBeLoad(fault)
+}
+
+// mayBeLoad reports whether a unit is too busy to accept its clients, or to answer them ever since it got them. A standby has none.
+// Otherwise a busy unit has another fault, such as a proxy that keeps trying a dead backend.
+func (m *Machine) mayBeLoad(fault *localFault) bool {
+	cameWithClients := fault.isRelapse || fault.since < m.state.Recovery.MasterSince.Add(busyTime)
+
+	return fault.check.Failure == CheckBusy && (fault.check.HasBacklog || cameWithClients)
+}
+
+func (m *Machine) isOfMasterAlone(target Target, unit string) bool {
+	return m.runsHereAlone(&localFault{target: target, unit: unit})
+}
+
+// isOfMaster reports whether the fault concerns the work of the master, which a standby cannot test.
+func (f *localFault) isOfMaster() bool {
+	return f.target.Group == RoleMaster.String() || f.check.Kind == checkAsClient
+}
+
+// faults returns the faults of this node for the view.
+func (m *Machine) faults() (faults []Fault) {
+	for _, fault := range m.published(m.localFaults()) {
+		faults = append(faults, fault.Fault)
+	}
+
+	return faults
+}
+
+// published returns the faults of which other nodes learn. With recover_roles_only, a failed member of a standby is only a doubt: it
+// prevents a move for a fault, but no switchover by an operator, and the vice keeps its role.
+func (m *Machine) published(faults []localFault) []localFault {
+	return slices.DeleteFunc(slices.Clone(faults), func(fault localFault) bool { return m.recoversRolesOnly(&fault) && !fault.isOfMaster() })
+}
+
+// localFaults decides whether this node is fit. A unit counts once, with its worst fault.
+func (m *Machine) localFaults() (faults []localFault) {
+	members, _ := m.memberFaults()
+	for _, fault := range slices.Concat(m.missingFaults(), members, m.nodeFaults(), m.blockingFaults(), m.checkFaults(), m.promoteFaults()) {
+		entry := cmp.Or(m.recall(hasFault, fault.Fault), &failure{At: m.now})
+		fault.since, fault.isRelapse = entry.At, entry.Count > 1
+		switch i := slices.IndexFunc(faults, func(other localFault) bool { return other.unit == fault.unit }); {
+		case i < 0 || fault.unit == "":
+			faults = append(faults, fault)
+		case fault.handicap > faults[i].handicap:
+			faults[i] = fault
+		}
+	}
+
+	return append(faults, m.startFaults(faults)...)
+}
+
+func (m *Machine) checkFaults() (faults []localFault) {
+	for _, check := range m.state.Checks {
+		if target, counts := m.checkedTarget(check.Unit); counts && check.State == CheckFailing {
+			fault := Fault{Kind: FaultCheck, Name: check.Name, Text: check.Output}
+			if check.NeverPassed {
+				fault.Text += " (it has never passed, so it moves nothing)"
+			}
+			handicap, timing := m.checkHandicap(&check, target), m.state.Config.Recovery.Checks[check.Name]
+			faults = append(faults, localFault{Fault: fault, unit: check.Unit, target: target, handicap: handicap, check: check, timing: timing})
+		}
+	}
+
+	return faults
+}
+
+// promoteFaults returns the fault of a promote that is stalled, or of one that has failed recently.
+func (m *Machine) promoteFaults() []localFault {
+	if step := m.failedStep(); step != nil {
+		fault := Fault{Kind: FaultPromote, Name: RoleMaster.String(), Text: failureText(step)}
+
+		return []localFault{{Fault: fault, target: RoleTarget(RoleMaster, step.Position.Level), handicap: handicapAllServices}}
+	}
+	isRetrying := m.state.Role == RoleMaster && !m.state.MustReleaseRole
+	backoff := m.backoff()
+	if backoff == nil || !backoff.Active && (!backoff.IsRecent || isRetrying) {
+		return nil
+	}
+	fault := localFault{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: handicapService}
+	if backoff.LastUntil != 0 { // resets weigh less than any service that does not work
+		fault.handicap = handicapHalfService - handicapMinor
+	}
+
+	return []localFault{fault}
+}
+
+// memberFaults returns the ended members that are faults, and the idle ones that are only started like faults: deferred, new, or stopped
+// where no other node runs them.
+func (m *Machine) memberFaults() (faults, idle []localFault) {
+	for _, member := range m.endedMembers() {
+		switch fault, isIdle, exemption := m.memberFault(&member); {
+		case exemption != "":
+		case isIdle:
+			idle = append(idle, fault)
+		default:
+			faults = append(faults, fault)
+		}
+	}
+
+	return faults, idle
+}
+
+// memberFault classifies an ended member. exemption is the rule by which the recovery ignores it, if there is one.
+func (m *Machine) memberFault(member *MemberView) (fault localFault, isIdle bool, exemption Rule) {
+	fault = localFault{Fault: Fault{Kind: FaultUnit, Name: member.Name(), Text: member.Reason}, unit: member.Unit, target: member.Target}
+	fault.handicap, isIdle = m.memberHandicap(member.Target, member.Unit), !member.Ended
+	if member.Component != "" {
+		fault.Kind, fault.unit, fault.handicap = FaultComponent, "", handicapService
+	} else if member.Outcome == OutcomeDone {
+		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.isStopIgnored(member.Unit)
+		fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
+	}
+	if isIdle && member.Unstarted {
+		return fault, true, ""
+	}
+	isLeftToSystemd := !isIdle && member.Outcome == OutcomeWaiting && !m.restartOf(member.Unit).HasFailed // Restart= hides no failed start
+
+	return fault, isIdle, due{}.unless(member.Optional, ruleOptional).unless(m.isOnlyReported(&fault), ruleRolesOnly).
+		unless(isLeftToSystemd, ruleSystemd).rule
+}
+
+// checkedTarget returns the active target that wants the unit of a check, and whether the check counts. The target is zero
+// for a check of the node, and for a unit that belongs to no level.
+func (m *Machine) checkedTarget(unit string) (target Target, counts bool) {
+	if m.targetByUnit[unit] == 0 {
+		return Target{}, true
+	}
+	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareSync) {
+		if m.wants(target, unit) && m.isObserved(target, unit) {
+			i := m.endedIndex(target, unit)
+
+			return target, !m.isOptional(target, unit) && (i < 0 || m.state.Ended[i].Outcome != OutcomeDone && m.state.Ended[i].Ended)
+		}
+	}
+
+	return Target{}, false
+}
+
+// notePassed lists a member that a run has left behind as failed. Otherwise the node would count as fit, and could power off a master
+// that serves. An operator who skips a member on the master has decided that the role stays.
+func (m *Machine) notePassed(p *ParticipantState) {
+	isSkippedOnMaster := p.Policy != PolicyContinue && m.state.Role == RoleMaster
+	if !p.Stop && p.isLasting() && !isSkippedOnMaster && m.wants(p.Target, p.Name) {
+		m.markFailed(p.Target, p.Name, p.Reason)
+	}
+}
+
+// doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, a unit
+// of all roles that systemd restarts, and a fault that is not published.
+func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
+	subjects := m.nodeDoubts()
+	for _, check := range m.state.Checks {
+		isInDoubt := check.State == CheckUnknown || check.State == CheckPassing && check.Failures > 0
+		if target, counts := m.checkedTarget(check.Unit); counts && isInDoubt {
+			subjects[cmp.Or(check.Unit, " "+check.Name)] = m.checkHandicap(&check, target)
+		}
+	}
+	for _, member := range m.endedMembers() {
+		isInDoubt := member.Outcome != OutcomeFailed && isOfAllRoles(member.Target)
+		if m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+			isInDoubt = member.Outcome == OutcomeFailed && member.Target.Group != RoleMaster.String()
+		}
+		if isInDoubt && !member.Optional {
+			subjects[member.Name()] = m.memberHandicap(ReadyTarget(), member.Name())
+		}
+	}
+	for i := range published {
+		delete(subjects, published[i].unit)
+	}
+	for _, handicap := range subjects {
+		sum = sum.plus(handicap)
+	}
+
+	return uint8(min(len(subjects), maxFaults)), sum
+}
+
+// recoversRolesOnly reports whether the fault is one that version 0.2 knew, and is handled as it was there.
+func (m *Machine) recoversRolesOnly(fault *localFault) bool {
+	isOfMember := fault.Kind == FaultUnit || fault.Kind == FaultComponent || fault.Kind == FaultStopped
+
+	return isOfMember && !fault.isBlocking && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+}
+
+// isOnlyReported reports whether recover_roles_only excludes the fault from the recovery.
+func (m *Machine) isOnlyReported(fault *localFault) bool {
+	return m.recoversRolesOnly(fault) && (!m.state.Role.Leads() || fault.target.Group != m.state.Role.String())
+}
+
+// MayMoveFor reports whether the settings let a failure of the unit move the master role.
+func (m *Machine) MayMoveFor(unit string) bool {
+	_, counts := m.checkedTarget(unit)
+
+	return counts && m.memberFailureAction() == FailureSwitchover
+}

@@ -1,0 +1,68 @@
+package levels
+
+import (
+	"cmp"
+	"slices"
+)
+
+// What the recovery knows of the other nodes.
+
+// has reports whether the node has the fault too. A broken resource fails in its monitor where it has run, and otherwise in its own unit.
+func (p *Peer) has(fault Fault) bool {
+	subject := func(f Fault) string { return cmp.Or(resourceOf(f.Name), f.Name) }
+
+	return slices.ContainsFunc(p.Faults, func(other Fault) bool { return other.Kind == fault.Kind && subject(other) == subject(fault) })
+}
+
+// isSuspectFor reports whether the services of the master have failed on the node, so that a restart in place is the better first try.
+func (p *Peer) isSuspectFor(fault *localFault) bool {
+	return p.Standing.GaveUp && fault.isOfMaster() || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind == FaultStart })
+}
+
+// hasFailedWith reports whether the node had the fault when it gave up the role. An earlier release does not say which it was.
+func (p *Peer) hasFailedWith(fault *localFault) bool {
+	if s := &p.Standing; s.Failed == 0 {
+		return fault.isOfMaster() && (s.GaveUp || s.Lacked != 0)
+	}
+
+	return p.Standing.Failed&fault.bits() == fault.bits()
+}
+
+// observePeers replaces the peers. The first such event also ends the replay of an earlier release, which had no recovery.
+func (m *Machine) observePeers(ev PeersObserved) {
+	recovery := cmp.Or(m.state.Recovery, &RecoveryState{})
+	before := map[NodeID]PeerState{}
+	for _, peer := range recovery.Peers {
+		before[peer.Node] = peer
+	}
+	m.state.Recovery, recovery.Peers, recovery.HasPeers = recovery, nil, true
+	for _, peer := range ev.Peers {
+		old := before[peer.Node]
+		peer.Standing = peer.Standing.orEstimate(peer.Faults, m.state.Checks)
+		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt, WorsenedAt: old.WorsenedAt}
+		if peer.CanTakeOver {
+			next.AbleSince = cmp.Or(old.AbleSince, m.now)
+		} else if peer.MayClaim {
+			next.ClaimSince = cmp.Or(old.ClaimSince, m.now)
+		}
+		if len(peer.Faults)+int(peer.Standing.Doubts) < len(old.Faults)+int(old.Standing.Doubts) {
+			next.ImprovedAt = m.now
+		} else if len(peer.Faults) > len(old.Faults) || peer.Standing.Doubts > old.Standing.Doubts {
+			next.WorsenedAt = m.now
+		}
+		isFit := peer.Standing == Standing{Failed: peer.Standing.Failed, Answered: peer.Standing.Answered}
+		if peer.CanTakeOver && peer.IsPreferred && isFit {
+			next.SteadySince = cmp.Or(old.SteadySince, m.now)
+		}
+		recovery.Peers = append(recovery.Peers, next)
+	}
+}
+
+// peers returns the known peers. Without PeersObserved, the vice counts as fit.
+func (m *Machine) peers() []PeerState {
+	if !m.state.Recovery.HasPeers && m.hasOtherVice() {
+		return []PeerState{{Peer: Peer{Node: m.state.Vice, CanTakeOver: true}}}
+	}
+
+	return m.state.Recovery.Peers
+}

@@ -72,7 +72,7 @@ func TestDecisionsDoNotSearchMessages(t *testing.T) {
 	exceptions, unused := textSearches(), textSearches()
 	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/.*)?)$`)
 	for _, s := range sources(t) {
-		if s.isTest() || !checked.MatchString(s.folder) || s.name == "compat.go" || strings.Contains(s.folder, "/importer") {
+		if s.isTest() || !checked.MatchString(s.folder) || strings.TrimPrefix(s.name, "api_") == "compat.go" || strings.Contains(s.folder, "/importer") {
 			continue
 		}
 		if matches("internal/simulation/...", s.folder) { // its operator reads the advice, as a person does

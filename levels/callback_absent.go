@@ -177,8 +177,8 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 // noteEndedClient applies the state of a unit that is not active. A restart by the agent looks like a stop for a moment.
 func (m *Machine) noteEndedClient(a *absentCallback, member Member) {
 	interruption := cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption
-	isRestarted := m.isSyncing(a.Unit) || interruption.IsActive && slices.Contains(interruption.Units, a.Unit)
-	isStopped := member.Outcome == OutcomeDone && m.restartOf(a.Unit).StopReason == "" || m.IsFinishedScript(member)
+	isRestarted := m.recovery().isSyncing(a.Unit) || interruption.IsActive && slices.Contains(interruption.Units, a.Unit)
+	isStopped := member.Outcome == OutcomeDone && m.recovery().restartOf(a.Unit).StopReason == "" || m.IsFinishedScript(member)
 	switch {
 	case member.Outcome == OutcomeWaiting || isRestarted:
 		if !a.IsReplaced {
@@ -266,7 +266,7 @@ func (m *Machine) followAbsent(i int) {
 	case a.Failure == "", isReturning:
 	case !run.startsServices(), !isWanted:
 		m.finishParticipant(i, OutcomePassed, a.reason())
-	case !p.HasStartedUnit && m.mayRestartUnits() && !m.state.IsPaused && !m.isOptionalCallback(&a.Registration):
+	case !p.HasStartedUnit && m.recovery().mayRestartUnits() && !m.state.IsPaused && !m.isOptionalCallback(&a.Registration):
 		p.HasStartedUnit = true
 		m.state.Callbacks.Returning = append(m.state.Callbacks.Returning, unit)
 	default:

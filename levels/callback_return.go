@@ -15,7 +15,8 @@ func (m *Machine) planReturn(units []string) {
 	for _, unit := range units {
 		state := &m.state.Callbacks
 		isRemoved, isLeaving := state.Leaving[unit]
-		isStopped := isLeaving || slices.Contains(state.Stopped, unit) || m.restartOf(unit).IsStopped || m.hasEnded(unit) && !m.mayRestartUnits()
+		isStopped := isLeaving || slices.Contains(state.Stopped, unit) || m.recovery().restartOf(unit).IsStopped ||
+			m.hasEnded(unit) && !m.recovery().mayRestartUnits()
 		if !isRemoved && (!isStopped || slices.Contains(state.Restarting, unit)) && !slices.Contains(state.Returning, unit) {
 			state.Returning = append(state.Returning, unit)
 		}
@@ -107,7 +108,7 @@ func (m *Machine) startReturning(observed []string, ended map[string]Member) {
 	var lowest Target
 	for _, unit := range state.Returning {
 		switch target, _ := m.activeTarget(unit); {
-		case ended[unit].Outcome == OutcomeWaiting, m.blocker(target, unit) != "":
+		case ended[unit].Outcome == OutcomeWaiting, m.recovery().blocker(target, unit) != "":
 		case len(units) == 0 || height(target) < height(lowest):
 			lowest, units = target, []string{unit}
 		case height(target) == height(lowest):
@@ -122,7 +123,8 @@ func (m *Machine) startReturning(observed []string, ended map[string]Member) {
 	}
 	// Units are started for a target. This one stays inactive.
 	state.Start = &Task{ID: m.nextTask(), Target: SequenceTarget(Position{Shut, Last}), Units: units, Since: m.now}
-	spared := slices.DeleteFunc(m.sparedUnits(&SyncState{FailedOnly: true}), func(unit string) bool { return slices.Contains(units, unit) })
+	spared := m.recovery().sparedUnits(&SyncState{FailedOnly: true})
+	spared = slices.DeleteFunc(spared, func(unit string) bool { return slices.Contains(units, unit) })
 	m.emit(StartUnits{Task: state.Start.ID, Target: state.Start.Target, Units: units, Since: m.now, Spared: spared})
 }
 
@@ -133,7 +135,7 @@ func (m *Machine) finishReturn(ev TaskFinished) {
 		state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return unit == member.Unit })
 		target, isWanted := m.activeTarget(member.Unit)
 		if !succeeded(member.Outcome) {
-			m.reportEnded(MemberView{Unit: member.Unit, Target: cmp.Or(target, ReadyTarget()), Reason: reasonOf(member)}, false)
+			m.recovery().reportEnded(MemberView{Unit: member.Unit, Target: cmp.Or(target, ReadyTarget()), Reason: reasonOf(member)}, false)
 
 			continue
 		}

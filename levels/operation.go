@@ -87,12 +87,7 @@ func (m *Machine) beginOperation(ev OperationRequested) {
 		m.setStateAndRole(StateJoining, RoleUnknown)
 		m.startStoppedUnits()
 	}
-	if ev.Kind == OperationQualify {
-		m.forgetRecovery(m.state.Qualified) // the end of a maintenance says nothing about a service
-	}
-	if ev.Kind == OperationSwitchover {
-		m.noteSwitchover(ev)
-	}
+	m.recovery().noteOperation(ev)
 	if ev.Kind == OperationQualify && m.state.State != StateUp {
 		m.setQualified(true) // init has not completed, so no qualify is needed
 		m.finishOperation(ResultDone, "")
@@ -220,11 +215,7 @@ func (m *Machine) finishOperation(result OperationResult, reason string) {
 		m.setStateAndRole(op.PreviousState, m.state.Role)
 		m.state.PromoteAgain = m.state.PromoteAgain || op.Clients.HasCalled && m.state.Role.Leads()
 	}
-	if op.Kind == OperationSwitchover && result == ResultDone {
-		m.forget(func(f failure) bool { return f.Kind == askedInVain })
-	} else if isRecoveryRequest(op.By) {
-		m.remember(askedInVain, Fault{})
-	}
+	m.recovery().noteOperationEnd(op, result)
 	view := op.OperationView
 	view.Step, view.Result, view.Error, view.Ended = "ended", result, reason, m.now
 	m.state.Operations = append(m.state.Operations, view)

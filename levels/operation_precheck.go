@@ -155,13 +155,13 @@ func (m *Machine) unmetRolePreconditions(ev OperationRequested) []Problem {
 	reasons = append(reasons, m.heldReasons(ev.Kind)...)
 	switch ev.Kind {
 	case OperationQualify:
-		if backoff := m.backoff(); m.state.Qualified && (backoff == nil || !backoff.IsRecent) {
+		if backoff := m.recovery().backoff(); m.state.Qualified && (backoff == nil || !backoff.IsRecent) {
 			reasons = append(reasons, NewProblem(ProblemNoChange, "the node is not locked"))
 		}
 	case OperationDisqualify:
 		reasons = append(reasons, m.lockReasons(ev)...)
 	case OperationSwitchover:
-		reasons = slices.Concat(reasons, m.switchReasons(ev), m.obsoleteMoveReasons(ev))
+		reasons = slices.Concat(reasons, m.switchReasons(ev), m.recovery().obsoleteMoveReasons(ev))
 	case OperationUnknown, OperationShutdown, OperationStart, OperationClusterShutdown, OperationRollingReboot:
 	}
 

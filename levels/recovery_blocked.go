@@ -14,6 +14,9 @@ const blockedDelay = 5 * time.Second
 
 // trackComponents records since when each component is absent that the node needs.
 func (m *Machine) trackComponents() {
+	if m.state.Recovery == nil {
+		return
+	}
 	m.forget(func(f failure) bool { return f.Kind == lacksComponent && !m.isAbsent(f.Fault.Name) })
 	for _, name := range m.neededComponents() {
 		fault := Fault{Kind: FaultComponent, Name: name, Text: "it has not registered; check that its service runs"}
@@ -113,6 +116,10 @@ func (m *Machine) retreatFaults() []localFault {
 	}
 
 	return slices.DeleteFunc(m.localFaults(), func(f localFault) bool { return !f.isBlocking && !f.handicap.IsUnreachable() })
+}
+
+func (m *Machine) retreat() bool {
+	return m.state.Recovery != nil && len(m.retreatFaults()) > 0 && !m.isStalled() && m.handleFailedMembers()
 }
 
 // giveRoleBack ends the mastership without a switchover, as after a failed promote.

@@ -287,6 +287,23 @@ func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
 	return nil
 }
 
+func (m *Machine) noteOperation(ev OperationRequested) {
+	if ev.Kind == OperationQualify {
+		m.forgetRecovery(m.state.Qualified) // the end of a maintenance says nothing about a service
+	}
+	if ev.Kind == OperationSwitchover {
+		m.noteSwitchover(ev)
+	}
+}
+
+func (m *Machine) noteOperationEnd(op *OperationState, result OperationResult) {
+	if op.Kind == OperationSwitchover && result == ResultDone {
+		m.forget(func(f failure) bool { return f.Kind == askedInVain })
+	} else if isRecoveryRequest(op.By) {
+		m.remember(askedInVain, Fault{})
+	}
+}
+
 // noteSwitchover records a switchover that begins.
 func (m *Machine) noteSwitchover(ev OperationRequested) {
 	if m.noteAnswer(); m.state.Recovery != nil {

@@ -42,6 +42,27 @@ func (m *Machine) isListed(p *ParticipantState) bool {
 	})
 }
 
+func (m *Machine) noteFailure(p *ParticipantState) {
+	if p.isLasting() && !p.Stop {
+		m.markFailedStart(p.Target, p.Name)
+	}
+	if m.recoversStart(p) {
+		p.Policy = m.recoverStart(p)
+	}
+}
+
+// noteResult returns the result of a member as the run must count it.
+func (m *Machine) noteResult(p *ParticipantState, member Member) Member {
+	if member = m.failIfMissed(p.Target, member, false); !p.Stop && succeededToStart(member.Outcome) {
+		m.clearFailedStart(member.Unit)
+	}
+	if member.IsStuck && m.state.Recovery != nil {
+		m.ensureRestart(member.Unit).IsStuck = true
+	}
+
+	return member
+}
+
 // recoverStart records a failure for which recoversStart holds, and returns its policy.
 func (m *Machine) recoverStart(p *ParticipantState) Policy {
 	policy := PolicyRetry
@@ -185,6 +206,9 @@ func (m *Machine) isAtRest() bool {
 
 // handleStall starts the addresses that need not wait, or else performs a step of the recovery. It reports whether it did either.
 func (m *Machine) handleStall() bool {
+	if !m.isStalled() {
+		return false
+	}
 	run := m.state.Run
 	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
 		if target.Group != run.To.String() || m.activeTargets[target] || height(target) <= height(SequenceTarget(run.position())) {

@@ -250,10 +250,6 @@ func (m *Machine) SyncsOnlyRestart() bool {
 	return !slices.ContainsFunc(m.syncs(), func(s *SyncState) bool { return !s.FailedOnly })
 }
 
-func hasTask(id TaskID) func(*SyncState) bool {
-	return func(s *SyncState) bool { return s.Task.ID == id }
-}
-
 // selectSync makes a sync that matches the first one, and reports whether there is one.
 func (m *Machine) selectSync(matches func(*SyncState) bool) bool {
 	for link := &m.state.Sync; *link != nil; link = &(*link).Beside {
@@ -292,4 +288,19 @@ func (s *SyncState) clone() *SyncState {
 	}
 
 	return s
+}
+
+func (m *Machine) extendSync(task *Task, ev TaskProgressed) {
+	if task.Deadline == 0 {
+		if len(ev.InTime) == 0 && slices.ContainsFunc(ev.Overdue, func(unit string) bool { return m.hasHadItsTime(unit, task.Since) }) {
+			task.Deadline = m.now
+		}
+
+		return
+	}
+	for _, progress := range ev.Working {
+		if more := progress.extension(m.syncLimit(progress.Unit)); more > 0 {
+			task.Deadline = max(task.Deadline, m.now.Add(more+secondAttemptLimit+m.reloadTime()))
+		}
+	}
 }

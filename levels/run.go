@@ -32,9 +32,7 @@ func (m *Machine) advanceOnce() bool {
 	if m.updateSuccessorWait() {
 		return true
 	}
-	if m.state.Recovery != nil {
-		m.trackComponents()
-	}
+	m.recovery().trackComponents()
 	m.expireAbsent()
 	m.refreshCatchUps()
 	m.followAwaited()
@@ -57,14 +55,14 @@ func (m *Machine) advanceOnce() bool {
 
 		return true
 	}
-	if m.state.Recovery != nil && len(m.retreatFaults()) > 0 && !m.isStalled() && m.handleFailedMembers() {
+	if m.recovery().retreat() {
 		return true
 	}
 	if m.busyCount > 0 || len(run.Tasks) > 0 {
 		return false
 	}
 
-	return m.nextStage() || m.isStalled() && m.handleStall()
+	return m.nextStage() || m.recovery().handleStall()
 }
 
 // nextStage starts the next stage or ends the level. It must be called only while no participant is
@@ -258,7 +256,7 @@ func (m *Machine) startRun(st planStep) {
 		m.state.Ready, m.state.StoppedUnits = m.state.Ready && run.StopsClients, nil
 	case Demote, Disqualify, Qualify, SequenceUnknown, MasterChange, Reconnect, NodeChange:
 	}
-	m.noteRun(run)
+	m.recovery().noteRun(run)
 	run.Info = m.info()
 	m.state.Run = run
 	if op := m.operationOf(run); run.StopsClients {

@@ -20,7 +20,7 @@ func (m *Machine) tick() {
 	if release := m.state.Release; release != nil && !release.isBlocked() && m.now >= release.Deadline {
 		m.roleReleased(RoleReleased{Err: fmt.Sprintf("no response from the election within %v", releaseTimeout)})
 	}
-	for _, sync := range m.syncs() {
+	for _, sync := range m.recovery().syncs() {
 		if sync.Task.Deadline != 0 && m.now >= sync.Task.Deadline {
 			m.finishTask(TaskFinished{Task: sync.Task.ID, Err: "timed out"})
 		}
@@ -73,7 +73,7 @@ func (m *Machine) handleTimeout(i int) bool {
 		m.escalate(i)
 
 		return false
-	case m.killOverdue(i):
+	case m.recovery().killOverdue(i):
 		return false
 	case participant.Stop:
 		m.reportFailure(i, fmt.Sprintf("stop timed out after %v", limit))
@@ -112,7 +112,7 @@ func (m *Machine) escalate(i int) {
 
 		return
 	}
-	if m.noteForcedStop(participant, false); participant.StopAttempts == 2 {
+	if m.recovery().noteForcedStop(participant, false); participant.StopAttempts == 2 {
 		m.emit(ReportDropped{Reason: fmt.Sprintf("unit %s still runs %v after its forced stop; see: systemctl status %s",
 			participant.Name, secondAttemptLimit, shell.Quote(participant.Name))})
 	}

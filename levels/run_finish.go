@@ -41,11 +41,11 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.state.Ready = true
 		m.missPromote()
 		m.setStateAndRole(StateUp, m.state.Role)
-		m.clearBackoff()
+		m.recovery().clearBackoff()
 		m.reportReady()
 		m.finishStart(ResultDone, "")
 	case Promote:
-		m.clearBackoff()
+		m.recovery().clearBackoff()
 		m.reportReady()
 	case Demote:
 		m.state.PromoteAgain = false // the node has given up the role
@@ -79,7 +79,7 @@ func (m *Machine) finishStart(result OperationResult, reason string) {
 
 func (m *Machine) reportReady() {
 	if m.state.Role == RoleMaster {
-		m.noteMasterReady()
+		m.recovery().noteMasterReady()
 		m.emit(ReportMasterReady{Node: m.state.Config.Node, Term: m.state.Term})
 	}
 }
@@ -96,7 +96,7 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 		m.finishStart(ResultFailed, reason)
 	case Promote:
 		m.state.MustReleaseRole, m.state.PromoteAgain = true, false
-		m.recordPromoteFailure(run.To, reason, run.firstFailure())
+		m.recovery().recordPromoteFailure(run.To, reason, run.firstFailure())
 	case Demote:
 		m.state.Failed = nil // the operation reports the reason, and the node promotes again
 		m.state.PromoteAgain = m.state.Role.Leads()

@@ -20,7 +20,7 @@ func (m *Machine) neverRegisteredReason() string {
 func (m *Machine) isWaiting() bool {
 	run := m.state.Run
 	missingComponents := m.missingComponents()
-	stall := m.stallReason()
+	stall := m.recovery().stallReason()
 	if stall != "" {
 		missingComponents = nil // their units may be deferred
 	}

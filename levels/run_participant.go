@@ -68,12 +68,8 @@ func (m *Machine) failParticipant(i int, reason string) {
 func (m *Machine) reportFailure(i int, reason string) {
 	participant := &m.state.Run.Participants[i]
 	participant.Outcome, participant.Reason, participant.Ended = OutcomeFailed, reason, m.now
-	if participant.isLasting() && !participant.Stop {
-		m.markFailedStart(participant.Target, participant.Name)
-	}
-	if participant.Policy = m.effectivePolicy(participant); m.recoversStart(participant) {
-		participant.Policy = m.recoverStart(participant)
-	}
+	participant.Policy = m.effectivePolicy(participant)
+	m.recovery().noteFailure(participant)
 	if participant.Kind == KindCallback {
 		if participant.Policy != PolicyHold && participant.Policy != PolicyRetry {
 			m.closeInvocation(i)
@@ -112,7 +108,7 @@ func (m *Machine) passIfIdle(i int) {
 	if !participant.Busy && participant.Outcome == OutcomeFailed {
 		m.closeInvocation(i)
 		participant.Outcome = OutcomePassed
-		m.notePassed(participant)
+		m.recovery().notePassed(participant)
 	}
 }
 
@@ -139,7 +135,7 @@ func (m *Machine) reapplyPolicies() {
 	}
 	for i := range run.Participants {
 		participant := &run.Participants[i]
-		if participant.Outcome != OutcomeFailed || m.recoversStart(participant) {
+		if participant.Outcome != OutcomeFailed || m.recovery().recoversStart(participant) {
 			continue
 		}
 		participant.Policy = m.effectivePolicy(participant)

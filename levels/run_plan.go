@@ -69,8 +69,8 @@ func (m *Machine) planRoleChange() planStep {
 		}
 
 		return run(Init, to, fmt.Sprintf("joined as %v", to))
-	case m.lettingGo() != nil && from.Leads():
-		return run(Demote, RoleSpare, "another node may serve better: "+m.lettingGo().Fault.String())
+	case m.recovery().lettingGo() != nil && from.Leads():
+		return run(Demote, RoleSpare, "another node may serve better: "+m.recovery().lettingGo().Fault.String())
 	case m.state.MustReleaseRole && from.Leads():
 		return run(Demote, RoleSpare, "promote failed")
 	case m.state.MustReleaseRole, m.state.DesiredRole == RoleMaster && !to.Leads() && !from.Leads():
@@ -243,7 +243,7 @@ func (m *Machine) beginNextStep() bool {
 	case stepNone:
 		op := m.state.Operation
 		if op == nil || op.Kind == OperationStart || op.onlyAwaitsSuccessor() {
-			return m.stopRetainedUnits() || m.handleFailedMembers()
+			return m.stopRetainedUnits() || m.recovery().handleFailedMembers()
 		}
 		m.finishOperation(ResultDone, "")
 	}

@@ -64,8 +64,8 @@ func (p UnitProgress) extension(limit time.Duration) time.Duration {
 
 // observeProgress extends the time limits of the units that make progress, and of those that wait for them.
 func (m *Machine) observeProgress(ev TaskProgressed) {
-	if m.selectSync(hasTask(ev.Task)) {
-		m.extendSync(&m.state.Sync.Task, ev)
+	if m.recovery().selectSync(hasTask(ev.Task)) {
+		m.recovery().extendSync(&m.state.Sync.Task, ev)
 
 		return
 	}
@@ -87,21 +87,6 @@ func (m *Machine) observeProgress(ev TaskProgressed) {
 		}
 	}
 	m.updateWake()
-}
-
-func (m *Machine) extendSync(task *Task, ev TaskProgressed) {
-	if task.Deadline == 0 {
-		if len(ev.InTime) == 0 && slices.ContainsFunc(ev.Overdue, func(unit string) bool { return m.hasHadItsTime(unit, task.Since) }) {
-			task.Deadline = m.now
-		}
-
-		return
-	}
-	for _, progress := range ev.Working {
-		if more := progress.extension(m.syncLimit(progress.Unit)); more > 0 {
-			task.Deadline = max(task.Deadline, m.now.Add(more+secondAttemptLimit+m.reloadTime()))
-		}
-	}
 }
 
 // runningMember returns a participant of the task that has a time limit and has not failed, or nil.

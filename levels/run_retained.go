@@ -63,7 +63,7 @@ func (m *Machine) wantedBy(role Role, unit string) bool {
 // them.
 func (m *Machine) retainedStopStages(run *RunState) []Stage {
 	if run.Sequence == Demote {
-		return m.hungUnitStages(run)
+		return m.recovery().hungUnitStages(run)
 	}
 	if len(m.state.RetainedUnits) == 0 || run.To.Leads() {
 		return nil

@@ -83,7 +83,7 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 	}
 	m.state.Release = nil
 	if m.state.MustReleaseRole {
-		m.restartBackoff()
+		m.recovery().restartBackoff()
 	}
 	m.state.MustReleaseRole = false
 	if ev.Err != "" && op != nil && !op.continuesAfter(ev) {
@@ -100,7 +100,7 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 		m.beginSuccessorWait(op, m.roleToAwait(op))
 	}
 	// The election may have assigned another role meanwhile: while the release was blocked, or after the lease ended in a demote.
-	backoff := m.backoff()
+	backoff := m.recovery().backoff()
 	mayBeVice := op != nil && op.Kind == OperationSwitchover || op == nil && (backoff == nil || !backoff.Active)
 	isViceAlready := mayBeVice && m.state.DesiredRole == RoleVice
 	if !release.isBlocked() && !isViceAlready || m.state.DesiredRole == RoleMaster {

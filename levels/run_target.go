@@ -19,7 +19,7 @@ func (m *Machine) startTarget(target Target) {
 func (m *Machine) startUnblocked(target Target) {
 	units := m.members[target]
 	if !target.Momentary() {
-		units = m.deferBlocked(target, units)
+		units = m.recovery().deferBlocked(target, units)
 	}
 	if len(units) == len(m.members[target]) {
 		m.startMembers(target, units, nil)

@@ -15,7 +15,7 @@ func (m *Machine) startMembers(target Target, units, named []string) {
 	id := m.openTask(Task{Target: target, Units: named, Since: m.now})
 	m.markActive(target)
 	m.assignUnits(units, id, target, false)
-	m.emit(StartUnits{Task: id, Target: target, Units: named, Since: m.now, Spared: m.sparedBelow(target)})
+	m.emit(StartUnits{Task: id, Target: target, Units: named, Since: m.now, Spared: m.recovery().sparedBelow(target)})
 }
 
 // markActive records that a target counts as active, even if it is empty.
@@ -127,31 +127,26 @@ func (m *Machine) finishMember(id TaskID, member Member) (i int, failedNow bool)
 		return i, false
 	}
 	participant := &m.state.Run.Participants[i]
-	if member = m.failIfMissed(participant.Target, member, false); !participant.Stop && succeededToStart(member.Outcome) {
-		m.clearFailedStart(member.Unit)
-	}
+	member = m.recovery().noteResult(participant, member)
 	if participant.Stop && (member.Outcome == OutcomeDone || member.Outcome == OutcomeAlready) {
 		m.notePrimaryStopped(member.Unit)
 	}
-	if member.IsStuck && m.state.Recovery != nil {
-		m.ensureRestart(member.Unit).IsStuck = true
-	}
 	switch {
 	case participant.StopAttempts > 0 || participant.Outcome != OutcomeRunning:
-		m.noteForcedStop(participant, succeeded(member.Outcome))
+		m.recovery().noteForcedStop(participant, succeeded(member.Outcome))
 		m.markIdle(i) // already failed or canceled
 	case succeeded(member.Outcome):
 		m.finishParticipant(i, member.Outcome, member.Reason)
 	case m.state.Run.Phase == PhaseCancelling:
 		m.finishParticipant(i, OutcomePassed, reasonOf(member))
-	case m.keepInterrupted(participant.Target, member):
+	case m.recovery().keepInterrupted(participant.Target, member):
 		m.finishParticipant(i, OutcomePassed, reasonOf(member))
 
 		return i, false
 	default:
 		m.setBusy(i, false)
 		if m.reportFailure(i, reasonOf(member)); member.StoppedNeed != "" { // it was not tried
-			m.clearFailedStart(member.Unit)
+			m.recovery().clearFailedStart(member.Unit)
 		}
 		failedNow = true
 	}
@@ -198,8 +193,8 @@ func (m *Machine) setMemberOutcome(target Target, member Member) {
 // finishTask applies the results of a task. Units without a result have failed. All results are
 // recorded before any policy is applied, so that an abort does not stop units that have finished.
 func (m *Machine) finishTask(ev TaskFinished) {
-	if m.selectSync(hasTask(ev.Task)) {
-		m.syncFinished(ev)
+	if m.recovery().selectSync(hasTask(ev.Task)) {
+		m.recovery().syncFinished(ev)
 
 		return
 	}
@@ -210,7 +205,7 @@ func (m *Machine) finishTask(ev TaskFinished) {
 	}
 	open := m.findTask(ev.Task)
 	if open == nil {
-		m.noteKilled(ev)
+		m.recovery().noteKilled(ev)
 
 		return // the machine no longer waits for this task
 	}
@@ -293,7 +288,7 @@ func (m *Machine) observeMembers(ev MembersObserved) {
 		}
 	}
 	m.updateFormer(previous, ev.Released)
-	m.observeMissing(ev.Missing)
+	m.recovery().observeMissing(ev.Missing)
 	maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool { return !m.wants(key.target, key.unit) })
 	m.forgetEnded(func(ended MemberView) bool { return !m.wants(ended.Target, ended.Unit) })
 	before := m.targetByUnit
@@ -316,4 +311,8 @@ func (m *Machine) targetLost(target Target) {
 	}
 	m.lostTargets[target] = true
 	m.emit(ReportTargetLost{Target: target})
+}
+
+func hasTask(id TaskID) func(*SyncState) bool {
+	return func(s *SyncState) bool { return s.Task.ID == id }
 }

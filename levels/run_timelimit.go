@@ -88,7 +88,7 @@ func (m *Machine) reloadTime() time.Duration { return max(0, m.state.ReloadUntil
 
 // moveUnitDeadlines moves all time limits on units. Those after a lost lease stay, because the other nodes wait for it.
 func (m *Machine) moveUnitDeadlines(by time.Duration) {
-	for _, sync := range m.syncs() {
+	for _, sync := range m.recovery().syncs() {
 		if sync.Task.Deadline != 0 {
 			sync.Task.Deadline = sync.Task.Deadline.Add(by)
 		}

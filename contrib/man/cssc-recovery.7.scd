@@ -107,7 +107,7 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 ## Against stepping down
 
 - *uncertain*: the other node is unreachable, and a master steps down only for a certain fault that clients notice.
-- *stepped down*: no node has taken over at its last chance, so the master steps down again only after 40 s without service.
+- *stepped down*: no node took over at its last chance, so the master steps down again only after 40 s without service.
 - *peer lost*: another network shows that the other node has stopped answering, so it is off or would serve no better.
 - *dead ports*: all ports of this node are dead, so the other node finds the addresses vacant anyway.
 - *returned peer*: the other node has just been heard of again, and its answers may be on their way.

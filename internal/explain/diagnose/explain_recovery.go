@@ -30,7 +30,9 @@ func decisionsOf(status *levels.Status) []levels.Decision {
 
 // isExpected reports whether the decision is about a check with one_node, which must fail on a standby.
 func isExpected(status *levels.Status, d levels.Decision) bool {
-	return slices.ContainsFunc(status.Faults, func(f levels.Fault) bool { return f.IsExpected && f.Kind == d.Fault.Kind && f.Name == d.Fault.Name })
+	return slices.ContainsFunc(status.Faults, func(f levels.Fault) bool {
+		return f.IsExpected && f.Kind == d.Fault.Kind && f.Name == d.Fault.Name
+	})
 }
 
 // Recovery describes what the node of the status does about its faults, when, and by which rule.

@@ -73,7 +73,7 @@ func ruleTexts() []ruleText {
 		{"failback", "a preferred node gets the role back when it has been healthy for the time that failback sets", byHand},
 
 		{"uncertain", "the other node is unreachable, and a master steps down only for a certain fault that clients notice", explainPeer},
-		{"stepped down", "no node has taken over at its last chance, so the master steps down again only after 40 s without service", explainPeer},
+		{"stepped down", "no node took over at its last chance, so the master steps down again only after 40 s without service", explainPeer},
 		{"peer lost", "another network shows that the other node has stopped answering, so it is off or would serve no better", explainPeer},
 		{"dead ports", "all ports of this node are dead, so the other node finds the addresses vacant anyway", explainPeer},
 		{"returned peer", "the other node has just been heard of again, and its answers may be on their way", nil},

@@ -1,7 +1,7 @@
 // Package configuring gets the configuration of the cluster state, which package applying writes, to every node. Each node installs the
 // committed text (files.go, install.go) by a reload (reload.go), and makes the units of systemd follow (activation.go, membersync.go). The
-// other files cover texts that were loaded by hand, and nodes that are new or were away. oldbehavior.go does the same for the files in which
-// an upgrade keeps the behavior of earlier releases.
+// other files cover texts that were loaded by hand, and nodes that are new or were away. oldbehavior.go does the same for the files in
+// which an upgrade keeps the behavior of earlier releases.
 package configuring
 
 import (

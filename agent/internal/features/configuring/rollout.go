@@ -42,7 +42,9 @@ func (f *Feature) ConfigHistory(ctx context.Context) (levels.ConfigHistory, erro
 	if err := f.Tasks.Do(ctx, func() {
 		c := f.Config()
 		mayConfirm = c.ClusterOfOne() || f.files.hasMaster()
-		loaded = agreed.Configuration{Generation: f.files.generation(), Text: configchange.SharedFile(c), By: "loaded on " + string(c.Levels.Node)}
+		loaded = agreed.Configuration{
+			Generation: f.files.generation(), Text: configchange.SharedFile(c), By: "loaded on " + string(c.Levels.Node),
+		}
 		if f.Register.Committed() != nil {
 			known = f.Register.Committed().Configurations()
 		} else { // the newest ones may never be committed

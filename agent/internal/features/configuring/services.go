@@ -22,7 +22,8 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 	if err != nil {
 		return fmt.Errorf("reload: change the services: %w", err)
 	}
-	if slices.ContainsFunc(changes, func(c configchange.Service) bool { return c.IsStopped && c.IsActive }) { // the levels get next only afterwards
+	isStopped := func(c configchange.Service) bool { return c.IsStopped && c.IsActive }
+	if slices.ContainsFunc(changes, isStopped) { // the levels get next only afterwards
 		f.reportInterruption(ctx, true)
 		defer f.reportInterruption(ctx, false)
 	}

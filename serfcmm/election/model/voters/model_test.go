@@ -4,7 +4,7 @@
 // The model simplifies these things without losing a violation:
 //
 //   - Time. A master counts on a set of promises. Each may expire for the master at any time, and only after that may the voter
-//     support another node. The lease rule ensures this order (lease.go and its own model). A voter that is bound although no
+//     support another node. The lease rule ensures this order (master_lease.go and its own model). A voter that is bound although no
 //     master counts on it has fewer choices, so the model treats it as free.
 //   - Elections. A voter is bound until its candidate has won or given up. So all votes may be given when the mastership
 //     begins. A vote for a failed candidate only leaves a voter with fewer choices. With ballots, votes are given one by one,

@@ -15,8 +15,8 @@
 //
 // The first word of a file's name is its part:
 //
-//	api        the exported types, without the machine
-//	machine    its state, view, invariants and restart
+//	api        the exported types
+//	machine    the state, view, invariants and restart
 //	run        sequences and levels, with their units, time limits and failures
 //	callback   the programs that have registered
 //	operation  shutdown, switchover, lock and start

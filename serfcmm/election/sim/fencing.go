@@ -132,7 +132,7 @@ func (w *simulation) beginPowerOff(n *node) {
 	case n.attempt.IsQuestion: // it switches nothing
 	case w.isMaster(n):
 		w.fail("F1", "the master %s powers off %s", n.id, target.id)
-	case !n.attempt.OnlyIfOff && target.cutsPower(w.t):
+	case !n.attempt.OnlyIfOff && target.cutsPower(w.t, n):
 		w.fail("F1", "%s powers off %s, which may do the same", n.id, target.id)
 	case w.truth.pause.isCommitted && w.lastsPause():
 		w.fail("F1", "%s powers off %s in a pause", n.id, target.id)
@@ -157,13 +157,14 @@ func (w *simulation) beginPowerOff(n *node) {
 }
 
 // cutsPower reports whether the node cuts the power of the other one, or has a right that lets it. One with most votes has no such
-// right under another master.
-func (n *node) cutsPower(now int64) bool {
+// right under another master, and nobody has one against a node without a vote.
+func (n *node) cutsPower(now int64, other *node) bool {
 	if n.machine == nil {
 		return false
 	}
-	hasOtherMaster, lead := n.mem.Master.Node != n.id, 0
+	hasOtherMaster, lead, isVoter := n.mem.Master.Node != n.id, 0, false
 	for _, v := range n.mem.Record.Voters {
+		isVoter = isVoter || v.Node == other.id
 		if v.ID == n.mem.Voter {
 			lead += v.Votes
 		} else {
@@ -172,7 +173,7 @@ func (n *node) cutsPower(now int64) bool {
 	}
 
 	return n.attempt.ID != 0 && !n.attempt.OnlyIfOff && !n.paused ||
-		n.machine.FenceRight().Valid(n.clock.read(now)) && (lead <= 0 || !hasOtherMaster)
+		isVoter && n.machine.FenceRight().Valid(n.clock.read(now)) && (lead <= 0 || !hasOtherMaster)
 }
 
 func (w *simulation) scheduleJob(index int, step uint32, delay time.Duration) {

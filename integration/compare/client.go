@@ -110,10 +110,10 @@ func (c *client) sample(sent time.Time) {
 
 // keepSession keeps one connection in use until the context ends, and counts how often it breaks. It finishes its last request.
 func (c *client) keepSession(ctx context.Context) {
-	for pause(ctx, interval) {
+	for lab.Pause(ctx, interval) {
 		wasInUse := false
 		err := c.connect(context.WithoutCancel(ctx), patience, func(socket net.Conn, server connection) error {
-			for pause(ctx, interval) {
+			for lab.Pause(ctx, interval) {
 				if err := errors.Join(socket.SetDeadline(time.Now().Add(sessionPatience)), c.ask(server)); err != nil {
 					return err
 				}
@@ -128,7 +128,7 @@ func (c *client) keepSession(ctx context.Context) {
 
 // download gets the large file again and again. Only a download that has begun can break.
 func (c *client) download(ctx context.Context) {
-	for pause(ctx, interval) {
+	for lab.Pause(ctx, interval) {
 		hasBegun := false
 		err := c.connect(context.WithoutCancel(ctx), patience, func(socket net.Conn, _ connection) error {
 			return web{socket, bufio.NewReader(stream{socket, ctx.Err}), "/download"}.get(func() { hasBegun = true })

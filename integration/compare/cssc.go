@@ -32,7 +32,7 @@ func (c cssc) configure(s *site) {
 	for _, node := range members {
 		node.WriteFile(s.t, "/etc/cssc/cssc.toml", text)
 		node.WriteFile(s.t, "/etc/cssc/keyring", key+"\n")
-		s.prepare(node, "chmod 600 /etc/cssc/keyring; systemctl -q enable cssc-agent")
+		node.RunInRoot(s.t, "chmod 600 /etc/cssc/keyring; systemctl -q enable cssc-agent")
 	}
 	for _, node := range s.servers {
 		s.enable(node, s.row.units()...) // as Debian leaves them

@@ -159,7 +159,7 @@ func (f *faults) hang(nodes []*lab.Node, unit string) {
 		switch {
 		case err == nil:
 			f.repairs = append(f.repairs, resume)
-		case !slices.Contains(f.row.units(), unit) || hasAddress(node, f.networks[0].address()):
+		case !slices.Contains(f.row.units(), unit) || node.HasAddress(f.networks[0].address()):
 			f.t.Fatalf("step hang: %v", err)
 		default:
 			f.t.Logf("nothing to hang: %v", err)
@@ -199,9 +199,9 @@ func (f *faults) stall(node *lab.Node, length time.Duration) {
 	stalling.Go(func() {
 		for ctx.Err() == nil {
 			node.SetFrozen(true)
-			pause(ctx, length)
+			lab.Pause(ctx, length)
 			node.SetFrozen(false)
-			pause(ctx, stallGap)
+			lab.Pause(ctx, stallGap)
 		}
 	})
 	f.repairs = append(f.repairs, cancel, stalling.Wait)
@@ -239,14 +239,4 @@ func (f *faults) loadRules() {
 		f.inNetwork(text, "nft", "-f", "-")
 		f.loaded = text
 	}
-}
-
-// pause lets time pass, unless the context ends. It reports whether the context goes on.
-func pause(ctx context.Context, length time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(length):
-	}
-
-	return ctx.Err() == nil
 }

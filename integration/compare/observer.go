@@ -66,7 +66,7 @@ func (o *observer) start(ctx context.Context) {
 
 // eachInterval skips no call, even if this process is late, because each one stands for its interval.
 func (o *observer) eachInterval(ctx context.Context, do func(at time.Time)) {
-	for next := o.begin; pause(ctx, time.Until(next)); next = next.Add(interval) {
+	for next := o.begin; lab.Pause(ctx, time.Until(next)); next = next.Add(interval) {
 		do(next)
 	}
 }
@@ -77,7 +77,7 @@ func (o *observer) logf(format string, args ...any) {
 
 // holders returns the machines that have the network's address, and that its clients can hear.
 func (o *observer) holders(n network) []*lab.Node {
-	return slices.DeleteFunc(slices.Clone(o.lab.Nodes()), func(node *lab.Node) bool { return !hasAddress(node, n.address()) || o.isSilent(node, n) })
+	return slices.DeleteFunc(slices.Clone(o.lab.Nodes()), func(node *lab.Node) bool { return !node.HasAddress(n.address()) || o.isSilent(node, n) })
 }
 
 // isHeldTwice reports whether two machines have an address, or run a service that must run once.
@@ -121,7 +121,7 @@ func (o *observer) isUnserved() bool { return slices.ContainsFunc(o.clients, (*c
 
 // watchStatus asks the servers in turn, since a monitor may ask any of them.
 func (o *observer) watchStatus(ctx context.Context) {
-	for turn := 0; pause(ctx, statusInterval); turn++ {
+	for turn := 0; lab.Pause(ctx, statusInterval); turn++ {
 		node := o.servers[turn%len(o.servers)]
 		if !o.isUnserved() {
 			continue

@@ -34,10 +34,10 @@ func (p pacemaker) configure(s *site) {
 		fmt.Fprintf(&corosync, "  node {\n    ring0_addr: %s\n    name: %s\n    nodeid: %d\n  }\n", node.Address, node.Name, i+1)
 	}
 	for _, node := range s.lab.Nodes() {
-		s.writeFiles(node, builtInFiles("pacemaker"))
+		node.WriteFiles(s.t, builtInFiles("pacemaker"))
 		node.WriteFile(s.t, "/etc/corosync/corosync.conf", node.ReadFile(s.t, "/etc/corosync/corosync.conf")+corosync.String()+"}\n")
 		node.WriteFile(s.t, "/var/lib/pacemaker/cib/cib.xml", p.cib(s))
-		s.prepare(node, "chown hacluster: /var/lib/pacemaker/cib/cib.xml; systemctl -q enable corosync pacemaker")
+		node.RunInRoot(s.t, "chown hacluster: /var/lib/pacemaker/cib/cib.xml; systemctl -q enable corosync pacemaker")
 	}
 }
 

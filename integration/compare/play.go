@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,7 +46,7 @@ func Play(ctx context.Context, row Row, systems []string, logs string, ready fun
 			isSetUp := sync.OnceFunc(settingUp.Done)
 			defer isSetUp()
 			path := filepath.Join(folder, system+".log")
-			err := withLog(ctx, path, func(ctx context.Context, t lab.TB) {
+			err := lab.AttemptWithLog(ctx, path, func(ctx context.Context, t lab.TB) {
 				o := newObserver(ctx, newSite(t, row, system))
 				t.Logf("set up")
 				isSetUp()
@@ -69,15 +68,6 @@ func Play(ctx context.Context, row Row, systems []string, logs string, ready fun
 	playing.Wait()
 
 	return slices.DeleteFunc(outcome, func(r Result) bool { return r.System == "" }), errors.Join(errs...)
-}
-
-func withLog(ctx context.Context, path string, do func(context.Context, lab.TB)) error {
-	file, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-
-	return errors.Join(lab.Attempt(ctx, log.New(file, "", log.Ltime|log.Lmicroseconds), do), file.Close())
 }
 
 // player plays the steps on one site.
@@ -110,7 +100,7 @@ func (o *observer) play(parent context.Context) (Result, error) {
 	}
 	next := o.begin
 	for _, st := range o.row.steps {
-		if next = next.Add(st.delay); pause(steps, time.Until(next)) {
+		if next = next.Add(st.delay); lab.Pause(steps, time.Until(next)) {
 			p.do(watching, typing, st)
 		}
 	}
@@ -135,7 +125,7 @@ func (o *observer) play(parent context.Context) (Result, error) {
 
 // bootAfterReboots is the node's firmware.
 func (p *player) bootAfterReboots(ctx context.Context, node *lab.Node) {
-	for pause(ctx, interval) {
+	for lab.Pause(ctx, interval) {
 		if node.LastExit() == lab.Rebooted {
 			p.logf("%s boots again", node.Name)
 			if err := node.Start(ctx); err != nil && !node.Running() && ctx.Err() == nil {

@@ -5,7 +5,6 @@ import (
 	"embed"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -73,9 +72,9 @@ func newSite(t lab.TB, row Row, system string) *site {
 	}
 	s.manager.configure(s)
 	for _, node := range s.servers {
-		s.prepare(node, row.files["setup"])
+		node.RunInRoot(s.t, row.files["setup"])
 	}
-	t.Cleanup(s.logJournals)
+	t.Cleanup(func() { s.lab.LogJournals(t) })
 	s.manager.start(s)
 	lab.Eventually(t, setUpLimit, "the address on n1", s.isOnFirst)
 	lab.Eventually(t, setUpLimit, "the last address", func() error { return s.isAtHome(s.networks[len(s.networks)-1]) })
@@ -98,7 +97,7 @@ func (s *site) addMachines() {
 			Name: name, Suite: lab.Trixie, Extra: lab.WithRivals, Tree: tree, ClientNetwork: s.row.networks != "one",
 			StateDisk: s.row.has("disk") && name != "w",
 		})
-		s.prepare(node, withoutServices)
+		node.RunInRoot(s.t, withoutServices)
 
 		return node
 	}
@@ -115,9 +114,9 @@ func (s *site) addMachines() {
 		}
 	}
 	for _, node := range s.servers {
-		s.prepare(node, "rm /etc/nginx/sites-enabled/default; truncate -s 100k /srv/download")
-		s.writeFiles(node, builtInFiles("server"))
-		s.writeFiles(node, s.row.files)
+		node.RunInRoot(s.t, "rm /etc/nginx/sites-enabled/default; truncate -s 100k /srv/download")
+		node.WriteFiles(s.t, builtInFiles("server"))
+		node.WriteFiles(s.t, s.row.files)
 		s.enable(node, "web@9000")
 	}
 	s.shareData()
@@ -139,8 +138,8 @@ func (s *site) startReader(v service) *lab.Node {
 		node.Machine().Kill()
 	}
 	reader := s.lab.Node(s.t, lab.NodeConfig{Name: fmt.Sprint("reader", len(s.lab.Nodes())), Suite: lab.Trixie, Extra: lab.WithRivals})
-	s.prepare(reader, withoutServices+"rm /etc/nginx/sites-enabled/default")
-	s.writeFiles(reader, builtInFiles("server"))
+	reader.RunInRoot(s.t, withoutServices+"rm /etc/nginx/sites-enabled/default")
+	reader.WriteFiles(s.t, builtInFiles("server"))
 	const format = "/etc/redis/redis.conf" // it says which file has the data
 	reader.WriteFile(s.t, format, s.servers[0].ReadFile(s.t, format))
 	s.enable(reader, v.fullName())
@@ -159,27 +158,9 @@ func builtInFiles(name string) map[string]string {
 	return files
 }
 
-// writeFiles writes those files that have an absolute path.
-func (s *site) writeFiles(node *lab.Node, files map[string]string) {
-	for path, text := range files {
-		switch {
-		case path[0] != '/':
-		case strings.HasPrefix(text, "#!"):
-			node.WriteScript(s.t, path, text)
-		default:
-			node.WriteFile(s.t, path, text)
-		}
-	}
-}
-
-// prepare runs a script in the root of a machine that is off.
-func (s *site) prepare(node *lab.Node, script string) {
-	s.inNetwork("", "chroot", node.Root(), "sh", "-ec", script)
-}
-
 // enable is "systemctl enable", without its slow detour to the init scripts.
 func (s *site) enable(node *lab.Node, units ...string) {
-	s.prepare(node, "SYSTEMCTL_SKIP_SYSV=1 systemctl -q enable "+strings.Join(units, " "))
+	node.RunInRoot(s.t, "SYSTEMCTL_SKIP_SYSV=1 systemctl -q enable "+strings.Join(units, " "))
 }
 
 // inNetwork runs a program of the host in the lab's network.
@@ -209,16 +190,6 @@ func (s *site) await(node *lab.Node, script string) {
 
 		return err
 	})
-}
-
-// hasAddress asks the node's kernel, which also answers while the node's processes do not.
-func hasAddress(node *lab.Node, address string) bool {
-	if !node.Running() {
-		return false
-	}
-	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", node.PID())) // the node may just have ended
-
-	return strings.Contains(string(table), "-- "+address+"\n")
 }
 
 // runs reports whether the unit has a process, or another process accepts connections on the service's port.
@@ -252,17 +223,10 @@ func (s *site) isOnFirst() error { return s.isAtHome(s.networks[0]) }
 
 func (s *site) isAtHome(n network) error {
 	for i, node := range s.servers {
-		if has := hasAddress(node, n.address()); has != (i == n.home) {
+		if has := node.HasAddress(n.address()); has != (i == n.home) {
 			return fmt.Errorf("%s has it: %t", node.Name, has)
 		}
 	}
 
 	return nil
-}
-
-func (s *site) logJournals() {
-	for _, node := range s.lab.Nodes() {
-		output, _ := exec.CommandContext(context.Background(), "journalctl", "-D", node.Root()+"/var/log/journal", "-o", "short-precise").CombinedOutput()
-		s.t.Logf("journal of %s:\n%s", node.Name, output)
-	}
 }

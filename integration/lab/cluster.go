@@ -31,6 +31,8 @@ type ClusterConfig struct {
 	IPv6 bool
 	// Packages is the version of the nodes' Debian packages, or empty for the files of "make install".
 	Packages string
+	// Tree, unless empty, replaces the files of "make install"; see [NodeConfig].
+	Tree string
 	// DBusDaemon, StateDisk and ClientNetwork are those of [NodeConfig], for every node.
 	DBusDaemon, StateDisk, ClientNetwork bool
 	// SecondNetwork is that of [NodeConfig], for every node. The node table lists it in more_addresses.
@@ -69,14 +71,16 @@ func (c *Cluster) AddUnlistedNode(t TB, name string) *Node {
 	node := c.Node(t, NodeConfig{
 		Name: name, Suite: cmp.Or(c.config.Suite, suites[len(c.Nodes())%len(suites)]), Extra: c.config.Extra, IPv6: c.config.IPv6,
 		DBusDaemon: c.config.DBusDaemon, StateDisk: c.config.StateDisk, ClientNetwork: c.config.ClientNetwork,
-		SecondNetwork: c.config.SecondNetwork,
+		SecondNetwork: c.config.SecondNetwork, Tree: c.config.Tree,
 	})
-	if c.config.Packages == "" {
+	switch {
+	case c.config.Packages != "":
+		node.InstallPackages(t, c.config.Packages, "cssc", "cssc-agent")
+	case c.config.Tree == "":
 		node.Install(t)
 
 		return node
 	}
-	node.InstallPackages(t, c.config.Packages, "cssc", "cssc-agent")
 	if err := Enable(node, "cssc-agent.service"); err != nil {
 		t.Fatalf("enable the agent of node %s: %v", node.Name, err)
 	}

@@ -3,6 +3,7 @@ package lab
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -55,6 +56,16 @@ func Attempt(ctx context.Context, logger *log.Logger, scenario func(ctx context.
 	}
 
 	return cmp.Or(c.failure, ctx.Err())
+}
+
+// AttemptWithLog is Attempt with its log in a new file.
+func AttemptWithLog(ctx context.Context, path string, scenario func(ctx context.Context, t TB)) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(Attempt(ctx, log.New(file, "", log.Ltime|log.Lmicroseconds), scenario), file.Close())
 }
 
 // Helper does nothing.

@@ -38,6 +38,14 @@ func (n *Node) RunAs(t TB, uid int, argv ...string) string {
 	return stdout.String()
 }
 
+// RunInRoot runs a shell script in the root of a node that is off. A failure ends the test.
+func (n *Node) RunInRoot(t TB, script string) {
+	t.Helper()
+	if err := n.lab.inNetwork(context.Background(), "chroot", n.Root(), "sh", "-ec", script); err != nil {
+		t.Fatalf("node %s: %v", n.Name, err)
+	}
+}
+
 // Exec runs a command in the node as root and returns all its output and its exit status. It returns an error
 // if the command did not run to its end.
 func (n *Node) Exec(argv ...string) (output string, code int, err error) {

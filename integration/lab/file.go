@@ -31,6 +31,20 @@ func (n *Node) WriteScript(t TB, path, text string) {
 	n.writeFile(t, path, []byte(text), 0o755)
 }
 
+// WriteFiles writes those files whose name is an absolute path. One that begins with "#!" is executable.
+func (n *Node) WriteFiles(t TB, files map[string]string) {
+	t.Helper()
+	for path, text := range files {
+		switch {
+		case path[0] != '/':
+		case strings.HasPrefix(text, "#!"):
+			n.WriteScript(t, path, text)
+		default:
+			n.WriteFile(t, path, text)
+		}
+	}
+}
+
 func (n *Node) writeFile(t TB, path string, text []byte, mode os.FileMode) {
 	t.Helper()
 	name := n.path(path)

@@ -40,7 +40,7 @@ func New(t TB) *Lab {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			l.logJournals(t)
+			l.logJournalEnds(t)
 		}
 		if err := l.Close(); err != nil {
 			t.Logf("close lab %s: %v", l.name, err)
@@ -132,7 +132,15 @@ func (l *Lab) Close() error {
 	return remove(l.name, l.groups)
 }
 
-func (l *Lab) logJournals(t TB) {
+// LogJournals logs the whole journal of each node, in any state of the node.
+func (l *Lab) LogJournals(t TB) {
+	for _, node := range l.Nodes() {
+		output, _ := node.diskJournal("-o", "short-precise") // the output has the error
+		t.Logf("journal of %s:\n%s", node.Name, output)
+	}
+}
+
+func (l *Lab) logJournalEnds(t TB) {
 	for _, node := range l.Nodes() {
 		t.Logf("node %s (%s): end of its journal:\n%s", node.Name, node.Suite, node.lastJournal())
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -211,6 +212,16 @@ func (n *Node) Root() string { return filepath.Join(n.folder, "root") }
 // Port returns the name of the bridge port to which an interface of the node is connected, for rules in the lab's network.
 func (n *Node) Port(iface string) string {
 	return map[string]string{First.Interface(): n.link(), Second.Interface(): n.port(Second), ClientInterface: n.clientLink()}[iface]
+}
+
+// HasAddress asks the node's kernel for an IPv4 address. It also answers while the node's processes do not.
+func (n *Node) HasAddress(address string) bool {
+	if !n.Running() {
+		return false
+	}
+	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", n.PID())) // the node may just have ended
+
+	return strings.Contains(string(table), "-- "+address+"\n")
 }
 
 // link returns the name of the node's port on the lab's bridge.

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -28,4 +29,15 @@ func (l *Lab) joinPriority(process int) { l.writePriority("cgroup.procs", strcon
 
 func (l *Lab) writePriority(file, value string) {
 	_ = os.WriteFile(filepath.Join(priorityGroup(l.name), file), []byte(value), 0)
+}
+
+// RaiseOwnPriority keeps the clients in this process on time. Where the kernel schedules by sessions, each service of a node is one, and
+// gets as much CPU time as this whole process. Elsewhere the file is missing or has no effect.
+func RaiseOwnPriority() (restore func()) {
+	const file = "/proc/self/autogroup"
+	text, _ := os.ReadFile(file)
+	_, former, _ := bytes.Cut(text, []byte("nice "))
+	_ = os.WriteFile(file, []byte("-15"), 0)
+
+	return func() { _ = os.WriteFile(file, former, 0) }
 }

@@ -51,3 +51,13 @@ func Eventually(t TB, limit time.Duration, what string, check func() error) {
 		t.Fatalf("%s: %v", what, err)
 	}
 }
+
+// Pause waits for a step of a scenario or of an observer, and reports whether the context still lasts.
+func Pause(ctx context.Context, length time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(length):
+	}
+
+	return ctx.Err() == nil
+}

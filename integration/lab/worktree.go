@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -64,7 +65,8 @@ func hashSources(top fs.FS, version string) (string, error) {
 		switch {
 		case err != nil || path == ".":
 			return err
-		case entry.IsDir() && (path == "build" || path == "integration/compare" || strings.HasPrefix(entry.Name(), ".") || entry.Name() == "__pycache__"):
+		case entry.IsDir() && (slices.Contains([]string{"build", "integration/behavior", "integration/compare"}, path) ||
+			strings.HasPrefix(entry.Name(), ".") || entry.Name() == "__pycache__"):
 			return fs.SkipDir
 		case !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go"):
 			return nil

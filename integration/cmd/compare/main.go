@@ -140,7 +140,7 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row) error {
 	if err = errors.Join(err, compare.Prepare(ctx, r.selected([]string{compare.Current, compare.Third, compare.Fourth}))); err != nil {
 		return err
 	}
-	defer raisePriority()()
+	defer lab.RaiseOwnPriority()()
 	var playing sync.WaitGroup
 	free := make(chan struct{}, max(r.jobs, 1))
 	for i, row := range rows {
@@ -162,17 +162,6 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row) error {
 	r.table.WriteData(data, rows)
 
 	return os.WriteFile(results, data.Bytes(), 0o644)
-}
-
-// raisePriority keeps the clients on time. Where the kernel schedules by sessions, each service of a node is one, and gets as much
-// CPU time as this whole process. Elsewhere the file is missing or has no effect.
-func raisePriority() (restore func()) {
-	const file = "/proc/self/autogroup"
-	text, _ := os.ReadFile(file)
-	_, former, _ := bytes.Cut(text, []byte("nice "))
-	_ = os.WriteFile(file, []byte("-15"), 0)
-
-	return func() { _ = os.WriteFile(file, former, 0) }
 }
 
 // play repeats a row once if the load of the machine may have spoiled it. The first attempt's logs stay. A full run repeats only a row

@@ -104,6 +104,17 @@ TRIALS ?= 1
 clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
 	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h ./integration/cluster/... ./integration/timing
 
+.PHONY: behavior
+behavior: JOBS = 0
+behavior: lab ## kinds of service against single events, compared with the committed table, as root; ONLY, RELEASE, UPGRADE, REWRITE=yes
+	@$(GO) build -o $(BUILD)/behavior/run ./integration/cmd/behavior
+	@exec $(BUILD)/behavior/run -only $(call quoted,ONLY) -jobs $(JOBS) $(if $(RELEASE),-release $(RELEASE)) \
+	  $(if $(UPGRADE),-upgrade $(UPGRADE)) $(if $(filter yes,$(REWRITE)),-rewrite)
+
+.PHONY: behavior-diff
+behavior-diff: ## the cells in which two RUNS of "make behavior" differ, such as RUNS='0.5 0.5-to-0.6'
+	@$(GO) run ./integration/cmd/behavior -only $(call quoted,ONLY) $(or $(RUNS),committed current)
+
 .PHONY: soak
 soak: MINUTES = 120
 soak: lab ## PostgreSQL behind a proxy for MINUTES (120), with one event each minute, as root; prints what the programs use

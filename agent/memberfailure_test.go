@@ -76,10 +76,10 @@ func TestSwitchoverToALessFitNodeNeedsForce(t *testing.T) {
 		time.Sleep(time.Minute)
 		if now := c.nodes["n2"].agent.Status(); now.Term != forced.Term {
 			t.Fatalf("the role has moved to %s", now.Master)
-		} else if len(now.Decisions) == 0 || now.Decisions[0].Rule != "forced" || !strings.Contains(now.Decisions[0].Why, "an operator") {
+		} else if d := now.Decisions; len(d) != 2 || d[0].Rule != "switched over" || d[1].Rule != "forced" || !strings.Contains(d[1].Why, "an operator") {
 			t.Errorf("got the decisions %+v, want that an operator has forced the role", now.Decisions)
 		}
-		if !c.journalHas("n2", "n2 stays master although component log is unhealthy; rule ") {
+		if !c.journalHas("n2", "n2 does not fail over to n1 although component log is unhealthy; rule ") {
 			t.Error("the journal lacks the decision")
 		}
 		if err := c.nodes["n1"].agent.Retry(c.t.Context(), levels.Promote); err != nil {

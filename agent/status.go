@@ -42,7 +42,8 @@ func (l *loop) describe() *host.Report {
 		Election: shown.Phase, Why: shown.Why, WhyKind: shown.WhyKind, Voters: shown.Voters, VotersHeard: shown.VotersHeard,
 		Votes: shown.Votes, MessageVersion: shown.MessageVersion, OldNodes: shown.OldNodes, Clusters: shown.Clusters,
 		Services:     clusterview.NameServices(l.Role.Services(), c, l.Election.Machine.ViceLease().Valid(l.Election.Now)),
-		RecoveryPlan: l.Levels.RecoveryPlan(), Decisions: lists.Map(l.Levels.Decisions(), diagnose.WordDecision),
+		RecoveryPlan: l.Levels.RecoveryPlan(),
+		Decisions:    diagnose.WordDecisions(view.Node, l.Group, l.Levels.Decisions()),
 	}}
 	l.Role.Describe(view, report.Found)
 	report.Found.ApplyPeerDisks(shown.Nodes)

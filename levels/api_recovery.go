@@ -238,7 +238,7 @@ const (
 	RecoveryMove     RecoveryAction = "move"     // hand the master role over to To, which is fitter
 	RecoveryFailback RecoveryAction = "failback" // hand the master role back to To, which is preferred
 	RecoveryPromote  RecoveryAction = "promote"  // take a role again after a failed promote
-	RecoveryWait     RecoveryAction = "wait"     // do nothing about any fault; only a Decision has it
+	RecoveryWait     RecoveryAction = "wait"     // neither move nor restart; only a Decision has it
 )
 
 // RecoveryItem is an action that a node has planned.

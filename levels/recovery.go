@@ -23,8 +23,10 @@ const (
 
 // The rows of the table, and the states in which the recovery does not consult it.
 const (
+	ruleWeakCheck      Rule = "weak check"
 	ruleReportOnly     Rule = "report only"
 	ruleShared         Rule = "shared"
+	ruleKeptStop       Rule = "kept stop"
 	ruleInterrupted    Rule = "interrupted"
 	ruleRestartOnly    Rule = "restart only"
 	ruleForced         Rule = "forced"
@@ -49,8 +51,10 @@ type situation struct {
 
 func situations() []situation {
 	return []situation{
+		{ruleWeakCheck, (*Machine).isUnconfirmable, notAtAll, notAtAll},
 		{ruleReportOnly, (*Machine).isReportOnly, notAtAll, notAtAll},
 		{ruleShared, (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
+		{ruleKeptStop, (*Machine).wouldUndoStop, notAtAll, atOnce},
 		{ruleInterrupted, (*Machine).mayFollowFromStop, notAtAll, atOnce},
 		{ruleRestartOnly, (*Machine).isRestartOnly, notAtAll, atOnce},
 		{ruleForced, (*Machine).isAccepted, (*Machine).forcedMoveTime, atOnce},
@@ -84,13 +88,15 @@ func (m *Machine) restartDue(fault *localFault) due {
 	return due{max(fault.since, row.restartAt(m, fault)), row.rule}.after(m.restartTime(fault))
 }
 
-// isReportOnly reports whether the fault is only shown. Either a setting says so, or the check is minor or has never passed, and runs on no
-// other node. Such a check may have a typo, which must not interrupt a service that works.
-func (m *Machine) isReportOnly(fault *localFault) bool {
-	isIgnoredStop := fault.Kind == FaultStopped && m.isStopIgnored(fault.unit)
-	isUnconfirmable := fault.check.isWeak() && m.runsHereAlone(fault)
+// isUnconfirmable reports whether the check is minor or has never passed, and runs on no other node. Such a check may have a typo, which
+// must not interrupt a service that works.
+func (m *Machine) isUnconfirmable(fault *localFault) bool {
+	return fault.check.isWeak() && m.runsHereAlone(fault)
+}
 
-	return m.settingFor(fault) == FailureReport || isIgnoredStop || isUnconfirmable
+// isReportOnly reports whether a setting says that the fault is only shown.
+func (m *Machine) isReportOnly(fault *localFault) bool {
+	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.isStopIgnored(fault.unit)
 }
 
 func (m *Machine) isRestartOnly(fault *localFault) bool { return m.settingFor(fault) == FailureRestart }

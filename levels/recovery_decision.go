@@ -3,6 +3,8 @@ package levels
 import (
 	"cmp"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Each step of the recovery has a time, which rules can only delay. The rule with the latest time decides, and this file reports it.
@@ -40,7 +42,7 @@ func (m *Machine) RecoveryPlan() (plan []RecoveryItem) {
 	decisions := m.backoffDecisions()
 	if m.state.Recovery != nil && m.state.State == StateUp && m.state.Qualified && !m.state.IsPaused {
 		faults := m.localFaults()
-		decisions = slices.Concat(decisions, m.moveDecisions(faults), m.restartDecisions(faults, false))
+		decisions = slices.Concat(decisions, m.moveDecisions(faults), m.restartDecisions(faults))
 	}
 	for _, d := range decisions {
 		isListed := slices.ContainsFunc(plan, func(other RecoveryItem) bool { return other.Action == d.Action && other.Unit == d.Unit })
@@ -61,10 +63,7 @@ func (m *Machine) currentDecisions() []Decision {
 	faults, isIdle := m.faultsToHandle()
 	switch rule := m.suspension(); {
 	case rule == "" && isIdle:
-		next := m.planMove(faults)
-		awaitsMove := m.openRequest() != nil || m.isImminent(&next) || next.at <= m.now
-
-		return slices.Concat(decisions, m.moveDecisions(faults), m.restartDecisions(faults, awaitsMove), m.exemptions())
+		return slices.Concat(decisions, m.moveDecisions(faults), m.shownRestarts(faults), m.exemptions())
 	case rule == "" && len(faults) > 0:
 		return append(decisions, m.moveDecisions(faults)...)
 	case len(m.localFaults()) > 0:
@@ -114,12 +113,15 @@ func (m *Machine) moveDecisions(faults []localFault) (decisions []Decision) {
 	return decisions
 }
 
-// whyRoleStays returns the veto for one of the faults. Of those of several peers, it prefers that of a node which could take over.
+// whyRoleStays returns the veto for one of the faults. Of those of several peers, it prefers that of a node which could take over. For a
+// row of the table, it names the node from which the fault has followed, or else one to which an operator could switch over.
 func (m *Machine) whyRoleStays(faults []localFault, i int) plannedMove {
 	if d := m.moveAllowed(&faults[i]).after(m.mastersVeto()); d.rule == ruleShared {
 		return plannedMove{due: d, to: m.followsFrom(&faults[i])}
 	} else if d.at == never {
-		return plannedMove{due: d}
+		fit, _ := lists.Find(m.peers(), func(peer PeerState) bool { return peer.CanTakeOver && len(peer.Faults) == 0 })
+
+		return plannedMove{due: d, to: fit.Node}
 	}
 	stay := plannedMove{due: due{never, ruleNoSuccessor}}
 	for _, peer := range m.peers() {
@@ -131,16 +133,16 @@ func (m *Machine) whyRoleStays(faults []localFault, i int) plannedMove {
 	return stay
 }
 
-func (m *Machine) restartDecisions(faults []localFault, awaitsMove bool) (decisions []Decision) {
+func (m *Machine) restartDecisions(faults []localFault) (decisions []Decision) {
 	_, idle := m.memberFaults()
 	for _, fault := range slices.Concat(faults, idle) {
 		restart, when := m.restartOf(fault.unit), m.restartDue(&fault)
 		if when.at != never {
-			restart.Attempts++
+			restart.Attempts = m.attemptsInARow(&fault) + 1
 		} else if m.isSyncing(fault.unit) {
 			when = due{rule: ruleRestarting}
 		}
-		d := m.decision(RecoveryRestart, &fault, when.unless(awaitsMove && when.at <= m.now && when.rule != ruleRestarting, ruleMoveFirst), "")
+		d := m.decision(RecoveryRestart, &fault, when, "")
 		d.Attempt, d.InUpgrade = restart.Attempts, fault.Kind == FaultStopped && restart.IsInUpgrade
 		decisions = append(decisions, d)
 	}
@@ -148,11 +150,41 @@ func (m *Machine) restartDecisions(faults []localFault, awaitsMove bool) (decisi
 	return decisions
 }
 
-// exemptions returns the decisions about the members that have ended, and are no faults.
+// shownRestarts withholds the restarts whose time will not come: the role moves before, or each step prolongs the wait. It omits those of
+// which there is nothing to say, because the fault has no unit here, and the decision about the role or another group explains it.
+func (m *Machine) shownRestarts(faults []localFault) (shown []Decision) {
+	next := m.planMove(faults)
+	awaitsMove := m.openRequest() != nil || m.isImminent(&next) || next.at <= m.now
+	isStopLasting := m.state.Recovery.Interruption.Until == m.now.Add(interruptionGrace)
+	for _, d := range m.restartDecisions(faults) {
+		isExplained := m.isMaster() || d.Unit != "" || d.Fault.Kind == FaultPromote || d.Fault.Kind == FaultStart
+		switch {
+		case d.Rule == ruleNoUnit && isExplained:
+			continue
+		case d.IsWithheld || d.IsInProgress():
+		case d.At == 0 && awaitsMove, next.cause != nil && next.cause.isSame(d.Fault) && next.at <= d.At:
+			d.Rule, d.IsWithheld, d.At = ruleMoveFirst, true, 0
+		case d.Rule == ruleOtherStop && isStopLasting:
+			d.IsWithheld, d.At = true, 0
+		}
+		shown = append(shown, d)
+	}
+
+	return shown
+}
+
+// exemptions returns the decisions about the units and checks that do not work, and are no faults.
 func (m *Machine) exemptions() (decisions []Decision) {
 	for _, member := range m.endedMembers() {
-		if fault, _, rule := m.memberFault(&member); rule != "" {
+		isCatchingUp := member.Component != "" && member.Outcome == OutcomeWaiting
+		if fault, _, rule := m.memberFault(&member); rule != "" && !isCatchingUp {
 			decisions = append(decisions, m.decision(RecoveryRestart, &fault, due{never, rule}, ""))
+		}
+	}
+	for _, check := range m.state.Checks {
+		if _, counts := m.checkedTarget(check.Unit); counts && check.isInDoubt() && !check.IsOfNode {
+			cause := localFault{Fault: Fault{Kind: FaultCheck, Name: check.Name}, unit: check.Unit}
+			decisions = append(decisions, m.decision(RecoveryWait, &cause, due{never, ruleNoVerdict}, ""))
 		}
 	}
 

@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// The rules by which a member that has ended is no fault.
+// The rules by which a member that has ended, or a check that does not pass, is no fault.
 const (
-	ruleOptional Rule = "optional"
-	ruleSystemd  Rule = "systemd"
+	ruleOptional   Rule = "optional"
+	ruleTransition Rule = "transition"
+	ruleNoVerdict  Rule = "no verdict"
 )
 
 // localFault is a fault of this node, with what the recovery needs to know about it.
@@ -169,7 +170,7 @@ func (m *Machine) memberFault(member *MemberView) (fault localFault, isIdle bool
 	isLeftToSystemd := !isIdle && member.Outcome == OutcomeWaiting && !m.restartOf(member.Unit).HasFailed // Restart= hides no failed start
 
 	return fault, isIdle, due{}.unless(member.Optional, ruleOptional).unless(m.isOnlyReported(&fault), ruleRolesOnly).
-		unless(isLeftToSystemd, ruleSystemd).rule
+		unless(isLeftToSystemd, ruleTransition).rule
 }
 
 // checkedTarget returns the active target that wants the unit of a check, and whether the check counts. The target is zero

@@ -78,14 +78,18 @@ func (i *Interruption) forget(unit string) {
 	i.Units = slices.DeleteFunc(i.Units, func(other string) bool { return other == unit })
 }
 
-// mayFollowFromStop reports whether a deliberate stop forbids a failover. A service may fail merely because another one is being restarted.
-// And the next master would start a unit that somebody has stopped here, so only a fault of the whole node overrides such a stop.
+// wouldUndoStop reports whether the next master would start a unit that somebody has stopped here. Only a fault of the whole node
+// overrides such a stop.
+func (m *Machine) wouldUndoStop(fault *localFault) bool {
+	return fault.handicap < handicapAllServices && m.keepsStop()
+}
+
+// mayFollowFromStop reports whether a service may fail merely because another one is stopped or being restarted.
 func (m *Machine) mayFollowFromStop(fault *localFault) bool {
 	interruption := &m.state.Recovery.Interruption
 	isOfUnit := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != ""
 	isOfService := isOfUnit && isService(fault.unit) && !fault.isBlocking
 	isOfAnother := interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
-	mayBeSideEffect := isOfService && isOfAnother && !m.isMeasuredElsewhere(fault)
 
-	return mayBeSideEffect || fault.handicap < handicapAllServices && m.keepsStop()
+	return isOfService && isOfAnother && !m.isMeasuredElsewhere(fault)
 }

@@ -12,6 +12,12 @@ import (
 // maxLateKills bounds the attempts after the time limit.
 const maxLateKills = 2
 
+// The rules for a unit that is too busy to answer.
+const (
+	ruleWorking     Rule = "working"
+	ruleNoTimeLimit Rule = "no time limit"
+)
+
 // finishesStop reports whether the stop of the participant is completed by force.
 func (m *Machine) finishesStop(p *ParticipantState) bool {
 	run := m.state.Run
@@ -93,18 +99,18 @@ func (m *Machine) isHung(fault *localFault) bool {
 	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0 && fault.check.StopTime < secondAttemptLimit
 }
 
-// workEnd returns until when a service of the master alone may fail its check while it works without pause, or 0. Its stop would have to
+// workEnd returns until when a service of the master alone may fail its check while it works without pause. Its stop would have to
 // wait for the same work, so a move or a restart would only add to the outage.
-func (m *Machine) workEnd(fault *localFault) Instant {
+func (m *Machine) workEnd(fault *localFault) due {
 	if !fault.check.IsOccupied || !m.runsHereAlone(fault) || fault.check.StopTime == 0 {
-		return 0
+		return due{}
 	}
 	limit := min(fault.check.StopTime, cmp.Or(m.restartStopLimit(fault.unit), fault.check.StopTime))
 	if limit >= never.Sub(fault.since) {
-		return never
+		return due{never, ruleNoTimeLimit}
 	}
 
-	return fault.since.Add(limit)
+	return due{fault.since.Add(limit), ruleWorking}
 }
 
 // hungUnitStages kills the hung units when a move for a fault begins. One that the vice runs too is left alone, unless the demote has

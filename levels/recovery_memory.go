@@ -163,7 +163,8 @@ func (m *Machine) wasSteady(fault *localFault) bool {
 // noteGivingUp remembers the faults with which this node gives up the role. The faults of the master's services vanish when those stop.
 // Without this record, the node would look healthy at once and get the role back.
 func (m *Machine) noteGivingUp() {
-	for _, fault := range slices.DeleteFunc(m.localFaults(), func(fault localFault) bool { return m.isReportOnly(&fault) }) {
+	isOnlyShown := func(fault localFault) bool { return m.isUnconfirmable(&fault) || m.isReportOnly(&fault) }
+	for _, fault := range slices.DeleteFunc(m.localFaults(), isOnlyShown) {
 		entry := m.remember(gaveUpWith, fault.Fault)
 		if entry.Unit, entry.Term, entry.Lacked = fault.unit, m.state.Term, 0; !fault.isOfMaster() || fault.Kind == FaultMissing {
 			continue

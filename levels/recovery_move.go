@@ -35,7 +35,6 @@ const (
 	ruleWarmUp        Rule = "warm-up"
 	ruleRefused       Rule = "refused"
 	ruleSlowStart     Rule = "slow start"
-	ruleWorking       Rule = "working"
 	ruleNewMaster     Rule = "new master"
 	ruleSpreading     Rule = "spreading"
 	ruleOldVerdicts   Rule = "old verdicts"
@@ -47,6 +46,7 @@ const (
 	ruleDeadPorts     Rule = "dead ports"
 	ruleReturnedPeer  Rule = "returned peer"
 	ruleFailback      Rule = "failback"
+	ruleSwitchedOver  Rule = "switched over"
 )
 
 // RuleNextTurn keeps the role from a node that has failed as master, until no client is served.
@@ -101,16 +101,20 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 	return best
 }
 
-// planFailback has no target unless failback is set and a preferred node is fit.
+// planFailback has no target unless failback is set and a preferred node is fit, or an operator has moved the role away from one.
 func (m *Machine) planFailback() plannedMove {
 	peers, delay := m.peers(), m.state.Config.Recovery.Failback
 	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
-	if delay <= 0 || i < 0 {
+	yielded := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.IsPreferred && peer.Standing.Yielded })
+	switch {
+	case delay <= 0 || i < 0 && yielded < 0:
 		return plannedMove{due: due{at: never}}
+	case i < 0: // observePeers does not count such a node as steady
+		return plannedMove{to: peers[yielded].Node, due: due{never, ruleSwitchedOver}}
 	}
 	steady := due{max(peers[i].SteadySince, m.state.Recovery.MasterSince).Add(delay), ruleFailback}
 
-	return plannedMove{to: peers[i].Node, due: steady.notBefore(m.retryTime(peers[i].Node), ruleRefused).unless(m.keepsStop(), ruleStopped)}
+	return plannedMove{to: peers[i].Node, due: steady.notBefore(m.retryTime(peers[i].Node), ruleRefused).unless(m.keepsStop(), ruleKeptStop)}
 }
 
 // movesTo returns for each fault when it moves the role to the peer. A standby looks healthy merely because it does not run the master's
@@ -198,7 +202,7 @@ func (m *Machine) needsMove(fault *localFault) bool {
 // ownFaultTime returns when the fault is known to affect only this node. The peer may notice the beginning of a shared fault later, and its
 // end earlier. A failover during either gap would interrupt clients for nothing.
 func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) due {
-	d := due{}.notBefore(fault.since.Add(fault.grace), ruleSlowStart).notBefore(m.workEnd(fault), ruleWorking)
+	d := due{}.notBefore(fault.since.Add(fault.grace), ruleSlowStart).after(m.workEnd(fault))
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		d = d.notBefore(m.state.Run.Started.Add(riseTime), ruleNewMaster)
 	}

@@ -22,11 +22,11 @@ const (
 	ruleRolesOnly    Rule = "roles only"
 	ruleMissingUnit  Rule = "missing unit"
 	ruleHeld         Rule = "held"
-	ruleWeakCheck    Rule = "weak check"
 	ruleOtherJob     Rule = "other job"
 	ruleLowerLevel   Rule = "lower level"
 	ruleOtherGroup   Rule = "other group"
 	ruleRestartDelay Rule = "restart delay"
+	ruleOtherStop    Rule = "other stop"
 	ruleStillAnswers Rule = "still answers"
 )
 
@@ -113,8 +113,8 @@ func (m *Machine) restartTime(fault *localFault) due {
 	if !fault.isAtWork() {
 		return d
 	}
-	if d = d.notBefore(m.workEnd(fault), ruleWorking); interruption.Until != 0 || !m.isMaster() {
-		d = d.notBefore(max(fault.since.Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace)), ruleStillAnswers)
+	if d = d.after(m.workEnd(fault)); interruption.Until != 0 || !m.isMaster() {
+		d = d.notBefore(interruption.Until.Add(busyTime-interruptionGrace), ruleOtherStop).notBefore(fault.since.Add(busyTime), ruleStillAnswers)
 	}
 	for _, peer := range m.peers() {
 		if peer.CanTakeOver {
@@ -138,6 +138,15 @@ func (m *Machine) sharedRestartTime(fault *localFault) Instant {
 	}
 }
 
+// attemptsInARow returns the restarts that count before the next one. A stop is no failure.
+func (m *Machine) attemptsInARow(fault *localFault) int {
+	if restart := m.restartOf(fault.unit); m.now < restart.At.Add(repairedTime) && fault.Kind != FaultStopped {
+		return restart.Attempts
+	}
+
+	return 0
+}
+
 // beginRestart stops the units that still run, and then starts all of them in the order of their levels.
 func (m *Machine) beginRestart(faults []localFault) {
 	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true, Beside: m.state.Sync}
@@ -146,9 +155,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 	var limits []time.Duration
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
-		if m.now >= restart.At.Add(repairedTime) || fault.Kind == FaultStopped { // a stop is no failure
-			restart.Attempts = 0
-		}
+		restart.Attempts = m.attemptsInARow(&fault)
 		if !fault.check.SinceStart {
 			restart.WarmUps = 0
 		}

@@ -396,10 +396,10 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 			check.State, check.Failure, check.HasBacklog = CheckFailing, CheckBusy, true
 		case "falling":
 			check.State, check.Failures = CheckPassing, 1
-		case "untested":
-			check.State, check.Untested = CheckPassing, true
-		case "peer-lost":
-			check.State, check.PeerLost = CheckPassing, true
+		case "untested", "peer-lost":
+			check.State, check.Untested, check.PeerLost = CheckPassing, state == "untested", state == "peer-lost"
+		case "starting":
+			check.State, check.Output = CheckUnknown, "refused"
 		case "answer", "backend", "busy":
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
 		case "minor", "major":

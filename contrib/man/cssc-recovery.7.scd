@@ -28,20 +28,26 @@ The limit of one attempt also applies where the result on a standby misleads:
 
 For each fault, the first situation that applies counts.
 
+*weak check*: the role stays, and the unit is left alone
+	A check that only the master runs is *minor* or has never passed. It is then more likely to have a typo than to have found a fault.
+	Where other nodes run such a check too, it can move the role, but restarts nothing.
+
 *report only*: the role stays, and the unit is left alone
-	*on_member_failure* says so, or a check that only the master runs is *minor* or has never passed. A check that has never passed is more
-	likely to have a typo than to have found a fault.
+	*on_member_failure* says so.
 
 *shared*: the role stays, and the unit is restarted unless it answers or works
 	The fault has followed the role, or all nodes have it, and some clients are still served. Another failover would only interrupt them.
 	If the errors outlast their cause, the status suggests *cssc service restart*, since no check can tell them from a maintenance page.
 
+*kept stop*: the role stays, and the unit is restarted
+	Somebody has stopped a service of the master alone, which the next master would start. That service is not restarted; see *STOPS*.
+
 *interrupted*: the role stays, and the unit is restarted
-	A service of the master alone is stopped, or it fails while another service is stopped, or up to 15 s later. It may need that service,
-	and would then fail on any node. A unit that somebody has stopped is not restarted; see *STOPS*.
+	A service of the master alone fails while another service is stopped, or up to 15 s later. It may need that service, and would then
+	fail on any node.
 
 *restart only*: the role stays, and the unit is restarted
-	*on_member_failure* says so.
+	*on_member_failure* says so, as it does by default on a standby.
 
 *forced*: the role returns after 30 s if the fault is certain, and the unit is restarted
 	An operator has switched over to this node despite the fault, and may know that a check is wrong. Only a lost carrier, a dead switch
@@ -77,7 +83,8 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 - *locked*: the node is locked, because an operator is working on it.
 - *operation*: a sequence or an operation is in progress, and must end first.
 - *optional*: an optional unit or component causes no fault, so it is only reported.
-- *systemd*: systemd is restarting or stopping the unit, and its result counts.
+- *transition*: the unit is being stopped or started, which is a fault only if it fails.
+- *no verdict*: a check counts only when it has a result, and after a start it has its start_period to pass (90 s by default).
 - *roles only*: recover_roles_only keeps the recovery of version 0.2, which does not restart this unit.
 - *no lease*: without a master that has its lease, no role is handed over and no unit of a role starts.
 - *failed start*: promote has failed before anything was served, so another node may as well try.
@@ -87,22 +94,23 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 
 - *no successor*: no other node can take over.
 - *same fault*: the other node has the same fault now.
-- *no gain*: the other node would serve no better, given its own faults.
+- *no gain*: the faults of the other node weigh as much as those of this one, or more.
 - *silent network*: nobody answers the other node on that network either, so it may only look healthy.
 - *stuck unit*: a unit has survived SIGKILL, and the next master must not start it beside that process.
-- *restarting*: a restart in place is in progress, and its result counts.
-- *restart first*: the other node is in doubt or has failed before, and a restart in place may help or clients notice nothing.
-- *doubt*: a check or unit of the other node has no good result yet, and gets 20 s to show whether it has the same fault.
+- *restarting*: a restart in place is in progress, and may end the fault.
+- *restart first*: the other node is in doubt or has failed before, and a restart may help or clients notice nothing.
+- *doubt*: a check or unit of the other node has not passed yet, and gets 20 s to show if it has the same fault.
 - *ping doubt*: the other node has just returned, and its ping gets 20 s too, because clients may still be served.
-- *failed peer*: the other node has lacked as much as master, so the fault gets 10 s to end here.
+- *failed peer*: the services did no better when the other node was master, so the fault gets 10 s to end here.
 - *next turn*: the role has moved for this fault before, so the next attempt is made only while no client is served.
 - *refused*: the last handover was refused or has failed, so the next request waits.
 - *slow start*: a component or a retry may only be slow, so it gets a few seconds.
 - *new master*: a node that is becoming master gives the others 2 s to report the same fault.
 - *spreading*: two nodes have the fault, so the next attempt of the check on the other node may fail too.
 - *old verdicts*: the other node has just returned, and its checks may still show their old results.
-- *settling*: clients lose little meanwhile, so gossip gets 0.2 s to report the same fault of the other node.
+- *settling*: clients lose little meanwhile, so the other node gets 0.2 s to report the same fault.
 - *failback*: a preferred node gets the role back when it has been healthy for the time that failback sets.
+- *switched over*: an operator has moved the role away from the preferred node, which suspends failback.
 
 ## Against stepping down
 
@@ -114,23 +122,24 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 
 ## Against a failover and a restart
 
-- *working*: the unit computes or waits for a disk without pause, so it gets the time that it asks for to stop.
+- *working*: the unit computes or waits for a disk without pause, so it gets its TimeoutStopSec= to answer again.
+- *no time limit*: the unit computes or waits for a disk without pause, and its TimeoutStopSec= lets it do so for ever.
 - *warm-up*: the unit has not answered since its restart and may only be slow, so each attempt gets twice as long.
 - *ending*: a fault has just ended on the other node, and may end here too.
 
 ## Against a restart
 
 - *move first*: the role is about to move, and a restart would delay that.
-- *no unit*: the fault belongs to no unit that this group runs, so there is nothing to restart.
+- *no unit*: the fault belongs to no unit, so there is nothing to restart.
 - *missing unit*: systemd cannot load the unit, so it must be installed or repaired first.
 - *held*: the fault holds a sequence, so on_failure decides what is repeated.
-- *weak check*: a check that is minor or has never passed says nothing about the unit.
 - *other job*: another start or stop is in progress, and must end first.
 - *lower level*: the unit may need a unit or callback of a lower level, which has not started.
 - *other group*: the fault has come with the clients of another group, so it is probably their load.
 - *restart delay*: the restarts of a unit are up to 5 s apart, so that a broken one does not load the node.
+- *other stop*: the unit may only lack a service that is stopped or restarting, so it gets 10 s after that is back.
 - *still answers*: the unit still answers or works and the cause may be elsewhere, so it gets 10 s before it loses its clients.
-- *stopped*: what somebody has stopped stays stopped and moves to no other node, because its files may be in use.
+- *stopped*: what somebody has stopped stays stopped, because they may be restoring its files.
 - *upgrade*: a package manager has stopped the unit, so it is started when that has finished.
 - *side effect*: the unit has stopped along with one that it requires, so it is started when that is back.
 - *stop window*: with keep_stopped_units = false, a stopped unit is started again after 20 s.

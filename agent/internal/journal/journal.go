@@ -113,11 +113,12 @@ func (w Writer) LogProblems(before, next *levels.Status) {
 	}
 }
 
-// LogDecisions writes each decision of the recovery to the journal when its rule changes. A restart in progress has its own message.
+// LogDecisions writes each decision of the recovery to the journal when its rule changes. Each restart has its own message, so those of
+// a unit that keeps failing need no second one.
 func (w Writer) LogDecisions(before, next *levels.Status, now levels.Instant) {
 	explainer := diagnose.Explainer{Now: now, Duration: func(d time.Duration) string { return d.Round(time.Second / 10).String() }}
 	for _, d := range levels.ChangedDecisions(cmp.Or(before, &levels.Status{}).Decisions, next.Decisions) {
-		if !d.IsInProgress() {
+		if isRepeated := d.Attempt > 2 && d.Action == levels.RecoveryRestart && !d.IsWithheld; !d.IsInProgress() && !isRepeated {
 			w.Log(RecoveryDecided, "decision", explainer.Decision(next, d).Text, "rule", d.Rule, "unit", d.Unit, "advice", d.Advice)
 		}
 	}

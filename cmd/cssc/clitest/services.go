@@ -80,10 +80,10 @@ func DescribeServices(status *levels.Status) {
 	check := levels.CheckView{Name: "web", Kind: "http", Target: "http://127.0.0.1/", Unit: "web.service", State: levels.CheckIdle}
 	switch status.Faults = self.Faults; {
 	case len(self.Faults) > 0 && self.Faults[0].Text == forcedOutput:
-		status.Decisions = []levels.Decision{diagnose.WordDecision(levels.Decision{
-			RecoveryItem: levels.RecoveryItem{Action: levels.RecoveryMove}, Fault: levels.Fault{Kind: levels.FaultCheck, Name: "web"},
+		status.Decisions = diagnose.WordDecisions(self.Node, "", []levels.Decision{{
+			RecoveryItem: levels.RecoveryItem{Action: levels.RecoveryMove, To: "n2"}, Fault: levels.Fault{Kind: levels.FaultCheck, Name: "web"},
 			IsWithheld: true, Rule: "forced",
-		})}
+		}})
 	case len(self.Faults) > 0:
 		check.State, check.Output = levels.CheckFailing, checkOutput
 		status.Services[0].State, status.Services[0].Reason = levels.ServiceFailed, "check web fails"

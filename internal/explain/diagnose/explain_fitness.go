@@ -24,7 +24,7 @@ func (e Explainer) fitnessReasons(status *levels.Status, node levels.NodeView) [
 		list = append(list, bad("fitness", levels.ProblemNodeUnfit, text, investigateFault(fault)))
 	}
 	if node.Self {
-		list = slices.Concat(list, e.Recovery(status), e.LastRecovery(status))
+		list = append(list, e.Recovery(status)...)
 	}
 
 	return list

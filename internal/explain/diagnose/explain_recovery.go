@@ -1,8 +1,10 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -25,7 +27,18 @@ func decisionsOf(status *levels.Status) []levels.Decision {
 		})
 	}
 
-	return lists.Filter(status.Decisions, func(d levels.Decision) bool { return d.TakenAt == 0 && !isExpected(status, d) })
+	present := lists.Filter(status.Decisions, func(d levels.Decision) bool { return d.TakenAt == 0 && !isExpected(status, d) })
+
+	return lists.Filter(present, func(d levels.Decision) bool { return !isSaidOfRole(present, d) })
+}
+
+// isSaidOfRole reports whether a withheld restart would only repeat the decision about the role.
+func isSaidOfRole(all []levels.Decision, d levels.Decision) bool {
+	return d.Action == levels.RecoveryRestart && d.IsWithheld && slices.ContainsFunc(all, func(move levels.Decision) bool {
+		isAlike := move.Rule == d.Rule && (d.Advice == "" || d.Advice == move.Advice)
+
+		return move.Action == levels.RecoveryMove && move.Fault == d.Fault && isAlike
+	})
 }
 
 // isExpected reports whether the decision is about a check with one_node, which must fail on a standby.
@@ -40,14 +53,21 @@ func (e Explainer) Recovery(status *levels.Status) []Reason {
 	return lists.Map(decisionsOf(status), func(d levels.Decision) Reason { return e.Decision(status, d) })
 }
 
-// LastRecovery describes why the node has last moved the role or restarted a unit.
-func (e Explainer) LastRecovery(status *levels.Status) []Reason {
-	return lists.FilterMap(status.Decisions, func(d levels.Decision) (Reason, bool) {
-		reason := e.Decision(status, d)
-		reason.About, reason.Text = "history", e.Duration(e.on(status).Now.Sub(d.TakenAt))+" ago: "+reason.Text
+// LastRecovery describes why the nodes have last moved the role or restarted a unit, the oldest step first.
+func (e Explainer) LastRecovery(statuses ...*levels.Status) []Reason {
+	type step struct {
+		age  time.Duration
+		text string
+	}
+	var steps []step
+	for _, status := range statuses {
+		for _, d := range lists.Filter(status.Decisions, func(d levels.Decision) bool { return d.TakenAt != 0 }) {
+			steps = append(steps, step{e.on(status).Now.Sub(d.TakenAt), e.Decision(status, d).Text})
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(b.age, a.age) })
 
-		return reason, d.TakenAt != 0
-	})
+	return lists.Map(steps, func(s step) Reason { return good("history", e.Duration(s.age)+" ago: "+s.text) })
 }
 
 // NodeDecisions returns the present decisions of this node and of the others.
@@ -97,7 +117,7 @@ func stepText(d levels.Decision, when string, isTargetAlive bool) string {
 	}
 	switch {
 	case d.Action == levels.RecoveryRestart:
-		return fmt.Sprintf("restarts %s%s (attempt %d)", d.Unit, when, d.Attempt)
+		return fmt.Sprintf("restarts %s%s (attempt %d)%s", d.Unit, when, d.Attempt, cause)
 	case d.Action == levels.RecoveryPromote:
 		return fmt.Sprintf("takes a role again%s (attempt %d)", when, d.Attempt)
 	case d.Action == levels.RecoveryFailback:
@@ -110,8 +130,10 @@ func stepText(d levels.Decision, when string, isTargetAlive bool) string {
 		return fmt.Sprintf("steps down%s, in case the unreachable node %s can serve", when, d.To)
 	case d.Damped:
 		return fmt.Sprintf("has reached mastership.flap_limit: it hands the master role over to the healthier node %s%s%s", d.To, when, cause)
-	default:
+	case d.Rule == "" || d.Rule == "own fault":
 		return fmt.Sprintf("hands the master role over to the healthier node %s%s%s", d.To, when, cause)
+	default:
+		return fmt.Sprintf("hands the master role over to %s%s%s", d.To, when, cause)
 	}
 }
 
@@ -123,6 +145,8 @@ func withheldText(d levels.Decision) string {
 		return fmt.Sprintf("does not fail over to %s although %v", d.To, d.Fault)
 	case d.Action == levels.RecoveryMove:
 		return fmt.Sprintf("stays master although %v", d.Fault)
+	case d.Action != levels.RecoveryRestart && d.Fault.Kind == levels.FaultCheck:
+		return "waits for check " + d.Fault.Name + ", which does not pass yet"
 	case d.Action != levels.RecoveryRestart:
 		return "does nothing about its faults for now"
 	case d.Unit == "":

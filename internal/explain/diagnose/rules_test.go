@@ -61,8 +61,14 @@ func TestDecisionsSayWhyUntilWhenAndWhatEndsTheWait(t *testing.T) {
 	later := levels.RecoveryItem{Action: levels.RecoveryMove, Unit: "db.service", To: "n2", At: now.Add(time.Minute)}
 	restart := levels.RecoveryItem{Action: levels.RecoveryRestart, Unit: "db.service", Attempt: 1}
 	for want, d := range map[string]levels.Decision{
-		`^recovery n1 stays master although check db fails; rule "forced": an operator .*\|.*: cssc switchover$`: {
-			RecoveryItem: move, Fault: fault, IsWithheld: true, Rule: "forced",
+		`^recovery n1 does not fail over to n2 although check db fails; rule "forced": an operator .*\|.*: cssc switchover --group db --to n2$`: {
+			RecoveryItem: levels.RecoveryItem{Action: levels.RecoveryMove, To: "n2"}, Fault: fault, IsWithheld: true, Rule: "forced",
+		},
+		`^recovery n1 stays master although check db fails; rule "shared": .*\|$`: {
+			RecoveryItem: move, Fault: fault, IsWithheld: true, Rule: "shared",
+		},
+		`^recovery n1 does not restart db.service; rule "shared": .*\|.*: cssc service restart db --node n1$`: {
+			RecoveryItem: restart, Fault: fault, IsWithheld: true, Rule: "shared",
 		},
 		`^recovery n1 hands .* n2 in 1m0s, because check db fails; rule "working": .*\|.*: systemctl kill --signal=KILL db.service$`: {
 			RecoveryItem: later, Fault: fault, Rule: "working",
@@ -70,12 +76,12 @@ func TestDecisionsSayWhyUntilWhenAndWhatEndsTheWait(t *testing.T) {
 		`^recovery n1 does not restart db.service; rule "stopped": .*\|.*: cssc service start db$`: {
 			RecoveryItem: restart, Fault: levels.Fault{Kind: levels.FaultStopped}, IsWithheld: true, Rule: "stopped",
 		},
-		`^history 5s ago: n1 restarts db.service \(attempt 1\); rule "own fault": .*\|$`: {
+		`^history 5s ago: n1 restarts db.service \(attempt 1\), because check db fails; rule "own fault": .*\|$`: {
 			RecoveryItem: restart, Fault: fault, Rule: "own fault", TakenAt: now.Add(-5 * time.Second),
 		},
 	} {
 		status := &levels.Status{View: levels.View{Node: "n1"}, Nodes: []levels.NodeView{{Node: "n2", Alive: true}}}
-		status.Decisions = []levels.Decision{WordDecision(d)}
+		status.Decisions = WordDecisions("n1", "db", []levels.Decision{d})
 		e := Explainer{Now: now, Duration: time.Duration.String}
 		got := append(e.Recovery(status), e.LastRecovery(status)...)
 		if len(got) != 1 || !regexp.MustCompile(want).MatchString(got[0].About+" "+got[0].Text+"|"+strings.Join(got[0].Do, ";")) {

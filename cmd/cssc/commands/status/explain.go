@@ -66,14 +66,15 @@ func explain(ctx context.Context, a *cli.App, args []string) error {
 	return nil
 }
 
-// recoveryOfOthers returns what the recovery does and last did on the other nodes. Only the former master knows why the role has moved.
+// recoveryOfOthers returns what the recovery does on the other nodes, and what it last did on all. Only the former master knows why the
+// role has moved.
 func recoveryOfOthers(ctx context.Context, a *cli.App, status *levels.Status) (reasons []diagnose.Reason) {
-	others, explainer := cli.AskNodes(ctx, a, status), render.Explainer(a)
+	others, explainer, all := cli.AskNodes(ctx, a, status), render.Explainer(a), []*levels.Status{status}
 	for _, node := range slices.Sorted(maps.Keys(others)) {
-		reasons = append(reasons, onNode(string(node), append(explainer.Recovery(others[node]), explainer.LastRecovery(others[node])...))...)
+		reasons, all = append(reasons, onNode(string(node), explainer.Recovery(others[node]))...), append(all, others[node])
 	}
 
-	return reasons
+	return append(reasons, explainer.LastRecovery(all...)...)
 }
 
 // explainOther shows the reasons as the other node reports them. If it does not answer, it shows
@@ -146,8 +147,9 @@ func reasonsThere(a *cli.App, there *levels.Status, records []cli.Record, name s
 	if err != nil {
 		return levels.NodeView{}, nil, err
 	}
+	explainer := render.Explainer(a)
 
-	return node, onNode(name, append(render.Explainer(a).Node(there, node), failureReason(records)...)), nil
+	return node, onNode(name, slices.Concat(explainer.Node(there, node), explainer.LastRecovery(there), failureReason(records))), nil
 }
 
 func onNode(name string, reasons []diagnose.Reason) []diagnose.Reason {

@@ -14,8 +14,8 @@ import (
 // partOwners maps the named parts of Machine to the prefix of the files that may write them.
 func partOwners() map[string]string {
 	return map[string]string{
-		"powerOff": "poweroff", "pausing": "pause", "register": "register", "vacancy": "vacancy", "retirements": "retirement",
-		"marking": "restore",
+		"powerOff": "fence_poweroff", "pausing": "register_pause", "register": "register.go", "vacancy": "vacancy",
+		"retirements": "fence_retirement", "marking": "record_restore",
 	}
 }
 

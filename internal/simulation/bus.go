@@ -12,6 +12,7 @@ type busPort struct{ p *process }
 
 // NotifyCanceled does nothing: a client finishes each call that it has received.
 func (busPort) NotifyCanceled(levels.NotifyCanceled) {}
+
 func (b busPort) Publish(status *levels.Status, _ []levels.Action) {
 	b.p.world.locked(func() {
 		for _, d := range levels.ChangedDecisions(b.p.decisions, status.Decisions) {

@@ -101,11 +101,13 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 	return best
 }
 
-// planFailback has no target unless failback is set and a preferred node is fit, or an operator has moved the role away from one.
+// planFailback has no target unless failback is set and a preferred node is fit.
 func (m *Machine) planFailback() plannedMove {
 	peers, delay := m.peers(), m.state.Config.Recovery.Failback
 	i := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.SteadySince != 0 })
-	yielded := slices.IndexFunc(peers, func(peer PeerState) bool { return peer.IsPreferred && peer.Standing.Yielded })
+	yielded := slices.IndexFunc(peers, func(peer PeerState) bool {
+		return peer.IsPreferred && peer.Standing.Yielded && peer.CanTakeOver && len(peer.Faults) == 0
+	})
 	switch {
 	case delay <= 0 || i < 0 && yielded < 0:
 		return plannedMove{due: due{at: never}}

@@ -58,6 +58,8 @@ type CheckView struct {
 	// sets itself, or 0. The longest duration stands for infinity.
 	IsOccupied bool          `json:"occupied,omitempty"`
 	StopTime   time.Duration `json:"stop_time,omitempty"`
+	// IsNotServing means that a unit of all nodes has not served for fall attempts, while it is restarted or in its default start period.
+	IsNotServing bool `json:"not_serving,omitempty"`
 	// HasBacklog means that a busy unit has left connections to the checked port unaccepted.
 	HasBacklog bool `json:"backlog,omitempty"`
 	// Untested means that a check of a port passes without an answer from a machine outside the cluster.

@@ -190,6 +190,11 @@ func (m *Machine) Expects(unit string) (isMember, mustRun bool) {
 	return isMember, mustRun
 }
 
+// RunsOnAllNodes reports whether the unit belongs to a target that every node starts, whatever its role.
+func (m *Machine) RunsOnAllNodes(unit string) bool {
+	return m.hasMember(func(target Target, other string) bool { return other == unit && isOfAllRoles(target) })
+}
+
 // StartTimeout returns the longest time that a level gives the unit to start.
 func (m *Machine) StartTimeout(unit string) (limit time.Duration) {
 	for target := range m.members {

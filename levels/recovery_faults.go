@@ -41,6 +41,9 @@ func (f *localFault) isSilent() bool {
 	return f.Kind == FaultCheck && f.unit != "" && !f.isAtWork() && !f.check.isWeak()
 }
 
+// awaitsVerdict reports whether the unit does not serve, but is still being restarted or in its start period.
+func (f *localFault) awaitsVerdict() bool { return f.check.IsNotServing }
+
 // runsHereAlone reports whether the fault is one of the master, of which the vice shows nothing.
 func (m *Machine) runsHereAlone(fault *localFault) bool {
 	return fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit)
@@ -105,8 +108,11 @@ func (m *Machine) localFaults() (faults []localFault) {
 
 func (m *Machine) checkFaults() (faults []localFault) {
 	for _, check := range m.state.Checks {
-		if target, counts := m.checkedTarget(check.Unit); counts && check.State == CheckFailing {
+		if target, counts := m.checkedTarget(check.Unit); counts && (check.State == CheckFailing || m.isOutdone(&check)) {
 			fault := Fault{Kind: FaultCheck, Name: check.Name, Text: check.Output}
+			if check.IsNotServing {
+				fault.Text = cmp.Or(fault.Text, check.Unit+" is being restarted")
+			}
 			if check.NeverPassed {
 				fault.Text += " (it has never passed, so it moves nothing)"
 			}
@@ -116,6 +122,22 @@ func (m *Machine) checkFaults() (faults []localFault) {
 	}
 
 	return faults
+}
+
+// isOutdone reports whether a service of all nodes does not serve on this master, while it does on a standby. That needs no verdict, unless
+// the move would also stop a service of the master alone, whose clients would then suffer for a restart that may be sound.
+func (m *Machine) isOutdone(check *CheckView) bool {
+	if !check.IsNotServing || check.isWeak() || m.state.Recovery == nil || !m.isMaster() || !m.hasAddress() {
+		return false
+	}
+	isOfMaster := func(target Target, unit string) bool {
+		return !isOfAllRoles(target) && !isAddress(unit) && !servesAddresses(unit) && !m.RunsOnAllNodes(unit)
+	}
+	serves := func(peer PeerState) bool {
+		return peer.CanTakeOver && !peer.Standing.Handicap.AffectsClients() && !peer.Standing.Doubted.AffectsClients()
+	}
+
+	return slices.ContainsFunc(m.peers(), serves) && !m.hasMember(isOfMaster) && len(m.Primaries()) == 0
 }
 
 // promoteFaults returns the fault of a promote that is stalled, or of one that has failed recently.
@@ -204,7 +226,7 @@ func (m *Machine) notePassed(p *ParticipantState) {
 func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
 	subjects := m.nodeDoubts()
 	for _, check := range m.state.Checks {
-		isInDoubt := check.State == CheckUnknown || check.State == CheckPassing && check.Failures > 0
+		isInDoubt := check.State == CheckUnknown || check.IsNotServing || check.State == CheckPassing && check.Failures > 0
 		if target, counts := m.checkedTarget(check.Unit); counts && isInDoubt {
 			subjects[cmp.Or(check.Unit, " "+check.Name)] = m.checkHandicap(&check, target)
 		}

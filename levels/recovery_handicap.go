@@ -80,6 +80,11 @@ func (m *Machine) hasAddress() bool {
 	return m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) && !m.wantedBy(RoleVice, unit) })
 }
 
+// servesAddresses reports whether the unit only sets up what goes with the addresses, and has no clients.
+func servesAddresses(unit string) bool {
+	return unit == names.RoutesUnit || names.IsInstance(unit, names.HooksUnit)
+}
+
 // runs reports whether a member has started or is starting, and has not ended.
 func (m *Machine) runs(target Target, unit string) bool {
 	return m.activeTargets[target] && !m.hasEnded(unit) &&
@@ -94,8 +99,7 @@ func (m *Machine) servesClients() bool {
 	})
 
 	return isReachable && m.servesByNode(faults) || (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
-		isOfClients := isService(unit) && unit != names.RoutesUnit && !names.IsInstance(unit, names.HooksUnit) &&
-			(hasAddress || !isOfAllRoles(target))
+		isOfClients := isService(unit) && !servesAddresses(unit) && (hasAddress || !isOfAllRoles(target))
 		isUseless := slices.ContainsFunc(faults, func(f localFault) bool { return f.isSilent() && f.unit == unit }) ||
 			slices.ContainsFunc(m.state.Unwell, func(c UnwellComponent) bool { return c.Registration.Unit == unit }) ||
 			slices.ContainsFunc(m.state.Callbacks.CatchUps, func(c catchUp) bool { return c.Unit == unit && c.Failure != "" })

@@ -67,7 +67,7 @@ func (m *Machine) restartVeto(fault *localFault) due {
 
 	return due{}.unless(fault.isBlocking, ruleHeld).unless(isGone, ruleMissingUnit).
 		unless(fault.unit == "" || !m.activeTargets[fault.target], ruleNoUnit).
-		unless(!isAllowed, ruleRolesOnly).unless(fault.check.isWeak(), ruleWeakCheck)
+		unless(!isAllowed, ruleRolesOnly).unless(fault.check.isWeak(), ruleWeakCheck).unless(fault.awaitsVerdict(), ruleNoVerdict)
 }
 
 func (m *Machine) isRestartable(fault *localFault) bool { return m.restartVeto(fault).at != never }
@@ -80,7 +80,7 @@ func (m *Machine) restartMayHelp(fault *localFault) bool {
 	outlastsIt := fault.check.SinceStart || wasInVain && m.now < restart.At.Add(repairedTime)
 	mayRepairHere := m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt
 
-	return mayRepairHere || m.mayNodeRepair(fault.unit)
+	return mayRepairHere || fault.awaitsVerdict() || m.mayNodeRepair(fault.unit)
 }
 
 // isDown reports whether the fault is a fact of this node that no load and no other server can cause, and that outlasts a restart.

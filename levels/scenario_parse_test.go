@@ -400,6 +400,8 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 			check.State, check.Untested, check.PeerLost = CheckPassing, state == "untested", state == "peer-lost"
 		case "starting":
 			check.State, check.Output = CheckUnknown, "refused"
+		case "not-serving":
+			check.State, check.Output, check.IsNotServing = CheckUnknown, "refused", true
 		case "answer", "backend", "busy":
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
 		case "minor", "major":

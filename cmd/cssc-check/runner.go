@@ -86,7 +86,9 @@ func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(ch
 func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober, state levels.CheckState) verdict.Attempt {
 	next := verdict.Attempt{At: time.Now()}
 	if state != levels.CheckPassing {
-		if h.inspectUnit(ctx, order, &next); next.Idle != "" || next.Failure != "" {
+		if isChanging := h.inspectUnit(ctx, order, &next); next.Idle != "" || next.Failure != "" {
+			next.ServesAnyway = isChanging && order.IsCompared && probe.run(ctx) == "" // a request could start a unit that is at rest
+
 			return next
 		}
 		next.At = time.Now() // after the start of the unit
@@ -100,11 +102,12 @@ func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober
 	return next
 }
 
-// inspectUnit adds the state of the check's unit to an attempt. Without an answer of systemd, the attempt counts as it is.
-func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *verdict.Attempt) {
+// inspectUnit adds the state of the check's unit to an attempt. Without an answer of systemd, the attempt counts as it is. It reports
+// whether the unit is starting or stopping.
+func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *verdict.Attempt) (isChanging bool) {
 	name := order.Check.Unit
 	if name == "" {
-		return
+		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, unitQueryTimeout)
 	defer cancel()
@@ -120,8 +123,10 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 	case unit.ActiveState == "failed" && !order.IsMember:
 		into.Failure, into.UnitStarted, into.HasExited = name+" has failed", time.Time{}, true
 	default:
-		into.Idle = name + " is " + unit.ActiveState
+		into.Idle, isChanging = name+" is "+unit.ActiveState, unit.ActiveState == "activating" || unit.ActiveState == "deactivating"
 	}
+
+	return isChanging
 }
 
 // prober makes the attempts of one check.

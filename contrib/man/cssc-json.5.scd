@@ -156,6 +156,7 @@ checks[].since_start                           boolean, optional
 checks[].never_passed                          boolean, optional
 checks[].occupied                              boolean, optional
 checks[].stop_time                             duration, optional
+checks[].not_serving                           boolean, optional
 checks[].backlog                               boolean, optional
 checks[].untested                              boolean, optional
 checks[].peer_lost                             boolean, optional
@@ -378,6 +379,7 @@ cluster_checks[].since_start                   boolean, optional
 cluster_checks[].never_passed                  boolean, optional
 cluster_checks[].occupied                      boolean, optional
 cluster_checks[].stop_time                     duration, optional
+cluster_checks[].not_serving                   boolean, optional
 cluster_checks[].backlog                       boolean, optional
 cluster_checks[].untested                      boolean, optional
 cluster_checks[].peer_lost                     boolean, optional

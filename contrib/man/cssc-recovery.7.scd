@@ -12,6 +12,10 @@ teaches them by example. *cssc-safety*(7) covers the loss of a whole node.
 *If the failing service or check also runs on a standby, its result there decides.* If it works there now, cssc fails over at once, whatever
 has failed there before. If it works on no other node, the master stays.
 
+For a service of all nodes, only whether it serves now counts. So the address also moves while the unit is restarted or in its start period,
+once the check has not passed for *fall* attempts and at least a second. The master waits for the start period only if the check sets
+*start_period*, or if a move would also stop a unit or a primary of the master alone.
+
 *A service of the master alone gets one failover attempt*, because no standby can show whether it would work. If the fault appears on the
 new master too, it is _shared_. A process that still answers gets no further attempt within *flap_window* (10 minutes), because each attempt
 interrupts its other clients. A crash or a hang counts as a new fault if the service had worked for 30 s. After a repair,
@@ -84,7 +88,7 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 - *operation*: a sequence or an operation is in progress, and must end first.
 - *optional*: an optional unit or component causes no fault, so it is only reported.
 - *transition*: the unit is being stopped or started, which is a fault only if it fails.
-- *no verdict*: a check counts only when it has a result, and after a start it has its start_period to pass (90 s by default).
+- *no verdict*: after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone.
 - *roles only*: recover_roles_only keeps the recovery of version 0.2, which does not restart this unit.
 - *no lease*: without a master that has its lease, no role is handed over and no unit of a role starts.
 - *failed start*: promote has failed before anything was served, so another node may as well try.
@@ -228,7 +232,7 @@ time while it computes or waits for a disk without pause, as in a crash recovery
 	The unit need not run here, or an operator has stopped it or is restarting it.
 
 *unknown*
-	There is no result yet, the unit is reloading, or cssc-check.service does not answer. That proves no fault, so it causes no failover.
+	There is no result yet, the unit is reloading, or cssc-check.service does not answer. That proves no fault, so it restarts nothing.
 	After a failed attempt, or without that service, the node does not count as ready.
 
 # TCP PORT TESTS
@@ -247,7 +251,7 @@ refuses a switchover to that node, but does not stop a process that it has not s
 # LIMITS
 
 - A failover attempt interrupts all services, and can uncover a typo in their files.
-- A service that starts but never works keeps the role for its start period.
+- A service of the master alone that starts but never works keeps the role for its start period.
 - With *Restart=*, each attempt to start a broken unit can use up its start limit, so that systemd refuses *systemctl restart* after the
   repair. The agent starts the unit within 5 s all the same. In a script, run *systemctl reset-failed* before the restart.
 - The address waits for a start or a stop that hangs.

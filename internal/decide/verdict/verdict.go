@@ -18,8 +18,9 @@ type Attempt struct {
 	// Failure is empty if the attempt has passed. Kind says how it has failed.
 	Failure string
 	Kind    levels.CheckFailure
-	// Idle is the reason for which the attempt does not count, such as a unit that was stopped.
-	Idle string
+	// Idle is the reason for which the attempt gives no verdict, such as a unit that was stopped. ServesAnyway means that it has passed.
+	Idle         string
+	ServesAnyway bool
 	// UnitStarted is when the unit of the check became active. It is zero if that was not read.
 	UnitStarted time.Time
 	// IsReloading means that the unit is busy with a reload, whose time systemd limits.
@@ -48,6 +49,8 @@ type Machine struct {
 	occupiedFor int
 	// attemptedAt and outputAt are the times of the last attempt, and of the one with the output.
 	attemptedAt, outputAt time.Time
+	// missedSince is the time of the first of the attempts in a row that have not passed, for whatever reason.
+	missedSince time.Time
 }
 
 // New returns a machine that continues from the state in the order.
@@ -73,6 +76,11 @@ func (m *Machine) Step(a Attempt) {
 	}
 	if !a.UnitStarted.IsZero() || a.HasExited {
 		m.result.StopTime = a.StopTime
+	}
+	if a.ServesAnyway || a.Idle == "" && a.Failure == "" {
+		m.missedSince = time.Time{}
+	} else if m.missedSince.IsZero() {
+		m.missedSince = a.At
 	}
 	if m.attemptedAt, m.cpuTime = a.At, a.CPUTime; a.Idle != "" {
 		m.enter(levels.CheckIdle, a.Idle)
@@ -170,8 +178,18 @@ func (m *Machine) Result() checkwire.Result {
 	} else {
 		result.Failure, result.StopTime, result.HasBacklog = "", 0, false
 	}
+	// The attempts on a unit that comes up follow each other quickly, so their time counts and not their number.
+	fallTime := max(time.Duration(m.order.Check.Fall-1)*m.order.Check.Interval, time.Second)
+	result.IsNotServing = m.isMissing() && m.attemptedAt.Sub(m.missedSince) >= fallTime
 
 	return result
+}
+
+// isMissing reports whether the unit does not serve, and other nodes are compared with it although it has no verdict.
+func (m *Machine) isMissing() bool {
+	hasVerdict := m.result.State == levels.CheckPassing || m.result.State == levels.CheckFailing
+
+	return m.order.IsCompared && m.order.HasPassed && !hasVerdict && !m.missedSince.IsZero()
 }
 
 // AwaitsUnit reports whether the check waits for its unit to start or to come up, so that attempts count for nothing yet.
@@ -183,5 +201,6 @@ func (m *Machine) AwaitsUnit() bool {
 func (m *Machine) IsSteady() bool {
 	isFading := m.occupiedFor > 0 && m.occupiedFor <= m.order.Check.Fall
 
-	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0 && !isFading
+	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0 && !isFading &&
+		m.isMissing() == m.Result().IsNotServing
 }

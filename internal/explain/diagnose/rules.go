@@ -52,7 +52,7 @@ func moveTexts() []ruleText {
 		{"operation", "a sequence or an operation is in progress, and must end first", nil},
 		{"optional", "an optional unit or component causes no fault, so it is only reported", byHand},
 		{"transition", "the unit is being stopped or started, which is a fault only if it fails", nil},
-		{"no verdict", "a check counts only when it has a result, and after a start it has its start_period to pass (90 s by default)", nil},
+		{"no verdict", "after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone", nil},
 		{"roles only", "recover_roles_only keeps the recovery of version 0.2, which does not restart this unit", byHand},
 		{"no lease", "without a master that has its lease, no role is handed over and no unit of a role starts", nil},
 		{"failed start", "promote has failed before anything was served, so another node may as well try", nil},

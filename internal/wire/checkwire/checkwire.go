@@ -37,6 +37,8 @@ type Order struct {
 	// HasPassed means that the check has passed on some node. Its unit then has StartTimeout to pass it, if that exceeds the start period.
 	HasPassed    bool          `json:",omitempty"`
 	StartTimeout time.Duration `json:",omitempty"`
+	// IsCompared means that all nodes run the unit, so that the result must also say whether it serves while it has no verdict.
+	IsCompared bool `json:",omitempty"`
 	// The following are the verdict from which the check continues after a restart of the agent.
 	State      levels.CheckState
 	Output     string
@@ -63,6 +65,8 @@ type Result struct {
 	SinceStart bool                `json:",omitempty"`
 	IsOccupied bool                `json:",omitempty"`
 	StopTime   time.Duration       `json:",omitempty"`
+	// IsNotServing is that of levels.CheckView.
+	IsNotServing bool `json:",omitempty"`
 	// Untested and PeerLost are those of levels.CheckView.
 	Untested bool `json:",omitempty"`
 	PeerLost bool `json:",omitempty"`

@@ -58,6 +58,8 @@ type trackedCheck struct {
 	// target is what the status shows as the target.
 	target string
 	digest string
+	// isResting means that an operator restarts the unit, so that only IsNotServing counts of the result.
+	isResting bool
 	// hasLoggedFailure reports that the last change for the journal was to failing.
 	hasLoggedFailure bool
 	// messages counts the journal messages since windowStart.
@@ -121,16 +123,21 @@ func (p *checkPart) track(c *config.Config) {
 // updateOrder gives a check a new ID each time that it begins to run, so that earlier results do not count.
 func (p *checkPart) updateOrder(check *trackedCheck) {
 	isMember, mustRun := checker.MustRun(p.Units, check.order.Check, p.source)
+	settings, unit := &p.source.Levels, check.order.Check.Unit
+	hasStartPeriod := settings.Recovery.Checks[check.order.Check.Name].HasStartPeriod
+	isCompared := mustRun && !hasStartPeriod && p.Levels.RunsOnAllNodes(unit)
+	if isResting := isMember && unit == p.Facts.Restarting; isResting != check.isResting {
+		check.isResting, check.order.ID, check.result = isResting, 0, checkwire.Result{}
+	}
 	switch {
-	case !mustRun, isMember && check.order.Check.Unit == p.Facts.Restarting:
+	case !mustRun, check.isResting && !isCompared:
 		check.order.ID, check.result = 0, checkwire.Result{State: levels.CheckIdle}
-	case check.order.ID == 0 || check.order.IsMember != isMember:
+	case check.order.ID == 0 || check.order.IsMember != isMember || check.order.IsCompared != isCompared:
 		p.lastID++
-		check.order.ID, check.order.IsMember = p.lastID, isMember
-		settings := &p.source.Levels
+		check.order.ID, check.order.IsMember, check.order.IsCompared = p.lastID, isMember, isCompared
 		check.order.StartTimeout = 0
-		if !settings.Recovery.Checks[check.order.Check.Name].HasStartPeriod && !settings.Compat.Has(levels.CompatDelayMoves) {
-			check.order.StartTimeout = p.Levels.StartTimeout(check.order.Check.Unit)
+		if !hasStartPeriod && !settings.Compat.Has(levels.CompatDelayMoves) {
+			check.order.StartTimeout = p.Levels.StartTimeout(unit)
 		}
 		if check.result.State == levels.CheckIdle || check.result.State == "" {
 			check.result = checkwire.Result{State: levels.CheckUnknown}
@@ -213,7 +220,9 @@ func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
 		case failure != nil:
 			check.result.State, check.result.Output = levels.CheckUnknown, checkwire.Service+" does not answer"
 			check.result.Failures, check.result.Failure, check.result.SinceStart = 0, "", false
-			check.result.IsOccupied, check.result.StopTime = false, 0
+			check.result.IsOccupied, check.result.StopTime, check.result.IsNotServing = false, 0, false
+		case i >= 0 && check.isResting:
+			check.result = checkwire.Result{State: levels.CheckIdle, IsNotServing: results[i].IsNotServing}
 		case i >= 0:
 			check.result = results[i]
 		}
@@ -230,7 +239,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
 			PeerLost: result.PeerLost && result.State == levels.CheckPassing, IsOccupied: result.IsOccupied, StopTime: result.StopTime,
-			HasBacklog: result.HasBacklog && result.Failure == levels.CheckBusy,
+			HasBacklog: result.HasBacklog && result.Failure == levels.CheckBusy, IsNotServing: result.IsNotServing,
 		}
 	}
 	node := p.ofOtherGroups()

@@ -58,7 +58,7 @@ func situations() []situation {
 		{ruleInterrupted, (*Machine).mayFollowFromStop, notAtAll, atOnce},
 		{ruleRestartOnly, (*Machine).isRestartOnly, notAtAll, atOnce},
 		{ruleForced, (*Machine).isAccepted, (*Machine).forcedMoveTime, atOnce},
-		{ruleDownEverywhere, (*Machine).isShared, (*Machine).nextTurn, atOnce},
+		{ruleDownEverywhere, (*Machine).isDownEverywhere, (*Machine).nextTurn, atOnce},
 		{ruleFlapLimit, (*Machine).isDampedFor, func(m *Machine, _ *localFault) Instant { return m.dampedUntil() }, atOnce},
 		{ruleOwnFault, func(*Machine, *localFault) bool { return true }, atOnce, atOnce},
 	}
@@ -158,6 +158,18 @@ func (m *Machine) isSharedWhileServing(fault *localFault) bool {
 	return m.isShared(fault) && (fault.isAtWork() || m.nextTurn(fault) == never)
 }
 
+func (m *Machine) isDownEverywhere(fault *localFault) bool {
+	return m.isShared(fault) && (m.dampedUntil() == 0 || !m.followsAddress(fault))
+}
+
+// followsAddress reports whether a unit works on the standbys, but fails on each node soon after it has got the clients.
+func (m *Machine) followsAddress(fault *localFault) bool {
+	hasStarted := fault.unit != "" && fault.Kind != FaultStopped && !m.restartOf(fault.unit).HasFailed
+	worksAgain := func(peer PeerState) bool { return peer.hasFailedWith(fault) && !peer.has(fault.Fault) }
+
+	return hasStarted && m.isMeasuredElsewhere(fault) && !m.isAnew(fault) && slices.ContainsFunc(m.peers(), worksAgain)
+}
+
 // nextTurn returns when the cluster fails over again to a node that has failed before. That node may have been repaired, but only an
 // attempt shows that. While clients are still served there is no such attempt, because each one would interrupt them.
 func (m *Machine) nextTurn(fault *localFault) Instant {
@@ -196,7 +208,7 @@ func (m *Machine) forcedMoveTime(fault *localFault) Instant {
 }
 
 func (m *Machine) isDampedFor(fault *localFault) bool {
-	return m.dampedUntil() != 0 && (!fault.handicap.AffectsClients() || m.restartMayHelp(fault))
+	return m.dampedUntil() != 0 && (!fault.handicap.AffectsClients() || m.restartMayHelp(fault) || m.followsAddress(fault))
 }
 
 // suspension returns the rule by which the recovery does nothing at all, or "".

@@ -61,7 +61,8 @@ For each fault, the first situation that applies counts.
 	The fault is shared, and no client is served. An attempt then costs nothing, and only an attempt finds a node that has been repaired.
 
 *flap limit*: cssc fails over only if clients suffer and a restart fails, and the unit is restarted
-	The node has handed over *flap_limit* times (3) within *flap_window*, so failovers do not seem to help.
+	The node has handed over *flap_limit* times (3) within *flap_window*, so failovers do not seem to help. A fault that follows
+	the address, as that of a full proxy does, moves nothing more in that time.
 
 *own fault*: cssc fails over to the healthiest node, and otherwise the unit is restarted
 	That node must be healthier than the master. While no client is served, an equal or unreachable node will do, as nothing can get worse.

@@ -53,6 +53,7 @@ func situations() []situation {
 	return []situation{
 		{ruleWeakCheck, (*Machine).isUnconfirmable, notAtAll, notAtAll},
 		{ruleReportOnly, (*Machine).isReportOnly, notAtAll, notAtAll},
+		{ruleOptional, func(m *Machine, f *localFault) bool { return f.isOptional }, notAtAll, atOnce},
 		{ruleShared, (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
 		{ruleKeptStop, (*Machine).wouldUndoStop, notAtAll, atOnce},
 		{ruleInterrupted, (*Machine).mayFollowFromStop, notAtAll, atOnce},

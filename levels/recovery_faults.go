@@ -27,6 +27,8 @@ type localFault struct {
 	timing CheckTiming
 	// isBlocking marks one of blockingFaults. awaitsOperator means that its policy wants no automatic retry.
 	isBlocking, awaitsOperator bool
+	// isOptional marks a crashed member that is only restarted.
+	isOptional bool
 	// since is when it began, and grace how long it may last before it moves the role. A relapse has begun less than steadyTime after its end.
 	since     Instant
 	grace     time.Duration
@@ -160,8 +162,8 @@ func (m *Machine) promoteFaults() []localFault {
 	return []localFault{fault}
 }
 
-// memberFaults returns the ended members that are faults, and the idle ones that are only started like faults: deferred, new, or stopped
-// where no other node runs them.
+// memberFaults returns the ended members that are faults, and the idle ones that are only started like faults: deferred, new,
+// optional, or stopped where no other node runs them.
 func (m *Machine) memberFaults() (faults, idle []localFault) {
 	for _, member := range m.endedMembers() {
 		switch fault, isIdle, exemption := m.memberFault(&member); {
@@ -189,10 +191,23 @@ func (m *Machine) memberFault(member *MemberView) (fault localFault, isIdle bool
 	if isIdle && member.Unstarted {
 		return fault, true, ""
 	}
+	_, isStated := m.configuredPolicy(startOf(member.Target, member.Unit)) // version 0.4 has left the units of a whole sequence alone
+	if member.Optional && isStated && m.hasCrashed(member) && m.mayRestartUnits() {
+		fault.isOptional = true
+
+		return fault, true, ""
+	}
 	isLeftToSystemd := !isIdle && member.Outcome == OutcomeWaiting && !m.restartOf(member.Unit).HasFailed // Restart= hides no failed start
 
 	return fault, isIdle, due{}.unless(member.Optional, ruleOptional).unless(m.isOnlyReported(&fault), ruleRolesOnly).
 		unless(isLeftToSystemd, ruleTransition).rule
+}
+
+// hasCrashed reports whether a service has failed after a successful start. One that has never started may be a script with side effects.
+func (m *Machine) hasCrashed(member *MemberView) bool {
+	hasStarted := succeededToStart(m.outcomes[memberKey{member.Target, member.Unit}].Outcome) || m.restartOf(member.Unit).Attempts > 0
+
+	return member.Component == "" && member.Ended && member.Outcome == OutcomeFailed && hasStarted
 }
 
 // checkedTarget returns the active target that wants the unit of a check, and whether the check counts. The target is zero

@@ -39,6 +39,9 @@ For each fault, the first situation that applies counts.
 *report only*: the role stays, and the unit is left alone
 	*on_member_failure* says so.
 
+*optional*: the role stays, and the unit is restarted if it has crashed
+	The node serves without it. A failed first start, a failing check and an unhealthy component are only reported.
+
 *shared*: the role stays, and the unit is restarted unless it answers or works
 	The fault has followed the role, or all nodes have it, and some clients are still served. Another failover would only interrupt them.
 	If the errors outlast their cause, the status suggests *cssc service restart*, since no check can tell them from a maintenance page.
@@ -87,7 +90,6 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 - *pause*: the cluster is paused, because an operator is working on it.
 - *locked*: the node is locked, because an operator is working on it.
 - *operation*: a sequence or an operation is in progress, and must end first.
-- *optional*: an optional unit or component causes no fault, so it is only reported.
 - *transition*: the unit is being stopped or started, which is a fault only if it fails.
 - *no verdict*: after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone.
 - *roles only*: recover_roles_only keeps the recovery of version 0.2, which does not restart this unit.
@@ -198,8 +200,8 @@ The agent undoes a stop only if it was a side effect:
 	tell *systemctl stop app db* from a stop of db alone; to keep app stopped, stop it first. A unit has failed if it is bound to one that
 	has crashed, or if its device has vanished.
 
-It does not start an optional unit, or any unit on a locked node or with *on_member_failure = "report"*. An interrupted service has failed if
-it does not start again, or if it survives SIGKILL.
+It does not undo the stop of an optional unit, or of any unit on a locked node or with *on_member_failure = "report"*. An interrupted
+service has failed if it does not start again, or if it survives SIGKILL.
 
 *cssc service* neither stops nor restarts a mount while a service of its level or a later one runs, which would write below the mount point.
 Likewise, a service must be stopped before one that it requires, and started after it.

@@ -50,7 +50,7 @@ func moveTexts() []ruleText {
 		{"pause", "the cluster is paused, because an operator is working on it", always(advice.EndPause)},
 		{"locked", "the node is locked, because an operator is working on it", always(advice.EndLock)},
 		{"operation", "a sequence or an operation is in progress, and must end first", nil},
-		{"optional", "an optional unit or component causes no fault, so it is only reported", byHand},
+		{"optional", "an optional unit or component moves no role, and only a crashed unit is restarted", byHand},
 		{"transition", "the unit is being stopped or started, which is a fault only if it fails", nil},
 		{"no verdict", "after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone", nil},
 		{"roles only", "recover_roles_only keeps the recovery of version 0.2, which does not restart this unit", byHand},

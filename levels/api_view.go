@@ -123,6 +123,8 @@ type MemberView struct {
 	Optional bool `json:"-"`
 	// OfMaster means that a target of the master wants the unit, whichever Target has started it.
 	OfMaster bool `json:"-"`
+	// IsNew means that it was added as a service, and has never run on any node.
+	IsNew bool `json:"-"`
 	// Unstarted means that a run has continued without the unit. With Ended its start has failed, and otherwise it waits for a lower level.
 	Unstarted bool `json:"-"`
 	// IsStuck means that it has survived SIGKILL.

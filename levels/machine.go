@@ -342,6 +342,8 @@ func (m *Machine) applyHealth(ev Event) {
 	switch ev := ev.(type) {
 	case ChecksObserved:
 		m.state.Checks, m.state.NodeHealth = slices.Clone(ev.Checks), ev.NodeHealth
+	case NewServicesObserved:
+		m.state.NewServices = ev.Units
 	case ClientUnitsObserved:
 		m.observeClientUnits(ev)
 	case PeersObserved:

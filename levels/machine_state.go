@@ -82,6 +82,8 @@ type Snapshot struct {
 	// NodeHealth and Checks are the last ChecksObserved.
 	NodeHealth NodeHealth  `json:"node_health,omitzero"`
 	Checks     []CheckView `json:"checks,omitempty"`
+	// NewServices is the last NewServicesObserved.
+	NewServices []string `json:"new_services,omitempty"`
 	// IsPaused is the last PauseObserved.
 	IsPaused bool `json:"paused,omitempty"`
 	// Recovery is nil in the state of an earlier release, until the first PeersObserved.

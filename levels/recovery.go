@@ -54,6 +54,7 @@ func situations() []situation {
 		{ruleWeakCheck, (*Machine).isUnconfirmable, notAtAll, notAtAll},
 		{ruleReportOnly, (*Machine).isReportOnly, notAtAll, notAtAll},
 		{ruleOptional, func(m *Machine, f *localFault) bool { return f.isOptional }, notAtAll, atOnce},
+		{ruleNewService, func(m *Machine, f *localFault) bool { return m.isNew(f.unit) }, notAtAll, atOnce},
 		{ruleShared, (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
 		{ruleKeptStop, (*Machine).wouldUndoStop, notAtAll, atOnce},
 		{ruleInterrupted, (*Machine).mayFollowFromStop, notAtAll, atOnce},

@@ -179,6 +179,8 @@ func (m *Machine) exemptions() (decisions []Decision) {
 		isCatchingUp := member.Component != "" && member.Outcome == OutcomeWaiting
 		if fault, _, rule := m.memberFault(&member); rule != "" && !isCatchingUp {
 			decisions = append(decisions, m.decision(RecoveryRestart, &fault, due{never, rule}, ""))
+		} else if member.IsNew && member.Outcome == OutcomeFailed && m.isMaster() {
+			decisions = append(decisions, m.decision(RecoveryMove, &fault, due{never, ruleNewService}, ""))
 		}
 	}
 	for _, check := range m.state.Checks {

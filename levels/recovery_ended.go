@@ -103,6 +103,8 @@ func (m *Machine) noteStartedServices(stopped []string) {
 func (m *Machine) reportEnded(member MemberView, isOfStart bool) {
 	if isOfStart {
 		m.markFailedStart(member.Target, member.Unit)
+	} else {
+		m.noteCrash(member.Unit)
 	}
 	m.emit(ReportFailed{Participant: Participant{
 		Kind: KindMember, Name: member.Unit, Position: startPosition(member.Target), Target: member.Target,
@@ -117,7 +119,7 @@ func (m *Machine) endedMembers() []MemberView {
 		ended[i].Optional, ended[i].Unstarted = m.isOptional(ended[i].Target, ended[i].Unit), m.isUnstarted(ended[i].Unit)
 		restart := m.restartOf(ended[i].Unit)
 		ended[i].IsInUpgrade, ended[i].IsStuck, ended[i].IsStopping = restart.IsInUpgrade, restart.IsStuck, restart.IsStopping
-		ended[i].OfMaster = m.wantedBy(RoleMaster, ended[i].Unit)
+		ended[i].OfMaster, ended[i].IsNew = m.wantedBy(RoleMaster, ended[i].Unit), m.isNew(ended[i].Unit)
 	}
 
 	return append(append(ended, m.unwellMembers()...), m.unreadyComponents()...)

@@ -188,7 +188,7 @@ func (m *Machine) memberFault(member *MemberView) (fault localFault, isIdle bool
 		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.isStopIgnored(member.Unit)
 		fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
 	}
-	if isIdle && member.Unstarted {
+	if isIdle && member.Unstarted || member.IsNew && member.Outcome == OutcomeFailed {
 		return fault, true, ""
 	}
 	_, isStated := m.configuredPolicy(startOf(member.Target, member.Unit)) // version 0.4 has left the units of a whole sequence alone
@@ -251,7 +251,7 @@ func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
 		if m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
 			isInDoubt = member.Outcome == OutcomeFailed && member.Target.Group != RoleMaster.String()
 		}
-		if isInDoubt && !member.Optional {
+		if isInDoubt && !member.Optional && !member.IsNew {
 			subjects[member.Name()] = m.memberHandicap(ReadyTarget(), member.Name())
 		}
 	}

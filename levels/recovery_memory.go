@@ -27,6 +27,7 @@ const (
 	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear
 	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
 	wasStopped     failureKind = "stop"    // the service was kept stopped or was missing until just now, so it is no new member
+	cameUp         failureKind = "up"      // the new service has run here, once RecentUntil has passed
 	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
 )
 
@@ -102,6 +103,7 @@ func (m *Machine) expireRecovery() {
 	}
 	m.forget(func(f failure) bool { return f.Until != 0 && m.now >= f.Until && !f.IsBarring })
 	m.followRestarts()
+	m.followNewServices()
 	m.dropCarriedStops()
 	m.planStarts()
 	m.followInterruption()

@@ -63,7 +63,7 @@ func (m *Machine) missingNow() []MemberView {
 func (m *Machine) missingBelow(target Target, unit string) string {
 	isServing := func(at Target, other string) bool { return isService(other) && m.runs(at, other) }
 	for _, missing := range m.missingNow() {
-		isNeeded := isAddress(unit) && m.blocks(missing.Target, target, unit) && !m.continuesWithout(missing.Target, missing.Unit)
+		isNeeded := isAddress(unit) && m.blocks(missing.Target, target, unit) && m.isNeededBy(unit, missing.Target, missing.Unit)
 		if isNeeded && m.isMaster() && m.mayRestartUnits() && !m.hasMember(isServing) {
 			return missing.Unit
 		}

@@ -117,7 +117,7 @@ func (m *Machine) blocker(target Target, unit string) string {
 		isOfSameRole := below.Target.Group == target.Group || isOfAllRoles(below.Target)
 		isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && isOfSameRole
 		isLacking := isLostStorage || m.isUnstarted(below.Unit)
-		isNeeded := below.Unit != unit && !m.continuesWithout(below.Target, below.Unit) && isLacking
+		isNeeded := below.Unit != unit && m.isNeededBy(unit, below.Target, below.Unit) && isLacking
 		// Within a level, the units of all nodes precede those of a role.
 		precedesInLevel := isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
 		isMountOfLevel := isStorage(below.Unit) && precedesInLevel
@@ -129,6 +129,12 @@ func (m *Machine) blocker(target Target, unit string) string {
 	return m.missingBelow(target, unit)
 }
 
+// isNeededBy reports whether a unit must wait for a lower member. What has run without a new service does not need it, but new storage
+// may be meant to hold its data.
+func (m *Machine) isNeededBy(unit string, target Target, lower string) bool {
+	return !m.continuesWithout(target, lower) && (!m.isNew(lower) || m.isNew(unit) || isStorage(lower))
+}
+
 // blocks reports whether a failure at one target keeps a member of a higher target from starting. An address starts as soon as one service
 // of the failed level runs, so that one broken service does not cut the clients off from the others.
 func (m *Machine) blocks(failed, target Target, unit string) bool {
@@ -137,16 +143,6 @@ func (m *Machine) blocks(failed, target Target, unit string) bool {
 	}
 
 	return height(target) > height(failed) && (!isAddress(unit) || !m.hasMember(isServing))
-}
-
-// mayTryElsewhere reports whether a new service that does not start is a fault like any other. It is not if it would keep others from
-// starting on the next master: the same typo there would then end the services that still run here.
-func (m *Machine) mayTryElsewhere(target Target, unit string) bool {
-	wouldWait := func(above Target, other string) bool {
-		return m.activeTargets[above] && !isAddress(other) && m.blocks(target, above, other)
-	}
-
-	return isService(unit) && m.isListed(startOf(target, unit)) && !m.hasMember(wouldWait)
 }
 
 // deferBlocked leaves the blocked and the stuck units to the recovery, and returns the others.
@@ -253,7 +249,7 @@ func (m *Machine) failIfMissed(target Target, member Member, isRestart bool) Mem
 
 // markFailedStart leaves out an address, which fails because of other machines, or of an interface that every node checks anyway.
 func (m *Machine) markFailedStart(target Target, unit string) {
-	if recovery := m.state.Recovery; recovery != nil && target.Group == RoleMaster.String() && !isAddress(unit) {
+	if recovery := m.state.Recovery; recovery != nil && target.Group == RoleMaster.String() && !isAddress(unit) && !m.isNew(unit) {
 		recovery.FailedStarts = slices.Compact(slices.Sorted(slices.Values(append(m.FailedStarts(), unit))))
 	}
 }

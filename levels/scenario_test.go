@@ -195,6 +195,8 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(nodesOf(plain, named))
 	case "checks":
 		s.step(checksOf(named))
+	case "new-services":
+		s.step(NewServicesObserved{Units: plain})
 	case "interruption": // with units it begins, without them it ends
 		s.step(InterruptionObserved{Active: len(plain) > 0, Units: plain})
 	case "pause": // with a word it ends

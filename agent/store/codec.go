@@ -31,6 +31,7 @@ func eventNames() map[string]levels.Event {
 		"TargetLost":             levels.TargetLost{},
 		"ReloadObserved":         levels.ReloadObserved{},
 		"ChecksObserved":         levels.ChecksObserved{},
+		"NewServicesObserved":    levels.NewServicesObserved{},
 		"OperationRequested":     levels.OperationRequested{},
 		"RetryRequested":         levels.RetryRequested{},
 		"SkipRequested":          levels.SkipRequested{},

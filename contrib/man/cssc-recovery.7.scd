@@ -42,6 +42,10 @@ For each fault, the first situation that applies counts.
 *optional*: the role stays, and the unit is restarted if it has crashed
 	The node serves without it. A failed first start, a failing check and an unhealthy component are only reported.
 
+*new service*: the role stays, and the unit is restarted
+	The service was added, and has never run on any node. It probably has a mistake, and no client depends on it yet. It also keeps no
+	address and no older service from starting, unless it is a mount.
+
 *shared*: the role stays, and the unit is restarted unless it answers or works
 	The fault has followed the role, or all nodes have it, and some clients are still served. Another failover would only interrupt them.
 	If the errors outlast their cause, the status suggests *cssc service restart*, since no check can tell them from a maintenance page.
@@ -76,9 +80,6 @@ So while it computes or waits for a disk without pause, it is only reported, for
 A lost carrier and a unit that does not start are tried on every node, because neither load nor a backend causes them. A dead unit is started
 again within 5 s, however often, so that a repair needs no command. From the third failure in a row, also on different masters, the status
 reports that, until the unit has worked twice as long as the last time.
-
-A new service that does not start is a fault like any other. If a running service has a higher level, the new one is only restarted:
-the same typo on the next master would keep both from starting.
 
 # RULES
 

@@ -16,3 +16,14 @@ func (s *State) AddPassedChecks(digests []string) error {
 
 	return nil
 }
+
+// ChangeNewServices adds units to NewServices, and removes others.
+func (s *State) ChangeNewServices(added, removed []string) error {
+	next := slices.DeleteFunc(slices.Concat(s.NewServices, added), func(unit string) bool { return slices.Contains(removed, unit) })
+	if next = slices.Compact(slices.Sorted(slices.Values(next))); slices.Equal(next, s.NewServices) {
+		return ErrUnchanged
+	}
+	s.NewServices = next
+
+	return nil
+}

@@ -57,6 +57,8 @@ type State struct {
 
 	// PassedChecks are the digests of the checks that have passed on any node, the newest first.
 	PassedChecks []string `json:"passed_checks,omitempty"`
+	// NewServices are the units of the services that have been added, and have never run on any node, sorted.
+	NewServices []string `json:"new_services,omitempty"`
 
 	// Writes are the IDs of the newest writes, the newest first.
 	Writes []string `json:"writes,omitempty"`

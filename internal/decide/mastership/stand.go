@@ -37,7 +37,7 @@ func electionHandicap(f *Facts) levels.Handicap {
 	handicap := standing.Handicap
 	for _, member := range f.View.EndedMembers {
 		switch {
-		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed:
+		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed || member.IsNew:
 		case !member.Optional && member.Ended:
 			handicap = max(handicap, standing.Doubted)
 		case !member.Optional, // it has never started

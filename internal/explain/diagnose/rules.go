@@ -38,6 +38,7 @@ func moveTexts() []ruleText {
 	return []ruleText{
 		{"report only", "on_member_failure or keep_stopped_units says that this fault is only reported", byHand},
 		{"weak check", "a check that is minor or has never passed says little about the service", always(advice.ReviewCheck)},
+		{"new service", "the service has never run on any node, so another node would probably fail too", restartByHand},
 		{"shared", "it fails or has failed on another node too, so the cause may be elsewhere, and some clients may be served", sharedStep},
 		{"kept stop", "somebody has stopped a service of the master, and the next master would start it", always(advice.EndStop)},
 		{"interrupted", "the stop or restart of another service may cause this fault, so the role stays until 15 s after it", restartByHand},

@@ -31,6 +31,7 @@ type feature struct {
 	strays    strayPart
 	probes    probePart
 	checks    checkPart
+	added     newServicePart
 	clients   clientPart
 	listeners listenerPart
 	failures  failurePart
@@ -44,6 +45,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f := &feature{Host: h, dial: dial}
 	f.strays.feature, f.checks.feature = f, f
 	f.checks.writer = h.Register.NewKeeper("passed checks", register.RetryInterval)
+	f.added = newServicePart{feature: f, writer: h.Register.NewKeeper("new services", register.RetryInterval)}
 	f.probes = probePart{feature: f, results: map[string]probeResult{}, requests: map[levels.NodeID]peerProbe{}}
 	f.probe = peer.Register(h.Peers, peer.Spec{Name: "probe-resources", Access: peer.Members(), Timeout: probeCallTimeout}, f.handleProbe)
 	f.clients.add(f) // before the checks, which pass its faults on
@@ -52,6 +54,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
+	h.Add(host.Hooks{Deadline: f.added.deadline, Follow: f.added.follow})
 	h.Add(host.Hooks{Resync: (&isolatePart{feature: f}).joinResync})
 	unstartable := &unstartablePart{feature: f}
 	h.Add(host.Hooks{Resync: unstartable.joinResync, Hold: unstartable.hold, Describe: unstartable.describe})

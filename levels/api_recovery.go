@@ -51,7 +51,7 @@ type RecoveryConfig struct {
 	KeepsStops bool `json:",omitempty"`
 	// Listed are the units of the [[service]] entries.
 	Listed map[Target][]string `json:",omitempty"`
-	// Stopped are the services that no node may run. They are not in Listed, and only version 0.4 decides by them.
+	// Stopped are the services that no node may run. They are not in Listed.
 	Stopped []string `json:",omitempty"`
 }
 

@@ -3,6 +3,7 @@ package levels
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -61,6 +62,9 @@ func (m *Machine) followInterruption() {
 
 		return isStopped || hasJob || isStarting || awaitsCheck
 	}
+	if kept := m.keptStopped(); len(kept) > 0 {
+		m.noteInterruption(kept...)
+	}
 	isProlongedByPause := m.state.IsPaused && interruption.Until != 0
 	if interruption.IsActive || isProlongedByPause || slices.ContainsFunc(interruption.Units, isAway) {
 		m.noteInterruption()
@@ -68,6 +72,25 @@ func (m *Machine) followInterruption() {
 	if m.now >= interruption.Until {
 		*interruption = Interruption{}
 	}
+}
+
+// keptStopped returns the services that the configuration keeps stopped, and that those of this master may need. Nothing needs a timer,
+// an optional service, or one that has never run.
+func (m *Machine) keptStopped() []string {
+	if m.state.Role != RoleMaster {
+		return nil
+	}
+
+	return slices.DeleteFunc(slices.Clone(m.state.Config.Recovery.Stopped), func(unit string) bool {
+		return strings.HasSuffix(unit, ".timer") || m.state.Config.Components[unit].OnFailure == PolicyContinue || m.isNew(unit)
+	})
+}
+
+// isBesideStop reports whether a service other than this one is stopped or being restarted, or has just been.
+func (m *Machine) isBesideStop(unit string) bool {
+	interruption := &m.state.Recovery.Interruption
+
+	return isService(unit) && interruption.Until != 0 && !slices.Equal(interruption.Units, []string{unit})
 }
 
 // forget ends the wait for a unit that has failed. Otherwise its restarts would prolong the grace forever.
@@ -86,10 +109,7 @@ func (m *Machine) wouldUndoStop(fault *localFault) bool {
 
 // mayFollowFromStop reports whether a service may fail merely because another one is stopped or being restarted.
 func (m *Machine) mayFollowFromStop(fault *localFault) bool {
-	interruption := &m.state.Recovery.Interruption
 	isOfUnit := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != ""
-	isOfService := isOfUnit && isService(fault.unit) && !fault.isBlocking
-	isOfAnother := interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
 
-	return isOfService && isOfAnother && !m.isMeasuredElsewhere(fault)
+	return isOfUnit && !fault.isBlocking && m.isBesideStop(fault.unit) && !m.isMeasuredElsewhere(fault)
 }

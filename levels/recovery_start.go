@@ -73,7 +73,7 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
 	isListedService := m.isListed(p) && isService(p.Name)
-	isWorthKeeping := m.servesClients() || m.keepsStop() || isListedService
+	isWorthKeeping := m.servesClients() || m.keepsStop() || len(m.keptStopped()) > 0 || isListedService
 	if m.state.Run.isPromoteToMaster() && !isWorthKeeping {
 		cause := &localFault{Fault: Fault{Kind: FaultPromote, Name: RoleMaster.String()}}
 		m.noteStep(m.decision(RecoveryMove, cause, due{rule: ruleFailedStart}, ""))
@@ -248,8 +248,10 @@ func (m *Machine) failIfMissed(target Target, member Member, isRestart bool) Mem
 }
 
 // markFailedStart leaves out an address, which fails because of other machines, or of an interface that every node checks anyway.
+// A service may fail on any node while another one is stopped.
 func (m *Machine) markFailedStart(target Target, unit string) {
-	if recovery := m.state.Recovery; recovery != nil && target.Group == RoleMaster.String() && !isAddress(unit) && !m.isNew(unit) {
+	recovery := m.state.Recovery
+	if recovery != nil && target.Group == RoleMaster.String() && !isAddress(unit) && !m.isNew(unit) && !m.isBesideStop(unit) {
 		recovery.FailedStarts = slices.Compact(slices.Sorted(slices.Values(append(m.FailedStarts(), unit))))
 	}
 }

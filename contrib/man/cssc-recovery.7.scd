@@ -54,8 +54,8 @@ For each fault, the first situation that applies counts.
 	Somebody has stopped a service of the master alone, which the next master would start. That service is not restarted; see *STOPS*.
 
 *interrupted*: the role stays, and the unit is restarted
-	A service of the master alone fails while another service is stopped, or up to 15 s later. It may need that service, and would then
-	fail on any node.
+	A service of the master alone fails while another service is stopped, by *systemctl* or by *cssc service stop*, or up to 15 s later.
+	It may need that service, and would then fail on any node. So a start that fails in that time marks no node either.
 
 *restart only*: the role stays, and the unit is restarted
 	*on_member_failure* says so, as it does by default on a standby.

@@ -201,7 +201,7 @@ const (
 	EndLock          = "when the work is done: cssc unlock"
 	MoveByHand       = "to switch over now: cssc switchover --to %s"
 	ReviewCheck      = "if the check is wrong, correct it in cssc.toml; to see its output: cssc status"
-	EndStop          = "to end this, start that service again; to find it: cssc service list"
+	EndStop          = "to end this, start that service again, or keep it stopped on all nodes with cssc service stop; to find it: cssc service list"
 	ExplainPeer      = "to see what it needs: cssc explain %s"
 	EndWork          = "end that work with the tools of the service; or, to lose what it has not saved: systemctl kill --signal=KILL %s"
 	ExtendPause      = "to extend it: cssc pause --for 1h"

@@ -20,6 +20,8 @@ type TaskProgressed struct {
 	// systemd will not end. Both include units that stop with the members.
 	InTime  []string `json:",omitempty"`
 	Overdue []string `json:",omitempty"`
+	// Endless are those of InTime whose start has no limit, although they do not ask for that: oneshot services.
+	Endless []string `json:",omitempty"`
 	// Deprecated: only version 0.5 uses it.
 	Busy []BusyUnit `json:",omitempty"`
 	// Queued are the units of the task whose jobs wait for other jobs, or whose results wait for the end of the task.
@@ -73,6 +75,7 @@ func (m *Machine) observeProgress(ev TaskProgressed) {
 		return
 	}
 	m.followUntimed(ev)
+	m.passEndless(ev)
 	isOverdue := false
 	for _, progress := range ev.Working {
 		if participant := m.runningMember(ev.Task, progress.Unit); participant != nil && m.mayExtend() {

@@ -17,6 +17,10 @@ func (s *scenarioRunner) progress(plain []string, named map[string]string) TaskP
 			event.InTime = append(event.InTime, unit)
 
 			continue
+		case "endless":
+			event.InTime, event.Endless = append(event.InTime, unit), append(event.Endless, unit)
+
+			continue
 		case "held": // lease=held
 			event.HasLease = true
 

@@ -63,6 +63,22 @@ func (m *Machine) followUntimed(ev TaskProgressed) {
 	}
 }
 
+// passEndless lets the run go on without an optional unit that has had the default time. A script that calls a provider is likely to hang
+// in just the fault that causes a failover. It is left running, since it may only be slow.
+func (m *Machine) passEndless(ev TaskProgressed) {
+	for _, unit := range ev.Endless {
+		i, found := m.byTask[taskUnit{ev.Task, unit}]
+		if !found || m.state.Run.Phase == PhaseCancelling {
+			continue
+		}
+		p := &m.state.Run.Participants[i]
+		if p.Outcome == OutcomeRunning && p.Deadline == 0 && m.isMadeOptional(p) && m.now >= p.Started.Add(defaultTimeout) {
+			m.handleMemberFinished(ev.Task, Member{Unit: unit, Outcome: OutcomeFailed, Reason: "it still runs after " + defaultTimeout.String()})
+			m.reassign(i, 0)
+		}
+	}
+}
+
 // isOutOfTime reports whether a lost lease, a forced shutdown or shutdown.timeout ends the wait for a member that had no limit at first.
 func (m *Machine) isOutOfTime(p *ParticipantState, ev TaskProgressed) bool {
 	op := m.state.Operation

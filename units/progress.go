@@ -15,7 +15,7 @@ const progressInterval = 500 * time.Millisecond
 // WatchProgress makes the Start or Stop of the task call report on its goroutine, as long as it waits for units and systemd answers.
 // It must be called before the task, and end after it.
 func (d *Driver) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
-	watch := &progressWatch{id: id, report: report, statuses: map[string]string{}, silent: map[string]bool{}}
+	watch := &progressWatch{id: id, report: report, statuses: map[string]string{}, silent: map[string]bool{}, endless: map[string]bool{}}
 	d.progress.Store(id, watch)
 
 	return func() { d.progress.CompareAndDelete(id, watch) }
@@ -37,6 +37,8 @@ type progressWatch struct {
 	statuses map[string]string
 	// silent holds the units that cannot send notifications, or that have no timeout to extend.
 	silent map[string]bool
+	// endless holds the results of isEndless.
+	endless map[string]bool
 }
 
 // check reads the open units of a task and reports them.
@@ -59,7 +61,9 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 		case p.terminatedAt == 0 && (st.inactive() || st.active()):
 			event.Queued = append(event.Queued, p.unit)
 		default:
-			event.InTime = append(event.InTime, p.unit)
+			if event.InTime = append(event.InTime, p.unit); verb == "start" && w.isEndless(ctx, s, p.unit) {
+				event.Endless = append(event.Endless, p.unit)
+			}
 		}
 		if st.job != 0 && unitType(p.unit) == "service" && !w.silent[p.unit] && st.isWorking(verb) {
 			if progress, ok := w.read(ctx, s, verb, p.unit); ok {
@@ -70,6 +74,17 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 	if hasOpenMember {
 		w.report(event)
 	}
+}
+
+// isEndless reports whether the start of a unit has no limit, although none of its files says so.
+func (w *progressWatch) isEndless(ctx context.Context, s *session, unit string) bool {
+	if _, isKnown := w.endless[unit]; !isKnown {
+		limit := value[uint64](s.typeProperties(ctx, unit, "TimeoutStartUSec"), "TimeoutStartUSec")
+		stated, err := s.statedKeys(ctx, unit)
+		w.endless[unit] = limit == math.MaxUint64 && err == nil && !stated["TimeoutSec"] && !stated["TimeoutStartSec"]
+	}
+
+	return w.endless[unit]
 }
 
 // isWorking reports whether a service is in a state in which it can extend its start or stop.

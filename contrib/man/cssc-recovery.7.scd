@@ -217,8 +217,8 @@ A unit gets the time that it asks for, because a database may load or save for a
 - Its check gets no answer, it neither uses CPU time nor waits for a disk, and it asks for no time to stop. It is killed at once, because it
   would ignore SIGTERM. A unit asks for no time if it has no *TimeoutStopSec=*, or one below 10 s.
 
-A service with *Type=oneshot* has no limit for its start unless it sets one. A handover always waits for *ExecStop=*, which may undo more than
-a process.
+A service with *Type=oneshot* has no limit for its start unless it sets one. If it is optional, the sequence goes on after 90 s and leaves it
+running. A handover always waits for *ExecStop=*, which may undo more than a process.
 
 After each start, a check has the *timeout* of the unit's level (90 s) to pass, so that a slow start is no fault. A check that has never passed
 on any node fails after 10 s, which shows a typo early. *start_period* replaces both times. A unit with a longer *TimeoutStartSec=* has that

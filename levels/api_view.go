@@ -102,6 +102,8 @@ type RunView struct {
 	Step Fault `json:"-"`
 	// RetriesStop means that a unit has failed to stop in a demote, and that the policy retry keeps the run from ending.
 	RetriesStop bool `json:"-"`
+	// StopsClients marks the first part of a standby's shutdown, in which it keeps its role and its replicas.
+	StopsClients bool `json:"-"`
 }
 
 // MemberView describes a unit that a target wants.

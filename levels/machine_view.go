@@ -135,7 +135,8 @@ func (m *Machine) runView() *RunView {
 	}
 
 	return &RunView{
-		Run: run.Number, Sequence: run.Sequence, Level: run.level(), Top: run.LevelRange.Top, Phase: run.Phase,
+		StopsClients: run.StopsClients,
+		Run:          run.Number, Sequence: run.Sequence, Level: run.level(), Top: run.LevelRange.Top, Phase: run.Phase,
 		Reason: run.Reason, Step: run.firstFailure(), Cause: run.Cause, Term: run.Info.Term, Started: run.Started, Participants: []Participant{},
 		RetriesStop: run.retriesStop(),
 	}

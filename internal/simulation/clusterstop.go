@@ -29,7 +29,7 @@ func (m *machine) shutdown() (operation levels.OperationView, exists bool) {
 // keepsReplica reports whether a shutdown has yet to take the role of a standby, with which its database stops.
 func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
 	if run := status.Run; run != nil {
-		return run.Sequence == levels.Shut && (status.Role != levels.RoleOffline || !status.Qualified)
+		return run.StopsClients || run.Sequence == levels.Shut && (status.Role != levels.RoleOffline || !status.Qualified)
 	}
 
 	return shutdown.Step == "waiting for the services of the master to stop"

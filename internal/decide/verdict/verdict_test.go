@@ -15,6 +15,7 @@ import (
 // The result has the first letter of each state, "b" for a failed backend or a busy unit, or "c" for a failed command.
 func play(order checkwire.Order, attempts string) (states string, last checkwire.Result) {
 	order.Check = config.HealthCheck{Unit: "a.service", Fall: 3, Rise: 2, StartPeriod: 4 * time.Second, Wait: order.Check.Wait}
+	order.Check.Interval = time.Second
 	m, next := New(order), Attempt{At: time.Unix(1000, 0)}
 	var letters []byte
 	for _, step := range attempts {
@@ -130,5 +131,31 @@ func TestAwaitedCheckDoesNotGetTheTimeOfItsLevelAgain(t *testing.T) {
 		if got, _ := play(order, attempts); got != want {
 			t.Errorf("%s gives %s, want %s", attempts, got, want)
 		}
+	}
+}
+
+func TestUnitOfAllNodesSaysWithoutAVerdictThatItDoesNotServe(t *testing.T) {
+	t.Parallel()
+	order := checkwire.Order{IsCompared: true, StartTimeout: time.Minute}
+	for attempts, want := range map[string]bool{"+..": false, "+...": true, "+.Sbb": true, "+...S+": false, "+rrr": true, "S---": false} {
+		if _, last := play(order, attempts); last.IsNotServing != want {
+			t.Errorf("%s: got %+v, want not serving = %v", attempts, last, want)
+		}
+	}
+	if _, last := play(checkwire.Order{}, "+..."); last.IsNotServing {
+		t.Errorf("a unit that is not compared: %+v", last)
+	}
+}
+
+func TestQuickAttemptsOnARestartDoNotCountAsAnOutage(t *testing.T) {
+	t.Parallel()
+	m := New(checkwire.Order{IsCompared: true, HasPassed: true, Check: config.HealthCheck{Fall: 1, Interval: 100 * time.Millisecond}})
+	for at := range int64(11) {
+		if m.Step(Attempt{At: time.UnixMilli(100 * at), Idle: "it is activating"}); m.Result().IsNotServing != (at == 10) {
+			t.Errorf("after %d ms: %+v", 100*at, m.Result())
+		}
+	}
+	if m.Step(Attempt{At: time.Unix(2, 0), Idle: "it is activating", ServesAnyway: true}); m.Result().IsNotServing {
+		t.Errorf("a unit that serves before its start has ended: %+v", m.Result())
 	}
 }

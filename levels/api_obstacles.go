@@ -39,7 +39,7 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	add(n.Barred, advise(advice.SuccessorBarred, cmp.Or(n.Trouble, "promote failed there")))
 	switch kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
 	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached, ProblemNoWitness,
-		ProblemUnitUnstartable, ProblemStateDamaged:
+		ProblemUnitUnstartable, ProblemStateDamaged, ProblemPortRefused:
 	case ProblemConfigNotInstalled:
 		add(true, advise(advice.SuccessorUninstalled, n.Trouble, n.Node))
 	case ProblemCannotVote:

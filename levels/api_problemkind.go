@@ -50,6 +50,7 @@ const (
 	ProblemAwaitsStop    ProblemKind = "awaits-stop"    // the master starts nothing until an earlier one is known to have stopped
 	ProblemUnitsOutdated ProblemKind = "units-outdated" // the generated units do not match the active configuration
 	ProblemPortUnreached ProblemKind = "port-unreached" // other nodes cannot connect to a checked port on the master's address
+	ProblemPortRefused   ProblemKind = "port-refused"   // a service does not listen on the master's address
 	ProblemFenceDevice   ProblemKind = "fence-device"   // a node cannot use a fence device
 	ProblemNoWitness     ProblemKind = "no-witness"     // a node does not reach the witness, although another one does
 
@@ -137,7 +138,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
-		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed,
+		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed, ProblemPortRefused,
 	}, k) {
 		return SeverityError
 	}

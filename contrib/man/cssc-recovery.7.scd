@@ -245,6 +245,10 @@ A check on localhost also passes behind a closed firewall. So every 5 s, another
 addresses. If it fails, up to two more nodes try. When no node connects three times in a row, the cluster reports _port-unreached_. If the
 address answers a ping and the port has worked before, the check _client:ADDRESS:PORT_ also fails, and cssc fails over once.
 
+If the address refuses the master itself, the service does not listen on it. The cluster reports _port-refused_ if the port has been open on
+that address, or if the service listens on the node's own address in that network and on no other address of the master. Then
+*cssc status --check* and *cssc doctor* fail. Nothing moves, because the next master would start the service in the same way.
+
 A port is not tested if it listens only on 127.0.0.1, or if no other node has a working interface and an address in that network. Port 3306 is
 never tested, because MySQL bans hosts that connect without logging in. If only one other node is on that network, a firewall rule against its
 outgoing connections looks like a fault of the master.

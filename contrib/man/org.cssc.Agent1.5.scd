@@ -664,6 +664,7 @@ other-cluster       error    the node belongs to another cluster
 paused              warning  the cluster is paused for maintenance
 peer-rejected       warning  a host is not in the node table, or uses the name of another
 port-closed         warning  the node answers datagrams, but TCP connections to it fail
+port-refused        error    a service does not listen on the master's address
 port-unreached      warning  other nodes cannot connect to a checked port on the master's address
 probe-failed        warning  a resource cannot be probed
 probe-unsure        warning  the probe for the master's address fails its test, which delays a takeover

@@ -20,6 +20,23 @@ type Test struct {
 	HasEcho bool `json:"echo,omitempty"`
 	// HasPassed is [Record.HasPassed] of the node.
 	HasPassed bool `json:"passed,omitempty"`
+	// IsRefusal marks the master's own test for a [Refusal]. It has no echo, so it moves nothing: the next master would start alike.
+	IsRefusal bool `json:"-"`
+}
+
+// Refusal is what the master knows about a port that one of its addresses refuses to the master itself.
+type Refusal struct {
+	// WasOpen is [Record.WasOpen].
+	WasOpen bool
+	// The others say where the port accepts connections now: at the target of its check, on the node's own address in that network, and on
+	// another address of the master.
+	IsOnChecked, IsOnNode, IsOnOther bool
+}
+
+// ShutsOutClients reports whether a running service is meant to listen there. That is not so for a health port on the loopback interface,
+// or for a service that has chosen another address of the master. The check itself reports a service that listens nowhere.
+func (r Refusal) ShutsOutClients() bool {
+	return r.IsOnChecked && (r.WasOpen || r.IsOnNode && !r.IsOnOther)
 }
 
 // Passes reports whether the connection was accepted.

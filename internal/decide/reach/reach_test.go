@@ -49,3 +49,32 @@ func TestOneEchoAfterAnOutageOfTheNetworkIsNoFault(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+func TestRefusal(t *testing.T) {
+	for name, c := range map[string]struct {
+		Refusal
+
+		want bool
+	}{
+		"it binds the addresses of its start":  {Refusal{IsOnChecked: true, IsOnNode: true}, true},
+		"it has listened under another master": {Refusal{IsOnChecked: true, WasOpen: true}, true},
+		"it has lost one of its addresses":     {Refusal{IsOnChecked: true, WasOpen: true, IsOnOther: true}, true},
+		"a health port":                        {Refusal{IsOnChecked: true}, false},
+		"it is meant for another address":      {Refusal{IsOnChecked: true, IsOnNode: true, IsOnOther: true}, false},
+		"it has crashed":                       {Refusal{WasOpen: true}, false},
+	} {
+		if got := c.ShutsOutClients(); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestRefusalFailsAndMovesNothing(t *testing.T) {
+	v, record := Verdict{}, Record{hasPassed: true}
+	for range 2 * fall {
+		v.Step(2, []Test{{Failure: "refused", IsRefusal: true}}, &record)
+	}
+	if v.State != levels.CheckFailing || !v.Failed.IsRefusal || v.IsMastersFault() || !v.IsSettled() {
+		t.Errorf("%+v", v)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 	"github.com/cssc-ha/cssc/internal/decide/reach"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -60,6 +61,9 @@ type portsRound struct {
 
 	testers        []levels.NodeView
 	followsFailure bool
+	// ports are those of the round, and wasOpen is a copy from their records.
+	ports   []clientPort
+	wasOpen map[netip.AddrPort]bool
 	// request has the ports that no node has reached yet.
 	request portsRequest
 	tests   map[netip.AddrPort][]reach.Test
@@ -69,7 +73,7 @@ type portsRound struct {
 
 // run asks one node first, so a healthy cluster needs one request. After a failure it asks all at once, since each may use its time limit.
 func (r *portsRound) run(ctx context.Context) {
-	r.request.Targets = r.selectListening(ctx, r.request.Targets)
+	r.testOwn(ctx)
 	first := min(1, len(r.testers))
 	if r.followsFailure {
 		first = 0
@@ -105,23 +109,51 @@ func (r *portsRound) ask(ctx context.Context, nodes []levels.NodeView) {
 	})
 }
 
-// selectListening leaves out the ports that refuse the master itself, such as a health port on the loopback interface.
-func (p *clientPart) selectListening(ctx context.Context, targets []netip.AddrPort) (listening []netip.AddrPort) {
+// testOwn connects from the master itself, and puts into the request the ports that do not refuse it. No other node could reach the rest.
+func (r *portsRound) testOwn(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, portsCallTimeout)
 	defer cancel()
-	attempts, err := checker.OpenAttempts(ctx, p.dial, p.Units)
+	attempts, err := checker.OpenAttempts(ctx, r.dial, r.Units)
 	if err != nil {
-		return nil // the checks report a checker that fails
+		return // the checks report a checker that fails
 	}
-	checks := lists.Map(targets, connectCheck)
-	results, _ := attempts.Run(checks...)
+	var refused []clientPort
+	results, _ := attempts.Run(lists.Map(r.ports, func(port clientPort) config.HealthCheck { return connectCheck(port.target) })...)
 	for i, result := range results {
-		if result.Output != syscall.ECONNREFUSED.Error() {
-			listening = append(listening, targets[i])
+		if result.Output == syscall.ECONNREFUSED.Error() {
+			refused = append(refused, r.ports[i])
+		} else {
+			r.request.Targets = append(r.request.Targets, r.ports[i].target)
+		}
+	}
+	accepts := func(targets ...netip.AddrPort) bool {
+		results, _ := attempts.Run(lists.Map(targets, connectCheck)...)
+
+		return slices.ContainsFunc(results, func(result checkwire.Result) bool { return result.State == levels.CheckPassing })
+	}
+	for _, port := range refused {
+		refusal := reach.Refusal{
+			WasOpen: r.wasOpen[port.target], IsOnNode: accepts(onNode(port.target)...), IsOnChecked: accepts(port.checked),
+			IsOnOther: slices.ContainsFunc(r.request.Targets, func(other netip.AddrPort) bool { return other.Port() == port.target.Port() }),
+		}
+		if refusal.ShutsOutClients() {
+			r.tests[port.target] = []reach.Test{{Failure: syscall.ECONNREFUSED.Error(), IsRefusal: true}}
+		}
+	}
+}
+
+// onNode returns the same port on the node's own addresses in the network of the target.
+func onNode(target netip.AddrPort) (targets []netip.AddrPort) {
+	all, _ := config.Interfaces() // the check of the link reports an error
+	for _, one := range all {
+		for _, own := range one.Addresses {
+			if own.Contains(target.Addr()) && own.Addr() != target.Addr() {
+				targets = append(targets, netip.AddrPortFrom(own.Addr(), target.Port()))
+			}
 		}
 	}
 
-	return listening
+	return targets
 }
 
 func connectCheck(target netip.AddrPort) config.HealthCheck {

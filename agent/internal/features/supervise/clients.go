@@ -51,7 +51,8 @@ type clientPart struct {
 
 // clientPort is the port of a check on an address of the master.
 type clientPort struct {
-	target                   netip.AddrPort
+	// checked is the target of the check itself.
+	target, checked          netip.AddrPort
 	network                  netip.Prefix
 	check, unit, addressUnit string
 	// isOfNode means that the check is not the group's own, so its service may not be meant for this address.
@@ -79,7 +80,7 @@ func clientPorts(c *config.Config) (ports []clientPort) {
 			target := netip.AddrPortFrom(ip, checked.Port())
 			if isProbed && (checked.Addr().IsLoopback() || checked == target) && target.Port() != mysqlPort && len(ports) < maxClientPorts &&
 				!slices.ContainsFunc(ports, func(other clientPort) bool { return other.target == target }) {
-				ports = append(ports, clientPort{target, address.IP, check.Name, check.Unit, address.Unit(), i >= len(c.Checks)})
+				ports = append(ports, clientPort{target, checked, address.IP, check.Name, check.Unit, address.Unit(), i >= len(c.Checks)})
 			}
 		}
 	}
@@ -141,7 +142,12 @@ func (p *clientPart) startRound() {
 	round := &portsRound{
 		clientPart: p, testers: p.selectTesters(), tests: map[netip.AddrPort][]reach.Test{},
 		followsFailure: slices.ContainsFunc(slices.Collect(maps.Values(asked)), (*reach.Verdict).IsCounting),
-		request:        portsRequest{Term: p.term, Targets: slices.SortedFunc(maps.Keys(asked), netip.AddrPort.Compare)},
+		request:        portsRequest{Term: p.term}, wasOpen: map[netip.AddrPort]bool{},
+	}
+	for _, port := range p.ports {
+		if asked[port.target] != nil {
+			round.ports, round.wasOpen[port.target] = append(round.ports, port), p.records[port.target].WasOpen()
+		}
 	}
 	p.isRunning = true
 	p.Tasks.Go(func(ctx context.Context) {
@@ -171,6 +177,9 @@ func (p *clientPart) view(port clientPort) levels.CheckView {
 		return view
 	}
 	view.Output = fmt.Sprintf("%s cannot connect to %s: %s", verdict.Failed.Node, port.target, verdict.Failed.Failure)
+	if verdict.Failed.IsRefusal {
+		view.Output = fmt.Sprintf("%s does not listen on %s", port.unit, port.target)
+	}
 	if port.isOfNode && !verdict.IsMastersFault() && !p.records[port.target].WasOpen() {
 		view.State = levels.CheckIdle
 	}
@@ -205,18 +214,33 @@ func (p *clientPart) hold() mastership.Hold {
 		if view := p.view(port); view.State == levels.CheckFailing {
 			text := plaintext.Shorten(plaintext.ASCII(view.Output), levels.MaxGossipProblem, "...")
 
-			return mastership.Hold{Problem: levels.NewProblem(levels.ProblemPortUnreached, text)}
+			return mastership.Hold{Problem: levels.NewProblem(p.kindOf(port), text)}
 		}
 	}
 
 	return mastership.Hold{}
 }
 
+// kindOf returns the problem of a port whose probe fails.
+func (p *clientPart) kindOf(port clientPort) levels.ProblemKind {
+	if p.verdicts[port.target].Failed.IsRefusal {
+		return levels.ProblemPortRefused
+	}
+
+	return levels.ProblemPortUnreached
+}
+
+// portProblems has the texts for the master and its failure.
+var portProblems = map[levels.ProblemKind]string{
+	levels.ProblemPortUnreached: "clients may not reach the master %s: %s; check its firewall and the network",
+	levels.ProblemPortRefused: "the master %s refuses clients: %s; let the service listen on all addresses, " +
+		"or, if only the master runs it, add the address with --level 0; then restart the service",
+}
+
 func (p *clientPart) describe(report *host.Report) {
-	put := func(master levels.NodeID, unit, failure string) {
-		text := fmt.Sprintf("clients may not reach the master %s: %s; check its firewall and the network; "+
-			"if the port is closed on purpose, set probe = false in its [[check]]", master, failure)
-		report.Found.Put("port "+failure, levels.NewProblem(levels.ProblemPortUnreached, text).WithNode(master).WithUnit(unit))
+	put := func(kind levels.ProblemKind, master levels.NodeID, unit, failure string) {
+		text := fmt.Sprintf(portProblems[kind], master, failure) + "; if the port is closed on purpose, set probe = false in its [[check]]"
+		report.Found.Put("port "+failure, levels.NewProblem(kind, text).WithNode(master).WithUnit(unit))
 	}
 	for _, port := range p.ports {
 		if !p.isServed(&report.View, port) {
@@ -224,12 +248,12 @@ func (p *clientPart) describe(report *host.Report) {
 		}
 		view := p.view(port)
 		if report.ClientProbes = append(report.ClientProbes, view); view.State == levels.CheckFailing {
-			put(report.Node, port.unit, view.Output)
+			put(p.kindOf(port), report.Node, port.unit, view.Output)
 		}
 	}
 	for i := range report.Nodes {
-		if node := &report.Nodes[i]; !node.Self && node.Alive && node.Node == report.Master && node.TroubleKind == levels.ProblemPortUnreached {
-			put(node.Node, "", node.Trouble)
+		if node := &report.Nodes[i]; !node.Self && node.Alive && node.Node == report.Master && portProblems[node.TroubleKind] != "" {
+			put(node.TroubleKind, node.Node, "", node.Trouble)
 		}
 	}
 }

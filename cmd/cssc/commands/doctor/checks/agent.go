@@ -38,11 +38,20 @@ func agent(f Facts) []Result {
 	results := []Result{pass("cssc-agent %s answers: %s is %s, %s", a.Version, a.Node, a.Role, a.State)}
 	for _, problem := range a.Attention {
 		if !isOutdated(problem) {
-			results = append(results, warn(problem.Text, "details: cssc explain").withKind(problem.Kind))
+			results = append(results, ofProblem(problem.Kind, problem.Text, "details: cssc explain"))
 		}
 	}
 
 	return append(results, missedCallbacks(f)...)
+}
+
+// ofProblem repeats a problem of an agent. An address that refuses its clients is a failure, which no other check would find.
+func ofProblem(kind levels.ProblemKind, text, do string) Result {
+	if kind == levels.ProblemPortRefused {
+		return fail(text, do).withKind(kind)
+	}
+
+	return warn(text, do).withKind(kind)
 }
 
 // boot checks that the agent starts at boot.
@@ -251,7 +260,7 @@ func nodes(f Facts) []Result {
 		default:
 			for _, problem := range slices.DeleteFunc(slices.Clone(other.Attention), isOutdated) {
 				there := fmt.Sprintf("on %s: ", other.Node)
-				results = append(results, warn(there+problem.Text, there+"cssc explain").withKind(problem.Kind))
+				results = append(results, ofProblem(problem.Kind, there+problem.Text, there+"cssc explain"))
 			}
 		}
 	}

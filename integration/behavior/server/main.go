@@ -6,7 +6,7 @@
 //	server mark           note that an event ends the local server, and print its process ID
 //
 // A file /lab/faults/NODE.FAULT or /lab/faults/all.FAULT sets a fault that outlasts a restart: slow-start, failed-start, slow-stop,
-// wrong-answer or crashes.
+// wrong-answer, crashes, or binds-present, with which it listens only on the addresses that exist at its start.
 package main
 
 import (
@@ -23,13 +23,14 @@ import (
 )
 
 const (
-	port  = 8080
-	lives = "/lab/" + life.Folder
+	port       = 8080
+	healthPort = 8081
+	lives      = "/lab/" + life.Folder
 )
 
 type options struct {
-	forks, hasCallbacks bool
-	pidFile, busName    string
+	forks, hasCallbacks, hasHealthPort bool
+	pidFile, busName, address          string
 }
 
 func main() {
@@ -38,6 +39,8 @@ func main() {
 	flag.BoolVar(&o.hasCallbacks, "callbacks", false, "serve only between the callbacks that make it primary and standby")
 	flag.StringVar(&o.pidFile, "pid-file", "", "write the process ID to this file")
 	flag.StringVar(&o.busName, "bus-name", "", "take this name on the system bus when ready")
+	flag.BoolVar(&o.hasHealthPort, "health-port", false, "also answer on 127.0.0.1:8081")
+	flag.StringVar(&o.address, "address", "", "listen only on this address, and on those that exist at the start")
 	flag.Parse()
 	if err := run(o, flag.Arg(0), flag.Arg(1)); err != nil {
 		fmt.Fprintln(os.Stderr, "server:", err)

@@ -53,7 +53,7 @@ func serve(node string, o options) (err error) {
 	if s.has("crashes") {
 		time.AfterFunc(crashTime, func() { s.exit(life.Marked, 1) })
 	}
-	socket, err := listen()
+	sockets, err := s.listen(o)
 	if err == nil && o.hasCallbacks {
 		err = s.register()
 	}
@@ -69,8 +69,12 @@ func serve(node string, o options) (err error) {
 		<-stops
 		s.stop()
 	}()
+	failures := make(chan error)
+	for _, socket := range sockets {
+		go func() { failures <- s.accept(socket) }()
+	}
 
-	return s.accept(socket)
+	return <-failures
 }
 
 func (s *server) stop() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"syscall"
@@ -39,18 +40,43 @@ func fork() error {
 	return nil
 }
 
-// listen avoids package net, whose poller would use CPU time for each connection to a hung server. cssc takes that for work.
-func listen() (int, error) {
-	if os.Getenv("LISTEN_FDS") != "" {
-		return inherited, nil
+// targets returns where the server listens.
+func (s *server) targets(o options) (targets []unix.SockaddrInet4, err error) {
+	if o.hasHealthPort {
+		targets = append(targets, unix.SockaddrInet4{Port: healthPort, Addr: [4]byte{127, 0, 0, 1}})
 	}
-	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return 0, err
+	if o.address == "" && !s.has("binds-present") {
+		return append(targets, unix.SockaddrInet4{Port: port}), nil
+	}
+	present, err := net.InterfaceAddrs()
+	ips := []net.IP{net.ParseIP(o.address)}
+	for _, address := range present {
+		if network, isIP := address.(*net.IPNet); isIP && !network.IP.Equal(ips[0]) {
+			ips = append(ips, network.IP)
+		}
+	}
+	for _, ip := range ips {
+		if ip = ip.To4(); ip != nil {
+			targets = append(targets, unix.SockaddrInet4{Port: port, Addr: [4]byte(ip)})
+		}
 	}
 
-	return socket, errors.Join(unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
-		unix.Bind(socket, &unix.SockaddrInet4{Port: port}), unix.Listen(socket, unix.SOMAXCONN))
+	return targets, err
+}
+
+// listen avoids package net, whose poller would use CPU time for each connection to a hung server. cssc takes that for work.
+func (s *server) listen(o options) (sockets []int, _ error) {
+	if os.Getenv("LISTEN_FDS") != "" {
+		return []int{inherited}, nil
+	}
+	targets, err := s.targets(o)
+	for _, target := range targets {
+		socket, openErr := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+		sockets, err = append(sockets, socket), errors.Join(err, openErr, unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
+			unix.Bind(socket, &target), unix.Listen(socket, unix.SOMAXCONN))
+	}
+
+	return sockets, err
 }
 
 // announce says that the server is ready, in each way that its unit may wait for.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -202,6 +203,51 @@ func TestStartPeriodIsShortAsInVersion03(t *testing.T) {
 					t.Errorf("with the keys %v: got %v for %q, want %v", compat, got.StartTimeout, got.Check.Unit, want)
 				}
 			})
+		})
+	}
+}
+
+// TestStandbyWithoutAVerdictPromisesNoFailover keeps a check of both standbys unknown, as in a start period.
+func TestStandbyWithoutAVerdictPromisesNoFailover(t *testing.T) {
+	for name, want := range map[string]struct {
+		compat                           levels.Compat
+		isOfOneNode, canFailOver, passes bool
+	}{
+		"default":  {},
+		"one_node": {isOfOneNode: true, canFailOver: true, passes: true},
+		"lenient":  {compat: levels.Compat{levels.CompatLenientStatusCheck}, passes: true},
+	} {
+		var standby *fakeChecker
+		runClusterTest(t, func(c *cluster) {
+			c.waitPermits()
+			time.Sleep(time.Minute)
+			for node, w := range c.nodes {
+				status, passes := w.agent.Status(), diagnose.IsHealthy
+				if want.compat != nil {
+					passes = diagnose.PassesLenientCheck
+				}
+				if diagnose.SurvivesMasterLoss(status) != want.canFailOver || passes(status) != want.passes {
+					t.Errorf("%s, on %s: got %v", name, node, diagnose.Attention(status))
+				}
+			}
+			standby.set(func() { standby.state = levels.CheckPassing })
+			time.Sleep(time.Minute)
+			if status := c.nodes["n1"].agent.Status(); !diagnose.SurvivesMasterLoss(status) {
+				t.Errorf("%s, after one standby has passed: got %v", name, diagnose.Attention(status))
+			}
+		}, func(c *cluster) {
+			for node, w := range c.nodes {
+				checker := &fakeChecker{state: levels.CheckUnknown}
+				if node == "n1" {
+					checker.state = levels.CheckPassing
+				} else if node == "n3" {
+					standby = checker
+				}
+				c.t.Cleanup(checker.tasks.Wait)
+				w.config.Levels.Compat, w.dialChecker = want.compat, checker.dial
+				w.config.Checks = []config.HealthCheck{{Name: "db", Kind: config.CheckCommand, Weight: levels.CheckMajor}}
+				w.config.Levels.Recovery.Checks = map[string]levels.CheckTiming{"db": {PassesOnOne: want.isOfOneNode}}
+			}
 		})
 	}
 }

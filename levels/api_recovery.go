@@ -61,6 +61,8 @@ type CheckTiming struct {
 	FallLag, RiseLag time.Duration
 	// HasStartPeriod means that the configuration says how long the unit needs to start.
 	HasStartPeriod bool `json:",omitempty"`
+	// PassesOnOne means that the check is not expected to pass on a standby.
+	PassesOnOne bool `json:",omitempty"`
 }
 
 // Standing is what a master must know about another node, beside its faults, before it moves the role there.
@@ -73,6 +75,8 @@ type Standing struct {
 	Yielded bool `json:"yielded,omitempty"`
 	// Unsteady means that the node has reached its limit of moves, or that promote has failed on it within the same window.
 	Unsteady bool `json:"unsteady,omitempty"`
+	// Unproven means that a check on which clients would depend has no verdict. Versions up to 0.6 do not publish it.
+	Unproven bool `json:"unproven,omitempty"`
 	// Handicap ranks the faults, and Doubted the doubts. Lacked ranks what the node could not bring to work when it was last master.
 	// Versions up to 0.3 publish none of them.
 	Handicap Handicap `json:"handicap,omitempty"`

@@ -272,6 +272,8 @@ type NodeView struct {
 	Faults []Fault `json:"faults,omitempty"`
 	// Handicap ranks the faults. It is 0 for a node of an earlier release; Rank handles that.
 	Handicap Handicap `json:"handicap,omitempty"`
+	// Unproven means that a check on which clients would depend has no verdict there, as in its start period.
+	Unproven bool `json:"unproven,omitempty"`
 	// OutOfSync are the components whose in-sync set lacks this eligible node. It is not promoted to master.
 	OutOfSync []string `json:"out_of_sync,omitempty"`
 	// PortClosed means that the node answers datagrams, while TCP connections to it fail.

@@ -265,6 +265,16 @@ func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
 	return uint8(min(len(subjects), maxFaults)), sum
 }
 
+// isUnproven reports whether a check has yet to show that this node could serve. Unlike a doubt, one failed attempt is not enough.
+func (m *Machine) isUnproven(check CheckView) bool {
+	if check.State != CheckUnknown && !check.IsNotServing || m.state.Config.Recovery.Checks[check.Name].PassesOnOne {
+		return false
+	}
+	target, counts := m.checkedTarget(check.Unit)
+
+	return counts && m.checkHandicap(&check, target).AffectsClients()
+}
+
 // recoversRolesOnly reports whether the fault is one that version 0.2 knew, and is handled as it was there.
 func (m *Machine) recoversRolesOnly(fault *localFault) bool {
 	isOfMember := fault.Kind == FaultUnit || fault.Kind == FaultComponent || fault.Kind == FaultStopped

@@ -225,6 +225,7 @@ func (m *Machine) standing(faults []localFault) Standing {
 	standing := Standing{GaveUp: m.gaveUp() != nil, Unsteady: m.dampedUntil() != 0, Answered: m.answeredPorts(), Handicap: handicapOf(faults)}
 	standing.Yielded = m.state.Recovery != nil && m.state.Recovery.Yielded
 	standing.Doubts, standing.Doubted = m.doubts(faults)
+	standing.Unproven = slices.ContainsFunc(m.state.Checks, m.isUnproven)
 	for _, f := range m.state.Failures {
 		standing.Unsteady = standing.Unsteady || f.Kind == failedPromote && f.Role == RoleMaster
 		if standing.Lacked = standing.Lacked.plus(f.Lacked); f.Kind == gaveUpWith && f.Count > 0 && f.Fault.Kind != "" {

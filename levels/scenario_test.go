@@ -209,7 +209,8 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		}
 	case "faults":
 		view := s.machine.View()
-		s.print("  faults: %s; %+v", cmp.Or(DescribeFaults(view.Faults), "none"), view.Recovery.Standing)
+		standing := strings.Replace(fmt.Sprintf("%+v", view.Recovery.Standing), " Unproven:false", "", 1)
+		s.print("  faults: %s; %s", cmp.Or(DescribeFaults(view.Faults), "none"), standing)
 	case "takeover": // another node is master in a new term, and ready
 		s.term++
 		s.step(s.role("spare", plain, map[string]string{"master": first, "vice": named["vice"]}))

@@ -51,7 +51,7 @@ const (
 	maxSilentLength = 24
 	// tagOverhead bounds what the encoding adds to a name and its value, and to all tags together.
 	tagOverhead   = 4
-	standingFlags = "gyu"
+	standingFlags = "gyup"
 	// membershipFlags are no hexadecimal digits.
 	membershipFlags = "rsmx"
 	// minFaultsLength is enough for the number of the faults.
@@ -91,8 +91,8 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 	if state.Membership.Cluster != 0 {
 		tags[tagMembership] = membershipTag(state.Membership)
 	}
-	if state.Standing.Answered != 0 && roomForFaults(tags) <= minFaultsLength { // its absence only holds back a move
-		state.Standing.Answered = 0
+	if s := &state.Standing; (s.Answered != 0 || s.Unproven) && roomForFaults(tags) <= minFaultsLength { // their absence causes no move
+		s.Answered, s.Unproven = 0, false
 		tags[tagStanding] = standingTag(state.Standing)
 	}
 	if state.SilentPaths != "" {
@@ -216,8 +216,9 @@ func standingTag(s levels.Standing) string {
 	if s.Answered != 0 {
 		ranks = append(ranks, s.Answered)
 	}
+	flags := flagLetters(standingFlags, s.GaveUp, s.Yielded, s.Unsteady, s.Unproven)
 
-	return strconv.Itoa(int(s.Doubts)) + flagLetters(standingFlags, s.GaveUp, s.Yielded, s.Unsteady) + ":" + hex.EncodeToString(ranks)
+	return strconv.Itoa(int(s.Doubts)) + flags + ":" + hex.EncodeToString(ranks)
 }
 
 // flagLetters returns the letters whose flags are set.
@@ -259,7 +260,7 @@ func readStanding(text string) levels.Standing {
 	ranks = append(ranks, make([]byte, 8)...)
 
 	return levels.Standing{
-		Doubts: uint8(doubts), GaveUp: has(0), Yielded: has(1), Unsteady: has(2),
+		Doubts: uint8(doubts), GaveUp: has(0), Yielded: has(1), Unsteady: has(2), Unproven: has(3),
 		Handicap: levels.Handicap(ranks[0]), Doubted: levels.Handicap(ranks[1]), Lacked: levels.Handicap(ranks[2]),
 		Failed: binary.BigEndian.Uint32(ranks[3:]), Answered: ranks[7],
 	}

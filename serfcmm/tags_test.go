@@ -51,15 +51,16 @@ func TestFaultsGetTheRoomThatIsLeft(t *testing.T) {
 	}
 }
 
-func TestAnsweredPortsYieldToTheOtherTags(t *testing.T) {
+func TestAnsweredPortsAndUnprovenYieldToTheOtherTags(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]uint8{"": 3, strings.Repeat("a", maxTagLength): 0} {
+	full := levels.Standing{Doubts: 1, Answered: 3, Unproven: true}
+	for text, want := range map[string]levels.Standing{"": full, strings.Repeat("a", maxTagLength): {Doubts: 1}} {
 		tags, err := tagsOf(levels.GossipState{
 			ConfigHash: text, Incarnation: text, Fingerprint: text, Problem: text, Version: text, ProblemKind: levels.ProblemKind(text),
-			Standing: levels.Standing{Doubts: 1, Answered: 3}, Operation: levels.OperationClusterShutdown, Step: text[:len(text)/2],
+			Standing: full, Operation: levels.OperationClusterShutdown, Step: text[:len(text)/2],
 		}, wire.Origin{})
-		if got := stateOf(&serf.Member{Tags: tags}).Standing; err != nil || got != (levels.Standing{Doubts: 1, Answered: want}) {
-			t.Errorf("with texts of %d bytes: got %+v, %v; want the ports %d", len(text), got, err, want)
+		if got := stateOf(&serf.Member{Tags: tags}).Standing; err != nil || got != want {
+			t.Errorf("with texts of %d bytes: got %+v, %v; want %+v", len(text), got, err, want)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (b *builder) describeSelf(node *levels.NodeView) {
 	node.Reached, node.ReachedAny = b.Self.Reached, b.Self.ReachedAny
 	node.Alive, node.InStep, node.Version, node.ConfigHash = true, true, b.Version, b.Config.Hash
 	node.Barred, node.Trouble, node.TroubleKind = b.Self.Barred != nil, b.Problem.Text, b.Problem.Kind
-	node.Faults, node.Handicap = b.Self.Faults, b.Self.Recovery.Standing.Handicap
+	node.Faults, node.Handicap, node.Unproven = b.Self.Faults, b.Self.Recovery.Standing.Handicap, b.Self.Recovery.Standing.Unproven
 }
 
 // describeUnknown describes another node while this one has left the cluster and receives nothing. The other one is
@@ -146,7 +146,7 @@ func (b *builder) describe(node *levels.NodeView) {
 	node.Reached, node.ReachedAny = state.Reached, state.InitStarted
 	node.Alive, node.Version, node.ConfigHash = state.Alive, state.Version, state.ConfigHash
 	node.Trouble, node.TroubleKind, node.Barred = state.Problem, state.ProblemKind, state.InBackoff
-	node.Faults, node.Handicap = state.KnownFaults(), state.Standing.Handicap
+	node.Faults, node.Handicap, node.Unproven = state.KnownFaults(), state.Standing.Handicap, state.Standing.Unproven
 	peer := b.peer(node.Node)
 	node.Heard = b.heard(peer)
 	switch {

@@ -146,6 +146,7 @@ func (r *reader) deriveRecovery() {
 	recovery.MoveLimit, recovery.MoveWindow, recovery.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
 	for _, check := range slices.Concat(c.Checks, c.OfNode.Checks) {
 		timing := levels.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
+		timing.PassesOnOne = check.PassesOnOne
 		// The kernel reports a link at once. With a higher count, the other node has a failed attempt before this one has its verdict.
 		if check.Fall == 1 && check.Kind != CheckLink {
 			timing.FallLag = check.Interval

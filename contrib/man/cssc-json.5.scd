@@ -27,7 +27,7 @@ _services_, _checks_, _faults_ and _recovery_ describe this node, _cluster\_serv
 whole cluster. _master\_ready_ is false while _outage_ is set. The _kind_ of _outage\_cause_ is failure, stopped, upgrade, check, ping or doubt.
 The kind doubt means that a check has no result yet. The _state_ of a node that is not _alive_ is the last known one. Of two nodes, the one with
 the lower _handicap_ would serve better. The _failure_ of a failing check is busy, command, answer or backend. The field is missing if the
-unit does not answer at all.
+unit does not answer at all. A node is _unproven_ while a check on which clients would depend has no result there.
 
 _recovery_ has the steps that this node plans. _decisions_ has them too, with the _rule_ of *cssc-recovery*(7) that decides. It also has the
 steps that a rule forbids (_withheld_), and the last ones that were taken (_taken\_at_). Later versions may add and remove rules.
@@ -219,6 +219,7 @@ nodes[].faults[].name                          string
 nodes[].faults[].text                          string, optional
 nodes[].faults[].expected                      boolean, optional
 nodes[].handicap                               number, optional
+nodes[].unproven                               boolean, optional
 nodes[].out_of_sync[]                          string, optional
 nodes[].port_closed                            boolean, optional
 nodes[].state_lags                             boolean, optional

@@ -147,7 +147,8 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 
 *cssc_failover_possible*
 	Whether a healthy node would take over if the master were lost now. It is 0 without a master, and
-	where *cssc_failover_expected* is 0.
+	where *cssc_failover_expected* is 0. A standby does not count until the checks of its services and its network have passed, except
+	those with _one_node_.
 
 *cssc_fence_device_usable*{device,target,agent}
 	Whether this node could use a fence device of the node _target_ at its last check or use. It is 0 if the agent has

@@ -38,7 +38,7 @@ const (
 	needsMaster               // it reaches no majority without the master
 	unready                   // it is starting, could only claim the role, or reports a problem that this release does not know
 	differs                   // its configuration differs, so the election prefers the others
-	unfit                     // it has a fault, or would skip a unit that the master runs
+	unfit                     // it has a fault or a check without a verdict, or would skip a unit that the master runs
 	heldVice                  // its promote to vice is held, which one to master replaces
 	lessFit                   // its faults are worse than the master's
 	repeated                  // the same, but its answer has named them all to the operator
@@ -142,6 +142,9 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 	if c.hasOwnFault(&node) {
 		problem := levels.NewProblem(levels.ProblemNodeUnfit, "it is unhealthy", explain(&node))
 		list = append(list, Obstacle{Problem: problem, Brief: "is unhealthy", purposes: unfit.purposes()})
+	} else if node.Unproven {
+		problem := levels.NewProblem(levels.ProblemNodeUnfit, "a check has not passed there yet", explain(&node))
+		list = append(list, Obstacle{Problem: problem, Brief: "has a check that has not passed yet", purposes: unfit.purposes()})
 	}
 	if own := Reported(&node); own.Kind == levels.ProblemUnitUnstartable && own.Text != Reported(master).Text {
 		list = append(list, Obstacle{Problem: own, Brief: own.Text, purposes: unfit.purposes()})

@@ -45,6 +45,7 @@ func TestPurposes(t *testing.T) {
 			s.third.Witness, s.vice.Problem = true, levels.NewProblem(levels.ProblemNoWitness, "no witness")
 		}, Loss | Redundancy},
 		"would skip a unit":   {func(s scene) { s.vice.Problem = skips }, Redundancy},
+		"in a start period":   {func(s scene) { s.vice.Unproven = true }, Redundancy},
 		"both skip it":        {func(s scene) { s.vice.Problem, s.master.Problem = skips, skips }, 0},
 		"less fit":            {func(s scene) { s.vice.Faults = web }, Redundancy | Move | Failback | Switchover},
 		"as unfit":            {func(s scene) { s.vice.Faults, s.master.Faults = web, web }, Redundancy},

@@ -395,6 +395,7 @@ func checkFailover(ctx context.Context, a *cli.App, unfit []levels.NodeID) error
 func whyNoFailover(status *levels.Status, unfit []levels.NodeID) string {
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; slices.Contains(unfit, node.Node) {
+			node.Unproven = false
 			node.Faults = lists.Filter(node.Faults, func(fault levels.Fault) bool { return fault.Kind != levels.FaultCheck })
 		}
 	}
@@ -408,7 +409,7 @@ func whyNoFailover(status *levels.Status, unfit []levels.NodeID) string {
 	return why
 }
 
-// undecidedCheck names a check of a standby that has not passed yet. The status counts such a node as fit.
+// undecidedCheck names a check of a standby that has not passed yet. The status names none, and ignores the minor ones.
 func undecidedCheck(status *levels.Status) string {
 	for _, check := range status.Checks {
 		if check.State == levels.CheckUnknown && check.Kind != config.CheckPort {

@@ -69,7 +69,7 @@ func withoutFaults(status *levels.Status) *levels.Status {
 	fit := *status
 	fit.Nodes = slices.Clone(status.Nodes)
 	for i := range fit.Nodes {
-		fit.Nodes[i].Faults = nil
+		fit.Nodes[i].Faults, fit.Nodes[i].Unproven = nil, false
 	}
 
 	return &fit

@@ -48,6 +48,9 @@ func PrintServices(a *cli.App, overview diagnose.Overview, wantsAddresses bool, 
 	return a.PrintList(services, g, nothing)
 }
 
+// Untested is what a terminal shows for the check of a port that passes only because it has nobody to ask.
+const Untested = "untested"
+
 // HealthText colors the state of a service or a check.
 func HealthText[State ~string](p cli.Painter, health State) string {
 	switch state := cli.Printable(string(health)); state {
@@ -55,7 +58,7 @@ func HealthText[State ~string](p cli.Painter, health State) string {
 		return p.Good(state)
 	case string(levels.ServiceFailed), string(levels.CheckFailing):
 		return p.Bad(state)
-	case string(levels.CheckIdle):
+	case string(levels.CheckIdle), Untested:
 		return p.Dim(state)
 	default:
 		return p.Warn(state)

@@ -91,6 +91,9 @@ func (o *Overview) add(status *levels.Status) {
 		}
 	}
 	for _, check := range status.Checks {
+		if check.Untested && check.State == levels.CheckPassing {
+			check.Output = "untested: no machine outside the cluster answers"
+		}
 		if check.State != levels.CheckIdle {
 			o.Checks = append(o.Checks, NodeCheck{Node: status.Node, CheckView: check})
 		}

@@ -50,6 +50,8 @@ func overviewScreens(a *cli.App, status *levels.Status, overview diagnose.Overvi
 		row := overviewRow{name: c.Name, group: c.Group, about: c.Kind + " " + c.Target, state: string(c.State)}
 		if c.State != levels.CheckPassing {
 			row.why = c.Output
+		} else if c.Untested {
+			row.state, row.why = render.Untested, strings.TrimPrefix(c.Output, render.Untested+": ")
 		}
 		checks = addRow(checks, row, c.Node)
 	}

@@ -22,6 +22,11 @@ func (m *Machine) portBit(name string) uint8 {
 	return 0
 }
 
+// IsPortAnswered reports whether a machine outside the cluster answers the check of a port on the node with that standing.
+func (m *Machine) IsPortAnswered(check string, on Standing) bool {
+	return on.Answered&m.portBit(check) != 0
+}
+
 // answeredPorts returns Standing.Answered.
 func (m *Machine) answeredPorts() (bits uint8) {
 	for i := range m.state.Checks {
@@ -37,7 +42,7 @@ func (m *Machine) answeredPorts() (bits uint8) {
 // answer there, while another interface of this node does. A failover would interrupt the clients of that interface in vain.
 func (m *Machine) mayBeEmptyNetwork(check *CheckView) bool {
 	isAnswered := func(peer PeerState) bool {
-		return peer.CanTakeOver && peer.Standing.Answered&m.portBit(check.Name) != 0
+		return peer.CanTakeOver && m.IsPortAnswered(check.Name, peer.Standing)
 	}
 
 	return check.sensor() == clientnet.Neighbors && m.answeredPorts() != 0 && !slices.ContainsFunc(m.peers(), isAnswered)

@@ -58,12 +58,13 @@ _limits.port_check_ = false turns it off. Its state is:
 
 *passing*
 	A machine answers, or the loss of one ordinary machine or of other nodes explains the missing answers. The check is _untested_ unless a
-	machine outside the cluster answers, and always on an interface without ARP or without an address of the node. _peer_lost_ adds that the
-	only other node in that network has stopped answering.
+	machine outside the cluster answers, and always on an interface without ARP or without an address of the node. The status shows that, but
+	it is no problem. _peer_lost_ adds that the only other node in that network has stopped answering.
 
 *failing*
 	The gateway, or two machines, no longer answer. The check passes again after four answers in a row. One answer is enough if the gateway
 	is the only machine that was ever seen.
+	The check also fails if it has lost all answers, while another node has had some from outside the cluster for 5 s. One answer ends that.
 	A failover goes only to a node whose check passes and is not _untested_, because any other node may have the same fault. That excludes
 	nodes of version 0.4.
 

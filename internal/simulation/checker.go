@@ -43,6 +43,8 @@ type check struct {
 	isUntested, watchesOneNode bool
 	// hasHeardNode reports that another node has ever answered it, hasLostPeer that the other one of two no longer does.
 	hasHeardNode, hasLostPeer bool
+	// hasLostAnswers reports that no other node answers it.
+	hasLostAnswers bool
 }
 
 func (p *process) dialChecker(context.Context) (net.Conn, error) {
@@ -151,6 +153,7 @@ func (c *checker) report() {
 		result := k.verdict.Result()
 		result.Untested = k.isUntested && result.State == levels.CheckPassing
 		result.PeerLost = k.hasLostPeer && !k.isUntested && result.State == levels.CheckPassing
+		result.HasLostAnswers = k.hasLostAnswers && result.Untested
 		results = append(results, result)
 	}
 	if c.sent == nil || !slices.Equal(results, c.sent) {

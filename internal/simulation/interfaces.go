@@ -112,7 +112,7 @@ func (k *check) passesPort(s *system) bool {
 			answers++
 		}
 	}
-	k.hasHeardNode = k.hasHeardNode || answers > 0
+	k.hasHeardNode, k.hasLostAnswers = k.hasHeardNode || answers > 0, answers == 0
 	k.hasLostPeer = k.hasHeardNode && answers == 0 && s.world.isPairWithTwoPorts()
 	if k.isUntested = !s.reachesGateway(k.port()); !k.isUntested {
 		k.watchesOneNode = false

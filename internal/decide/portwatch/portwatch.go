@@ -296,7 +296,10 @@ func (m *Machine) Result() checkwire.Result {
 	default:
 		isUntested := isSilent || m.outsider() == nil
 
-		return checkwire.Result{State: levels.CheckPassing, Untested: isUntested, PeerLost: !isUntested && m.hasLostNode && len(m.nodes) == 1}
+		return checkwire.Result{
+			State: levels.CheckPassing, Untested: isUntested, PeerLost: !isUntested && m.hasLostNode && len(m.nodes) == 1,
+			HasLostAnswers: m.hasAnswer && !slices.ContainsFunc(m.known, isWatched),
+		}
 	}
 }
 

@@ -157,7 +157,9 @@ func (w *network) requirePassing(isUntested bool, nodes ...*station) {
 	w.Helper()
 	for _, s := range nodes {
 		got := s.Result()
-		if s.doubtedAt != 0 || got != (checkwire.Result{State: levels.CheckPassing, Untested: isUntested, PeerLost: got.PeerLost}) {
+		want := checkwire.Result{State: levels.CheckPassing, Untested: isUntested}
+		want.PeerLost, want.HasLostAnswers = got.PeerLost, got.HasLostAnswers
+		if s.doubtedAt != 0 || got != want {
 			w.Errorf("%s has %+v, and a doubt after %v; want it to pass, untested: %t", s.ip, got, s.doubtedAt, isUntested)
 		}
 	}
@@ -453,6 +455,43 @@ func TestGatewayThatLimitsItsAnswersIsNoFailure(t *testing.T) {
 		master.isCut = true
 		if w.run(5 * time.Second); master.failedAt == 0 {
 			w.Error("a dead port passes")
+		}
+	})
+}
+
+func TestAnswersAreLostOnlyIfThereWereSomeAndNoneIsLeft(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		gateway := w.machine()
+		master, vice := w.pair(gateway)
+		alone := w.node(nil)
+		alone.isCut = true
+		for i, c := range []struct{ isGatewayCut, isMasterCut, ofMaster, ofVice bool }{
+			{true, false, false, false}, {true, true, true, true}, {false, true, true, false}, {},
+		} {
+			gateway.isCut, master.isCut = c.isGatewayCut, c.isMasterCut
+			w.run(20 * time.Second)
+			if master.Result().HasLostAnswers != c.ofMaster || vice.Result().HasLostAnswers != c.ofVice || alone.Result().HasLostAnswers {
+				w.Errorf("step %d: got %+v, %+v and %+v", i, master.Result(), vice.Result(), alone.Result())
+			}
+		}
+	})
+}
+
+// Goal: the agent may blame a port that stays without answers for 5 s after another node has got one.
+func TestAnswersReturnToAllNodesTogether(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		client := w.machine()
+		master, vice := w.pair(nil, client)
+		client.isCut = true
+		w.run(20 * time.Second)
+		w.loss = 1
+		w.run(time.Minute)
+		w.loss, client.isCut = 0, false
+		for vice.Learn(client.ip, ""); vice.Result().Untested; {
+			w.run(tick)
+		}
+		if w.run(3 * time.Second); master.Result().HasLostAnswers {
+			w.Errorf("got %+v", master.Result())
 		}
 	})
 }

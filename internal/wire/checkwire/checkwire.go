@@ -70,6 +70,8 @@ type Result struct {
 	// Untested and PeerLost are those of levels.CheckView.
 	Untested bool `json:",omitempty"`
 	PeerLost bool `json:",omitempty"`
+	// HasLostAnswers means that an untested port has had answers, and now gets none. Only another node can tell whether anybody is left.
+	HasLostAnswers bool `json:",omitempty"`
 	// Output is one line of plain text.
 	Output string `json:",omitempty"`
 	// ExitStatus is that of the last attempt of a command that has failed, or else 0.

@@ -60,6 +60,8 @@ type trackedCheck struct {
 	digest string
 	// isResting means that an operator restarts the unit, so that only IsNotServing counts of the result.
 	isResting bool
+	// failsAt is when compareSilence fails the check, or 0.
+	failsAt levels.Instant
 	// hasLoggedFailure reports that the last change for the journal was to failing.
 	hasLoggedFailure bool
 	// messages counts the journal messages since windowStart.
@@ -77,6 +79,7 @@ func (p *checkPart) follow(now levels.Instant) {
 	}
 	var ids []uint64
 	for _, check := range p.tracked {
+		p.compareSilence(now, check)
 		p.notePassed(check)
 		if p.updateOrder(check); check.order.ID != 0 {
 			ids = append(ids, check.order.ID)

@@ -52,7 +52,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f.listeners.add(f)
 	f.failures.add(f)
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
-	h.Add(host.Hooks{Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})
+	h.Add(host.Hooks{Deadline: f.checks.silenceDeadline, Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
 	h.Add(host.Hooks{Deadline: f.added.deadline, Follow: f.added.follow})
 	h.Add(host.Hooks{Resync: (&isolatePart{feature: f}).joinResync})

@@ -13,9 +13,10 @@ import (
 //	WHO:FAULT        a fault that is present, or "off"
 //	WHO:EVENT        wiped, declared-off, had:FAULT
 //	WHO:says:KIND    a problem in its status
+//	had:FAULT        a fault of the clients' network at some time
 //	did:COMMAND      accepted at some time; refused:COMMAND although the status has named it
 func (j *judge) facts(subject *machine, given []string) []string {
-	list := slices.Concat(given, j.world.faults, j.world.operator.facts())
+	list := slices.Concat(given, j.world.faults, j.world.hadFaults, j.world.operator.facts())
 	for key, value := range subject.settings() {
 		list = append(list, "set:"+key+"="+value)
 	}

@@ -159,6 +159,7 @@ func (w *world) addFault(step history.Step) {
 		return
 	}
 	w.setFaults(append(w.faults, step.Kind))
+	w.hadFaults = append(w.hadFaults, "had:"+step.Kind)
 	w.repairLater(step, func() { w.setFaults(slices.DeleteFunc(w.faults, func(kind string) bool { return kind == step.Kind })) })
 }
 

@@ -27,8 +27,8 @@ type site struct {
 
 	// worlds has one for each group that the history may have, the default one first.
 	worlds []*world
-	// faults are those of the clients' network.
-	faults []string
+	// faults are those of the clients' network. hadFaults has a fact for each that has ever begun.
+	faults, hadFaults []string
 	// keysMade numbers the keys.
 	keysMade int
 	// votersMade numbers the voters of the witness. credentials is the cache of credentialOf.

@@ -4,9 +4,8 @@ import "slices"
 
 // cssc promises service under one fault at a time. This file counts the faults that are present at once.
 
-// followOverlap ends the promise of service when two faults meet. It holds again when all are repaired, or when the cluster has served
-// steadily under one: what cssc has concluded from two faults may outlast the first repair. If they have driven the role to a node on which
-// an operator keeps a unit stopped, the repair includes its start.
+// followOverlap ends the promise of service when two faults meet. It holds again one calmTime after the last step, if at most one is left.
+// If they have driven the role to a node on which an operator keeps a unit stopped, it holds only after its start, or after steady service.
 func (j *judge) followOverlap() {
 	w := j.world
 	causes := map[any]bool{}
@@ -18,8 +17,8 @@ func (j *judge) followOverlap() {
 			own.addCauses(causes)
 		}
 	}
-	isRepaired := len(causes) == 0 && !w.hasUnit(func(u *unit) bool { return u.isKept && !u.isRunning() && u.system.hasLease() })
-	isOver := w.now()-j.lastStep >= j.calmTime() && (isRepaired || w.now()-j.lastOutage >= j.calmTime())
+	isKeptDown := w.hasUnit(func(u *unit) bool { return u.isKept && !u.isRunning() && u.system.hasLease() })
+	isOver := w.now()-j.lastStep >= j.calmTime() && (!isKeptDown || w.now()-j.lastOutage >= j.calmTime())
 	if isBeyond := len(causes) > 1 || j.isBeyond && !isOver; isBeyond != j.isBeyond {
 		w.log("%d faults are present", len(causes))
 		j.isBeyond = isBeyond

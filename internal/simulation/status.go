@@ -77,6 +77,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 		return "group"
 	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, j.world.side):
 		return "serving"
+	case status.IsServing() && j.lacksClient(named):
+		return "serving"
 	case status.IsServing() && named.hasLease() && named.lacksSharedUnit(func(u *unit) bool { return u.state == unitFailed }):
 		return "serving"
 	case status.MayBeServing() && j.world.has(faultSilentGateway):
@@ -88,6 +90,11 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	default:
 		return j.falsePortClaim(m, status)
 	}
+}
+
+// lacksClient reports whether the client of a service gets no answer, and no exception keeps the master from knowing that.
+func (j *judge) lacksClient(master *machine) bool {
+	return j.countServices(func(service string) bool { return !j.isServed(service) && !j.excusesOutage(master, service) }) > 0
 }
 
 // namesReason reports whether the status of a node without a master says why it has none, where an operator looks first.

@@ -3,6 +3,8 @@ package levels
 import (
 	"cmp"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // OutageKind says why services cannot be used. Later versions may add kinds.
@@ -61,7 +63,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 		case member.IsInUpgrade:
 			stopped = cmp.Or(stopped, outage(OutageUpgrade, member.Unit+" is stopped until the package manager has finished"))
 		default:
-			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"))
+			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"+advice.DoubtAbout(member.Reason)))
 		}
 	}
 	if stopped = cmp.Or(stopped, deferred, v.nodeOutage()); stopped.Kind != "" {

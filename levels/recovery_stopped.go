@@ -2,8 +2,10 @@ package levels
 
 import (
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
@@ -37,6 +39,7 @@ func (m *Machine) observeStops(members []Member) []Member {
 	for i := range members {
 		member := &members[i]
 		m.recallInterrupted(member)
+		m.recallStop(member)
 		m.noteStop(member)
 		restart := m.restartOf(member.Unit)
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
@@ -191,6 +194,14 @@ func (m *Machine) recallInterrupted(member *Member) {
 	case member.Outcome == OutcomeDone:
 		entry := m.ensureRestart(member.Unit)
 		entry.IsInterrupted, entry.At = true, m.now
+	}
+}
+
+// recallStop keeps the cause of a stop that an earlier agent has seen.
+func (m *Machine) recallStop(member *Member) {
+	wasSeen := func(old MemberView) bool { return old.Unit == member.Unit && advice.DoubtAbout(old.Reason) == "" }
+	if m.restartOf(member.Unit).IsStopped && slices.ContainsFunc(m.state.Ended, wasSeen) {
+		member.Reason = strings.Replace(member.Reason, advice.EndUnseen, advice.StoppedOnRequest, 1)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
 )
 
 // option applies an option of the case line, for example top=3, shut.top=1 or eligible=false.
@@ -353,6 +355,9 @@ func (s *scenarioRunner) member(unit, text string) Member {
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
 		IsStuck: has("stuck"), IsStopping: has("stopping"), IsUnmet: has("unmet"), HasExitedAtOnce: has("at-once"),
 		IsRestarting: has("restarting"),
+	}
+	if has("unseen") {
+		member.Reason = advice.EndUnseen
 	}
 	if has("wants-db") {
 		member.StoppedNeed = "db.service"

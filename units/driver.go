@@ -43,8 +43,6 @@ type Driver struct {
 	jobResults statusWatch
 	// subunitFiles has the unit file of each subunit that was seen as a key.
 	subunitFiles sync.Map
-	// ownStops maps a unit to the last invocation that was seen stopping without a job.
-	ownStops sync.Map
 	// cancellations maps a unit to the monotonic time at which something else has last canceled its job.
 	cancellations sync.Map
 	// packages reads what the package manager does to the units.
@@ -82,7 +80,7 @@ func NewDriver(options Options) *Driver {
 		})
 	}
 	d.link.matches = append(d.link.matches, []dbus.MatchOption{
-		dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(d.guardPath()),
+		dbus.WithMatchSender(systemdName), dbus.WithMatchPathNamespace(systemdObject + "/unit"),
 		dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, unitInterface),
 	})
 
@@ -122,6 +120,8 @@ func (d *Driver) subscribe(ctx context.Context, s *session) error {
 	if err != nil && !isRemote(err, systemdName+".AlreadySubscribed") {
 		return fmt.Errorf("subscribe to systemd: %w", err)
 	}
+	s.ends.listenFrom(monotonicNow())
+	d.watch.forget()
 	d.notifyChanged()
 	d.reportReload(false) // systemd answers, and the signal may be lost
 
@@ -141,6 +141,8 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		}
 		if result == "canceled" {
 			d.noteCanceledJob(unit)
+		} else if result == "failed" {
+			d.link.ends.jobFailed(unit, id)
 		}
 		target, _ := parseTarget(unit)
 		isTarget := isTargetOf(d.link.options.Group, unit)
@@ -180,10 +182,14 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 	changed, _ := argument[map[string]dbus.Variant](signal, 1)
 	activeState := value[string](changed, "ActiveState")
 	isHolder := signal.Path == unitObject(addressunit.Holder).path
-	isRestarted := activeState != "" && d.watch.contains(signal.Path) && d.restarts.observe(string(signal.Path), parseState(changed))
-	hasChanged := activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState) || isHolder)
-	if hasChanged || isRestarted {
-		d.notifyChanged()
+	if activeState != "" {
+		st := parseState(changed)
+		d.link.ends.observe(signal.Path, st)
+		isRestarted := d.watch.contains(signal.Path) && d.restarts.observe(string(signal.Path), st)
+		hasChanged := d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)
+		if hasChanged || (isRestarted || isHolder) && !d.watch.isSuspended() {
+			d.notifyChanged()
+		}
 	}
 	if kind, _ := argument[string](signal, 0); kind == serviceInterface &&
 		(d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) ||

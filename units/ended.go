@@ -11,17 +11,13 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/wire/addressunit"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // unitWatch holds the units that should be active, and which of them have ended. systemd signals
 // each change, so they are read again only after a signal. It is safe for concurrent use.
 type unitWatch struct {
-	// ruleMu guards the match rule for the signals, and ruleConn, the connection that has it.
-	ruleMu   sync.Mutex
-	ruleConn *dbus.Conn
-
 	mu sync.Mutex
 	// conn is the connection of the last reading.
 	conn *dbus.Conn
@@ -31,7 +27,9 @@ type unitWatch struct {
 	current bool
 	// isReading means that the units are being read. A signal then always makes the result outdated.
 	isReading bool
-	ended     []levels.Member
+	// isQuiet means that changes are not reported.
+	isQuiet bool
+	ended   []levels.Member
 	// recheck fires while a unit stops or is stopped, because no signal tells that it survives SIGKILL, that a package manager has
 	// finished, or that a required unit is back which is not watched.
 	recheck *time.Timer
@@ -54,7 +52,7 @@ func (w *unitWatch) unitChanged(path dbus.ObjectPath, activeState string) bool {
 	}
 	w.states[path], w.current = is, false
 
-	return true
+	return !w.isQuiet
 }
 
 func (w *unitWatch) contains(path dbus.ObjectPath) bool {
@@ -71,7 +69,7 @@ func (w *unitWatch) watch(conn *dbus.Conn, units []string) (ended []levels.Membe
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	next := make(map[dbus.ObjectPath]coarseState, len(units))
-	same := w.conn == conn && len(units) == len(w.states)
+	same := w.conn == conn && !w.isQuiet && len(units) == len(w.states)
 	for _, unit := range units {
 		path := dbus.ObjectPath(busPath(unit))
 		was, watched := w.states[path]
@@ -81,7 +79,7 @@ func (w *unitWatch) watch(conn *dbus.Conn, units []string) (ended []levels.Membe
 	if same && w.current {
 		return slices.Clone(w.ended), true
 	}
-	w.conn, w.states, w.current, w.isReading = conn, next, true, true
+	w.conn, w.states, w.current, w.isReading, w.isQuiet = conn, next, true, true, false
 
 	return nil, false
 }
@@ -120,49 +118,23 @@ func (w *unitWatch) readAgain(delay time.Duration, changed func()) {
 	})
 }
 
-// unitSignals matches the changes of all units.
-const unitSignals = "type='signal',sender='" + systemdName + "',path_namespace='" + systemdObject + "/unit'," +
-	"interface='" + propertiesInterface + "',member='PropertiesChanged',arg0='" + unitInterface + "'"
-
-// resume makes the connection receive the signals. The units must then be read again.
-func (w *unitWatch) resume(ctx context.Context, s *session) error {
-	w.ruleMu.Lock()
-	defer w.ruleMu.Unlock()
-	if w.ruleConn == s.conn {
-		return nil
-	}
-	if err := s.call(ctx, object{busName, busObject}, busName+".AddMatch", unitSignals).Err; err != nil {
-		return fmt.Errorf("watch members: %w", err)
-	}
-	w.ruleConn = s.conn
-	w.forget()
-
-	return nil
-}
-
-// suspend ends the signals until the next call of Ended. A start of a hundred units causes a thousand of them, and the
-// task reads its units itself.
+// suspend ends the reports until the next call of Ended, because a task reads its units itself.
 func (w *unitWatch) suspend() {
-	w.ruleMu.Lock()
-	defer w.ruleMu.Unlock()
-	if w.ruleConn != nil {
-		w.ruleConn.BusObject().Go(busName+".RemoveMatch", dbus.FlagNoReplyExpected, nil, unitSignals)
-		w.ruleConn = nil
-	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.isQuiet = true
 }
 
-// isSuspended reports whether a change of a unit would be missed.
+// isSuspended reports whether a change of a unit would not be reported.
 func (w *unitWatch) isSuspended() bool {
-	w.ruleMu.Lock()
-	defer w.ruleMu.Unlock()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	return w.ruleConn == nil && w.conn != nil
+	return w.isQuiet && w.conn != nil
 }
 
 // Ended returns those of the units that are not active and that systemd will not start again. The
-// outcome is failed, or done if the unit was stopped on request. A oneshot service that has finished
+// outcome is failed, or done if the unit was stopped on request or the cause is unknown. A oneshot service that has finished
 // and a service that its socket starts again are left out. The unit of an address has also failed if it is active
 // while nothing holds the address.
 //
@@ -175,9 +147,7 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
 	}
-	if err := d.watch.resume(ctx, s); err != nil {
-		return nil, err
-	}
+	s.ends.prune(d.watch.contains)
 	subunits, err := d.readSubunits(ctx, s, units)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
@@ -264,13 +234,14 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 			continue
 		}
 		properties := s.endProperties(ctx, unit, st)
-		if outcome, reason := classifyEnd(unit, st, properties); outcome != levels.OutcomeWaiting {
+		if outcome, reason := classifyEnd(unit, st, properties, s.ends.causeOf(st)); outcome != levels.OutcomeWaiting {
 			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties)}
 			member.IsUnmet = reason == conditionUnmet
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
 			}
-			if outcome == levels.OutcomeFailed && st.inactiveExit > st.activeEnter && reason != conditionUnmet {
+			hasFailed := outcome == levels.OutcomeFailed || st.activeState == "failed"
+			if hasFailed && st.inactiveExit > st.activeEnter && reason != conditionUnmet {
 				member.StartedAt = st.inactiveExit.instant()
 			}
 			ended = append(ended, member)
@@ -291,7 +262,7 @@ func (s *session) endProperties(ctx context.Context, unit string, st *state) map
 	}
 
 	return s.typeProperties(ctx, unit, "Type", "ExecMainCode", "ExecMainStatus", "ExecMainExitTimestampMonotonic", "RuntimeMaxUSec",
-		"StatusErrno", "StatusText")
+		"StatusErrno", "StatusText", "RemainAfterExit", "NotifyAccess")
 }
 
 // isInterrupted reports whether a unit that should stay active is on its way down or up. A oneshot service and one that is started
@@ -310,44 +281,77 @@ func (s *state) hasEnded() bool { return s.down() && !strings.Contains(s.subStat
 
 const (
 	conditionUnmet   = "a condition for its start is not met"
-	stoppedOnRequest = "stopped on request"
+	stoppedOnRequest = advice.StoppedOnRequest
 )
 
-// classifyEnd returns the outcome of a started unit that is no longer active: failed, or done if it
-// was stopped on request. It returns OutcomeWaiting if the unit has finished its task, or will be
-// started when it is needed.
-//
-// systemd does not record who stopped a unit. But after a request, a service leaves the state
-// active before its main process exits; otherwise the process exits first.
-func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (levels.Outcome, string) {
-	result := value[string](properties, "Result")
-	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
-	stopped := exit > s.activeExit && s.inactiveExit <= s.activeExit
-	isOneshot := value[string](properties, "Type") == "oneshot"
+// classifyEnd returns the outcome of a started unit that is no longer active. It is done after a stop job or an announced exit, and if
+// nothing shows the cause. It is waiting if the unit has finished its task, or will be started when it is needed. Otherwise it is failed.
+func classifyEnd(unit string, s *state, properties map[string]dbus.Variant, cause endCause) (levels.Outcome, string) {
+	if s.activeState == "failed" {
+		return classifyFailed(s, properties, cause)
+	}
+	result, isService := value[string](properties, "Result"), unitType(unit) == "service"
+	isOneshot, remains := value[string](properties, "Type") == "oneshot", value[bool](properties, "RemainAfterExit")
 	isSkipped := result == "exec-condition" || !s.conditionMet && s.conditionAt > s.activeExit
-	isHeldAddress := addressunit.Is(unit) && (isOneshot || s.loadState == "masked") // a masked unit has lost its Type=
 	switch {
-	case s.activeState == "failed":
-		if stopped && isStopResult(result) && !s.reachedRuntimeLimit(properties) {
-			return levels.OutcomeDone, stoppedOnRequest + ": " + resultText(properties, s)
-		}
-
-		return levels.OutcomeFailed, cmp.Or(resultText(properties, s), "failed")
-	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && unitType(unit) == "service": // a start has followed the stop
+	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && isService: // a start has followed the stop
 		return levels.OutcomeFailed, conditionUnmet
-	case s.hidesFailedRestart():
+	case cause != endAsked && s.hidesFailedRestart():
 		return levels.OutcomeFailed, "its last start has failed"
-	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
+	case isOneshot && !remains:
+		return levels.OutcomeWaiting, ""
+	case cause == endAsked, s.hasAnnouncedExit(properties), !isService, remains: // no exit of a process ends the last two
 		return levels.OutcomeDone, stoppedOnRequest
-	case isOneshot || len(s.triggeredBy) > 0:
+	case cause == endUnseen && !s.hasExitedWhileActive(properties):
+		return levels.OutcomeDone, advice.EndUnseen
+	case len(s.triggeredBy) > 0:
 		return levels.OutcomeWaiting, ""
 	default:
-		how := "exited with status"
-		if value[int32](properties, "ExecMainCode") != codeExited {
-			how = "ended by signal"
-		}
+		return levels.OutcomeFailed, exitText(properties) + ", and Restart= does not start it again"
+	}
+}
 
-		return levels.OutcomeFailed, fmt.Sprintf("%s %d, and Restart= does not start it again", how, value[int32](properties, "ExecMainStatus"))
+// classifyFailed is classifyEnd for a unit in the state failed, in which a stop can end too. A job does not count if it has followed a
+// crash, because systemd also passes the stop of a bound unit back to the crashed one.
+func classifyFailed(s *state, properties map[string]dbus.Variant, cause endCause) (levels.Outcome, string) {
+	text := resultText(properties, s)
+	hasCrashed := s.hasExitedWhileActive(properties) && value[int32](properties, "ExecMainStatus") != 0
+	switch {
+	case hasCrashed, !isStopResult(value[string](properties, "Result")), s.reachedRuntimeLimit(properties):
+	case cause == endAsked:
+		return levels.OutcomeDone, stoppedOnRequest + ": " + text
+	case cause == endUnseen && s.inactiveExit <= s.activeExit:
+		return levels.OutcomeDone, advice.EndUnseen + ": " + text
+	}
+
+	return levels.OutcomeFailed, cmp.Or(text, "failed")
+}
+
+// hasExitedWhileActive reports whether the main process has ended before the unit began to stop.
+func (s *state) hasExitedWhileActive(properties map[string]dbus.Variant) bool {
+	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
+
+	return exit > max(s.inactiveExit, s.activeEnter) && exit <= s.activeExit
+}
+
+// hasAnnouncedExit reports whether a service has sent STOPPING=1, and then exited with status 0. systemd shows that only by leaving the
+// state active before the exit. With Type=dbus, it also does that when the service loses its name.
+func (s *state) hasAnnouncedExit(properties map[string]dbus.Variant) bool {
+	mayAnnounce := cmp.Or(value[string](properties, "NotifyAccess"), "none") != "none" && value[string](properties, "Type") != "dbus"
+	isClean := value[int32](properties, "ExecMainCode") == codeExited && value[int32](properties, "ExecMainStatus") == 0
+
+	return mayAnnounce && isClean && s.inactiveExit <= s.activeExit && stamp(properties, "ExecMainExitTimestampMonotonic") > s.activeExit
+}
+
+// exitText says how the main process has ended. systemd knows that only of its own children.
+func exitText(properties map[string]dbus.Variant) string {
+	switch status := value[int32](properties, "ExecMainStatus"); value[int32](properties, "ExecMainCode") {
+	case codeExited:
+		return fmt.Sprintf("exited with status %d", status)
+	case codeKilled, codeDumped:
+		return fmt.Sprintf("ended by signal %d", status)
+	default:
+		return "its processes have ended"
 	}
 }
 

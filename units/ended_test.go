@@ -1,6 +1,7 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,47 +28,60 @@ func TestClassifyEnd(t *testing.T) {
 	down := func(startedAt, changedAt monotonic) *state {
 		return &state{activeState: "inactive", inactiveExit: startedAt, activeEnter: 2, activeExit: 10, inactiveEnter: 12, changedAt: changedAt}
 	}
-	const byItself, onRequest = 9, 11
+	const byItself, later = 9, 11
+	const stopped, unknown, unrestarted = "done " + stoppedOnRequest, "done " + advice.EndUnseen, ", and Restart= does not start it again"
+	const killed, hidden = "failed killed by signal 9", "failed its last start has failed"
+	inactive, failed := ended("inactive"), ended("failed")
+	// kind is a Type=, or the type of a unit that is no service, followed by words for further properties.
 	for _, c := range []struct {
 		name   string
-		unit   string
 		state  *state
 		kind   string
 		result string
 		exit   uint64
-		limit  uint64
-		want   string
+		// The outcomes for each cause. An empty one repeats the one before it.
+		asked, unasked, unseen string
 	}{
-		{"killed", "a.service", ended("failed"), "exec", "signal", byItself, 0, "failed killed by signal 9"},
-		{"killed while it started again", "a.service", restarted, "notify", "signal", 12, 0, "failed killed by signal 9"},
-		{"too many restarts", "a.service", ended("failed"), "exec", "start-limit-hit", byItself, 0, "failed started too often: see StartLimitBurst="},
-		{"watchdog", "a.service", ended("failed"), "notify", "watchdog", onRequest, 0, "failed watchdog timed out"},
-		{"runtime limit", "a.service", ended("failed"), "exec", "timeout", onRequest, 8, "failed stop timed out"},
-		{"stop timed out", "a.service", ended("failed"), "exec", "timeout", onRequest, 0, "done stopped on request: stop timed out"},
-		{"stopped with an error", "a.service", ended("failed"), "exec", "signal", onRequest, 0, "done stopped on request: killed by signal 9"},
-		{"stopped address", "cssc-address@192.0.2.100.service", ended("inactive"), "oneshot", "success", 2, 0, "done stopped on request"},
-		{"stopped", "a.service", ended("inactive"), "exec", "success", onRequest, 0, "done stopped on request"},
-		{"stopped during the delay of a restart", "a.service", ended("inactive"), "exec", "signal", byItself, 0, "done stopped on request"},
-		{"skipped in a restart", "a.service", ended("inactive"), "exec", "exec-condition", onRequest, 0, "failed a condition for its start is not met"},
-		{"skipped by a path", "a.service", unmet, "exec", "success", onRequest, 0, "failed a condition for its start is not met"},
-		{"reset after a failed start", "a.service", down(11, 13), "forking", "success", 0, 0, "failed its last start has failed"},
-		{"reset after a failed script", "a.service", down(11, 13), "oneshot", "success", 12, 0, "failed its last start has failed"},
-		{"reset after a failed mount", "a.mount", down(11, 13), "", "success", 0, 0, "failed its last start has failed"},
-		{"reset after a failed stop", "a.service", down(1, 13), "exec", "success", onRequest, 0, "done stopped on request"},
-		{"stopped in its start", "a.service", down(11, 12), "forking", "success", 0, 0, "done stopped on request"},
-		{"no main process", "a.service", ended("inactive"), "forking", "success", 0, 0, "done stopped on request"},
-		{"exited by itself", "a.service", ended("inactive"), "simple", "success", byItself, 0, "failed ended by signal 9, and Restart= does not start it again"},
-		{"finished", "a.service", ended("inactive"), "oneshot", "success", byItself, 0, "waiting"},
-		{"idle behind a socket", "a.service", triggered, "simple", "success", byItself, 0, "waiting"},
-		{"unmounted", "a.mount", ended("inactive"), "", "success", 0, 0, "done stopped on request"},
-		{"mount failed", "a.mount", ended("failed"), "", "exit-code", 0, 0, "failed one of its commands exited with an error"},
+		{"killed", failed, "exec", "signal", byItself, killed, "", ""},
+		{"killed in its start", restarted, "notify", "signal", 12, stopped + ": killed by signal 9", killed, ""},
+		{"killed in its stop", failed, "notify", "signal", later, stopped + ": killed by signal 9", killed, unknown + ": killed by signal 9"},
+		{"too many restarts", failed, "exec", "start-limit-hit", byItself, "failed started too often: see StartLimitBurst=", "", ""},
+		{"watchdog", failed, "notify", "watchdog", later, "failed watchdog timed out", "", ""},
+		{"runtime limit", failed, "exec limited", "timeout", later, "failed stop timed out", "", ""},
+		{"remained after its exit", inactive, "oneshot remains", "success", 2, stopped, "", ""},
+		{"masked, so without its Type=", inactive, "", "success", 2, stopped, "failed ended by signal 9" + unrestarted, unknown},
+		{"announced its exit", inactive, "notify clean", "success", later, stopped, "", ""},
+		{"announced it, and was killed", inactive, "notify", "success", later, stopped, "failed ended by signal 9" + unrestarted, unknown},
+		{"did not announce it", inactive, "notify clean", "success", byItself, stopped, "failed exited with status 0" + unrestarted, ""},
+		{"lost its name", inactive, "dbus clean", "success", later, stopped, "failed exited with status 0" + unrestarted, unknown},
+		{"no main process", inactive, "forking", "success", 0, stopped, "failed its processes have ended" + unrestarted, unknown},
+		{"skipped in a restart", inactive, "exec", "exec-condition", later, "failed " + conditionUnmet, "", ""},
+		{"skipped by a path", unmet, "exec", "success", later, "failed " + conditionUnmet, "", ""},
+		{"reset after a failed start", down(11, 13), "forking", "success", 0, stopped, hidden, ""},
+		{"reset after a failed script", down(11, 13), "oneshot remains", "success", 12, stopped, hidden, ""},
+		{"reset after a failed mount", down(11, 13), "mount", "success", 0, stopped, hidden, ""},
+		{"finished", inactive, "oneshot", "success", byItself, "waiting", "", ""},
+		{"idle behind a socket", triggered, "simple", "success", byItself, stopped, "waiting", ""},
+		{"unmounted", inactive, "mount", "success", 0, stopped, "", ""},
 	} {
-		outcome, reason := classifyEnd(c.unit, c.state, map[string]dbus.Variant{
-			"Type": dbus.MakeVariant(c.kind), "Result": dbus.MakeVariant(c.result), "RuntimeMaxUSec": dbus.MakeVariant(c.limit),
-			"ExecMainExitTimestampMonotonic": dbus.MakeVariant(c.exit), "ExecMainCode": dbus.MakeVariant(int32(codeKilled)), "ExecMainStatus": dbus.MakeVariant(int32(9)),
-		})
-		if got := strings.TrimSpace(outcome.String() + " " + reason); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		kind, more, _ := strings.Cut(c.kind, " ")
+		code, status := map[bool]int32{false: codeKilled}[c.exit == 0], int32(9)
+		if more == "clean" {
+			code, status = codeExited, 0
+		}
+		properties := map[string]dbus.Variant{
+			"Type": dbus.MakeVariant(kind), "Result": dbus.MakeVariant(c.result), "RemainAfterExit": dbus.MakeVariant(more == "remains"),
+			"RuntimeMaxUSec": dbus.MakeVariant(map[string]uint64{"limited": 8}[more]), "ExecMainExitTimestampMonotonic": dbus.MakeVariant(c.exit),
+			"NotifyAccess": dbus.MakeVariant("main"), "ExecMainCode": dbus.MakeVariant(code), "ExecMainStatus": dbus.MakeVariant(status),
+		}
+		unit := cmp.Or(map[string]string{"mount": "a.mount"}[kind], "a.service")
+		for cause, want := range map[endCause]string{
+			endAsked: c.asked, endUnasked: cmp.Or(c.unasked, c.asked), endUnseen: cmp.Or(c.unseen, c.unasked, c.asked),
+		} {
+			outcome, reason := classifyEnd(unit, c.state, properties, cause)
+			if got := strings.TrimSpace(outcome.String() + " " + reason); got != want {
+				t.Errorf("%s, with cause %d: got %q, want %q", c.name, cause, got, want)
+			}
 		}
 	}
 }
@@ -128,18 +143,6 @@ func TestDriverWatchesUnits(t *testing.T) {
 	notified() // what happened to other units during the task was not received
 	if got := ended(); !slices.Contains([]string{"b.service failed", "b.service done"}, got) {
 		t.Errorf("after the stop: got %q", got)
-	}
-}
-
-// TestMaskedAddressWasStopped checks the end after "systemctl mask --now". A restart would be skipped, and the unit no longer observed.
-func TestMaskedAddressWasStopped(t *testing.T) {
-	t.Parallel()
-	properties := map[string]dbus.Variant{
-		"Result": dbus.MakeVariant("success"), "ExecMainExitTimestampMonotonic": dbus.MakeVariant(uint64(20)),
-	}
-	masked := &state{activeState: "inactive", loadState: "masked", inactiveExit: 10, activeExit: 30}
-	if outcome, reason := classifyEnd(testAddressUnit, masked, properties); outcome != levels.OutcomeDone {
-		t.Errorf("got %v: %s, want it stopped on request", outcome, reason)
 	}
 }
 

@@ -229,12 +229,13 @@ func (f *fake) properties(path dbus.ObjectPath) []any {
 		"ConditionResult": s.conditionMet, "AssertResult": s.assertMet, "Wants": append([]string{}, s.wants...),
 		"After": append([]string{}, s.after...), "PartOf": append([]string{}, s.needs...), "BindsTo": append([]string{}, s.bindsTo...),
 		"ConsistsOf": append([]string{}, s.consistsOf...), "Triggers": append([]string{}, s.triggers...),
-		"ConditionTimestampMonotonic":    uint64(s.conditionAt),
-		"AssertTimestampMonotonic":       uint64(s.assertAt),
-		"InactiveExitTimestampMonotonic": uint64(s.inactiveExit),
-		"ActiveEnterTimestampMonotonic":  uint64(s.activeEnter),
-		"ActiveExitTimestampMonotonic":   uint64(s.activeExit),
-		"StateChangeTimestampMonotonic":  uint64(s.changedAt),
+		"ConditionTimestampMonotonic":     uint64(s.conditionAt),
+		"AssertTimestampMonotonic":        uint64(s.assertAt),
+		"InactiveExitTimestampMonotonic":  uint64(s.inactiveExit),
+		"ActiveEnterTimestampMonotonic":   uint64(s.activeEnter),
+		"ActiveExitTimestampMonotonic":    uint64(s.activeExit),
+		"StateChangeTimestampMonotonic":   uint64(s.changedAt),
+		"InactiveEnterTimestampMonotonic": uint64(s.inactiveEnter),
 	}
 	out := map[string]dbus.Variant{}
 	for name, value := range values {

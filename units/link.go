@@ -62,6 +62,8 @@ type link struct {
 	// ready prepares each new connection before session returns it. It is called again when the
 	// peer's name gets a new owner. It runs on run's goroutine.
 	ready func(ctx context.Context, s *session) error
+	// ends outlasts the connections. It stays empty unless onSignal fills it.
+	ends *endWatch
 
 	mu        sync.Mutex
 	current   *session
@@ -77,6 +79,7 @@ type session struct {
 	group string
 	conn  *dbus.Conn
 	watch *watcher
+	ends  *endWatch
 	// callSlots bounds the batches of calls in flight. Its capacity is maxCallSlots, and it is
 	// never closed.
 	callSlots chan struct{}
@@ -85,7 +88,7 @@ type session struct {
 func (s *session) done() <-chan struct{} { return s.conn.Context().Done() }
 
 func newLink(options Options, peer string) *link {
-	return &link{options: options, peer: peer, connected: make(chan struct{})}
+	return &link{options: options, peer: peer, ends: newEndWatch(), connected: make(chan struct{})}
 }
 
 // run connects until ctx ends. The delay between attempts grows up to maxBackoff.
@@ -166,7 +169,8 @@ func (l *link) status() (current *session, connected chan struct{}, lastErr erro
 }
 
 func (l *link) connect(ctx context.Context) (*session, error) {
-	watch := &watcher{peer: l.peer, onSignal: l.onSignal, ownerChangedSignal: make(chan struct{}, 1)}
+	l.ends.listenFrom(deaf)
+	watch := &watcher{peer: l.peer, onSignal: l.onSignal, ends: l.ends, ownerChangedSignal: make(chan struct{}, 1)}
 	connCtx, cancel := context.WithCancel(ctx)
 	timeout := time.AfterFunc(dialTimeout, cancel)
 	conn, err := connectBus(connCtx, l.options.address(), watch)
@@ -175,7 +179,10 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 
 		return nil, fmt.Errorf("connect to %s: %w", l.options.address(), err)
 	}
-	s := &session{callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), group: l.options.Group, conn: conn, watch: watch}
+	s := &session{
+		callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), group: l.options.Group, conn: conn, watch: watch,
+		ends: l.ends,
+	}
 	if err = l.prepare(connCtx, s); err == nil && !timeout.Stop() {
 		err = fmt.Errorf("connect to %s: %w", s.address, context.DeadlineExceeded)
 	}
@@ -297,6 +304,7 @@ func (s *session) broken(err error) bool {
 type watcher struct {
 	peer     string
 	onSignal func(signal *dbus.Signal)
+	ends     *endWatch
 	// ownerChangedSignal has capacity 1 and receives when the peer's name has a new owner. It is
 	// never closed.
 	ownerChangedSignal chan struct{}
@@ -335,6 +343,7 @@ func (w *watcher) ownerChanged(signal *dbus.Signal) {
 	if signal.Name != busName+".NameOwnerChanged" || !ok || name != w.peer {
 		return
 	}
+	w.ends.listenFrom(deaf) // systemd sends no signals during a daemon-reexec
 	w.mu.Lock()
 	w.owner, w.ownerFromSignal = after, true
 	w.mu.Unlock()

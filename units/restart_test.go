@@ -117,7 +117,7 @@ func TestResumeStartsOnlyMissingUnits(t *testing.T) {
 // the owner from a signal. Signals with invalid arguments must be ignored.
 func TestOwnerSignalOverridesOlderReply(t *testing.T) {
 	t.Parallel()
-	w := &watcher{peer: systemdName, ownerChangedSignal: make(chan struct{}, 1)}
+	w := &watcher{peer: systemdName, ends: newEndWatch(), ownerChangedSignal: make(chan struct{}, 1)}
 	w.setOwner(":1.1")
 	w.DeliverSignal("", "", &dbus.Signal{Sender: busName, Name: busName + ".NameOwnerChanged", Body: []any{systemdName, ":1.1", ":1.2"}})
 	w.setOwner(":1.1")

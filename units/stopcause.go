@@ -3,7 +3,6 @@ package units
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -11,27 +10,20 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// systemd does not record why a unit has stopped. The machine infers that from what is collected here.
+// systemd does not record who has asked for a stop. The machine infers that from what is collected here.
 
 func isStopped(member *levels.Member) bool {
 	return member.Outcome == levels.OutcomeDone || member.IsRequested
 }
 
-// describeStops tells stops from failures, and describes the stops. A service that has announced its own stop, and then exits with
-// an error, looks like one that was asked to stop. It has failed if it was seen stopping without a job. One that is stopped while it
-// starts looks like one whose start has failed, but its start job was canceled.
+// describeStops describes the stops. They include a start that a stop has canceled, which may not even have begun.
 func (d *Driver) describeStops(ctx context.Context, s *session, states map[string]*state, ended []levels.Member) {
 	for i := range ended {
 		member, st := &ended[i], states[ended[i].Unit]
-		invocation, _ := d.ownStops.Load(member.Unit)
 		switch {
 		case member.Outcome == levels.OutcomeFailed && st.hasEnded() && d.interruptedAt(member.Unit, st) != 0:
 			member.Outcome, member.Reason, member.ScriptTime = levels.OutcomeDone, stoppedOnRequest, 0
 			d.describeStop(ctx, s, member, st)
-		case st.activeState == "deactivating" && st.job == 0:
-			d.ownStops.Store(member.Unit, st.invocation)
-		case member.Outcome == levels.OutcomeDone && st.activeState == "failed" && invocation == st.invocation:
-			member.Outcome, member.Reason = levels.OutcomeFailed, strings.TrimPrefix(member.Reason, stoppedOnRequest+": ")
 		case isStopped(member):
 			d.describeStop(ctx, s, member, st)
 		}
@@ -81,7 +73,7 @@ func (d *Driver) describeNeeds(ctx context.Context, s *session, member *levels.M
 
 // isLost reports whether a unit has ended without a request.
 func (s *session) isLost(ctx context.Context, unit string, st *state) bool {
-	outcome, _ := classifyEnd(unit, st, s.endProperties(ctx, unit, st))
+	outcome, _ := classifyEnd(unit, st, s.endProperties(ctx, unit, st), s.ends.causeOf(st))
 
 	return outcome == levels.OutcomeFailed || unitType(unit) == "device"
 }

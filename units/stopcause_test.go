@@ -64,29 +64,6 @@ func TestEndOfThePackageManagerIsNoticed(t *testing.T) {
 	}
 }
 
-// TestServiceThatStopsItselfWithAnErrorHasFailed ends two services alike. Only one was seen stopping without a job.
-func TestServiceThatStopsItselfWithAnErrorHasFailed(t *testing.T) {
-	t.Parallel()
-	f, units := newFake(t), []string{"asked.service", "own.service"}
-	exited := func(activeState string) *fakeUnit {
-		return &fakeUnit{
-			state: state{activeState: activeState, inactiveExit: 1, activeExit: 10}, unitResult: "exit-code",
-			typed: map[string]any{"ExecMainExitTimestampMonotonic": uint64(20)},
-		}
-	}
-	f.target("cssc-init-0.target", map[string]*fakeUnit{"asked.service": exited("failed"), "own.service": exited("deactivating")})
-	d := newDriver(t, f)
-	if _, err := d.Ended(limited(t), units); err != nil {
-		t.Fatal(err)
-	}
-	f.change("own.service", "failed")
-	d.watch.forget()
-	members, err := d.Ended(limited(t), units)
-	if err != nil || len(members) != 2 || members[0].Outcome != levels.OutcomeDone || members[1].Outcome != levels.OutcomeFailed {
-		t.Errorf("got %+v, %v; want the first stopped and the second failed", members, err)
-	}
-}
-
 // TestStopOfAStartIsNoFailure lets two starts end with the same signal. A stop has canceled the job of one.
 func TestStopOfAStartIsNoFailure(t *testing.T) {
 	t.Parallel()

@@ -108,7 +108,7 @@ func (s *session) isTask(ctx context.Context, unit string, st *state) bool {
 	if value[string](properties, "Type") == "oneshot" && !value[bool](properties, "RemainAfterExit") {
 		return true
 	}
-	outcome, _ := classifyEnd(unit, st, properties)
+	outcome, _ := classifyEnd(unit, st, properties, s.ends.causeOf(st))
 	took := cleanRunTime(st, properties)
 	isScript := outcome == levels.OutcomeFailed && took > 0 && took <= maxScriptTime && s.hasDefaultType(ctx, unit)
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,7 +43,7 @@ func TestSubunitEndsItsMember(t *testing.T) {
 		"started by hand, died": {failedDaemon(200), false, failed},
 		"died in an older run":  {failedDaemon(40), false, ""},
 		"never started":         {&fakeUnit{}, true, ""},
-		"stopped":               {&fakeUnit{state: state{inactiveExit: 90}}, true, "done mail@-.service: stopped on request"},
+		"stopped":               {&fakeUnit{state: state{inactiveExit: 90}}, true, "done mail@-.service: " + advice.EndUnseen},
 		"finished oneshot":      {&fakeUnit{state: state{inactiveExit: 90}, typed: map[string]any{"Type": "oneshot"}}, true, ""},
 		"not needed":            {&fakeUnit{state: state{inactiveExit: 90}, unitResult: "exec-condition"}, true, ""},
 	} {

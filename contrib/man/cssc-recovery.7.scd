@@ -180,9 +180,13 @@ dead optional unit, keeps the vice of a pair from powering off the master, where
 
 # STOPS
 
-A unit that somebody has stopped stays stopped, because that person may be restoring its files. This includes a server that announces its stop
-to systemd and exits without an error, as MariaDB does after *mariadb-admin shutdown*. While a service of the master alone is stopped, the
-role stays even if other services fail, because the next master would start the stopped one.
+A unit that somebody has stopped stays stopped, because that person may be restoring its files. While a service of the master alone is
+stopped, the role stays even if other services fail, because the next master would start the stopped one.
+
+A stop needs evidence: a stop job, as from *systemctl stop*, or a server that announces its stop to systemd and exits with status 0. MariaDB
+does that after *mariadb-admin shutdown*, but also after any SIGTERM; give such a unit *Restart=always* if it should come back. An *umount*
+is a stop too. Every other end is a failure. If a unit ends while the agent does not run or has no connection to systemd, and systemd's data
+prove no crash, it stays stopped, and the status says that the cause is unknown.
 
 The stop belongs to one node. It ends when that node boots, is switched over or locked, or when other nodes have all roles that run the service.
 

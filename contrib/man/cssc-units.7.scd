@@ -227,7 +227,7 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 
 - *Restart=* starts the unit again, unless it is in a restart loop
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
-- the unit was stopped on request, for example with *systemctl stop*; it stays stopped, see *cssc-recovery*(7)
+- a job has stopped the unit, as with *systemctl stop*, or it has announced a clean exit; it stays stopped, see *cssc-recovery*(7)
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 

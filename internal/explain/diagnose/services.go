@@ -114,9 +114,10 @@ func isAbsentComponent(status *levels.Status, fault levels.Fault) bool {
 func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	const named = 3
 	var units []string
+	doubts := map[string]string{}
 	for _, service := range status.Services {
 		if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
-			units = append(units, service.Unit)
+			units, doubts[service.Unit] = append(units, service.Unit), advice.DoubtAbout(service.Reason)
 		}
 	}
 	if len(units) > named {
@@ -125,7 +126,7 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 		return append(list, problem.WithNode(status.Node))
 	}
 	for _, unit := range units {
-		problem := advise(advice.UnitStopped, unit, startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
+		problem := advise(advice.UnitStopped, unit, doubts[unit]+startAdvice(status, unit, "it"), serviceunit.StartCommand(unit))
 		if status.Role == levels.RoleMaster && takeover.MaySwitchOver(status) && !plansStart(status, unit) {
 			problem.Text += advice.OrMoveRole
 		}

@@ -1,0 +1,111 @@
+package units
+
+import (
+	"maps"
+	"math"
+	"sync"
+
+	"github.com/godbus/dbus/v5"
+)
+
+// systemd does not record why a unit has ended, and the job of a fast stop is gone before anybody can read it. But each signal about
+// a change of state names the unit's job. So the driver listens at all times, and remembers which units have gone down for a job.
+
+// endCause is what the driver has seen of the end of a unit.
+type endCause uint8
+
+const (
+	endUnseen  endCause = iota // the driver did not listen then
+	endUnasked                 // no stop or restart job has caused it
+	endAsked
+)
+
+// deaf stands for the time of a subscription that has yet to be made.
+const deaf monotonic = math.MaxUint64
+
+// endRecord holds what the signals have said about one unit.
+type endRecord struct {
+	// changedAt is the time of its last change of state.
+	changedAt monotonic
+	// ownJob is the job with which it starts or reloads. Signals do not name the type of a job, but any other one stops it.
+	ownJob uint32
+	// cause is that of the end of the run that began at the time run. stopJob is the job that has asked for it.
+	cause   endCause
+	run     monotonic
+	stopJob uint32
+}
+
+// endWatch holds the records of all units, by their object paths. It is safe for concurrent use.
+type endWatch struct {
+	mu      sync.Mutex
+	records map[dbus.ObjectPath]endRecord
+	// since is the time from which no signal is missing.
+	since monotonic
+}
+
+func newEndWatch() *endWatch { return &endWatch{records: map[dbus.ObjectPath]endRecord{}, since: deaf} }
+
+func (w *endWatch) listenFrom(since monotonic) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.since = since
+}
+
+// observe applies the state in a signal.
+func (w *endWatch) observe(path dbus.ObjectPath, st *state) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r := w.records[path]
+	known := max(r.changedAt, w.since) // a signal may repeat a state
+	switch {
+	case st.activeState == "deactivating", st.inactive() && st.inactiveEnter > known:
+		if st.job != 0 && st.job != r.ownJob {
+			r.cause, r.run, r.stopJob = endAsked, st.inactiveExit, st.job
+		}
+	case st.activeState == "active":
+		r.ownJob = 0
+	case !st.inactive() && st.changedAt > known:
+		r.ownJob = st.job
+	}
+	r.changedAt = st.changedAt
+	w.records[path] = r
+}
+
+// jobFailed takes back a stop, because a stop job never fails. It was a start, or a restart that the start limit has ended.
+func (w *endWatch) jobFailed(unit string, job uint32) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if path := unitObject(unit).path; w.records[path].stopJob == job {
+		r := w.records[path]
+		r.cause = endUnasked
+		w.records[path] = r
+	}
+}
+
+// causeOf returns the cause of the end of an inactive unit. A unit that systemd has unloaded has lost its time stamps.
+func (w *endWatch) causeOf(st *state) endCause {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	path := unitObject(st.id).path
+	r := w.records[path]
+	switch {
+	case r.cause != endUnseen && r.run == st.inactiveExit, r.cause == endAsked && st.inactiveExit == 0:
+		return r.cause
+	case max(st.activeExit, st.inactiveExit) <= w.since:
+		return endUnseen
+	default:
+		r.cause, r.run = endUnasked, st.inactiveExit // it outlasts this connection
+		w.records[path] = r
+
+		return endUnasked
+	}
+}
+
+// prune bounds the records on a machine that keeps creating units.
+func (w *endWatch) prune(isWatched func(dbus.ObjectPath) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.records) > maxResults {
+		maps.DeleteFunc(w.records, func(path dbus.ObjectPath, _ endRecord) bool { return !isWatched(path) })
+	}
+}

@@ -32,6 +32,9 @@ func (f *fake) play(t *testing.T, name, steps string) {
 		}
 		if was := *st; next != "=" {
 			st.activeState, st.changedAt = next, max(monotonicNow(), was.changedAt)+1
+			if next != "activating" {
+				st.subState = ""
+			}
 			for at, isNow := range map[*monotonic]bool{
 				&st.inactiveExit: was.inactive() && !st.inactive(), &st.inactiveEnter: !was.inactive() && st.inactive(),
 				&st.activeExit: was.active() && !st.active(), &st.activeEnter: !was.active() && st.active(),

@@ -23,6 +23,9 @@ func (d *Driver) Restart(ctx context.Context, unit string) error {
 	}
 	for _, name := range restarted {
 		st, err := d.awaitNoJob(ctx, s, name)
+		for err == nil && s.isRetried(ctx, name, st) && async.Sleep(ctx, d.pollInterval) {
+			st, err = d.awaitNoJob(ctx, s, name)
+		}
 		if err != nil {
 			return err
 		}

@@ -172,3 +172,36 @@ func (d *Driver) restartingMembers(ctx context.Context, s *session, units []stri
 
 	return d.restarts.classify(states, reasons, d.notifyChanged), nil
 }
+
+// isRetried reports whether Restart= repeats a failed start, which then has no result yet. As after the start, that ends with a restart
+// loop. A pause in which a unit could prove to be stable is not waited for. systemd counts the restarts since resetStartLimits.
+func (s *session) isRetried(ctx context.Context, unit string, st *state) bool {
+	if st.active() || st.hasEnded() || unitType(unit) != "service" {
+		return false
+	}
+	properties, _ := s.unitProperties(ctx, unit, "Service.NRestarts", "Unit.SubState", "Service.RestartUSec")
+	exits := value[uint32](properties, "NRestarts")
+	if value[string](properties, "SubState") == "auto-restart" { // read after the count, so that no exit counts twice
+		exits++
+	}
+	pause, isKnown := properties["RestartUSec"].Value().(uint64)
+
+	return (exits > 0 || st.waitsForRestart()) && exits < loopExits && isKnown && pause < uint64(stableRunTime/time.Microsecond)
+}
+
+// resultAfterRetries replaces the result of a failed start job if a later start has succeeded, or a stop has ended the attempts.
+func (s *session) resultAfterRetries(ctx context.Context, unit string, st *state) string {
+	properties := s.typeProperties(ctx, unit, "NRestarts", "Type")
+	hasFinished := value[string](properties, "Type") == "oneshot" && value[uint32](properties, "NRestarts") > 0 &&
+		st.activeState == "inactive" && value[string](properties, "Result") == "success"
+	switch {
+	case st.active():
+		return "done"
+	case st.hasEnded() && st.inactiveExit > st.activeExit && s.ends.causeOf(st) == endAsked:
+		return "canceled"
+	case hasFinished:
+		return "done"
+	default:
+		return "failed"
+	}
+}

@@ -330,6 +330,12 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 	if result == "failed" && st.activeState == "inactive" && w.retrySocket(ctx, s, p, st) {
 		return
 	}
+	if slices.Contains([]string{"", "done", "failed"}, result) && s.isRetried(ctx, p.unit, st) {
+		return
+	}
+	if result == "failed" {
+		result = s.resultAfterRetries(ctx, p.unit, st)
+	}
 	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}
 	if st.activeState == "failed" || result == "failed" || st.waitsForRestart() {
 		e.why = s.failureReason(ctx, p.unit, st)

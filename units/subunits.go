@@ -154,7 +154,7 @@ func (w *starting) startSubunits(ctx context.Context, s *session, member string)
 	outcome, reason := levels.OutcomeDone, ""
 	for _, unit := range sortedUnits(missing) {
 		switch st := missing[unit]; {
-		case !st.isIdle():
+		case !st.isIdle(), st.inactiveExit >= w.since && s.isRetried(ctx, unit, st):
 			return levels.OutcomeWaiting, ""
 		case st.inactiveExit < w.since && !slices.Contains(w.requestedSubunits, unit):
 			w.requestedSubunits = append(w.requestedSubunits, unit)

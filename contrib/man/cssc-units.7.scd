@@ -239,6 +239,8 @@ for a minute in between, whatever *RestartSec=* and the start limit say. That en
 run, but at least a second and at most a minute. It ends at once if a start succeeds after one that has failed, or if you restart the running
 unit. For a service that exits regularly, use a timer, or *on_failure = "continue"*.
 
+*Restart=* also holds during a start: the level waits for up to three attempts, unless *RestartSec=* is a minute or more.
+
 # SUBUNITS
 
 A _subunit_ has *PartOf=* a service or target of a level, and belongs to no level itself. The level waits for its start and stop, and

@@ -147,6 +147,15 @@ func unitsRows() []unitsRow {
 			files: map[string]string{"again.service": "[Service]\nType=notify\nExecStart=/bin/false\nRestart=on-failure\nRestartSec=1h\n"},
 			want:  map[string]string{"again.service": "failed exit status 1; systemd will restart it"},
 		}, {
+			name: "is restarted until it works, or three times",
+			files: map[string]string{
+				"third.service": "[Service]\nType=exec\nExecStartPre=/bin/sh -c '! mkdir /run/ROW-1 && ! mkdir /run/ROW-2'\n" +
+					"ExecStart=/bin/sleep infinity\nRestart=on-failure\n",
+				"script.service": oneshot("mkdir /run/ROW-3 && exit 1; true", "Restart=on-failure"),
+				"never.service":  "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=notify\nExecStart=/bin/false\nRestart=always\n",
+			},
+			want: map[string]string{"third.service": "done", "script.service": "done", "never.service": "failed "},
+		}, {
 			name:  "does not parse",
 			files: map[string]string{"broken.service": "[Service]\nType=oneshot\n"},
 			want:  map[string]string{"broken.service": "failed "},

@@ -13,6 +13,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/process"
 )
 
+// defaultStopTime is the DefaultTimeoutStopSec= with which systemd is built.
+const defaultStopTime = 90 * time.Second
+
 // Activity is the state of a unit in systemd's words.
 type Activity struct {
 	LoadState, ActiveState, SubState string
@@ -22,7 +25,7 @@ type Activity struct {
 	CPUTime time.Duration
 	// IsOccupied means that one of their threads is running, or waits for a disk. Such a wait uses no CPU time.
 	IsOccupied bool
-	// StartTime and StopTime are the time limits that its files state, or 0. The longest duration stands for infinity.
+	// StartTime and StopTime are the time limits that it asks for, or 0. The longest duration stands for infinity.
 	StartTime, StopTime time.Duration
 }
 
@@ -52,20 +55,24 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 	}
 	st := parseState(all)
 	found = Activity{LoadState: st.loadState, ActiveState: st.activeState, SubState: st.subState, Age: monotonicNow().since(st.activeEnter)}
-	properties := session.typeProperties(ctx, unit, "CPUUsageNSec", "TimeoutStartUSec", "TimeoutStopUSec")
+	properties := session.typeProperties(ctx, unit, "CPUUsageNSec", "TimeoutStartUSec", "TimeoutStopUSec", "SendSIGKILL")
 	if used := value[uint64](properties, "CPUUsageNSec"); used <= math.MaxInt64 {
 		found.CPUTime = time.Duration(used)
 	}
 	stated, unknown := session.statedKeys(ctx, unit)
-	limit := func(verb string) time.Duration {
-		if unknown == nil && !stated["TimeoutSec"] && !stated["Timeout"+verb+"Sec"] {
-			return 0
-		}
-
-		return cmp.Or(limitOf(value[uint64](properties, "Timeout"+verb+"USec")), math.MaxInt64)
+	limit := func(verb string) (_ time.Duration, isStated bool) {
+		return cmp.Or(limitOf(value[uint64](properties, "Timeout"+verb+"USec")), math.MaxInt64),
+			unknown != nil || stated["TimeoutSec"] || stated["Timeout"+verb+"Sec"]
+	}
+	if start, isStated := limit("Start"); isStated {
+		found.StartTime = start
+	}
+	if stop, isStated := limit("Stop"); properties["SendSIGKILL"].Value() == false {
+		found.StopTime = max(stop, defaultStopTime)
+	} else if isStated || stop > defaultStopTime && unitType(unit) == "service" {
+		found.StopTime = stop
 	}
 	processes, _ := session.listProcesses(ctx, unit) // an unloaded unit has none
-	found.StartTime, found.StopTime = limit("Start"), limit("Stop")
 	found.IsOccupied = slices.ContainsFunc(processes, func(p unitProcess) bool { return process.IsAtWork(int(p.PID)) })
 
 	return found, st.consistsOf, nil

@@ -219,7 +219,11 @@ A unit gets the time that it asks for, because a database may load or save for a
 - cssc.toml has a *timeout* for the unit, its level, its sequence or the shutdown.
 - *cssc shutdown --force* ends it after 90 s, since a battery may be running out.
 - Its check gets no answer, it neither uses CPU time nor waits for a disk, and it asks for no time to stop. It is killed at once, because it
-  would ignore SIGTERM. A unit asks for no time if it has no *TimeoutStopSec=*, or one below 10 s.
+  would ignore SIGTERM. A unit asks for time with a *TimeoutStopSec=* of 10 s or more, with *SendSIGKILL=no*, or if
+  *DefaultTimeoutStopSec=* is above 90 s.
+- Its demote callback has failed, so it may still be primary.
+
+With *SendSIGKILL=no*, systemd leaves a process that outlasts the stop. The agent then kills it, because nothing could start beside it.
 
 A service with *Type=oneshot* has no limit for its start unless it sets one. If it is optional, the sequence goes on after 90 s and leaves it
 running. A handover always waits for *ExecStop=*, which may undo more than a process.

@@ -43,6 +43,8 @@ type Driver struct {
 	jobResults statusWatch
 	// subunitFiles has the unit file of each subunit that was seen as a key.
 	subunitFiles sync.Map
+	// attempts maps a unit to its attempt.
+	attempts sync.Map
 	// cancellations maps a unit to the monotonic time at which something else has last canceled its job.
 	cancellations sync.Map
 	// packages reads what the package manager does to the units.

@@ -176,6 +176,7 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 				d.watch.readAgain(killTime/2, d.notifyChanged)
 			}
 		}
+		ended = d.giveBackStartLimits(ctx, s, states, ended)
 		d.describeStops(ctx, s, states, ended)
 		d.watch.store(states, ended)
 	}

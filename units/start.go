@@ -354,6 +354,9 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 		}
 	}
 	if outcome != levels.OutcomeWaiting {
+		if st.inactiveExit >= w.since || result == "done" {
+			w.driver.attempts.Store(p.unit, attempt{at: monotonicNow()})
+		}
 		w.finishPart(p, outcome, reason)
 	}
 }

@@ -268,8 +268,8 @@ refuses a switchover to that node, but does not stop a process that it has not s
 
 - A failover attempt interrupts all services, and can uncover a typo in their files.
 - A service of the master alone that starts but never works keeps the role for its start period.
-- With *Restart=*, each attempt to start a broken unit can use up its start limit, so that systemd refuses *systemctl restart* after the
-  repair. The agent starts the unit within 5 s all the same. In a script, run *systemctl reset-failed* before the restart.
+- If an attempt of the agent uses up the start limit of a unit with *Restart=*, the agent resets it, so that *systemctl restart* works after
+  the repair. *cssc status* still shows the failure, but *systemctl --failed* does not.
 - The address waits for a start or a stop that hangs.
 - A restart that must first stop a working process runs alone, and a restart of a later level follows the others.
 - Components, and units of no level, are not restarted.

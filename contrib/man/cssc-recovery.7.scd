@@ -224,7 +224,8 @@ A unit gets the time that it asks for, because a database may load or save for a
 - Its demote callback has failed, so it may still be primary.
 
 With *SendSIGKILL=no*, systemd leaves a process that outlasts its time to stop. A handover then fails, and the service is down until that
-process ends; *systemctl kill --signal=KILL* ends it, and a *timeout* in cssc.toml lets the agent do so. A restart in place kills it.
+process ends; *systemctl kill --signal=KILL* ends it. A shorter *timeout* in cssc.toml lets the agent kill it. A restart in place
+also kills it.
 
 A service with *Type=oneshot* has no limit for its start unless it sets one. If it is optional, the sequence goes on after 90 s and leaves it
 running. A handover always waits for *ExecStop=*, which may undo more than a process.

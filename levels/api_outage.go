@@ -60,6 +60,8 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			return outage(OutageFailure, member.FailureText())
 		case member.Outcome == OutcomeWaiting:
 			return outage(OutageFailure, member.Unit+" is not active: "+member.Reason)
+		case member.IsUnconfigured:
+			stopped = cmp.Or(stopped, outage(OutageUpgrade, member.Unit+" is stopped until its package is configured"))
 		case member.IsInUpgrade:
 			stopped = cmp.Or(stopped, outage(OutageUpgrade, member.Unit+" is stopped until the package manager has finished"))
 		default:

@@ -108,7 +108,11 @@ type PackageActivity string
 const (
 	PackagesIdle     PackageActivity = ""
 	PackagesLocked   PackageActivity = "locked"   // it downloads, asks a question, or changes packages that do not concern the unit
-	PackagesChanging PackageActivity = "changing" // it changes a package whose scripts may stop the unit
+	PackagesChanging PackageActivity = "changing" // it changes a package that owns the unit or its program
+	// PackagesUnconfigured means that it has ended without configuring such a package.
+	PackagesUnconfigured PackageActivity = "unconfigured"
+	// PackagesUnchanged means that rpm is idle, and has replaced neither file since the unit's start. A stop was then not its work.
+	PackagesUnchanged PackageActivity = "unchanged"
 )
 
 // Kind is the kind of a participant.

@@ -209,6 +209,8 @@ type UnitRestart struct {
 	IsStopped   bool `json:"stopped,omitempty"`
 	IsInUpgrade bool `json:"in_upgrade,omitempty"`
 	StopsAlong  bool `json:"stops_along,omitempty"`
+	// IsUnconfigured means that the package manager has ended since, without configuring that package.
+	IsUnconfigured bool `json:"unconfigured,omitempty"`
 	// IsStopping means that it was last seen on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
 	// StartAt is when the recovery starts it after such a stop, or 0. WindowEnd is when it last had to.
@@ -257,6 +259,8 @@ type RecoveryItem struct {
 	Damped bool `json:"damped,omitempty"`
 	// InUpgrade means that the start waits until the package manager has finished.
 	InUpgrade bool `json:"in_upgrade,omitempty"`
+	// Unconfigured means that it has ended without configuring the unit's package, and must be run again.
+	Unconfigured bool `json:"unconfigured,omitempty"`
 }
 
 // Rule names a rule of cssc-recovery(7). Later versions may add and remove rules.

@@ -133,6 +133,8 @@ type MemberView struct {
 	IsStuck bool `json:"-"`
 	// IsInUpgrade means that it has stopped for a package manager, and is started when that has finished.
 	IsInUpgrade bool `json:"-"`
+	// IsUnconfigured means that the package manager has ended without configuring its package.
+	IsUnconfigured bool `json:"-"`
 }
 
 // MissedCallback describes a callback that was not called at its level.

@@ -144,6 +144,7 @@ func (m *Machine) restartDecisions(faults []localFault) (decisions []Decision) {
 		}
 		d := m.decision(RecoveryRestart, &fault, when, "")
 		d.Attempt, d.InUpgrade = restart.Attempts, fault.Kind == FaultStopped && restart.IsInUpgrade
+		d.Unconfigured = d.InUpgrade && restart.IsUnconfigured
 		decisions = append(decisions, d)
 	}
 

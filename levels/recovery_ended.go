@@ -119,6 +119,7 @@ func (m *Machine) endedMembers() []MemberView {
 		ended[i].Optional, ended[i].Unstarted = m.isOptional(ended[i].Target, ended[i].Unit), m.isUnstarted(ended[i].Unit)
 		restart := m.restartOf(ended[i].Unit)
 		ended[i].IsInUpgrade, ended[i].IsStuck, ended[i].IsStopping = restart.IsInUpgrade, restart.IsStuck, restart.IsStopping
+		ended[i].IsUnconfigured = restart.IsUnconfigured
 		ended[i].OfMaster, ended[i].IsNew = m.wantedBy(RoleMaster, ended[i].Unit), m.isNew(ended[i].Unit)
 	}
 

@@ -241,7 +241,8 @@ func (m *Machine) followRestarts() {
 	for i, r := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
 		if !m.hasEnded(r.Unit) {
 			r.StartAt, r.StoppingSince, r.StopReason, r.HasFailed, r.IsUnstarted = 0, 0, "", false, false
-			r.IsStopped, r.IsStopping, r.IsInUpgrade, r.StopsAlong, r.IsInterrupted = false, false, false, false, false
+			r.IsStopped, r.IsStopping, r.StopsAlong, r.IsInterrupted = false, false, false, false
+			r.IsInUpgrade, r.IsUnconfigured = false, false
 			r.IsStuck = r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
 			m.state.Recovery.Restarts[i] = r
 		}

@@ -74,7 +74,9 @@ func (m *Machine) noteStop(member *Member) {
 		m.noteInterruption(member.Unit)
 	}
 	if m.restartOf(member.Unit).IsStopped {
-		m.ensureRestart(member.Unit).IsStopping = member.IsStopping
+		restart := m.ensureRestart(member.Unit)
+		restart.IsStopping, restart.IsInUpgrade = member.IsStopping, restart.IsInUpgrade && member.Packages != PackagesUnchanged
+		restart.IsUnconfigured = restart.IsInUpgrade && member.Packages == PackagesUnconfigured
 	}
 }
 

@@ -370,7 +370,7 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	if has("lost-device") {
 		member.IsNeedAway, member.LostNeed = true, "dev-sdb.device"
 	}
-	for _, activity := range []PackageActivity{PackagesLocked, PackagesChanging} {
+	for _, activity := range []PackageActivity{PackagesLocked, PackagesChanging, PackagesUnconfigured, PackagesUnchanged} {
 		if has(string(activity)) {
 			member.Packages = activity
 		}

@@ -48,7 +48,7 @@ type Driver struct {
 	// cancellations maps a unit to the monotonic time at which something else has last canceled its job.
 	cancellations sync.Map
 	// packages reads what the package manager does to the units.
-	packages func(units []string) levels.PackageActivity
+	packages func(units []packagelock.Unit) levels.PackageActivity
 	// progress maps a levels.TaskID to its *progressWatch.
 	progress sync.Map
 	// pollInterval is the interval at which a task reads the units' states, in case a signal was lost.
@@ -71,7 +71,7 @@ func NewDriver(options Options) *Driver {
 		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
 		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
 		restarts: restartWatch{histories: map[string]*restartHistory{}},
-		packages: func(units []string) levels.PackageActivity { return packagelock.Activity("/", units...) },
+		packages: func(units []packagelock.Unit) levels.PackageActivity { return packagelock.Activity("/", units...) },
 	}
 	d.link.onSignal = d.handleSignal
 	d.link.ready = d.subscribe

@@ -12,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 	"go.uber.org/goleak"
 
+	"github.com/cssc-ha/cssc/internal/linux/packagelock"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -22,7 +23,7 @@ func level(n levels.Level) levels.Target {
 func newDriver(t *testing.T, f *fake) *Driver {
 	t.Helper()
 	d := NewDriver(Options{Address: f.bus.Address()})
-	d.packages = func([]string) levels.PackageActivity { return levels.PackagesIdle } // whatever this machine installs
+	d.packages = func([]packagelock.Unit) levels.PackageActivity { return levels.PackagesIdle } // whatever this machine installs
 	running(t, d.Run)
 
 	return d

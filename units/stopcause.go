@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -44,10 +43,7 @@ func (d *Driver) interruptedAt(unit string, st *state) monotonic {
 func (d *Driver) describeStop(ctx context.Context, s *session, member *levels.Member, stopped *state) {
 	d.describeNeeds(ctx, s, member, stopped)
 	services := lists.Filter(stopped.needs, func(unit string) bool { return member.IsNeedAway && unitType(unit) == "service" })
-	if member.Packages = d.packages(append(services, member.Unit)); member.Packages != levels.PackagesIdle {
-		member.Reason += advice.PackageManagerRuns
-	}
-	if member.Packages != levels.PackagesIdle || member.IsNeedAway {
+	if awaitsPackage := d.describePackages(ctx, s, member, append(services, member.Unit)); awaitsPackage || member.IsNeedAway {
 		d.watch.readAgain(d.pollInterval, d.notifyChanged)
 	}
 }

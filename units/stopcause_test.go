@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/linux/packagelock"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -45,8 +46,8 @@ func TestEndOfThePackageManagerIsNoticed(t *testing.T) {
 	f := newFake(t)
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.socket": {state: state{activeState: "inactive", activeExit: 10}}})
 	d, ctx, reasons := newDriver(t, f), limited(t), map[string]bool{}
-	for _, activity := range []levels.PackageActivity{levels.PackagesChanging, levels.PackagesIdle} {
-		d.packages = func([]string) levels.PackageActivity { return activity }
+	for _, activity := range []levels.PackageActivity{levels.PackagesChanging, levels.PackagesUnconfigured, levels.PackagesIdle} {
+		d.packages = func([]packagelock.Unit) levels.PackageActivity { return activity }
 		d.watch.forget()
 		members, err := d.Ended(ctx, []string{"a.socket"})
 		if err != nil || len(members) != 1 || members[0].Packages != activity || reasons[members[0].Reason] {

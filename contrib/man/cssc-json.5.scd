@@ -266,6 +266,7 @@ recovery[].at                                  instant, optional
 recovery[].attempt                             number, optional
 recovery[].damped                              boolean, optional
 recovery[].in_upgrade                          boolean, optional
+recovery[].unconfigured                        boolean, optional
 decisions[]                                    object, optional
 decisions[].action                             string
 decisions[].unit                               string, optional
@@ -274,6 +275,7 @@ decisions[].at                                 instant, optional
 decisions[].attempt                            number, optional
 decisions[].damped                             boolean, optional
 decisions[].in_upgrade                         boolean, optional
+decisions[].unconfigured                       boolean, optional
 decisions[].fault                              object, optional
 decisions[].fault.kind                         string
 decisions[].fault.name                         string

@@ -197,8 +197,10 @@ As under plain systemd, a unit also returns when another one that wants it is st
 The agent undoes a stop only if it was a side effect:
 
 *An upgrade of its package*
-	If dpkg was changing a package that contains the unit or names it in a script, the agent starts the unit when the package manager has
-	finished, or after a pause. rpm does not show which packages it is changing, so every stop during its run counts as its work.
+	If dpkg or *dpkg-reconfigure* was changing a package that contains the unit or its program, the agent starts the unit when the package
+	manager has finished, or after a pause. While dpkg has left that package unconfigured, the unit stays stopped, and the status says so.
+	rpm shows neither its packages nor a failed script, so a stop during its run is undone if the unit's file or program has been replaced
+	since the unit started.
 
 *The stop of a required unit*
 	systemd passes a stop on to units with *Requires=*, *BindsTo=* or *PartOf=*, but not the next start, so the agent starts them. It cannot

@@ -189,6 +189,8 @@ const (
 	UnitStopped         = "[unit-stopped] %s was stopped, but not by the agent%s{%[3]s}"
 	OrMoveRole          = "; or to switch over: cssc switchover"
 	PackageManagerRuns  = "; a package manager is running"
+	PackageUnconfigured = "; its package is not configured"
+	WhenConfigured      = ` when "dpkg --configure -a" has finished the upgrade of its package; to start it without that: `
 	WitnessUnreached    = "[no-witness] %s does not reach the witness %s; to see why, run there: cssc status"
 	KeepCluster         = "to keep the cluster of %s and move %s into it, run on %[1]s: cssc merge"
 	JoinByForce         = "cssc join %s --force"

@@ -139,9 +139,12 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 // startAdvice says whether the node plans to start a stopped unit, and introduces the command that starts it.
 func startAdvice(status *levels.Status, unit, pronoun string) string {
 	isInUpgrade := func(item levels.RecoveryItem) bool { return item.Unit == unit && item.InUpgrade }
+	isUnconfigured := func(item levels.RecoveryItem) bool { return item.Unit == unit && item.Unconfigured }
 	switch {
 	case !plansStart(status, unit):
 		return "; start " + pronoun + " again with: "
+	case slices.ContainsFunc(status.RecoveryPlan, isUnconfigured):
+		return ", which starts " + pronoun + advice.WhenConfigured
 	case slices.ContainsFunc(status.RecoveryPlan, isInUpgrade):
 		return ", which starts " + pronoun + " when the package manager has finished; to do that now: "
 	default:

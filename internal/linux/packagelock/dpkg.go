@@ -1,63 +1,99 @@
 package packagelock
 
 import (
-	"bytes"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// concerns reports whether a package that the running dpkg has not finished contains one of the units, or names it in a script. The scripts
-// count because a unit may be in another package than its program, as that of nginx is.
-func concerns(dpkg fs.FS, units []string) bool {
-	if len(units) == 0 {
-		return false
-	}
-	scripts, contents := openPackages(dpkg)
+// debPackage is a paragraph of dpkg's database.
+type debPackage string
 
-	return slices.ContainsFunc(units, func(unit string) bool {
-		name, _, isInstance := strings.Cut(strings.TrimSuffix(unit, path.Ext(unit)), "@")
-		if isInstance {
-			unit = name + "@" + path.Ext(unit)
+// readPackages returns the packages by the name of their list of files. dpkg notes a new state in "updates" before it runs a script, and
+// moves that journal into "status" now and then.
+func readPackages(root fs.FS) map[string]debPackage {
+	var journal []string
+	names, _ := fs.Glob(root, dpkgDir+"updates/[0-9]*") // the pattern is valid
+	for _, name := range names {
+		entry, err := fs.ReadFile(root, name)
+		if err != nil { // it has just been moved
+			journal = nil
+
+			break
 		}
+		journal = append(journal, string(entry))
+	}
+	status, _ := fs.ReadFile(root, dpkgDir+"status") // the system may have no dpkg
+	packages := map[string]debPackage{}
+	for _, entry := range append(strings.Split(string(status), "\n\n"), journal...) {
+		name := field(entry, "Package")
+		if field(entry, "Multi-Arch") == "same" {
+			name += ":" + field(entry, "Architecture")
+		}
+		if name != "" {
+			packages[name] = debPackage(entry)
+		}
+	}
 
-		return bytes.Contains(contents, []byte("/"+unit+"\n")) || regexp.MustCompile(`(?m)^[^#\n]*\b`+regexp.QuoteMeta(name)+`\b`).Match(scripts)
-	})
+	return packages
 }
 
-// openPackages returns their scripts and their lists of files. dpkg notes a package in "updates" before it runs any of its scripts.
-// It empties that journal now and then, but the scripts of the package that it is unpacking are also in "tmp.ci".
-func openPackages(dpkg fs.FS) (scripts, contents []byte) {
-	prefixes := map[string]bool{"tmp.ci/": true}
-	journal, _ := fs.Glob(dpkg, "updates/[0-9]*") // the pattern is valid
-	for _, name := range journal {
-		entry, _ := fs.ReadFile(dpkg, name) // dpkg may have removed it
-		prefix := "info/" + field(entry, "Package")
-		isOpen := slices.Contains([]string{"half-installed", "unpacked", "half-configured"}, field(entry, "Status"))
-		prefixes[prefix+"."], prefixes[prefix+":"+field(entry, "Architecture")+"."] = isOpen, isOpen
+// isUnfinished reports whether dpkg has begun to install or upgrade the package. One that is being removed will not run again.
+func (p debPackage) isUnfinished() bool {
+	words := strings.Fields(field(string(p), "Status"))
+
+	return len(words) == 3 && slices.Contains([]string{"install", "hold"}, words[0]) &&
+		slices.Contains([]string{"half-installed", "unpacked", "half-configured"}, words[2])
+}
+
+// isAmong reports whether one of the arguments of a command names the package.
+func (p debPackage) isAmong(arguments []string) bool {
+	name := field(string(p), "Package")
+
+	return slices.Contains(arguments, name) || slices.Contains(arguments, name+":"+field(string(p), "Architecture"))
+}
+
+// owns reports whether the package's list has one of the unit files, in any directory, or one of the programs. A list may name a file
+// with or without /usr. An essential package has the shell and other tools that only launch a program.
+func (p debPackage) owns(list string, unitFiles, programs []string) bool {
+	isTool := field(string(p), "Essential") == "yes"
+	for file := range strings.SplitSeq(list, "\n") {
+		isProgram := func(program string) bool {
+			return strings.TrimPrefix(program, "/usr") == strings.TrimPrefix(file, "/usr")
+		}
+		if slices.Contains(unitFiles, path.Base(file)) || !isTool && slices.ContainsFunc(programs, isProgram) {
+			return true
+		}
 	}
-	for prefix, isOpen := range prefixes {
-		if !isOpen {
+
+	return false
+}
+
+// reconfigured returns the arguments of each dpkg-reconfigure that root runs outside of a container. It runs the scripts of an upgrade, but
+// takes no lock of dpkg and changes no state.
+func reconfigured(root fs.FS) (arguments []string) {
+	processes, _ := fs.ReadDir(root, "proc")
+	for _, process := range processes {
+		dir := "proc/" + process.Name()
+		if name, _ := fs.ReadFile(root, dir+"/comm"); string(name) != "dpkg-reconfigur\n" { // the kernel keeps 15 bytes
 			continue
 		}
-		for _, name := range []string{"preinst", "prerm", "postinst", "postrm"} {
-			script, _ := fs.ReadFile(dpkg, prefix+name) // each is optional
-			scripts = append(append(scripts, script...), '\n')
+		status, _ := fs.ReadFile(root, dir+"/status") // it may have ended
+		if strings.HasPrefix(field(string(status), "Uid"), "0\t") && !strings.Contains(field(string(status), "NSpid"), "\t") {
+			line, _ := fs.ReadFile(root, dir+"/cmdline")
+			arguments = append(arguments, strings.Split(string(line), "\x00")...)
 		}
-		list, _ := fs.ReadFile(dpkg, prefix+"list")
-		contents = append(contents, list...)
 	}
 
-	return scripts, contents
+	return arguments
 }
 
-// field returns the last word of a field.
-func field(entry []byte, name string) string {
-	for line := range strings.Lines(string(entry)) {
-		if words := strings.Fields(line); strings.HasPrefix(line, name+":") {
-			return words[len(words)-1]
+// field returns the value of a line such as "Name: value".
+func field(entry, name string) string {
+	for line := range strings.Lines(entry) {
+		if key, value, _ := strings.Cut(line, ":"); key == name {
+			return strings.TrimSpace(value)
 		}
 	}
 

@@ -743,7 +743,8 @@ and a master whose promote is held or retried keeps the role.
 	A held run has no time limit in a shutdown of all nodes. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
 
 *separate_groups*
-	An entry without *group* counts only for the default group, even if it runs on all nodes. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
+	An entry without *group* counts only for the default group, even if it runs on all nodes. Without *--group*, *cssc checkpoint list*
+	and *cssc insync list* show only that group. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
 
 *keep_stopped_units*
 	If true, a service that a package script has stopped stays stopped too, and a stopped service moves no address. If it is set to

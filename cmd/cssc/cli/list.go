@@ -25,7 +25,7 @@ type Listing[T any] struct {
 	Table       func(*levels.Status, []T) *Grid
 	// Hint, if set, returns advice about a name that is not in the list, or "".
 	Hint func(*levels.Status, string) string
-	// InGroup, if set, marks an entry with its group. The list then covers all groups.
+	// InGroup, if set, marks an entry with its group. The list then covers all groups, except with separate_groups.
 	InGroup func(entry *T, group string)
 	// Warn, if set, prints warnings after the list. It gets the arguments of the command.
 	Warn func(ctx context.Context, status *levels.Status, names []string)
@@ -54,7 +54,7 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 }
 
 func (l Listing[T]) ofOtherGroups(ctx context.Context, a *App, status *levels.Status) (entries []T) {
-	if l.InGroup == nil {
+	if l.InGroup == nil || status.Compat.Has(levels.CompatSeparateGroups) {
 		return nil
 	}
 	for _, answer := range GroupStatuses(ctx, a, a.OtherGroups(status)) {

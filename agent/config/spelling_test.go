@@ -207,3 +207,10 @@ func TestMisplacedKeyNamesItsTable(t *testing.T) {
 		}
 	}
 }
+
+func TestOmittedProblemsGetNoAdvice(t *testing.T) {
+	t.Parallel()
+	full := &reader{problems: make([]Problem, maxProblems+1)}
+	// Without a source, the search for a position would panic.
+	(&table{reader: full, values: map[string]any{"failback": "5m"}}).reportUnknownKeys()
+}

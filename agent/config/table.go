@@ -135,6 +135,9 @@ func (t *table) reportUnknownKeys() {
 	unknown := sortedKeys(rest)
 	isOwn := func(header string) bool { return strings.HasPrefix(t.path, strings.Trim(header, "[]")) }
 	for _, key := range unknown[:min(len(unknown), maxUnknownKeys)] {
+		if len(t.reader.problems) > maxProblems { // the advice is costly, and would not be shown
+			return
+		}
 		// A key that many tables have, such as name, does not tell which one was meant.
 		if homes := t.reader.tablesWith(key); len(homes) > 0 && len(homes) <= 2 && !slices.ContainsFunc(homes, isOwn) {
 			t.problem(key, "unknown key here; it belongs in %s; %s", strings.Join(homes, " or "), validChoices(t.known))

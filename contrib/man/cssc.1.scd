@@ -322,7 +322,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc verify* [_FILE_|_DIR_]
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
-	on this node. Warn of each program, user, interface and other name that this node lacks.
+	on this node. Warn of each program, user, interface and other name that this node lacks, and of a file too large for *cssc apply*.
 	Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
 	nest, and that the units of the levels can be started and stopped in order and only with their role.
 

@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
@@ -99,7 +102,7 @@ func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding,
 	if err != nil {
 		return nil, nil, err
 	}
-	findings := problemFindings("warning", "configuration", loaded.Warnings)
+	findings := problemFindings("warning", "configuration", append(loaded.Warnings, sizeProblems(loaded.Main)...))
 	findings = append(findings, problemFindings("error", "configuration", config.VerifyComponents(loaded))...)
 	var limits systemLimits
 	if own {
@@ -124,6 +127,22 @@ func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding,
 	}
 
 	return findings, loaded.Files, nil
+}
+
+// maxPackedSize is what a call of the agent holds of a file, beside a reason.
+const maxPackedSize = dbusapi.MaxCall - 1<<10
+
+// sizeProblems reports a cssc.toml that the agent loads, but that is too large to be sent to it.
+func sizeProblems(text string) []config.Problem {
+	var packed bytes.Buffer
+	writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
+	_, _ = writer.Write([]byte(text))                               // a buffer returns no errors
+	if _ = writer.Close(); len(text) <= config.MaxSize && packed.Len() <= maxPackedSize {
+		return nil
+	}
+
+	return []config.Problem{{Text: fmt.Sprintf("the file has %d bytes, and %d when compressed, but cssc apply takes %d and %d; "+
+		"move the settings of individual services to conf.d on each node", len(text), packed.Len(), config.MaxSize, maxPackedSize)}}
 }
 
 // ofGroups makes a check for each group that the command covers. A finding that several have appears once.

@@ -3,6 +3,7 @@ package doctor
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"os"
 	"path/filepath"
 	"strings"
@@ -69,5 +70,25 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 	sys.limits = func(context.Context) systemLimits { return systemLimits{unknown: "no logind"} }
 	if clitest.Run(sys.App, []string{"verify"}, sys.verifyCommand()); !strings.Contains(out.String(), "warning: not checked, no logind\n") {
 		t.Errorf("verify is silent about what it could not check: %s", out.String())
+	}
+}
+
+func TestVerifyWarnsOfAFileThatApplyRefuses(t *testing.T) {
+	t.Parallel()
+	var random strings.Builder
+	for range 1200 {
+		random.WriteString("# " + rand.Text() + "\n")
+	}
+	short := strings.Repeat("#\n", 50<<10)
+	for text, isLarge := range map[string]bool{random.String(): true, short + short: true, short: false} {
+		var out bytes.Buffer
+		sys, path := verifier{App: clitest.NewApp(&out, &out)}, filepath.Join(t.TempDir(), "new.toml")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code := clitest.Run(sys.App, []string{"verify", path}, sys.verifyCommand())
+		if code != 0 || strings.Contains(out.String(), "warning: the file has ") != isLarge {
+			t.Errorf("%d bytes: exit status %d, and %s", len(text), code, &out)
+		}
 	}
 }

@@ -160,13 +160,13 @@ func (s *pythonEnv) stopBus() {
 func (s *pythonEnv) simulateFault(words []string) string {
 	agent := s.server.agent
 	switch words[0] {
-	case "fail": // arguments: METHOD [D-BUS ERROR]
+	case "fail": // arguments: METHOD [D-BUS ERROR [TEXT]]
 		agent.mu.Lock()
 		defer agent.mu.Unlock()
 		delete(agent.fail, words[1])
 		for _, row := range errorNames() {
 			if len(words) > 2 && row.name == words[2] {
-				agent.fail[words[1]] = row.sentinel
+				agent.fail[words[1]] = fmt.Errorf("%w%s", row.sentinel, strings.Join(words[3:], " "))
 			}
 		}
 	case "forget":

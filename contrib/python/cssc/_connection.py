@@ -320,9 +320,10 @@ class ConnectionManager(Dispatcher):
         try:
             self._subscribe_cancellation(link, link.owner)
             path = self._register_now(link, registered)
-        except TRANSIENT:
-            raise
         except Error as error:
+            # The agent calls this limit Busy too, but no wait ends it.
+            if isinstance(error, TRANSIENT) and "limits.registrations_per_client" not in str(error):
+                raise
             with self._changed:
                 if registered.acknowledged.done():
                     log.error("%s; not registered any more", error)

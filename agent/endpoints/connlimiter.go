@@ -4,13 +4,15 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
 const (
-	// maxConnections bounds the open connections. Further ones are closed without a response.
+	// maxConnections bounds the open connections. A further one replaces the oldest that has sent no request, or else is closed.
 	maxConnections = 128
 	// connectionsPerWindow is the number of connections that are accepted in each rateWindow. The
 	// others wait in the kernel. So a flood takes only a small part of the agent's CPU time.
@@ -24,7 +26,9 @@ type connLimiter struct {
 
 	closed chan struct{} // closed by Close
 	once   sync.Once
-	open   atomic.Int64
+	// open has the connections, the oldest first.
+	open []*conn
+	mu   sync.Mutex
 	// refused counts a connection that was closed without a response.
 	refused func()
 	// window and taken belong to the goroutine that calls Accept.
@@ -51,12 +55,33 @@ func (l *connLimiter) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if l.open.Add(1) <= maxConnections {
-			return &conn{Conn: c, limiter: l}, nil
+		added := &conn{Conn: c, limiter: l}
+		excess := l.add(added)
+		if excess != nil {
+			l.refused()
+			_ = excess.Close()
 		}
-		l.open.Add(-1)
-		l.refused()
-		_ = c.Close()
+		if excess != added {
+			return added, nil
+		}
+	}
+}
+
+// add records a connection. It returns the one that must be closed for the limit, or nil.
+func (l *connLimiter) add(c *conn) *conn {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open = append(l.open, c); len(l.open) <= maxConnections {
+		return nil
+	}
+
+	return l.open[slices.IndexFunc(l.open, func(other *conn) bool { return !other.hasRequest.Load() })] // the new one has none
+}
+
+// noteState marks a connection whose request has arrived.
+func noteState(c net.Conn, state http.ConnState) {
+	if limited, ok := c.(*conn); ok && state == http.StateActive {
+		limited.hasRequest.Store(true)
 	}
 }
 
@@ -85,8 +110,8 @@ var errStaleResponse = errors.New("the response is no longer valid")
 type conn struct {
 	net.Conn
 
-	limiter *connLimiter
-	once    sync.Once
+	limiter    *connLimiter
+	hasRequest atomic.Bool
 	// isValid is the condition, or nil if there is none.
 	isValid atomic.Pointer[func() bool]
 }
@@ -103,7 +128,9 @@ func (c *conn) Write(data []byte) (int, error) {
 
 // Close closes the connection and makes room for another one.
 func (c *conn) Close() error {
-	c.once.Do(func() { c.limiter.open.Add(-1) })
+	c.limiter.mu.Lock()
+	c.limiter.open = slices.DeleteFunc(c.limiter.open, func(other *conn) bool { return other == c })
+	c.limiter.mu.Unlock()
 
 	return c.Conn.Close()
 }

@@ -2,6 +2,8 @@ package endpoints
 
 import (
 	"net"
+	"net/http"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,7 +21,7 @@ func (endlessListener) Accept() (net.Conn, error) {
 
 func (endlessListener) Close() error { return nil }
 
-// TestConnLimiterBoundsRateAndNumber checks the rate, that connections beyond the maximum are
+// TestConnLimiterBoundsRateAndNumber checks the rate, that connections beyond the maximum of busy ones are
 // closed and counted, and that a closed one makes room.
 func TestConnLimiterBoundsRateAndNumber(t *testing.T) {
 	t.Parallel()
@@ -33,6 +35,7 @@ func TestConnLimiterBoundsRateAndNumber(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			noteState(c, http.StateActive)
 			open = append(open, c)
 		}
 		if took, want := time.Since(begin), (maxConnections-1)/connectionsPerWindow*rateWindow; took != want {
@@ -48,5 +51,29 @@ func TestConnLimiterBoundsRateAndNumber(t *testing.T) {
 			t.Errorf("%d were refused in %v, want the pace of %d in %v", refused, time.Since(begin), connectionsPerWindow, rateWindow)
 		}
 		go func() { _ = g.Close() }()
+	})
+}
+
+func TestOldestIdleConnectionMakesRoom(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		refused := 0
+		g := newConnLimiter(endlessListener{}, func() { refused++ })
+		var want []*conn
+		for i := range maxConnections + 1 {
+			c, err := g.Accept()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if i == 0 {
+				noteState(c, http.StateActive)
+			}
+			if i != 1 {
+				want = append(want, c.(*conn))
+			}
+		}
+		if !slices.Equal(g.open, want) || refused != 1 {
+			t.Errorf("%d are open and %d were closed; want all open but the second", len(g.open), refused)
+		}
 	})
 }

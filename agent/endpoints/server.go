@@ -163,7 +163,7 @@ func (s *Server) begin(ctx context.Context, address string) (*endpointServer, er
 	current := &endpointServer{
 		address: address, listener: newConnLimiter(listener, s.handler.metricSet.rejected.Inc),
 		server: &http.Server{
-			Handler: s.handler, ConnContext: withConn, MaxHeaderBytes: maxHeader,
+			Handler: s.handler, ConnContext: withConn, ConnState: noteState, MaxHeaderBytes: maxHeader,
 			ReadTimeout: readLimit, WriteTimeout: writeLimit,
 			ErrorLog: slog.NewLogLogger(s.options.Log.Handler(), slog.LevelDebug),
 		},

@@ -236,6 +236,9 @@ func TestLimits(t *testing.T) {
 		_, _ = fmt.Fprint(c, "GET /master HT")
 		idle = append(idle, c)
 	}
+	if got := ask(t, "GET", "http://"+address+"/master"); got.StatusCode != http.StatusOK {
+		t.Errorf("/master beside idle connections: %d, want 200", got.StatusCode)
+	}
 	for i, c := range idle {
 		if answer, err := io.ReadAll(c); strings.Contains(string(answer), "200 OK") || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("connection %d without a request: %q, %v; want it closed", i, answer, err)

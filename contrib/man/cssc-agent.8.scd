@@ -172,7 +172,8 @@ A 200 from /master carries the header _Cssc-Term_. Once you have seen a term, no
 answer to route clients, not as a fence, because it may be outdated on arrival.
 
 Each connection carries one request, which must arrive within two seconds. At most 128 connections are open, 500 per second are accepted,
-and eight requests for /live run at once. _contrib/examples/haproxy_ in the source is a tested configuration for HAProxy.
+and eight requests for /live run at once. A further connection replaces the oldest one that has sent no request.
+_contrib/examples/haproxy_ in the source is a tested configuration for HAProxy.
 
 ## Without the cluster
 

@@ -97,7 +97,7 @@ func clusterText(a *cli.App, status *levels.Status) string {
 	vice := cmp.Or(cli.Optional("vice ", p.Name(status.Vice)), p.Dim("no vice"))
 
 	parts := []string{master, vice, "term " + cli.Decimal(status.Term), quorumText(p, status)}
-	if status.Succession != nil && diagnose.SurvivesMasterLoss(status) {
+	if status.Succession != nil && status.Vice != "" && diagnose.SurvivesMasterLoss(status) {
 		parts = append(parts, p.Good("can fail over"))
 	}
 

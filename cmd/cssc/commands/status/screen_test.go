@@ -28,3 +28,13 @@ func TestUntestedPortIsShownAndIsNoProblem(t *testing.T) {
 		t.Errorf("got\n%s", got)
 	}
 }
+
+// TestHeadlineWithoutAVicePromisesNoFailover shows what the successor sees of a master that hears nobody.
+func TestHeadlineWithoutAVicePromisesNoFailover(t *testing.T) {
+	t.Parallel()
+	status := clitest.ScenarioPair()
+	status.Vice = ""
+	if got := clusterText(&cli.App{}, status); !strings.Contains(got, "no vice") || strings.Contains(got, "can fail over") {
+		t.Errorf("got %q", got)
+	}
+}

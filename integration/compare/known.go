@@ -12,6 +12,7 @@ import (
 const (
 	kindFailure   = "failure"
 	kindGuarantee = "guarantee"
+	kindPolicy    = "policy"
 	kindBeyond    = "beyond"
 )
 
@@ -57,5 +58,5 @@ func parseLoss(kind, figures string) (knownLoss, error) {
 		err = cmp.Or(err, oneOf(slices.Sorted(maps.Keys(ceilings)), "outage", "broken", "moves", "unserved"))
 	}
 
-	return knownLoss{kind, ceilings}, cmp.Or(oneOf([]string{kind}, kindFailure, kindGuarantee, kindBeyond), err)
+	return knownLoss{kind, ceilings}, cmp.Or(oneOf([]string{kind}, kindFailure, kindGuarantee, kindPolicy, kindBeyond), err)
 }

@@ -56,6 +56,7 @@ func TestVerdict(t *testing.T) {
 		{listed, Result{Outage: 20, Broken: 9}, Result{}, "NEW FAILURE: broken 9, keepalived 0"},
 		{listed, Result{Outage: 20, Lost: 1}, Result{}, "NEW FAILURE: lost 1, limit 0"},
 		{listed, Result{TwoHolders: 1}, Result{}, "NEW FAILURE: two 1, limit 0"},
+		{"case/three policy outage=20 why", Result{Outage: 20}, Result{}, "known (policy): outage 20, keepalived 0"},
 		{"case/three failure status=1 why", Result{Status: statusOf(1)}, Result{}, "known (failure): status 1"},
 		{"case/three failure status=1 why", Result{Status: statusOf(2)}, Result{}, "NEW FAILURE: status 2"},
 	} {
@@ -75,6 +76,7 @@ func TestMistakesInTheKnownLossesAreRefused(t *testing.T) {
 	for _, line := range []string{
 		"case/hold failure outage=1 why", "case/three failure outage why", "case/three failure outage=1", "case/three failure outage=inf why",
 		"case/three other outage=1 why", "case/three beyond lost=1 why", "case/three guarantee two=1 why", "case/three beyond status=1 why",
+		"case/three policy lost=1 why",
 	} {
 		if _, err := ParseKnown(line, rows); err == nil {
 			t.Errorf("%q is accepted", line)

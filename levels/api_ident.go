@@ -13,7 +13,7 @@ type (
 	NodeID string
 	// ClientID is the unique bus name of a client's connection.
 	ClientID string
-	// Term numbers a mastership. It never decreases, so services can use it as a fencing token.
+	// Term numbers a mastership. It only increases, with the exceptions in cssc-safety(7), so services can use it as a fencing token.
 	Term uint64
 	// Tag identifies one invocation of one callback. Tags are never reused.
 	Tag uint64

@@ -21,6 +21,7 @@ Beyond that, cssc does what it can. Under several faults at once, a service may 
 The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happens without each.
 
 - Clocks run at the right rate, and disks keep what they have confirmed.
+- A sole voter does not crash while it cannot write to its disk. It may otherwise use a term again; see *The term*.
 - A node that is rolled back to a snapshot reaches another node that has seen its later work, before it votes or leads. A witness does not
   count for that. No clone runs beside its original.
 - No other cluster manager takes the master's addresses. If a backup brings back the one from before a migration, the agent stops it when it
@@ -139,10 +140,12 @@ the agent gets _restart_grace_, and a takeover waits that long if the node fails
 
 ## The term
 
-Every mastership has a number, the term, which is higher than all before it. Use it as a *fencing token*: send it with every write, and let
-the storage refuse a lower term than it has seen. This is the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
+Every mastership has a number, the term, which is higher than all before it, with the exceptions below. Use it as a *fencing token*: send it
+with every write, and let the storage refuse a lower term than it has seen. This is the only protection that also holds in the cases under
+*WHAT IS NOT GUARANTEED*.
 
-A sole voter also serves if it cannot write to its disk. After a crash, it may then use the terms of that time again.
+A sole voter also serves if it cannot write to its disk. After a crash, it may then use the terms of that time again, so the term can
+fall. Storage that checks the term refuses it until the term has risen again.
 
 Store terms in 64 bits. *cssc failover --fenced*, *cssc voter reset* and a takeover with _available_ take the new term from the wall clock, so it rises even across
 nodes without contact, if two of them are further apart than the difference of the clocks plus 2 s.

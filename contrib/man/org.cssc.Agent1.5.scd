@@ -321,7 +321,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Role of this node: unknown, master, vice, spare, offline, none.
 
 *Term t*
-	Number of the current mastership term; it never decreases.
+	Number of the current mastership term. It only increases, with the exceptions under *The term* in *cssc-safety*(7).
 
 *Master s*
 	Name of the master, empty while none is known.

@@ -47,6 +47,8 @@ type RecoveryConfig struct {
 	// KeepsPolicies gives on_failure its meaning of version 0.4: continue makes the units of a whole sequence optional too, and a promote
 	// that is held or retried keeps the role.
 	KeepsPolicies bool `json:",omitempty"`
+	// ForgetsFailedStarts lets a boot end the marks of failed starts, as in version 0.5.
+	ForgetsFailedStarts bool `json:",omitempty"`
 	// KeepsStops means that keep_stopped_units is not set to false.
 	KeepsStops bool `json:",omitempty"`
 	// Listed are the units of the [[service]] entries.

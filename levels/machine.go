@@ -100,6 +100,9 @@ const (
 // configuration afterwards.
 func New(options Options) *Machine {
 	first := max(options.FirstTag, 1)
+	if options.Config.Recovery.ForgetsFailedStarts {
+		options.FailedStarts = nil
+	}
 	machine := &Machine{state: Snapshot{
 		Config:           options.Config,
 		State:            StateJoining,

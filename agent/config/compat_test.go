@@ -121,3 +121,19 @@ func TestManualNamesTheReleasesOfEachCompatKey(t *testing.T) {
 		}
 	}
 }
+
+func TestBootEndsAFailedStartOnlyAfterVersion05(t *testing.T) {
+	t.Parallel()
+	for name, isKept := range map[string]bool{names.Compat05Name: false, names.Compat06Name: true} {
+		loaded, err := load(write(t, "cssc.toml", groupNodes+groupDB, name, "[compat]\nhold_shutdowns = true\n"), "n1")
+		if err != nil || len(loaded.Groups) != 1 {
+			t.Fatalf("%d groups, %v", len(loaded.Groups), err)
+		}
+		for _, c := range loaded.WithGroups() {
+			marks := levels.New(levels.Options{Config: c.Levels, FailedStarts: []string{"db.service"}}).FailedStarts()
+			if (len(marks) > 0) != isKept {
+				t.Errorf("with %s, group %q has the marks %q", name, c.Group, marks)
+			}
+		}
+	}
+}

@@ -126,6 +126,7 @@ func (r *reader) deriveRecovery() {
 	recovery.HasStopTimeout, recovery.HasShutdownTimeout = r.isSet("sequence.demote.timeout"), r.isSet("shutdown.timeout")
 	recovery.ShutdownTimeout = c.Shutdown.Timeout
 	recovery.KeepsPolicies, recovery.Listed, recovery.Stopped = c.CompatFiles[names.Compat04Name] != "", nil, nil
+	recovery.ForgetsFailedStarts = c.CompatFiles[names.Compat05Name] != "" // 0.6 has written that file too, and would refuse a new key in it
 	recovery.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".timeout")
 	})

@@ -532,8 +532,8 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 *failback*
 	The master hands over to a node that precedes it in the node table when that node has been healthy for this long. That
 	excludes a node from which an operator has moved the role with *cssc switchover*, and a node that has reached flap_limit or whose
-	promote has failed within flap_window. To allow such a node again, boot it or run *cssc sequence retry promote* on it. Default: "0s",
-	never.
+	promote has failed within flap_window. To allow such a node again, boot it or run *cssc sequence retry promote* on it. A node on which
+	a service of the master did not start needs that command even after a boot, unless compat-0.5.toml exists. Default: "0s", never.
 
 *two_node*
 	What happens if exactly two nodes have a vote, see _two-nodes.md_. With every value, the master continues alone if it loses the other node.
@@ -720,7 +720,8 @@ Each key keeps one behavior of an earlier release; the default is false. An upgr
 the former defaults of other tables. The cluster agrees on these files, and *cssc config end-compat* removes them; see _upgrade.md_.
 
 While compat-0.4.toml exists, an explicit *on_failure* also has its meaning of 0.4: _continue_ for a whole sequence makes its units optional,
-and a master whose promote is held or retried keeps the role.
+and a master whose promote is held or retried keeps the role. While compat-0.5.toml exists, a boot ends the mark of a node on which a
+service did not start.
 
 *spare_callback_services*
 	Neither the agent nor the guard ends a service whose demote callback has not succeeded, so it can be primary beside the service of the next

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"cmp"
-	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"os"
@@ -12,10 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netlink/nl"
-	"golang.org/x/sys/unix"
-
+	"github.com/cssc-ha/cssc/internal/linux/sockets"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -54,35 +49,13 @@ type socket struct {
 	hasBacklog bool
 }
 
+// socketFor returns a socket that accepts connections to the target, or the zero value.
 func socketFor(target netip.AddrPort) socket {
-	return cmp.Or(listeningSocket(unix.AF_INET, target), listeningSocket(unix.AF_INET6, target))
-}
-
-// listeningSocket returns a socket that accepts connections to the target, or the zero value. It asks sock_diag(7) for the listening
-// sockets alone. /proc/net/tcp and package netlink walk the table of all connections, which takes milliseconds even if it is empty.
-func listeningSocket(family byte, target netip.AddrPort) socket {
-	const (
-		requestSize, statesAt                          = 56, 4            // struct inet_diag_req_v2
-		replySize, portAt, addressAt, queueAt, inodeAt = 72, 4, 8, 56, 68 // struct inet_diag_msg
-	)
-	query := make([]byte, requestSize)
-	query[0], query[1] = family, unix.IPPROTO_TCP
-	binary.NativeEndian.PutUint32(query[statesAt:], 1<<netlink.TCP_LISTEN)
-	request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
-	request.AddRawData(query)
-	replies, _ := request.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY) // the kernel may lack the family
-	for _, reply := range replies {
-		if len(reply) < replySize || binary.BigEndian.Uint16(reply[portAt:]) != target.Port() {
-			continue
-		}
-		ip := netip.AddrFrom16([16]byte(reply[addressAt:])).Unmap()
-		if family == unix.AF_INET {
-			ip = netip.AddrFrom4([4]byte(reply[addressAt:]))
-		}
-		if ip.IsUnspecified() || ip == target.Addr() || ip == netip.IPv6Loopback() { // localhost has that address too
-			inode, queued := binary.NativeEndian.Uint32(reply[inodeAt:]), binary.NativeEndian.Uint32(reply[queueAt:])
-
-			return socket{strconv.FormatUint(uint64(inode), 10), queued > 0}
+	all, _ := sockets.Listening() // the kernel may lack sock_diag(7)
+	for _, one := range all {
+		ip := one.Address.Addr() // localhost also has the address ::1
+		if one.Address.Port() == target.Port() && (ip.IsUnspecified() || ip == target.Addr() || ip == netip.IPv6Loopback()) {
+			return socket{strconv.FormatUint(uint64(one.Inode), 10), one.Queued > 0}
 		}
 	}
 

@@ -74,6 +74,7 @@ func extension[Extension any](given any, fallback Extension) Extension {
 // oldUnits finds no resource outside its unit. A changed list of addresses takes effect at the next start.
 type oldUnits struct{ Units }
 
+func (oldUnits) Unanswered() []serviceunit.Unanswered                            { return nil }
 func (oldUnits) SetCompat(levels.Compat)                                         {}
 func (oldUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
 func (oldUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }

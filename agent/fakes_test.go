@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -155,6 +156,13 @@ func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list 
 func (*fakeUnits) SetCompat(levels.Compat) {}
 
 func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsupported }
+
+func (f *fakeUnits) Unanswered() []serviceunit.Unanswered {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return f.unanswered
+}
 
 func (*fakeUnits) ReloadUnit(context.Context, string) (string, error) { return "", nil }
 

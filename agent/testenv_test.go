@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -39,6 +40,8 @@ type testEnv struct {
 	active  map[string]levels.Instant // unit → when it became active
 	// inspectTime is the time that systemd needs to describe one service.
 	inspectTime time.Duration
+	// unanswered are the active units that accept no connections.
+	unanswered []serviceunit.Unanswered
 	// unstartable maps units without a usable file to the reason.
 	unstartable map[string]string
 	// roleFiles are the files of the roles; nil before an agent has created their folder.

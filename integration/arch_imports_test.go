@@ -106,7 +106,7 @@ func rules() map[string]rule {
 
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/clientnet"}},
-		"units":   {imports: []string{"levels", "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/linux/packagelock", "internal/linux/process", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "internal/port/busport", "godbus"}},
 

@@ -54,6 +54,7 @@ const (
 	CompatSpareCallbackServices   CompatKey = "spare_callback_services"
 	CompatAllowUnreachedCallbacks CompatKey = "allow_unreached_callbacks"
 	CompatCallbacksReplicate      CompatKey = "callbacks_replicate"
+	CompatIgnoreListeners         CompatKey = "ignore_listeners"
 )
 
 // Compat lists the keys that are in effect, sorted.

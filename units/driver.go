@@ -39,6 +39,7 @@ type Driver struct {
 	watch       unitWatch
 	statuses    statusWatch
 	restarts    restartWatch
+	servers     serverWatch
 	// jobResults holds the property Result of the services of timers and paths.
 	jobResults statusWatch
 	// subunitFiles has the unit file of each subunit that was seen as a key.
@@ -71,6 +72,7 @@ func NewDriver(options Options) *Driver {
 		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
 		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
 		restarts: restartWatch{histories: map[string]*restartHistory{}},
+		servers:  serverWatch{all: map[string]*server{}},
 		packages: func(units []packagelock.Unit) levels.PackageActivity { return packagelock.Activity("/", units...) },
 	}
 	d.link.onSignal = d.handleSignal
@@ -90,7 +92,15 @@ func NewDriver(options Options) *Driver {
 }
 
 // Run keeps the driver connected until ctx ends. Then it returns nil.
-func (d *Driver) Run(ctx context.Context) error { return d.link.run(ctx) }
+func (d *Driver) Run(ctx context.Context) error {
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	beside.Go(func() { d.watchServers(ctx) })
+
+	return d.link.run(ctx)
+}
 
 // Changed receives after a daemon-reload, after a reconnect, after a level target or a member was started
 // or stopped by others, and after the guard or a unit of the last call of Ended has ended, restarts or has become active. The

@@ -136,7 +136,7 @@ func (w *unitWatch) isSuspended() bool {
 // Ended returns those of the units that are not active and that systemd will not start again. The
 // outcome is failed, or done if the unit was stopped on request or the cause is unknown. A oneshot service that has finished
 // and a service that its socket starts again are left out. The unit of an address has also failed if it is active
-// while nothing holds the address.
+// while nothing holds the address, and so has an active service whose listening daemon has died.
 //
 // A unit that systemd is stopping or restarting has the outcome waiting, until it survives SIGKILL. In a restart loop it has failed, also
 // while it is active. An active unit has the outcome of a subunit that should be active and is not.
@@ -153,11 +153,14 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 		return nil, fmt.Errorf("read members: %w", err)
 	}
 	ended, err := d.endedUnits(ctx, s, slices.Concat(units, allUnits(subunits)))
+	if err == nil {
+		ended, err = s.attributeToMembers(ctx, ended, subunits)
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	return s.attributeToMembers(ctx, ended, subunits)
+	return d.withDeadServers(ctx, s, ended, units, subunits)
 }
 
 func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ []levels.Member, err error) {

@@ -74,7 +74,8 @@ func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool
 	target, _ := parseTarget(w.target)
 	all, stored := w.driver.memberCache.lookup()
 	version := w.driver.memberCache.begin(s)
-	if w.resume || len(w.only)+len(w.stopped) > 0 || all == nil || version.changes != stored.changes || version.conn != stored.conn {
+	if w.resume || len(w.only)+len(w.stopped)+len(w.driver.deadServers()) > 0 || all == nil ||
+		version.changes != stored.changes || version.conn != stored.conn {
 		return false, nil
 	}
 	w.resume = true // the next attempt must not repeat a request
@@ -159,6 +160,11 @@ func (w *starting) request(ctx context.Context, s *session, units []string) erro
 		w.addTarget(0)
 	} else {
 		s.resetStartLimits(units)
+	}
+	for _, unit := range w.driver.deadServers() {
+		if slices.Contains(w.openUnits(), unit) {
+			_, _ = s.enqueue(ctx, unit, "try-restart", "fail") // the start joins this job; without it, Ended reports the unit again
+		}
 	}
 	// Mode "replace" would cancel a shutdown in progress, because every unit conflicts with
 	// shutdown.target by default. So mode "fail" is tried first.

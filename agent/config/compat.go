@@ -63,6 +63,7 @@ func compatKeys() levels.Compat {
 		levels.CompatSpareCallbackServices,
 		levels.CompatAllowUnreachedCallbacks,
 		levels.CompatCallbacksReplicate,
+		levels.CompatIgnoreListeners,
 	}
 }
 

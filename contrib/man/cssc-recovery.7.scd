@@ -274,6 +274,7 @@ refuses a switchover to that node, but does not stop a process that it has not s
 - A service of the master alone that starts but never works keeps the role for its start period.
 - If an attempt of the agent uses up the start limit of a unit with *Restart=*, the agent resets it, so that *systemctl restart* works after
   the repair. *cssc status* still shows the failure, but *systemctl --failed* does not.
+- Without an HTTP or command check, a hang is at most reported; see *SERVERS* in *cssc-units*(7).
 - The address waits for a start or a stop that hangs.
 - A restart that must first stop a working process runs alone, and a restart of a later level follows the others.
 - Components, and units of no level, are not restarted.

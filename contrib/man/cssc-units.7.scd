@@ -229,7 +229,7 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
 - a job has stopped the unit, as with *systemctl stop*, or it has announced a clean exit; it stays stopped, see *cssc-recovery*(7)
 - a service that has a socket, a timer or a path unit exits with status 0
-- a service that states no *Type=* exits with status 0 within the time limit of its level
+- a service that states no *Type=* exits with status 0 within the time limit of its level, and is no server; see *SERVERS*
 
 Give a script *Type=oneshot*, so that its level waits for it. Give a daemon any other type, even *Type=simple*, so that every exit counts as
 a failure. A failure is reported at once, or at the end of a run in progress; *on_member_failure* in *cssc.toml*(5) says what follows.
@@ -240,6 +240,21 @@ run, but at least a second and at most a minute. It ends at once if a start succ
 unit. For a service that exits regularly, use a timer, or *on_failure = "continue"*.
 
 *Restart=* also holds during a start: the level waits for up to three attempts, unless *RestartSec=* is a minute or more.
+
+# SERVERS
+
+A service is a _server_ once its processes have listened on a TCP port for 10 s since its start. The agent looks at the sockets each second.
+
+A server has failed, although its unit is active, if it has lost all its ports for three looks and has no process left. If systemd knows no
+main process, it has also failed when a process whose parent is systemd has ended with the last port, and no new one has replaced it. The
+agent then restarts the unit, or fails over. If any other process of such a unit has ended with the last port, the status only reports
+_unit-unanswered_. While processes are left, a port that closes within 10 s of a reload counts for nothing.
+
+The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s, and neither computes
+nor waits for a disk. That moves and restarts nothing, and does not apply to a unit with an HTTP or command check.
+
+The agent does not see the port of a socket unit, of another network namespace, or of a process outside the unit, such as a container of
+Docker. It needs Linux 5.8 and the unified control group hierarchy, and forgets what has listened when it restarts.
 
 # SUBUNITS
 

@@ -736,6 +736,10 @@ service did not start.
 	A callback whose unit does not run at its level is not a problem of the status. *cssc registrations* still shows it as missed.
 	Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
 
+*ignore_listeners*
+	The agent does not watch the ports of services, so only a check notices that the daemon of an active unit has died, or accepts no
+	connections. See *SERVERS* in *cssc-units*(7). Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
+
 *allow_skipped_services*
 	A _[[service]]_ that systemd skips because of a condition has not failed, unless it was running and is being restarted. The status
 	does not notice that its clients get nothing. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
@@ -782,7 +786,7 @@ service did not start.
 	those of init for /ready. Set after 0.1 and 0.2.
 
 *lenient_status_check*
-	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, closed ports,
+	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, closed or unanswered ports,
 	lagging cluster states, and that no node could take over. Set after 0.1 and 0.2.
 
 *allow_unlisted_requests*

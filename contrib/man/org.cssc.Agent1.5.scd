@@ -696,6 +696,7 @@ unit-detached       warning  a unit of the master belongs to no level of the nod
 unit-masked         warning  a unit is masked
 unit-slow           warning  the node waits for a unit that takes long to start or stop
 unit-stopped        warning  a unit was stopped, but not by the agent
+unit-unanswered     warning  an active unit accepts no connections, or has lost its port
 unit-unstartable    error    systemd cannot start a unit because of its file
 unit-warning        warning  an address, a route or a resource reports a warning, or a job has failed
 units-outdated      error    the generated units do not match the active configuration

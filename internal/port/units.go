@@ -22,6 +22,7 @@ type Units interface {
 	Lost(ctx context.Context, expected []levels.Target) ([]levels.Target, error)
 	Active(ctx context.Context, units []string) (map[string]bool, error)
 	Ended(ctx context.Context, units []string) ([]levels.Member, error)
+	Unanswered() []serviceunit.Unanswered
 	StatusTexts(ctx context.Context, services []string) (map[string]string, error)
 	InspectServices(ctx context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error)
 	Reload(ctx context.Context) error

@@ -37,6 +37,8 @@ type Query struct {
 	// Observed are the units that should be active, and Ended those of them that are not.
 	Observed []string
 	Ended    []levels.Member
+	// Unanswered are those that are active, but leave their clients without an answer.
+	Unanswered []serviceunit.Unanswered
 	// Clients are units with callbacks whose state the levels need, also during a run.
 	Clients levels.ClientUnitsObserved
 	// Suspects are units that should not be active, and Active is the result of agent.Units.Active for them.
@@ -94,6 +96,7 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	}
 	if q.Err == nil && len(q.Observed)+len(q.Clients.Units) > 0 { // in one call, because it sets the units to watch
 		q.Ended, q.Err = units.Ended(ctx, Union(q.Observed, q.Clients.Units))
+		q.Unanswered = units.Unanswered()
 		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })
 		q.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Observed, m.Unit) })
 	}

@@ -14,7 +14,7 @@ import (
 
 // TestTrialUpgradeFromLastReleaseByApt is part of every release check. Only the compat file of 0.6 is written, and no prefix is lost.
 func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
-	c := upgradeAndReturnByApt(t, lab.LastRelease, "allow_unreached_callbacks, callbacks_replicate, spare_callback_services")
+	c := upgradeAndReturnByApt(t, lab.LastRelease, "allow_unreached_callbacks, callbacks_replicate, ignore_listeners, spare_callback_services")
 	for _, node := range c.Members() {
 		c.Expect(node, 1, "ls /etc/cssc /run/cssc-address | grep -e compat.toml -e compat-0.4 -e compat-0.5 -e no-prefix")
 		c.Expect(node, 0, "grep spare_callback_services /etc/cssc/compat-0.6.toml")

@@ -169,6 +169,7 @@ func compatValues() map[string]string {
 		"compat.separate_groups":           `|true`,
 		"compat.spare_callback_services":   `|true`,
 		"compat.allow_unreached_callbacks": `|true`,
+		"compat.ignore_listeners":          `|true`,
 		"compat.callbacks_replicate":       `|true`,
 		"compat.ignore_subunits":           `|true`,
 		"compat.keep_fence_timeouts":       `|true`,

@@ -59,7 +59,7 @@ func CompleteOutage(outage levels.Outage, isPing func(name string) bool) levels.
 func PassesLenientCheck(status *levels.Status) bool {
 	added := []levels.ProblemKind{
 		levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped,
-		levels.ProblemPortClosed, levels.ProblemStateLags, levels.ProblemHookFailed,
+		levels.ProblemPortClosed, levels.ProblemStateLags, levels.ProblemHookFailed, levels.ProblemUnitUnanswered,
 	}
 	hasNewFault := func(node levels.NodeView) bool {
 		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {

@@ -55,6 +55,8 @@ spare_callback_services = true
 allow_unreached_callbacks = true
 # In a shutdown of all nodes with an in-sync set or a group, each program with callbacks counts as a replica.
 callbacks_replicate = true
+# Only a check notices that the daemon of an active unit has died, or accepts no connections.
+ignore_listeners = true
 `
 
 // Texts has the text of each file by its name. A missing file has the empty text.

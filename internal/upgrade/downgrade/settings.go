@@ -53,7 +53,7 @@ func additions() []addition {
 		{V06, `limits\.port_check`, ""},
 		{V06, `compat\.(allow_skipped_services|hold_shutdowns|separate_groups)`, ""},
 
-		{V07, `compat\.(spare_callback_services|allow_unreached_callbacks|callbacks_replicate)`, ""},
+		{V07, `compat\.(spare_callback_services|allow_unreached_callbacks|callbacks_replicate|ignore_listeners)`, ""},
 	}
 }
 

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -15,8 +17,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,13 +31,15 @@ const (
 	unitMark   = "K"
 )
 
-// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node, a unit that keeps failing there, and one
-// that is slow to start or stop.
+// failures are the status texts of cssc-hooks.service and cssc-routes.service on one node, a unit that keeps failing there, one
+// that is slow to start or stop, and one that does not answer at its port.
 type failures struct {
 	Hooks  string        `json:"hooks,omitempty"`
 	Routes string        `json:"routes,omitempty"`
 	Unit   string        `json:"unit,omitempty"`
 	Wait   unitwork.Wait `json:"wait,omitzero"`
+
+	Unanswered serviceunit.Unanswered `json:"unanswered,omitzero"`
 }
 
 // marks returns a mark for each text, and a digest by which the other nodes notice a change. Gossip may cut off the end.
@@ -47,13 +53,16 @@ func (f failures) marks() (marks string) {
 	if f.Routes != "" {
 		marks += routesMark
 	}
-	if f.Unit != "" || f.Wait.Unit != "" {
+	if f.Unit != "" || f.Wait.Unit != "" || f.Unanswered.Unit != "" {
 		marks += unitMark
 	}
 	digest := fnv.New32a()
 	_, _ = digest.Write([]byte(f.Hooks + "\n" + f.Routes + f.Unit)) // cannot fail
 	if f.Wait.Unit != "" {
 		_, _ = fmt.Fprint(digest, f.Wait)
+	}
+	if f.Unanswered.Unit != "" {
+		_, _ = fmt.Fprint(digest, f.Unanswered)
 	}
 
 	return fmt.Sprintf("%s%08x", marks, digest.Sum32())
@@ -116,6 +125,15 @@ func (p *failurePart) take(reported map[string]string) {
 	delete(reported, names.RoutesUnit)
 }
 
+// takeUnanswered keeps the first unit for which no check asks for an answer. Such a check knows better.
+func (p *failurePart) takeUnanswered(all []serviceunit.Unanswered) {
+	p.own.Unanswered, _ = lists.Find(all, func(found serviceunit.Unanswered) bool {
+		return !slices.ContainsFunc(p.Config().Checks, func(check config.HealthCheck) bool {
+			return check.Unit == found.Unit && (check.Kind != config.CheckTCP || found.IsClosed)
+		})
+	})
+}
+
 func (p *failurePart) gossip(state *levels.GossipState) { state.Findings += p.own.marks() }
 
 func (p *failurePart) handleAsk(ctx context.Context, _ levels.NodeID, _ struct{}) (failures, error) {
@@ -175,7 +193,7 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 				return
 			}
 			other.failures = answer
-			for _, text := range []*string{&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit} {
+			for _, text := range []*string{&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.Unanswered.Unit} {
 				*text = peer.Clean(*text)
 			}
 		}
@@ -199,6 +217,13 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 	if f.Unit != "" {
 		problem := problems.Of(advice.KeepsFailing, node, f.Unit, shell.Quote(f.Unit))
 		found.Put("restarts on "+string(node), problem.WithNode(node).WithUnit(f.Unit))
+	}
+	if u := f.Unanswered; u.Unit != "" {
+		problem := problems.Of(advice.AcceptsNobody, node, u.Unit, u.Port, shell.Quote(u.Unit))
+		if u.IsClosed {
+			problem = problems.Of(advice.ListensNoMore, node, u.Unit, u.Port, shell.Quote(u.Unit))
+		}
+		found.Put("port on "+string(node), problem.WithNode(node).WithUnit(u.Unit))
 	}
 	if unit := f.Wait.Unit; unit != "" {
 		var problem levels.Problem

@@ -78,6 +78,7 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 		if query.Err == nil {
 			f.Problems.ApplyUnstartable(query.Unstartable)
 			f.failures.take(query.Reported)
+			f.failures.takeUnanswered(query.Unanswered)
 			f.reported = query.Reported
 			f.Problems.ApplyReported(withoutHealthyMonitors(query.Reported))
 			f.strays.apply(query, len(f.Queue) > 0 || f.Facts.StopsServices)

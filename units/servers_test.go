@@ -1,0 +1,83 @@
+package units
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/linux/process"
+	"github.com/cssc-ha/cssc/internal/linux/sockets"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// formerServer has listened for the first minute of the boot, and has no process left. successor is the group that then has its port, or 0.
+func formerServer(t *testing.T, successor uint64) *server {
+	t.Helper()
+	s, address := &server{group: process.Group{7: t.TempDir()}}, netip.MustParseAddrPort("127.0.0.1:0")
+	for now := time.Second; now < 2*time.Minute; now += time.Second {
+		switch {
+		case now < time.Minute:
+			s.look(now, []sockets.Socket{{Address: address, Group: 7}})
+		case successor != 0:
+			s.look(now, []sockets.Socket{{Address: address, Group: successor}})
+		default:
+			s.look(now, nil)
+		}
+	}
+
+	return s
+}
+
+func TestActiveUnitWithoutItsDaemon(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name      string
+		state     state
+		successor uint64
+		compat    levels.Compat
+		hasFailed bool
+	}{
+		{name: "crashed", state: state{activeState: "active"}, hasFailed: true},
+		{name: "reloading", state: state{activeState: "reloading"}},
+		{name: "restarted", state: state{activeState: "active", activeEnter: 70e6}},
+		{name: "started by hand", state: state{activeState: "active"}, successor: 8},
+		{name: "upgraded", state: state{activeState: "active"}, compat: levels.Compat{levels.CompatIgnoreListeners}},
+	} {
+		f := newFake(t)
+		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {state: c.state}})
+		d := newDriver(t, f)
+		d.SetCompat(c.compat)
+		d.servers.mu.Lock()
+		d.servers.all["a.service"] = formerServer(t, c.successor)
+		d.servers.mu.Unlock()
+		ended, err := d.Ended(limited(t), []string{"a.service"})
+		if err != nil || (len(ended) > 0) != c.hasFailed || c.hasFailed && ended[0].Outcome != levels.OutcomeFailed {
+			t.Errorf("%s: got %+v, %v", c.name, ended, err)
+		}
+		if _, err = d.Start(limited(t), levels.StartUnits{Target: level(0)}, nil); err != nil {
+			t.Fatal(err)
+		}
+		if restarts := f.count("EnqueueUnitJob a.service try-restart"); (restarts > 0) != c.hasFailed {
+			t.Errorf("%s: %d restarts", c.name, restarts)
+		}
+	}
+}
+
+func TestServerIsNoFinishedScript(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"server.service": {}, "script.service": {}})
+	d := newDriver(t, f)
+	d.servers.mu.Lock()
+	d.servers.all["server.service"] = formerServer(t, 0)
+	d.servers.mu.Unlock()
+	s, err := d.link.session(limited(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := []levels.Member{{Unit: "server.service", ScriptTime: time.Minute}, {Unit: "script.service", ScriptTime: time.Minute}}
+	ended, err = d.withDeadServers(limited(t), s, ended, []string{"server.service", "script.service"}, nil)
+	if err != nil || len(ended) != 2 || ended[0].ScriptTime != 0 || ended[1].ScriptTime == 0 {
+		t.Errorf("got %+v, %v", ended, err)
+	}
+}

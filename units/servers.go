@@ -144,7 +144,7 @@ func (s *server) lookAtQueues(own []sockets.Socket) {
 			backlog.Waiting, _ = sockets.Waiting(port)
 			backlog.CPUTime = s.group.CPUTime()
 		}
-		queue.Observe(backlog, func() bool { return !s.readProcesses() || slices.ContainsFunc(s.processes.All, process.IsAtWork) })
+		queue.Observe(backlog)
 		if s.queues[port] = queue; queue.IsStalled() {
 			s.stalled = max(s.stalled, port)
 		}

@@ -250,8 +250,8 @@ main process, it has also failed when a process whose parent is systemd has ende
 agent then restarts the unit, or fails over. If any other process of such a unit has ended with the last port, the status only reports
 _unit-unanswered_. While processes are left, a port that closes within 10 s of a reload counts for nothing.
 
-The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s, and neither computes
-nor waits for a disk. That moves and restarts nothing, and does not apply to a unit with an HTTP or command check.
+The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s. It may only be busy, so
+that moves and restarts nothing. It does not apply to a unit with an HTTP or command check.
 
 The agent does not see the port of a socket unit, of another network namespace, or of a process outside the unit, such as a container of
 Docker. It needs Linux 5.8 and the unified control group hierarchy, and forgets what has listened when it restarts.

@@ -226,7 +226,7 @@ const (
 	OrResume            = "; to end the pause: cssc resume"
 	MemberFailed        = "[member-failed] %s of %s %s: %s; to find the cause: {journalctl -b -u %[5]s}; to start it again: {%[6]s}"
 	KeepsFailing        = "[member-failed] on %s, %s fails again after each restart or failover; to find the cause, run there: {journalctl -b -u %[3]s}"
-	AcceptsNobody       = "[unit-unanswered] on %s, %s does no work and accepts none of the connections that wait at port %d; to see what it does, run there: {systemctl status %[4]s}; for a failover after a hang, give it an HTTP or command check"
+	AcceptsNobody       = "[unit-unanswered] on %s, %s accepts none of the connections that wait at port %d; to see what it does, run there: {systemctl status %[4]s}; for a failover after a hang, give it an HTTP or command check"
 	ListensNoMore       = "[unit-unanswered] on %s, a process of %s has ended, and nothing listens on port %d any more; to see what is left, run there: {systemctl status %[4]s}; if that is a fault, restart the unit and give it a check"
 	WaitsForStart       = "[unit-slow] %s waits for %s to start, which may take as long as its unit allows; to see what it does, run there: {systemctl status %[3]s}; to end the wait, and leave it stopped: {systemctl stop %[3]s}"
 	WaitsForStop        = "[unit-slow] %s waits for %s to stop, which may take as long as its unit allows; to see what it does, run there: {systemctl status %[3]s}; to end the wait, and lose what it has not saved: {systemctl kill --signal=KILL %[3]s}"

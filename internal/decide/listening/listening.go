@@ -86,16 +86,16 @@ type Queue struct {
 	idleFor int
 }
 
-// Observe records a look. isAtWork reports whether the unit computes or waits for a disk, which is costly to find out.
-func (q *Queue) Observe(now Backlog, isAtWork func() bool) {
+// Observe records a look.
+func (q *Queue) Observe(now Backlog) {
 	mayHaveAccepted := now.CPUTime != q.last.CPUTime && !contains(now.Waiting, q.last.Waiting)
-	if q.idleFor++; q.last.Length == 0 || now.Length < q.last.Length || mayHaveAccepted || q.idleFor <= stalledLooks && isAtWork() {
+	if q.idleFor++; q.last.Length == 0 || now.Length < q.last.Length || mayHaveAccepted {
 		q.idleFor = 0
 	}
 	q.last = now
 }
 
-// IsStalled reports whether the unit has neither accepted a connection nor worked for some seconds.
+// IsStalled reports whether the unit has accepted no connection for some seconds.
 func (q *Queue) IsStalled() bool { return q.idleFor >= stalledLooks }
 
 // contains reports whether a sorted list has all of some.

@@ -59,28 +59,24 @@ func TestBriefListenersDoNotAddUp(t *testing.T) {
 func TestStall(t *testing.T) {
 	t.Parallel()
 	stuck := func(i int) Backlog { return Backlog{Length: 1 + i, Waiting: []uint64{1}, CPUTime: time.Duration(i)} }
-	never := func(int) bool { return false }
 	for _, c := range []struct {
-		name     string
-		at       func(i int) Backlog
-		isAtWork func(i int) bool
+		name string
+		at   func(i int) Backlog
 		// want is the first of the looks that find a stall, or 0.
 		want int
 	}{
-		{"it hangs, but its timers run", stuck, never, stalledLooks},
-		{"it hangs, and a timer runs at a later look", stuck, func(i int) bool { return i == 20 }, stalledLooks},
+		{"it computes, or hangs while its timers run", stuck, stalledLooks},
 		{"it hangs, and clients reset", func(i int) Backlog {
 			return Backlog{Length: 1 + i, Waiting: []uint64{uint64(i)}}
-		}, never, stalledLooks},
-		{"it computes", stuck, func(int) bool { return true }, 0},
+		}, stalledLooks},
 		{"it accepts slowly", func(i int) Backlog {
 			return Backlog{Length: 2, Waiting: []uint64{uint64(i / 3), uint64(i/3 + 1)}, CPUTime: time.Duration(i)}
-		}, never, 0},
-		{"its queue shrinks", func(i int) Backlog { return Backlog{Length: 50 - i} }, never, 0},
+		}, 0},
+		{"its queue shrinks", func(i int) Backlog { return Backlog{Length: 50 - i} }, 0},
 	} {
 		var q Queue
 		for i := range 30 {
-			if q.Observe(c.at(i), func() bool { return c.isAtWork(i) }); q.IsStalled() != (c.want > 0 && i >= c.want) {
+			if q.Observe(c.at(i)); q.IsStalled() != (c.want > 0 && i >= c.want) {
 				t.Errorf("%s: at look %d, IsStalled = %t", c.name, i, q.IsStalled())
 			}
 		}

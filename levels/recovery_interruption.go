@@ -62,7 +62,7 @@ func (m *Machine) followInterruption() {
 
 		return isStopped || hasJob || isStarting || awaitsCheck
 	}
-	if kept := m.keptStopped(); len(kept) > 0 {
+	if kept := m.keptStopped(); len(kept) > 0 && m.mayLackKeptService() {
 		m.noteInterruption(kept...)
 	}
 	isProlongedByPause := m.state.IsPaused && interruption.Until != 0
@@ -77,12 +77,29 @@ func (m *Machine) followInterruption() {
 // keptStopped returns the services that the configuration keeps stopped, and that those of this master may need. Nothing needs a timer,
 // an optional service, or one that has never run.
 func (m *Machine) keptStopped() []string {
-	if m.state.Role != RoleMaster {
+	if m.state.Role != RoleMaster || m.state.Recovery == nil {
 		return nil
 	}
 
 	return slices.DeleteFunc(slices.Clone(m.state.Config.Recovery.Stopped), func(unit string) bool {
 		return strings.HasSuffix(unit, ".timer") || m.state.Config.Components[unit].OnFailure == PolicyContinue || m.isNew(unit)
+	})
+}
+
+// mayLackKeptService reports whether a service of the master has not worked since such a stop, here or on the last master. That prolongs
+// the interruption for as long as the stop lasts. If all have gone on working, a service that is stopped for good ends no failover.
+func (m *Machine) mayLackKeptService() bool {
+	isInGrace := m.state.Recovery.Interruption.Until != 0
+	isAwaited := func(c CheckView) bool {
+		target, _ := m.checkedTarget(c.Unit)
+
+		return c.State == CheckUnknown && m.isOfMasterAlone(target, c.Unit)
+	}
+
+	return isInGrace && slices.ContainsFunc(m.state.Checks, isAwaited) || slices.ContainsFunc(m.localFaults(), func(f localFault) bool {
+		hasFollowed := slices.ContainsFunc(m.peers(), func(peer PeerState) bool { return peer.hasFailedWith(&f) })
+
+		return f.unit != "" && isService(f.unit) && m.runsHereAlone(&f) && (isInGrace || hasFollowed)
 	})
 }
 
@@ -110,6 +127,7 @@ func (m *Machine) wouldUndoStop(fault *localFault) bool {
 // mayFollowFromStop reports whether a service may fail merely because another one is stopped or being restarted.
 func (m *Machine) mayFollowFromStop(fault *localFault) bool {
 	isOfUnit := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != ""
+	deservesRestart := len(m.keptStopped()) > 0 && isService(fault.unit) && m.restartMayHelp(fault)
 
-	return isOfUnit && !fault.isBlocking && m.isBesideStop(fault.unit) && !m.isMeasuredElsewhere(fault)
+	return isOfUnit && !fault.isBlocking && (m.isBesideStop(fault.unit) || deservesRestart) && !m.isMeasuredElsewhere(fault)
 }

@@ -251,7 +251,10 @@ func (m *Machine) failIfMissed(target Target, member Member, isRestart bool) Mem
 // A service may fail on any node while another one is stopped.
 func (m *Machine) markFailedStart(target Target, unit string) {
 	recovery := m.state.Recovery
-	if recovery != nil && target.Group == RoleMaster.String() && !isAddress(unit) && !m.isNew(unit) && !m.isBesideStop(unit) {
+	if recovery == nil || m.isNew(unit) || m.isBesideStop(unit) || isService(unit) && len(m.keptStopped()) > 0 {
+		return
+	}
+	if target.Group == RoleMaster.String() && !isAddress(unit) {
 		recovery.FailedStarts = slices.Compact(slices.Sorted(slices.Values(append(m.FailedStarts(), unit))))
 	}
 }

@@ -55,7 +55,8 @@ For each fault, the first situation that applies counts.
 
 *interrupted*: the role stays, and the unit is restarted
 	A service of the master alone fails while another service is stopped, by *systemctl* or by *cssc service stop*, or up to 15 s later.
-	It may need that service, and would then fail on any node. So a start that fails in that time marks no node either.
+	It may need that service, and would then fail on any node. So a start that fails in that time marks no node either. Because
+	*cssc service stop* may be meant for good, a service that has outlived it by 15 s gets one failover attempt if a restart does not help.
 
 *restart only*: the role stays, and the unit is restarted
 	*on_member_failure* says so, as it does by default on a standby.

@@ -29,8 +29,19 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 	}
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
-		j.except("stuck-change", j.awaitsStuckStop(service)) ||
+		j.except("stuck-change", j.awaitsStuckStop(service)) || j.except("new-service", !j.ever["ran="+service]) ||
+		j.except("operators-word", j.hasFailedWithStop()) ||
 		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service) || j.keepsCloneByHand())
+}
+
+// hasFailedWithStop reports whether a unit of the master is out of order since about the time at which the cluster has stopped a service.
+// Nothing tells whether it needs that one.
+func (j *judge) hasFailedWithStop() bool {
+	const grace = 20 * time.Second
+	stopped := j.reference()["stopped"]
+
+	return j.world.hasUnit(func(u *unit) bool { return u.short == stopped && j.lastFault < u.endedAt+grace }) &&
+		j.world.hasUnit(func(u *unit) bool { return u.isOfMaster && u.system.hasLease() && u.isOutOfOrder() })
 }
 
 // awaitsStuckStop reports whether the master has not started a service, because a change must first stop another that survives SIGKILL.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
@@ -235,6 +236,11 @@ func (j *judge) noteFile(m *machine) {
 	}
 	for key := range j.always {
 		j.always[key] = j.always[key] && settings.Has(key)
+	}
+	for key := range j.ever {
+		if service, isOfRun := strings.CutPrefix(key, "ran="); isOfRun && settings.Role(service) == "" && j.reference().Role(service) == "" {
+			delete(j.ever, key) // it is new if it is added again
+		}
 	}
 }
 

@@ -212,7 +212,7 @@ func (u *unit) finishStart() {
 }
 
 func (u *unit) activate() {
-	u.activeAt = u.system.uptime()
+	u.activeAt, u.system.world.judge.ever["ran="+u.short] = u.system.uptime(), true
 	u.answersAt = u.activeAt + u.delay(faultSlowListen)
 	if u.enter(unitActive); u.short == "db" {
 		startPrimary(u)

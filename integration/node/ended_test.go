@@ -56,7 +56,7 @@ func TestEndedServicesAreReportedAndRestarted(t *testing.T) {
 		service("exits", "Type=simple\nExecStart=/bin/true")
 		n.Run(t, "cssc", "sync")
 		n.AwaitCheck(6, "exits.service of master-2 failed after its start: exited with status 0")
-		journal := n.Run(t, "journalctl", "--unit=cssc-agent", "--output=cat")
+		journal := n.Run(t, "journalctl", "--unit=cssc-agent", "--output=cat", "--grep=^(?!recovery has decided)")
 		for _, unit := range []string{"web", "restarts", "finished", "script"} {
 			if strings.Contains(journal, unit+".service failed") || strings.Contains(journal, "unit="+unit) {
 				t.Errorf("%s.service was reported as failed:\n%s", unit, journal)

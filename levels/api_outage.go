@@ -65,7 +65,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 		case member.IsInUpgrade:
 			stopped = cmp.Or(stopped, outage(OutageUpgrade, member.Unit+" is stopped until the package manager has finished"))
 		default:
-			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"+advice.DoubtAbout(member.Reason)))
+			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"+advice.DoubtIf(member.IsEndUnseen)))
 		}
 	}
 	if stopped = cmp.Or(stopped, deferred, v.nodeOutage()); stopped.Kind != "" {

@@ -213,6 +213,8 @@ type UnitRestart struct {
 	StopsAlong  bool `json:"stops_along,omitempty"`
 	// IsUnconfigured means that the package manager has ended since, without configuring that package.
 	IsUnconfigured bool `json:"unconfigured,omitempty"`
+	// IsEndUnseen means that no agent has seen that stop, so that it may have been a crash.
+	IsEndUnseen bool `json:"end_unseen,omitempty"`
 	// IsStopping means that it was last seen on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
 	// StartAt is when the recovery starts it after such a stop, or 0. WindowEnd is when it last had to.

@@ -131,6 +131,8 @@ type MemberView struct {
 	Unstarted bool `json:"-"`
 	// IsStuck means that it has survived SIGKILL.
 	IsStuck bool `json:"-"`
+	// IsEndUnseen is that of Member.
+	IsEndUnseen bool `json:"-"`
 	// IsInUpgrade means that it has stopped for a package manager, and is started when that has finished.
 	IsInUpgrade bool `json:"-"`
 	// IsUnconfigured means that the package manager has ended without configuring its package.

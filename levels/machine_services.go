@@ -46,6 +46,8 @@ type ServiceView struct {
 	Optional bool `json:"optional,omitempty"`
 	// KeptStopped means that the configuration lets no node run the service.
 	KeptStopped bool `json:"kept_stopped,omitempty"`
+	// EndUnseen means that it is stopped, and may have crashed while no agent was watching.
+	EndUnseen bool `json:"end_unseen,omitempty"`
 	// Group is set only in the list of a cluster, for a service of a [[group]].
 	Group string `json:"group,omitempty"`
 }
@@ -94,6 +96,7 @@ func (m *Machine) service(target Target, unit string, ended []MemberView) Servic
 		service.State = phase
 	case end >= 0:
 		service.State, service.Reason, service.Optional = ended[end].serviceState(), ended[end].Reason, ended[end].Optional
+		service.EndUnseen = ended[end].IsEndUnseen
 	case last.Outcome == OutcomeFailed, last.Outcome == OutcomePassed:
 		service.State, service.Reason, service.Optional = ServiceFailed, last.Reason, last.Outcome == OutcomePassed
 	case !service.Wanted:

@@ -120,6 +120,7 @@ func (m *Machine) endedMembers() []MemberView {
 		restart := m.restartOf(ended[i].Unit)
 		ended[i].IsInUpgrade, ended[i].IsStuck, ended[i].IsStopping = restart.IsInUpgrade, restart.IsStuck, restart.IsStopping
 		ended[i].IsUnconfigured = restart.IsUnconfigured
+		ended[i].IsEndUnseen = restart.IsEndUnseen && ended[i].Outcome == OutcomeDone
 		ended[i].OfMaster, ended[i].IsNew = m.wantedBy(RoleMaster, ended[i].Unit), m.isNew(ended[i].Unit)
 	}
 

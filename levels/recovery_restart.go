@@ -243,6 +243,7 @@ func (m *Machine) followRestarts() {
 			r.StartAt, r.StoppingSince, r.StopReason, r.HasFailed, r.IsUnstarted = 0, 0, "", false, false
 			r.IsStopped, r.IsStopping, r.StopsAlong, r.IsInterrupted = false, false, false, false
 			r.IsInUpgrade, r.IsUnconfigured = false, false
+			r.IsEndUnseen = false
 			r.IsStuck = r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
 			m.state.Recovery.Restarts[i] = r
 		}

@@ -2,7 +2,6 @@ package levels
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -39,9 +38,11 @@ func (m *Machine) observeStops(members []Member) []Member {
 	for i := range members {
 		member := &members[i]
 		m.recallInterrupted(member)
-		m.recallStop(member)
 		m.noteStop(member)
 		restart := m.restartOf(member.Unit)
+		if member.IsEndUnseen && restart.IsStopped && !restart.IsEndUnseen { // an earlier agent has seen it
+			member.Reason = advice.StoppedOnRequest
+		}
 		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
 		isStopped := member.Outcome == OutcomeDone
 		hasStopBegun := isStopped || restart.StoppingSince != 0 || restart.IsStuck
@@ -69,7 +70,7 @@ func (m *Machine) noteStop(member *Member) {
 	before, isStop := m.restartOf(member.Unit), member.IsRequested || member.Outcome == OutcomeDone && !m.awaitsStart(member.Unit)
 	if isStop && !before.IsStopped && before.StopReason == "" {
 		restart := m.ensureRestart(member.Unit)
-		restart.IsStopped, restart.StopsAlong = true, member.IsNeedAway || member.WasStoppedAlong
+		restart.IsStopped, restart.StopsAlong, restart.IsEndUnseen = true, member.IsNeedAway || member.WasStoppedAlong, member.IsEndUnseen
 		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
 		m.noteInterruption(member.Unit)
 	}
@@ -196,14 +197,6 @@ func (m *Machine) recallInterrupted(member *Member) {
 	case member.Outcome == OutcomeDone:
 		entry := m.ensureRestart(member.Unit)
 		entry.IsInterrupted, entry.At = true, m.now
-	}
-}
-
-// recallStop keeps the cause of a stop that an earlier agent has seen.
-func (m *Machine) recallStop(member *Member) {
-	wasSeen := func(old MemberView) bool { return old.Unit == member.Unit && advice.DoubtAbout(old.Reason) == "" }
-	if m.restartOf(member.Unit).IsStopped && slices.ContainsFunc(m.state.Ended, wasSeen) {
-		member.Reason = strings.Replace(member.Reason, advice.EndUnseen, advice.StoppedOnRequest, 1)
 	}
 }
 

@@ -356,7 +356,7 @@ func (s *scenarioRunner) member(unit, text string) Member {
 		IsRestarting: has("restarting"),
 	}
 	if has("unseen") {
-		member.Reason = advice.EndUnseen
+		member.Reason, member.IsEndUnseen = advice.EndUnseen, true
 	}
 	if has("wants-db") {
 		member.StoppedNeed = "db.service"

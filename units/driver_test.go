@@ -465,8 +465,7 @@ func TestRunLeavesNoGoroutines(t *testing.T) {
 	goleak.VerifyNone(t, before)
 }
 
-// TestStartRespectsTheCallLimitOfTheBus starts three targets in parallel, each with more members
-// than the bus allows open calls for a connection.
+// TestStartRespectsTheCallLimitOfTheBus starts three targets in parallel, each with more members than the bus allows open calls.
 func TestStartRespectsTheCallLimitOfTheBus(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -71,7 +70,7 @@ func endOf(t *testing.T, d *Driver) string {
 	switch {
 	case len(members) == 0:
 		return "runs"
-	case advice.DoubtAbout(members[0].Reason) != "":
+	case members[0].IsEndUnseen:
 		return "unknown"
 	default:
 		return members[0].Outcome.String()

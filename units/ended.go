@@ -240,7 +240,8 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		properties := s.endProperties(ctx, unit, st)
 		if outcome, reason := classifyEnd(unit, st, properties, s.ends.causeOf(st)); outcome != levels.OutcomeWaiting {
 			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties)}
-			member.IsUnmet = reason == conditionUnmet
+			ifSeen, _ := classifyEnd(unit, st, properties, endUnasked)
+			member.IsUnmet, member.IsEndUnseen = reason == conditionUnmet, s.ends.causeOf(st) == endUnseen && ifSeen != outcome
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
 			}

@@ -251,6 +251,7 @@ services[].reason                              string, optional
 services[].wanted                              boolean
 services[].optional                            boolean, optional
 services[].kept_stopped                        boolean, optional
+services[].end_unseen                          boolean, optional
 services[].group                               string, optional
 client_probes[]                                object, optional, like checks[]
 outage                                         string, optional

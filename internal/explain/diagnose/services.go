@@ -117,7 +117,7 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	doubts := map[string]string{}
 	for _, service := range status.Services {
 		if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
-			units, doubts[service.Unit] = append(units, service.Unit), advice.DoubtAbout(service.Reason)
+			units, doubts[service.Unit] = append(units, service.Unit), advice.DoubtIf(service.EndUnseen)
 		}
 	}
 	if len(units) > named {

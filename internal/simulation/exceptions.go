@@ -27,9 +27,12 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 
 		return u.isKept && !u.isRunning() && (u.system.machine == m || isMissed && u.system.hasLease())
 	}
+	hasNeverRun := func(u *unit) bool {
+		return u.short == service && !j.ever["ran="+service] && u.system.hasLease() && u.has(faultBroken)
+	}
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
-		j.except("stuck-change", j.awaitsStuckStop(service)) || j.except("new-service", !j.ever["ran="+service]) ||
+		j.except("stuck-change", j.awaitsStuckStop(service)) || j.except("new-service", j.world.hasUnit(hasNeverRun)) ||
 		j.except("operators-word", j.hasFailedWithStop()) ||
 		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service) || j.keepsCloneByHand())
 }

@@ -238,9 +238,10 @@ func TestStandbyWithoutAVerdictPromisesNoFailover(t *testing.T) {
 		}, func(c *cluster) {
 			for node, w := range c.nodes {
 				checker := &fakeChecker{state: levels.CheckUnknown}
-				if node == "n1" {
+				switch node {
+				case "n1":
 					checker.state = levels.CheckPassing
-				} else if node == "n3" {
+				case "n3":
 					standby = checker
 				}
 				c.t.Cleanup(checker.tasks.Wait)

@@ -151,9 +151,10 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		if !known || !placed || !named || !ended {
 			return
 		}
-		if result == "canceled" {
+		switch result {
+		case "canceled":
 			d.noteCanceledJob(unit)
-		} else if result == "failed" {
+		case "failed":
 			d.link.ends.jobFailed(unit, id)
 		}
 		target, _ := parseTarget(unit)

@@ -11,10 +11,11 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// play changes a unit and sends systemd's signals. Each step is an active state and the unit's job. After "=", it repeats the state.
+// play changes a.service and sends systemd's signals. Each step is an active state and the unit's job. After "=", it repeats the state.
 // The step "fails" ends that job.
-func (f *fake) play(t *testing.T, name, steps string) {
+func (f *fake) play(t *testing.T, steps string) {
 	t.Helper()
+	const name = "a.service"
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	st := &f.units[name].state
@@ -103,7 +104,7 @@ func TestOnlyAStopJobMakesAStop(t *testing.T) {
 			return d.Stop(ctx, levels.StopUnits{Units: []string{"b.service"}})
 		})
 		f.called(t, "EnqueueUnitJob b.service stop", 1)
-		f.play(t, "a.service", c.steps)
+		f.play(t, c.steps)
 		f.finish("b.service")
 		task.wait(t)
 		if got := endOf(t, d); got != c.want {
@@ -120,7 +121,7 @@ func TestEndWithoutSignalsIsUnknown(t *testing.T) {
 		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": withoutMainProcess()})
 		d := newDriver(t, f)
 		endOf(t, d)
-		f.play(t, "a.service", steps)
+		f.play(t, steps)
 		endOf(t, d)
 		f.set(func() {
 			if st := &f.units["a.service"].state; st.active() {
@@ -129,7 +130,7 @@ func TestEndWithoutSignalsIsUnknown(t *testing.T) {
 		})
 		f.connect(t)
 		f.called(t, "Subscribe", 2)
-		f.play(t, "a.service", "= 0")
+		f.play(t, "= 0")
 		if got := endOf(t, d); got != want {
 			t.Errorf("after %q: got %s, want %s", steps, got, want)
 		}

@@ -237,23 +237,32 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 
 			continue
 		}
-		properties := s.endProperties(ctx, unit, st)
-		if outcome, reason := classifyEnd(unit, st, properties, s.ends.causeOf(st)); outcome != levels.OutcomeWaiting {
-			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties)}
-			ifSeen, _ := classifyEnd(unit, st, properties, endUnasked)
-			member.IsUnmet, member.IsEndUnseen = reason == conditionUnmet, s.ends.causeOf(st) == endUnseen && ifSeen != outcome
-			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
-				member.ScriptTime = took
-			}
-			hasFailed := outcome == levels.OutcomeFailed || st.activeState == "failed"
-			if hasFailed && st.inactiveExit > st.activeEnter && reason != conditionUnmet {
-				member.StartedAt = st.inactiveExit.instant()
-			}
+		if member := s.endedMember(ctx, unit, st); member.Outcome != levels.OutcomeWaiting {
 			ended = append(ended, member)
 		}
 	}
 
 	return states, ended, nil
+}
+
+// endedMember describes a unit that has ended, with the outcome of classifyEnd.
+func (s *session) endedMember(ctx context.Context, unit string, st *state) levels.Member {
+	properties, cause := s.endProperties(ctx, unit, st), s.ends.causeOf(st)
+	outcome, reason := classifyEnd(unit, st, properties, cause)
+	ifSeen, _ := classifyEnd(unit, st, properties, endUnasked)
+	member := levels.Member{
+		Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties),
+		IsUnmet: reason == conditionUnmet, IsEndUnseen: cause == endUnseen && ifSeen != outcome,
+	}
+	if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
+		member.ScriptTime = took
+	}
+	hasFailed := outcome == levels.OutcomeFailed || st.activeState == "failed"
+	if hasFailed && st.inactiveExit > st.activeEnter && reason != conditionUnmet {
+		member.StartedAt = st.inactiveExit.instant()
+	}
+
+	return member
 }
 
 func hasExitedAtOnce(st *state, properties map[string]dbus.Variant) bool {

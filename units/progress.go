@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -61,9 +62,7 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 		case p.terminatedAt == 0 && (st.inactive() || st.active()):
 			event.Queued = append(event.Queued, p.unit)
 		default:
-			if event.InTime = append(event.InTime, p.unit); verb == "start" && w.isEndless(ctx, s, p.unit) {
-				event.Endless = append(event.Endless, p.unit)
-			}
+			event.InTime = append(event.InTime, p.unit)
 		}
 		if st.job != 0 && unitType(p.unit) == "service" && !w.silent[p.unit] && st.isWorking(verb) {
 			if progress, ok := w.read(ctx, s, verb, p.unit); ok {
@@ -71,6 +70,7 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 			}
 		}
 	}
+	event.Endless = lists.Filter(event.InTime, func(unit string) bool { return verb == "start" && w.isEndless(ctx, s, unit) })
 	if hasOpenMember {
 		w.report(event)
 	}

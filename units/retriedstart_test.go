@@ -38,7 +38,7 @@ func TestRestartHoldsDuringAStart(t *testing.T) {
 		f.set(func() {
 			unit.typed["NRestarts"] = c.restarts
 		})
-		f.play(t, "a.service", c.steps)
+		f.play(t, c.steps)
 		if got := start.wait(t)["a.service"]; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

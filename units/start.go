@@ -342,13 +342,7 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 	if result == "failed" {
 		result = s.resultAfterRetries(ctx, p.unit, st)
 	}
-	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}
-	if st.activeState == "failed" || result == "failed" || st.waitsForRestart() {
-		e.why = s.failureReason(ctx, p.unit, st)
-	} else if st.inactive() && st.inactiveExit >= w.since && unitType(p.unit) == "service" {
-		e.refused = value[string](s.typeProperties(ctx, p.unit), "Result") == "exec-condition"
-	}
-	outcome, reason := classifyStart(e)
+	outcome, reason := classifyStart(w.resultOf(ctx, s, p, st, result))
 	p.member.IsUnmet = outcome == levels.OutcomeSkipped && st.loadState == "loaded"
 	if result == "canceled" && outcome == levels.OutcomeFailed {
 		p.member = levels.Member{Unit: p.unit, IsRequested: true}
@@ -365,6 +359,18 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 		}
 		w.finishPart(p, outcome, reason)
 	}
+}
+
+// resultOf collects what is known about a finished start.
+func (w *starting) resultOf(ctx context.Context, s *session, p *part, st *state, result string) startResult {
+	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}
+	if st.activeState == "failed" || result == "failed" || st.waitsForRestart() {
+		e.why = s.failureReason(ctx, p.unit, st)
+	} else if st.inactive() && st.inactiveExit >= w.since && unitType(p.unit) == "service" {
+		e.refused = value[string](s.typeProperties(ctx, p.unit), "Result") == "exec-condition"
+	}
+
+	return e
 }
 
 // activateTarget activates a lasting target whose members were started one by one. The job ignores

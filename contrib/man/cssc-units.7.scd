@@ -346,7 +346,7 @@ must read _/run/cssc/groups/$CSSC_GROUP/role.env_ there.
 |  CSSC_ROLE
 :  master, vice, spare, offline, none (not eligible), or unknown (not in the cluster)
 |  CSSC_TERM
-:  the newest term that the node knows; it increases with every change of master
+:  the newest term that the node knows; it increases with a change of master, see *The term* in *cssc-safety*(7)
 |  CSSC_MASTER, CSSC_VICE
 :  the names of these nodes
 |  CSSC_MASTER_ADDRESS, CSSC_VICE_ADDRESS

@@ -13,7 +13,7 @@ func TestEndOfAServer(t *testing.T) {
 		name                 string
 		open, closed         int
 		before, after        Processes
-		startedAt, changedAt time.Duration
+		startedAt, changedAt int
 		want                 End
 	}{
 		{"no process is left", 30, 3, running, Processes{}, 0, 131, Crashed},
@@ -36,7 +36,7 @@ func TestEndOfAServer(t *testing.T) {
 		for range c.closed {
 			s.Closed(c.after)
 		}
-		if got := s.End(c.startedAt*time.Second, c.changedAt*time.Second); got != c.want {
+		if got := s.End(time.Duration(c.startedAt)*time.Second, time.Duration(c.changedAt)*time.Second); got != c.want {
 			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
 		}
 	}

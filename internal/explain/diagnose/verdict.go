@@ -63,23 +63,31 @@ func ServiceVerdict(status *levels.Status, counts func(subject string) bool) (ve
 	}
 	for _, probe := range status.ClientProbes {
 		ip := strings.Trim(probe.Target[:max(0, strings.LastIndex(probe.Target, ":"))], "[]")
-		refusal := slices.IndexFunc(status.Diagnosis, func(p levels.Problem) bool {
-			return p.Kind == levels.ProblemPortRefused && p.Unit == probe.Unit
-		})
-		switch {
-		case !counts(probe.Unit) && !counts(ip):
-		case probe.State == levels.CheckUnknown:
-			add(Verdict{Pending: "a connection from another node to " + probe.Target})
-		case probe.State == levels.CheckFailing && refusal >= 0:
-			add(Verdict{Failure: status.Diagnosis[refusal].Text})
-		case probe.State == levels.CheckFailing:
-			add(Verdict{Failure: probe.Output, Hints: []string{
-				"open the port in the firewall of " + string(status.Node), "if it is closed on purpose, set probe = false in its [[check]]",
-			}})
+		if counts(probe.Unit) || counts(ip) {
+			add(probeVerdict(status, probe))
 		}
 	}
 
 	return verdict
+}
+
+// probeVerdict judges the test of a port by another node.
+func probeVerdict(status *levels.Status, probe levels.CheckView) Verdict {
+	refusal := slices.IndexFunc(status.Diagnosis, func(p levels.Problem) bool {
+		return p.Kind == levels.ProblemPortRefused && p.Unit == probe.Unit
+	})
+	switch {
+	case probe.State == levels.CheckUnknown:
+		return Verdict{Pending: "a connection from another node to " + probe.Target}
+	case probe.State != levels.CheckFailing:
+		return Verdict{}
+	case refusal >= 0:
+		return Verdict{Failure: status.Diagnosis[refusal].Text}
+	default:
+		return Verdict{Failure: probe.Output, Hints: []string{
+			"open the port in the firewall of " + string(status.Node), "if it is closed on purpose, set probe = false in its [[check]]",
+		}}
+	}
 }
 
 // causesFirst puts a failure first, because it stops the other services of its role. An address may only be waiting for one of those.

@@ -51,10 +51,10 @@ func (g Group) Processes() (pids []int, _ error) {
 // CPUTime returns a sum that grows whenever one of its processes runs.
 func (g Group) CPUTime() (sum time.Duration) {
 	for _, folder := range g {
-		var used time.Duration
+		var used int64
 		text, _ := os.ReadFile(folder + "/cpu.stat")
 		_, _ = fmt.Sscanf(string(text), "usage_usec %d", &used)
-		sum += used * time.Microsecond
+		sum += time.Duration(used) * time.Microsecond
 	}
 
 	return sum

@@ -230,16 +230,18 @@ func (p *clientPart) kindOf(port clientPort) levels.ProblemKind {
 	return levels.ProblemPortUnreached
 }
 
-// portProblems has the texts for the master and its failure.
-var portProblems = map[levels.ProblemKind]string{
-	levels.ProblemPortUnreached: "clients may not reach the master %s: %s; check its firewall and the network",
-	levels.ProblemPortRefused: "the master %s refuses clients: %s; let the service listen on all addresses, " +
-		"or, if only the master runs it, add the address with --level 0; then restart the service",
+// portProblem returns the text for the master and its failure, or "" for another kind.
+func portProblem(kind levels.ProblemKind) string {
+	return map[levels.ProblemKind]string{
+		levels.ProblemPortUnreached: "clients may not reach the master %s: %s; check its firewall and the network",
+		levels.ProblemPortRefused: "the master %s refuses clients: %s; let the service listen on all addresses, " +
+			"or, if only the master runs it, add the address with --level 0; then restart the service",
+	}[kind]
 }
 
 func (p *clientPart) describe(report *host.Report) {
 	put := func(kind levels.ProblemKind, master levels.NodeID, unit, failure string) {
-		text := fmt.Sprintf(portProblems[kind], master, failure) + "; if the port is closed on purpose, set probe = false in its [[check]]"
+		text := fmt.Sprintf(portProblem(kind), master, failure) + "; if the port is closed on purpose, set probe = false in its [[check]]"
 		report.Found.Put("port "+failure, levels.NewProblem(kind, text).WithNode(master).WithUnit(unit))
 	}
 	for _, port := range p.ports {
@@ -252,7 +254,7 @@ func (p *clientPart) describe(report *host.Report) {
 		}
 	}
 	for i := range report.Nodes {
-		if node := &report.Nodes[i]; !node.Self && node.Alive && node.Node == report.Master && portProblems[node.TroubleKind] != "" {
+		if node := &report.Nodes[i]; !node.Self && node.Alive && node.Node == report.Master && portProblem(node.TroubleKind) != "" {
 			put(node.TroubleKind, node.Node, "", node.Trouble)
 		}
 	}

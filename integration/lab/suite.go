@@ -81,6 +81,8 @@ const (
 
 	WithRivals Extra = "with-rivals" // only on Trixie: the services, tools and cluster managers of the comparison
 
+	WithServers Extra = "with-ten-servers" // only on Trixie: small servers that no other test uses, and keepalived
+
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
 
 	WithBackups        Extra = "with-postgresql-pgbackrest" // PostgreSQL and pgBackRest
@@ -156,6 +158,11 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	case WithRivals:
 		return append(WithFenceAgents.debianPackages(), "nginx", "haproxy", "redis-server", "mariadb-server", "curl", "nftables",
 			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
+	case WithServers:
+		return []string{
+			"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd",
+			"keepalived",
+		}
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
 	case WithShells:

@@ -82,6 +82,8 @@ type Member struct {
 	StartedAt Instant `json:"started_at,omitempty"`
 	// HasExitedAtOnce means that an ended unit was active for only a moment, as one with Type=simple is that rejects its files.
 	HasExitedAtOnce bool `json:"exited_at_once,omitempty"`
+	// WasKilled means that SIGKILL or SIGTERM has ended the main process of an active unit.
+	WasKilled bool `json:"killed,omitempty"`
 	// IsEndUnseen means that it counts as stopped only because no agent has seen its end.
 	IsEndUnseen bool `json:"end_unseen,omitempty"`
 	// IsUnmet means that systemd has skipped a start because of a condition.

@@ -29,6 +29,9 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 			}
 			if now.Outcome == OutcomeFailed && (before < 0 || m.state.Ended[before].Outcome != OutcomeFailed) {
 				m.reportEnded(now, m.hasNotComeUp(member))
+				if member.WasKilled { // it has run until somebody ended it, however briefly
+					m.noteHasRun(member.Unit)
+				}
 			}
 			ended = append(ended, now)
 		}
@@ -103,8 +106,6 @@ func (m *Machine) noteStartedServices(stopped []string) {
 func (m *Machine) reportEnded(member MemberView, isOfStart bool) {
 	if isOfStart {
 		m.markFailedStart(member.Target, member.Unit)
-	} else {
-		m.noteCrash(member.Unit)
 	}
 	m.emit(ReportFailed{Participant: Participant{
 		Kind: KindMember, Name: member.Unit, Position: startPosition(member.Target), Target: member.Target,

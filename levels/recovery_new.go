@@ -2,7 +2,8 @@ package levels
 
 import (
 	"slices"
-	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // A service that was added to the cluster and has never run on any node probably has a mistake, which every node would show. No client
@@ -33,24 +34,25 @@ func (m *Machine) HasRun(unit string) bool {
 	return slices.Contains(m.state.NewServices, unit) && !m.isNew(unit)
 }
 
-// followNewServices counts a service as having run once it has been up for a second. With Type=simple, it is active before it has read
-// its files. Only a node at rest observes its units.
+// followNewServices counts a service as having run once its checks pass. Without any it must last for a while, because with Type=simple it
+// is active before it has read its files. Only a node at rest observes its units.
 func (m *Machine) followNewServices() {
 	for _, unit := range m.state.NewServices {
 		target, _ := m.checkedTarget(unit)
-		isUnproven := func(c CheckView) bool { return c.judges(unit) && c.State != CheckPassing }
-		isUp := m.isAtRest() && m.runs(target, unit) && !slices.ContainsFunc(m.state.Checks, isUnproven)
+		checks := lists.Filter(m.state.Checks, func(c CheckView) bool { return c.judges(unit) })
+		isUp := m.isAtRest() && m.runs(target, unit) && !slices.ContainsFunc(checks, func(c CheckView) bool { return c.State != CheckPassing })
 		switch entry := m.recall(cameUp, Fault{Name: unit}); {
+		case isUp && len(checks) > 0:
+			m.noteHasRun(unit)
 		case isUp && entry == nil:
-			m.remember(cameUp, Fault{Name: unit}).RecentUntil = m.now.Add(time.Second)
+			m.remember(cameUp, Fault{Name: unit}).RecentUntil = m.now.Add(busyTime)
 		case !isUp && entry != nil && entry.RecentUntil != 0:
 			m.forget(func(f failure) bool { return f.Kind == cameUp && f.Fault.Name == unit })
 		}
 	}
 }
 
-// noteCrash records that a new service has ended after its start. It has run, however briefly.
-func (m *Machine) noteCrash(unit string) {
+func (m *Machine) noteHasRun(unit string) {
 	if m.isNew(unit) {
 		m.remember(cameUp, Fault{Name: unit}).RecentUntil = 0
 	}

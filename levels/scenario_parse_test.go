@@ -353,7 +353,7 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	member := Member{
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
 		IsStuck: has("stuck"), IsStopping: has("stopping"), IsUnmet: has("unmet"), HasExitedAtOnce: has("at-once"),
-		IsRestarting: has("restarting"),
+		IsRestarting: has("restarting"), WasKilled: has("killed"),
 	}
 	if has("unseen") {
 		member.Reason, member.IsEndUnseen = advice.EndUnseen, true

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -254,6 +255,9 @@ func (s *session) endedMember(ctx context.Context, unit string, st *state) level
 		Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: hasExitedAtOnce(st, properties),
 		IsUnmet: reason == conditionUnmet, IsEndUnseen: cause == endUnseen && ifSeen != outcome,
 	}
+	signal := syscall.Signal(value[int32](properties, "ExecMainStatus"))
+	member.WasKilled = st.hasExitedWhileActive(properties) && value[int32](properties, "ExecMainCode") == codeKilled &&
+		(signal == syscall.SIGKILL || signal == syscall.SIGTERM)
 	if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 		member.ScriptTime = took
 	}

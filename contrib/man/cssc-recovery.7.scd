@@ -44,7 +44,7 @@ For each fault, the first situation that applies counts.
 
 *new service*: the role stays, and the unit is restarted
 	The service was added, and has never run on any node. It probably has a mistake, and no client depends on it yet. It also keeps no
-	address and no older service from starting, unless it is a mount.
+	address and no older service from starting, unless it is a mount. It has run once its check has passed, or else after 10 s.
 
 *shared*: the role stays, and the unit is restarted unless it answers or works
 	The fault has followed the role, or all nodes have it, and some clients are still served. Another failover would only interrupt them.

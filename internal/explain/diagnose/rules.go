@@ -41,7 +41,7 @@ func moveTexts() []ruleText {
 		{"new service", "the service has never run on any node, so another node would probably fail too", restartByHand},
 		{"shared", "it fails or has failed on another node too, so the cause may be elsewhere, and some clients may be served", sharedStep},
 		{"kept stop", "somebody has stopped a service of the master, and the next master would start it", always(advice.EndStop)},
-		{"interrupted", "the stop or restart of another service may cause this fault, so the role stays until 15 s after it", restartByHand},
+		{"interrupted", "the stop or restart of another service may cause this fault, so the role stays until 15 s after its end", restartByHand},
 		{"restart only", "a standby restarts a unit in place, and so does a master whose on_member_failure says so", byHand},
 		{"forced", "an operator has chosen this master despite the fault; only a dead link or unit overrules that, after 30 s", byHand},
 		{"down everywhere", "no client is served and other nodes fail too, so restarts go on, and nodes that look no worse take turns", byHand},

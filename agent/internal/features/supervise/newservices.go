@@ -27,7 +27,7 @@ func hasService(c *config.Config, unit string) bool {
 	return slices.ContainsFunc(c.Services, func(s config.Service) bool { return s.Unit == unit })
 }
 
-// list returns those of the active configuration, sorted.
+// list returns those of the active configuration, sorted. One that is being removed stays new until the levels have dropped it.
 func (p *newServicePart) list() []string {
 	stored := p.Register.Stored().NewServices
 	if c := p.Config(); c != p.source {
@@ -39,8 +39,13 @@ func (p *newServicePart) list() []string {
 		p.source = c
 	}
 	p.added = lists.Filter(p.added, func(unit string) bool { return p.isPending(unit) && !slices.Contains(stored, unit) })
+	leaving := lists.Filter(p.Levels.NewServices(), func(unit string) bool {
+		isMember, _ := p.Levels.Expects(unit)
 
-	return slices.Compact(slices.Sorted(slices.Values(lists.Filter(slices.Concat(stored, p.added), p.isListed))))
+		return isMember && !p.isListed(unit)
+	})
+
+	return slices.Compact(slices.Sorted(slices.Values(append(lists.Filter(slices.Concat(stored, p.added), p.isListed), leaving...))))
 }
 
 func (p *newServicePart) isPending(unit string) bool {

@@ -62,8 +62,8 @@ func serviceStopCommand(a *cli.App) *cobra.Command {
 		Use:   "stop UNIT",
 		Short: "Stop a service on all nodes, without a failover",
 		Long: "Stop a service, and keep it stopped until cssc service start, also after a failover or a reboot. " +
-			"The addresses and the other services stay. One that needs it will fail, which may move the " +
-			"master role, so stop that one first. This sets stopped = true in its [[service]].",
+			"The addresses and the other services stay. One that needs it will fail, and is restarted " +
+			"in place, so stop that one first. This sets stopped = true in its [[service]].",
 		Example: "  cssc service stop nginx --reason 'new certificates'",
 
 		ValidArgsFunction: completeServices(a),

@@ -29,9 +29,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 			}
 			if now.Outcome == OutcomeFailed && (before < 0 || m.state.Ended[before].Outcome != OutcomeFailed) {
 				m.reportEnded(now, m.hasNotComeUp(member))
-				if member.WasKilled { // it has run until somebody ended it, however briefly
-					m.noteHasRun(member.Unit)
-				}
+				m.noteKilledFromOutside(member)
 			}
 			ended = append(ended, now)
 		}

@@ -57,3 +57,10 @@ func (m *Machine) noteHasRun(unit string) {
 		m.remember(cameUp, Fault{Name: unit}).RecentUntil = 0
 	}
 }
+
+// noteKilledFromOutside counts a service as having run until somebody ended it, however briefly.
+func (m *Machine) noteKilledFromOutside(member Member) {
+	if member.WasKilled {
+		m.noteHasRun(member.Unit)
+	}
+}

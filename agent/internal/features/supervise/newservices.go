@@ -38,6 +38,9 @@ func (p *newServicePart) list() []string {
 		}
 		p.source = c
 	}
+	if len(stored)+len(p.added)+len(p.Levels.NewServices()) == 0 { // as after nearly every batch
+		return nil
+	}
 	p.added = lists.Filter(p.added, func(unit string) bool { return p.isPending(unit) && !slices.Contains(stored, unit) })
 	leaving := lists.Filter(p.Levels.NewServices(), func(unit string) bool {
 		isMember, _ := p.Levels.Expects(unit)

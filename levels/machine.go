@@ -324,7 +324,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case ReloadObserved:
 		m.observeReload(ev)
 	case Configured:
-		m.noteStartedServices(ev.Config.Recovery.Stopped)
+		m.noteStoppedServices(ev.Config.Recovery.Stopped)
 		m.state.Config = ev.Config
 		m.indexConfig()
 		m.listPrimaries()

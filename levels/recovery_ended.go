@@ -91,11 +91,16 @@ func (m *Machine) countFailedNewMembers() {
 	}
 }
 
-// noteStartedServices precedes a configuration that stops these services. Clients have had the others, so a failed start is a fault.
-func (m *Machine) noteStartedServices(stopped []string) {
+// noteStoppedServices precedes a configuration that stops these services. Clients have had the others, so a failed start is a fault.
+func (m *Machine) noteStoppedServices(stopped []string) {
 	for _, unit := range m.state.Config.Recovery.Stopped {
 		if !slices.Contains(stopped, unit) {
 			m.remember(wasStopped, Fault{Name: unit})
+		}
+	}
+	for _, unit := range stopped {
+		if !slices.Contains(m.state.Config.Recovery.Stopped, unit) {
+			m.noteInterruption(unit)
 		}
 	}
 }

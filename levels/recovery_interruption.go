@@ -62,7 +62,7 @@ func (m *Machine) followInterruption() {
 
 		return isStopped || hasJob || isStarting || awaitsCheck
 	}
-	if kept := m.keptStopped(); len(kept) > 0 && m.mayLackKeptService() {
+	if kept := m.keptStopped(); len(kept) > 0 && m.mayLack(kept) {
 		m.noteInterruption(kept...)
 	}
 	isProlongedByPause := m.state.IsPaused && interruption.Until != 0
@@ -86,10 +86,10 @@ func (m *Machine) keptStopped() []string {
 	})
 }
 
-// mayLackKeptService reports whether a service of the master has not worked since such a stop, here or on the last master. That prolongs
+// mayLack reports whether a service of the master has not worked since such a stop, here or on the last master. That prolongs
 // the interruption for as long as the stop lasts. If all have gone on working, a service that is stopped for good ends no failover.
-func (m *Machine) mayLackKeptService() bool {
-	isInGrace := m.state.Recovery.Interruption.Until != 0
+func (m *Machine) mayLack(kept []string) bool {
+	isInGrace := slices.ContainsFunc(m.state.Recovery.Interruption.Units, func(unit string) bool { return slices.Contains(kept, unit) })
 	isAwaited := func(c CheckView) bool {
 		target, _ := m.checkedTarget(c.Unit)
 

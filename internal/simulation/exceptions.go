@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // except reports whether an exception applies: a condition under which no product could keep an invariant. It describes the machines
@@ -30,8 +32,14 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 	hasNeverRun := func(u *unit) bool {
 		return u.short == service && !j.ever["ran="+service] && u.system.hasLease() && u.has(faultBroken)
 	}
+	delaysShutdown := func(w *world) bool { // a node waits for the units of all its groups
+		operation, _ := m.shutdown()
 
-	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
+		return operation.Kind == levels.OperationShutdown && w.hasUnit(func(u *unit) bool { return u.isOfMaster && u.takesItsTime() })
+	}
+
+	return j.except("slow-unit", j.world.hasUnit(isSlow) || slices.ContainsFunc(j.world.worlds, delaysShutdown)) ||
+		j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
 		j.except("stuck-change", j.awaitsStuckStop(service)) || j.except("new-service", j.world.hasUnit(hasNeverRun)) ||
 		j.except("operators-word", j.hasFailedWithStop()) ||
 		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service) || j.keepsCloneByHand())

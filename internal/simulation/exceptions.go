@@ -35,7 +35,7 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 	delaysShutdown := func(w *world) bool { // a node waits for the units of all its groups
 		operation, _ := m.shutdown()
 
-		return operation.Kind == levels.OperationShutdown && w.hasUnit(func(u *unit) bool { return u.isOfMaster && u.takesItsTime() })
+		return operation.Kind == levels.OperationShutdown && w.hasUnit((*unit).takesItsTime)
 	}
 
 	return j.except("slow-unit", j.world.hasUnit(isSlow) || slices.ContainsFunc(j.world.worlds, delaysShutdown)) ||

@@ -158,11 +158,35 @@ func newDiskCluster(t *testing.T) *diskCluster {
 	return c
 }
 
-// hasMount uses only built-in commands, which are cheap under emulation.
+// printMount uses only built-in commands, which are cheap under emulation.
+const printMount = "while read -r _ at _; do test $at != /srv/data || echo mounted; done </proc/mounts"
+
 func (c *diskCluster) hasMount(node *lab.Node) bool {
-	text, err := c.vms[node].Exec("while read -r _ at _; do test $at != /srv/data || echo mounted; done </proc/mounts")
+	text, err := c.vms[node].Exec(printMount)
 
 	return err == nil && strings.Contains(text, "mounted")
+}
+
+// watchMount sends, when the node has mounted, the last time at which it surely had not. It asks no other node, because a command on a
+// machine that is being reset returns only after its boot.
+func (c *diskCluster) watchMount(node *lab.Node) <-chan time.Time {
+	result := make(chan time.Time, 1)
+	go func() {
+		var last time.Time
+		defer func() { result <- last }()
+		for tick := time.Tick(time.Second); c.t.Context().Err() == nil; <-tick {
+			begin := time.Now()
+			text, err := c.vms[node].Exec(printMount)
+			switch {
+			case strings.Contains(text, "mounted") && err == nil:
+				return
+			case err == nil:
+				last = begin
+			}
+		}
+	}()
+
+	return result
 }
 
 // await checks a condition once a second, to leave the CPU to the guests.
@@ -207,6 +231,7 @@ func (c *diskCluster) takeOver(master, next *lab.Node, round int, usesWatchdog b
 	c.synced = append(c.synced, 0)
 	vm.Run(t, fmt.Sprintf("setsid sh /usr/local/lib/writer %d >/dev/null 2>&1 &", round))
 	c.await("the first files", func() bool { return c.countSynced(vm, round) > 2 })
+	lastWithout := c.watchMount(next)
 	c.Isolate(t, master)
 	isUnmounted := func() bool {
 		hasNext := c.hasMount(next)
@@ -229,9 +254,6 @@ func (c *diskCluster) takeOver(master, next *lab.Node, round int, usesWatchdog b
 	switch {
 	case usesWatchdog:
 		c.await("the reset", func() bool { isUnmounted(); return len(vm.WatchdogResets()) > 0 })
-		if c.hasMount(next) {
-			t.Errorf("round %d: %s has mounted before the reset", round, next.Name)
-		}
 		vm.Kill() // saves its boot
 	case round%2 == 0:
 		c.await("the unmount", isUnmounted)
@@ -241,6 +263,13 @@ func (c *diskCluster) takeOver(master, next *lab.Node, round int, usesWatchdog b
 		c.await("the unmount", isUnmounted)
 	}
 	c.await("the mount on "+next.Name, func() bool { return c.hasMount(next) })
+	if at := <-lastWithout; usesWatchdog {
+		margin := at.Sub(vm.WatchdogResets()[0])
+		if margin < 0 {
+			t.Errorf("round %d: %s may have mounted before the reset", round, next.Name)
+		}
+		t.Logf("round %d: %s was without the mount until %v after the reset", round, next.Name, margin.Round(time.Second))
+	}
 	t.Logf("round %d: %s has taken over from %s, which had synced %d files (%v)", round, next.Name, master.Name, c.synced[round-1],
 		time.Since(begin).Round(time.Second))
 }

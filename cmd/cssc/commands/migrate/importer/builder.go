@@ -237,6 +237,16 @@ func (b *Builder) check(text string) error {
 	return err
 }
 
+// UnitOf returns the unit of an address in the text, or "".
+func (b *Builder) UnitOf(ip netip.Prefix) string {
+	c, _ := config.Check(cmp.Or(b.base.Dir, NoDir), config.JoinLocal(b.text, b.local))
+	if found, ok := lists.Find(c.Merged().Addresses, func(a config.Address) bool { return a.IP.Addr() == ip.Addr() }); ok {
+		return found.Unit()
+	}
+
+	return ""
+}
+
 // Secret adds a secrets file.
 func (b *Builder) Secret(path string, values map[string]string) {
 	fields := lists.Map(slices.Sorted(maps.Keys(values)), func(key string) Field { return F(key, values[key]) })

@@ -82,12 +82,14 @@ type nodeHook struct {
 	at       importer.Place
 	subject  string
 	machines []*machine
+	router   *router
 }
 
 // writeHooks writes a hook for all nodes if all files have it, and otherwise one for each node that does.
 func (t *translation) writeHooks() {
 	var all []*nodeHook
-	for _, h := range t.hooks() {
+	hooks := t.hooks()
+	for _, h := range hooks {
 		at := slices.IndexFunc(all, func(other *nodeHook) bool {
 			return !slices.Contains(other.machines, h.machines[0]) && other.subject == h.subject && reflect.DeepEqual(other.hook, h.hook)
 		})
@@ -110,6 +112,9 @@ func (t *translation) writeHooks() {
 				t.writeHook(h, m.name)
 			}
 		}
+	}
+	for _, h := range hooks {
+		t.watchStartedUnits(h.router, script{Place: h.at, command: h.commands[0]})
 	}
 }
 
@@ -153,7 +158,7 @@ func (t *translation) hooksOf(r *router, m *machine, u *unit, kind string, prior
 		if !isSet || !t.isPortable(s) {
 			continue
 		}
-		h := &nodeHook{hook{address: address, user: m.userOf(s)}, s.Place, keyword + " of " + u.name, []*machine{m}}
+		h := &nodeHook{hook{address: address, user: m.userOf(s)}, s.Place, keyword + " of " + u.name, []*machine{m}, r}
 		for n, state := range states() {
 			switch keyword {
 			case "notify":

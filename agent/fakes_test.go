@@ -157,6 +157,8 @@ func (*fakeUnits) SetCompat(levels.Compat) {}
 
 func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsupported }
 
+func (*fakeUnits) ShareServers(map[string]uint16) map[string]uint16 { return nil }
+
 func (f *fakeUnits) Unanswered() []serviceunit.Unanswered {
 	f.mu.Lock()
 	defer f.mu.Unlock()

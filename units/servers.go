@@ -28,6 +28,8 @@ type serverWatch struct {
 	// crashed and unanswered are from the last call of Ended.
 	crashed    []string
 	unanswered []serviceunit.Unanswered
+	// known has the port of each service without a main process that has been a server on any node.
+	known map[string]uint16
 }
 
 type server struct {
@@ -37,6 +39,8 @@ type server struct {
 	// hasMain means that systemd watches a main process, which answers for the others.
 	hasMain   bool
 	processes listening.Processes
+	// isStarting means that a known server has not listened for long since its start, so that each look may change the result of Ended.
+	isStarting bool
 	// addresses are those of the last look at which it had any.
 	addresses []netip.AddrPort
 	queues    map[uint16]listening.Queue
@@ -67,21 +71,32 @@ func (d *Driver) findGroups(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		found, err := s.unitProperties(ctx, unit, "Service.ControlGroup", "Service.MainPID")
+		group, hasMain, err := s.controlGroup(ctx, unit)
 		if err != nil {
 			continue // the next call of Ended tries again
 		}
-		var group process.Group
-		if path := value[string](found, "ControlGroup"); path != "" {
-			group = process.FindGroup("/sys/fs/cgroup" + path)
-		}
 		w.mu.Lock()
-		if w.all[unit] == nil {
-			w.all[unit] = &server{}
-		}
-		w.all[unit].group, w.all[unit].hasMain = group, value[uint32](found, "MainPID") != 0
+		w.server(unit).group, w.server(unit).hasMain = group, hasMain
 		w.mu.Unlock()
 	}
+}
+
+func (s *session) controlGroup(ctx context.Context, unit string) (group process.Group, hasMain bool, _ error) {
+	found, err := s.unitProperties(ctx, unit, "Service.ControlGroup", "Service.MainPID")
+	if path := value[string](found, "ControlGroup"); path != "" {
+		group = process.FindGroup("/sys/fs/cgroup" + path)
+	}
+
+	return group, value[uint32](found, "MainPID") != 0, err
+}
+
+// server needs the lock.
+func (w *serverWatch) server(unit string) *server {
+	if w.all[unit] == nil {
+		w.all[unit] = &server{}
+	}
+
+	return w.all[unit]
 }
 
 // look reports whether Ended may have another result. It reads the processes first, so that they include the owner of each socket.
@@ -95,9 +110,9 @@ func (w *serverWatch) look(now time.Duration) (hasChanged bool) {
 	all, err := sockets.Listening()
 	for i := 0; i < len(known) && err == nil; i++ {
 		s := known[i]
-		end, stalled := s.End(0, 0), s.stalled
+		end, stalled, hasServed := s.End(0, 0), s.stalled, s.HasServed(0)
 		s.look(now, all)
-		hasChanged = hasChanged || end != s.End(0, 0) || stalled != s.stalled
+		hasChanged = hasChanged || end != s.End(0, 0) || stalled != s.stalled || !s.hasMain && (s.isStarting || hasServed != s.HasServed(0))
 	}
 
 	return hasChanged
@@ -166,9 +181,13 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	suspects := lists.Filter(units, func(unit string) bool {
 		found := w.all[unit]
 
-		return found != nil && (found.End(0, 0) != listening.None || found.stalled != 0 || found.HasServed(0) && isScript(unit))
+		return w.known[unit] != 0 ||
+			found != nil && (found.End(0, 0) != listening.None || found.stalled != 0 || found.HasServed(0) && isScript(unit))
 	})
+	known := w.known
 	w.mu.Unlock()
+	// The states come second, so that they show a start or a stop that has come in between.
+	empty := s.withoutProcesses(ctx, lists.Filter(suspects, func(unit string) bool { return known[unit] != 0 }))
 	states, err := s.readAll(ctx, suspects)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
@@ -176,26 +195,81 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.crashed, w.unanswered = nil, nil
+	for _, found := range w.all {
+		found.isStarting = false
+	}
 	for _, unit := range suspects {
 		member, _ := lists.Find(members, func(member string) bool { return member == unit || slices.Contains(subunits[member], unit) })
-		st, found := states[unit], w.all[unit]
-		i := slices.IndexFunc(ended, func(m levels.Member) bool { return m.Unit == member })
-		switch end := found.End(st.activeEnter.since(0), st.changedAt.since(0)); {
-		case i >= 0 && member == unit && found.HasServed(st.activeEnter.since(0)):
-			ended[i].ScriptTime = 0
-		case i >= 0, st.activeState != "active", st.job != 0:
-		case end == listening.Crashed:
-			reason := fmt.Sprintf("the process that listened on port %d has ended, but %s stays active", found.addresses[0].Port(), unit)
-			ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
-			w.crashed = append(w.crashed, member)
-		case end == listening.Unsure:
-			w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: found.addresses[0].Port(), IsClosed: true})
-		case found.stalled != 0:
-			w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: found.stalled})
-		}
+		ended = w.judge(ended, member, unit, states[unit], empty[unit] > states[unit].changedAt)
 	}
 
 	return ended, nil
+}
+
+// judge needs the lock. The unit is the member or one of its subunits.
+func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *state, isEmpty bool) []levels.Member {
+	found, port := w.server(unit), w.known[unit]
+	age, isUnproven := monotonicNow().since(st.activeEnter), port != 0 && !found.HasServed(st.activeEnter.since(0))
+	found.isStarting = isUnproven && age < maxScriptTime // later, it has probably been set up to need no port
+	i := slices.IndexFunc(ended, func(m levels.Member) bool { return m.Unit == member })
+	switch end := found.End(st.activeEnter.since(0), st.changedAt.since(0)); {
+	case i >= 0 && member == unit && found.HasServed(st.activeEnter.since(0)):
+		ended[i].ScriptTime = 0
+	case i >= 0, st.activeState != "active", st.job != 0:
+	case end == listening.Crashed:
+		reason := fmt.Sprintf("the process that listened on port %d has ended, but %s stays active", found.addresses[0].Port(), unit)
+		ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
+		w.crashed = append(w.crashed, member)
+	case isUnproven && isEmpty && isClosed(port):
+		reason := fmt.Sprintf("%s is active, but has no process, and nothing listens on its port %d", unit, port)
+		ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
+		w.crashed = append(w.crashed, member)
+	case found.isStarting && found.IsLate(st.activeEnter.since(0), age) && isClosed(port):
+		w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: port, IsStarting: true})
+	case end == listening.Unsure:
+		w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: found.addresses[0].Port(), IsClosed: true})
+	case found.stalled != 0:
+		w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: found.stalled})
+	}
+
+	return ended
+}
+
+// withoutProcesses returns those of the units that have none, each with a time before that look.
+func (s *session) withoutProcesses(ctx context.Context, units []string) map[string]monotonic {
+	empty := map[string]monotonic{}
+	for _, unit := range units {
+		at := monotonicNow()
+		group, hasMain, err := s.controlGroup(ctx, unit)
+		if pids, readErr := group.Processes(); err == nil && readErr == nil && !hasMain && len(pids) == 0 {
+			empty[unit] = at
+		}
+	}
+
+	return empty
+}
+
+// isClosed is false if a daemon listens outside its unit, as in a container.
+func isClosed(port uint16) bool {
+	all, err := sockets.Listening()
+
+	return err == nil && !slices.ContainsFunc(all, func(socket sockets.Socket) bool { return socket.Address.Port() == port })
+}
+
+// ShareServers takes the ports of the services that have been servers on any node, for Ended, and returns those of this node. It covers
+// only services without a main process, because systemd cannot tell their failed start from a script that has done its work.
+func (d *Driver) ShareServers(known map[string]uint16) map[string]uint16 {
+	d.servers.mu.Lock()
+	defer d.servers.mu.Unlock()
+	d.servers.known = known
+	own := map[string]uint16{}
+	for unit, s := range d.servers.all {
+		if !s.hasMain && len(s.processes.All) > 0 && s.HasServed(0) {
+			own[unit] = slices.Min(lists.Map(s.addresses, netip.AddrPort.Port))
+		}
+	}
+
+	return own
 }
 
 // Unanswered returns the units of the last call of Ended that leave their clients without an answer, although they may not have failed.

@@ -250,11 +250,15 @@ main process, it has also failed when a process whose parent is systemd has ende
 agent then restarts the unit, or fails over. If any other process of such a unit has ended with the last port, the status only reports
 _unit-unanswered_. While processes are left, a port that closes within 10 s of a reload counts for nothing.
 
+The cluster remembers a port of each _[[service]]_ that has been a server without a main process. After any later start, on any node, that
+unit has failed if it has no process and nothing listens on the port. While it has processes but no port, the status reports
+_unit-unanswered_, from 3 s to 90 s after the start. Removing the service ends that memory.
+
 The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s. It may only be busy, so
 that moves and restarts nothing. It does not apply to a unit with an HTTP or command check.
 
 The agent does not see the port of a socket unit, of another network namespace, or of a process outside the unit, such as a container of
-Docker. It needs Linux 5.8 and the unified control group hierarchy, and forgets what has listened when it restarts.
+Docker. It needs Linux 5.8 and the unified control group hierarchy.
 
 # SUBUNITS
 

@@ -39,6 +39,8 @@ type Query struct {
 	Ended    []levels.Member
 	// Unanswered are those that are active, but leave their clients without an answer.
 	Unanswered []serviceunit.Unanswered
+	// KnownServers is the argument of ShareServers, and OwnServers its result.
+	KnownServers, OwnServers map[string]uint16
 	// Clients are units with callbacks whose state the levels need, also during a run.
 	Clients levels.ClientUnitsObserved
 	// Suspects are units that should not be active, and Active is the result of agent.Units.Active for them.
@@ -95,6 +97,7 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 		q.Active, _ = units.Active(ctx, q.Suspects) // the next resync tries again
 	}
 	if q.Err == nil && len(q.Observed)+len(q.Clients.Units) > 0 { // in one call, because it sets the units to watch
+		q.OwnServers = units.ShareServers(q.KnownServers)
 		q.Ended, q.Err = units.Ended(ctx, Union(q.Observed, q.Clients.Units))
 		q.Unanswered = units.Unanswered()
 		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })

@@ -228,6 +228,7 @@ const (
 	KeepsFailing        = "[member-failed] on %s, %s fails again after each restart or failover; to find the cause, run there: {journalctl -b -u %[3]s}"
 	AcceptsNobody       = "[unit-unanswered] on %s, %s accepts none of the connections that wait at port %d; to see what it does, run there: {systemctl status %[4]s}; for a failover after a hang, give it an HTTP or command check"
 	ListensNoMore       = "[unit-unanswered] on %s, a process of %s has ended, and nothing listens on port %d any more; to see what is left, run there: {systemctl status %[4]s}; if that is a fault, restart the unit and give it a check"
+	ListensNotYet       = "[unit-unanswered] on %s, %s has started, but does not listen on port %d yet; to see what it does, run there: {systemctl status %[4]s}"
 	WaitsForStart       = "[unit-slow] %s waits for %s to start, which may take as long as its unit allows; to see what it does, run there: {systemctl status %[3]s}; to end the wait, and leave it stopped: {systemctl stop %[3]s}"
 	WaitsForStop        = "[unit-slow] %s waits for %s to stop, which may take as long as its unit allows; to see what it does, run there: {systemctl status %[3]s}; to end the wait, and lose what it has not saved: {systemctl kill --signal=KILL %[3]s}"
 	WaitsForResource    = "[unit-slow] %s waits for %s to %s, for which the resource has its %[3]s_timeout; to see what its agent does, run there: {journalctl -b -u %[4]s}; to end the wait, remove what keeps it busy"

@@ -1,6 +1,9 @@
 package agreed
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // maxPassedChecks is more than a configuration can have, so that nodes with different files do not undo each other's writes.
 const maxPassedChecks = 256
@@ -24,6 +27,19 @@ func (s *State) ChangeNewServices(added, removed []string) error {
 		return ErrUnchanged
 	}
 	s.NewServices = next
+
+	return nil
+}
+
+// ChangeServers adds the servers that are not known yet, and removes others. A known one keeps its port, which may differ between nodes.
+func (s *State) ChangeServers(added map[string]uint16, removed []string) error {
+	next := map[string]uint16{}
+	maps.Copy(next, added)
+	maps.Copy(next, s.Servers)
+	if maps.DeleteFunc(next, func(unit string, _ uint16) bool { return slices.Contains(removed, unit) }); maps.Equal(next, s.Servers) {
+		return ErrUnchanged
+	}
+	s.Servers = next
 
 	return nil
 }

@@ -55,6 +55,11 @@ func (s *Server) HasServed(after time.Duration) bool {
 	return s.seenAt-max(s.since, after) >= steadyTime
 }
 
+// IsLate reports whether a unit has not listened in the seconds since its start.
+func (s *Server) IsLate(startedAt, age time.Duration) bool {
+	return s.seenAt < startedAt && age >= closedLooks*Interval
+}
+
 // End judges an active unit, given the times of its start and of its last change, such as a reload, which may remove a port.
 func (s *Server) End(startedAt, changedAt time.Duration) End {
 	switch {

@@ -222,6 +222,8 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 		problem := problems.Of(advice.AcceptsNobody, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		if u.IsClosed {
 			problem = problems.Of(advice.ListensNoMore, node, u.Unit, u.Port, shell.Quote(u.Unit))
+		} else if u.IsStarting {
+			problem = problems.Of(advice.ListensNotYet, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		}
 		found.Put("port on "+string(node), problem.WithNode(node).WithUnit(u.Unit))
 	}

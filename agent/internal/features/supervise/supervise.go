@@ -55,6 +55,8 @@ func Add(h *host.Host, dial checker.Dialer) {
 	h.Add(host.Hooks{Deadline: f.checks.silenceDeadline, Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
 	h.Add(host.Hooks{Deadline: f.added.deadline, Follow: f.added.follow})
+	servers := &serverPart{feature: f, writer: h.Register.NewKeeper("servers", register.RetryInterval)}
+	h.Add(host.Hooks{Resync: servers.joinResync, Deadline: servers.deadline, Follow: servers.follow})
 	h.Add(host.Hooks{Resync: (&isolatePart{feature: f}).joinResync})
 	unstartable := &unstartablePart{feature: f}
 	h.Add(host.Hooks{Resync: unstartable.joinResync, Hold: unstartable.hold, Describe: unstartable.describe})

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,7 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/replicated"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -32,24 +30,19 @@ type keptDirectory struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-// loadKept returns the listed directories that still exist.
-func loadKept() (list []keptDirectory, err error) {
-	text, err := os.ReadFile(keptListPath)
-	if err == nil {
-		err = json.Unmarshal(text, &list)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read %s: %w", keptListPath, err)
+// loadKept returns the listed directories that still exist. Those of a damaged list are found like those of an earlier version.
+func loadKept() (list []keptDirectory) {
+	if text, err := os.ReadFile(keptListPath); err != nil || json.Unmarshal(text, &list) != nil {
+		return nil
 	}
 
-	return lists.Filter(list, func(kept keptDirectory) bool { return mayExist(kept.Path) }), nil
+	return lists.Filter(list, func(kept keptDirectory) bool { return mayExist(kept.Path) })
 }
 
 // noteKept adds a directory to the list. Its content is still at the given paths.
 func noteKept(directory, reason string, content ...string) error {
-	list, _ := loadKept() // the directories of a damaged list are found like those of an earlier version
 	bytes, _ := survey(content...)
-	text, err := json.Marshal(append(list, keptDirectory{directory, reason, bytes}))
+	text, err := json.Marshal(append(loadKept(), keptDirectory{directory, reason, bytes}))
 	if err != nil {
 		return err
 	}
@@ -81,10 +74,10 @@ func survey(paths ...string) (bytes int64, hasTables bool) {
 type keeper struct {
 	*installation
 
-	found atomic.Pointer[[]replicated.SetAside]
+	found atomic.Pointer[[]levels.SetAside]
 }
 
-func (k *keeper) list() []replicated.SetAside {
+func (k *keeper) list() []levels.SetAside {
 	if found := k.found.Load(); found != nil {
 		return *found
 	}
@@ -94,11 +87,10 @@ func (k *keeper) list() []replicated.SetAside {
 
 func (k *keeper) run(ctx context.Context) {
 	for old := k.findUnlisted(); ; {
-		listed, _ := loadKept() // see noteKept
-		found := lists.Map(listed, func(kept keptDirectory) replicated.SetAside {
-			return replicated.SetAside{Path: kept.Path, Reason: kept.Reason, Bytes: kept.Bytes}
+		found := lists.Map(loadKept(), func(kept keptDirectory) levels.SetAside {
+			return levels.SetAside{Path: kept.Path, Reason: kept.Reason, Bytes: kept.Bytes}
 		})
-		old = lists.Filter(old, func(data replicated.SetAside) bool { return mayExist(data.Path) })
+		old = lists.Filter(old, func(data levels.SetAside) bool { return mayExist(data.Path) })
 		if k.found.Store(new(slices.Concat(found, old))); !async.Sleep(ctx, spoolInterval) {
 			return
 		}
@@ -106,13 +98,13 @@ func (k *keeper) run(ctx context.Context) {
 }
 
 // findUnlisted returns the data directories that an earlier version has kept, other than empty databases.
-func (k *keeper) findUnlisted() []replicated.SetAside {
+func (k *keeper) findUnlisted() []levels.SetAside {
 	parent := filepath.Dir(k.DataDirectory)
 	entries, _ := listData(parent) // the server reports that fault
-	listed, _ := loadKept()
+	listed := loadKept()
 
-	return lists.FilterMap(entries, func(entry fs.DirEntry) (data replicated.SetAside, hasTables bool) {
-		data = replicated.SetAside{Path: filepath.Join(parent, entry.Name()), Reason: "an earlier version of cssc has kept them", IsOld: true}
+	return lists.FilterMap(entries, func(entry fs.DirEntry) (data levels.SetAside, hasTables bool) {
+		data = levels.SetAside{Path: filepath.Join(parent, entry.Name()), Reason: "an earlier version of cssc has kept them", IsOld: true}
 		isListed := slices.ContainsFunc(listed, func(kept keptDirectory) bool { return kept.Path == data.Path })
 		if strings.HasPrefix(data.Path, k.DataDirectory+keptMark) && !isListed {
 			data.Bytes, hasTables = survey(data.Path)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -21,24 +20,14 @@ type Report struct {
 	Replicas []levels.ReplicaReport
 	Standby  levels.StandbyReport
 	// SetAside is only shown. The status has the first levels.MaxSetAside entries, the old ones last.
-	SetAside []SetAside
-}
-
-// SetAside is a directory with data that the adapter has set aside.
-type SetAside struct {
-	// Path is absolute. Reason is a clause that can follow "because", or empty.
-	Path, Reason string
-	// Bytes is -1 if the size is unknown.
-	Bytes int64
-	// IsOld means that the data are from before the upgrade, so they do not fail the check of the status.
-	IsOld bool
+	SetAside []levels.SetAside
 }
 
 // Publish passes on the newest report until ctx ends: at once, after each signal on changed, and otherwise once a second.
 func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-chan struct{}) {
 	var (
 		sent            []levels.ReplicaReport
-		aside           []SetAside
+		aside           []levels.SetAside
 		sentAt, asideAt time.Time
 	)
 	for reported := ""; ctx.Err() == nil; {
@@ -77,10 +66,8 @@ func (a *Agent) WithdrawReport(ctx context.Context, limit time.Duration) {
 }
 
 // reportSetAside reports whether the agent has the list, or is too old for it.
-func (a *Agent) reportSetAside(ctx context.Context, list []SetAside) bool {
-	err := a.client.ReportSetAside(ctx, a.service.Component, lists.Map(list, func(s SetAside) levels.SetAside {
-		return levels.SetAside{Path: s.Path, Reason: s.Reason, Bytes: s.Bytes, IsOld: s.IsOld}
-	})...)
+func (a *Agent) reportSetAside(ctx context.Context, list []levels.SetAside) bool {
+	err := a.client.ReportSetAside(ctx, a.service.Component, list...)
 
 	return err == nil || errors.Is(err, dbusapi.ErrUnknownCall)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -75,7 +76,7 @@ func (c *Client) WaitOperation(ctx context.Context, id levels.OperationID) (leve
 	for {
 		status, err := c.Status(ctx)
 		if err == nil {
-			view := find(status.Operations, func(o *levels.OperationView) bool { return o.ID == id })
+			view := lists.FindPointer(status.Operations, func(o *levels.OperationView) bool { return o.ID == id })
 			if view == nil {
 				return levels.OperationView{}, fmt.Errorf("wait for operation %d: the agent no longer knows it", id)
 			}

@@ -91,7 +91,7 @@ func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 	for name := range strings.SplitSeq(fenced, ",") {
 		isNamed := func(n *levels.NodeView) bool { return string(n.Node) == strings.TrimSpace(name) }
 		isHolder := now.Holder != nil && name != "" && string(now.Holder.Node) == strings.TrimSpace(name) // which may have been removed
-		isKnown := find(now.Nodes, isNamed) != nil || isHolder || name != "" && name == string(now.TakenOverBy)
+		isKnown := lists.FindPointer(now.Nodes, isNamed) != nil || isHolder || name != "" && name == string(now.TakenOverBy)
 		if !isKnown && !request.IsLastResort && (fenced != "" || !request.AcceptsDataLoss) {
 			return preparedCall{}, fmt.Errorf("failover: %w: %s", levels.ErrNoSuchNode, quote(name))
 		}

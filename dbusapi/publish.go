@@ -6,6 +6,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -91,7 +92,7 @@ func propertySignals(before, after *Status) []*dbus.Message {
 	}
 	for index := range after.Operations {
 		now := &after.Operations[index]
-		if old := find(before.Operations, func(o *levels.OperationView) bool { return o.ID == now.ID }); old != nil && *old != *now {
+		if old := lists.FindPointer(before.Operations, func(o *levels.OperationView) bool { return o.ID == now.ID }); old != nil && *old != *now {
 			add(OperationPath(now.ID), OperationInterface, changedProperties(operationProperties(), old, now))
 		}
 	}
@@ -139,7 +140,7 @@ func nodeAt(status *Status, index int, node levels.NodeID) *levels.NodeView {
 		return &status.Nodes[index]
 	}
 
-	return find(status.Nodes, func(n *levels.NodeView) bool { return n.Node == node })
+	return lists.FindPointer(status.Nodes, func(n *levels.NodeView) bool { return n.Node == node })
 }
 
 // aliveNode is nodeAt restricted to nodes that are alive.
@@ -219,14 +220,4 @@ func operationSignal(member string, o *levels.OperationView) *dbus.Message {
 	info["error"] = dbus.MakeVariant(printable(o.Error))
 
 	return managerSignal(member, uint64(o.ID), OperationPath(o.ID), string(o.Node), o.Result.String(), info)
-}
-
-func find[T any](list []T, match func(*T) bool) *T {
-	for index := range list {
-		if match(&list[index]) {
-			return &list[index]
-		}
-	}
-
-	return nil
 }

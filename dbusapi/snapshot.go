@@ -34,14 +34,15 @@ func newSnapshot(status *Status) *snapshot {
 func (s *snapshot) dynamicObject(path dbus.ObjectPath) (object, bool) {
 	if id, valid := parseNumberedPath(path, operationPrefix); valid {
 		return leafObject(OperationInterface, operationProperties(),
-			find(s.Operations, func(o *levels.OperationView) bool { return uint64(o.ID) == id }))
+			lists.FindPointer(s.Operations, func(o *levels.OperationView) bool { return uint64(o.ID) == id }))
 	}
 	if id, valid := parseNumberedPath(path, registrationPrefix); valid {
 		return leafObject(RegistrationInterface, registrationProperties(),
-			find(s.Registrations, func(r *levels.Registration) bool { return uint64(r.ID) == id }))
+			lists.FindPointer(s.Registrations, func(r *levels.Registration) bool { return uint64(r.ID) == id }))
 	}
 
-	return leafObject(NodeInterface, nodeProperties(), find(s.Nodes, func(n *levels.NodeView) bool { return NodePath(n.Node) == path }))
+	return leafObject(NodeInterface, nodeProperties(),
+		lists.FindPointer(s.Nodes, func(n *levels.NodeView) bool { return NodePath(n.Node) == path }))
 }
 
 // leafObject returns an object without children, and whether it exists.

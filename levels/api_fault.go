@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
@@ -72,12 +73,7 @@ func (f Fault) String() string {
 
 // DescribeFaults joins the descriptions of the faults. It returns "" for a fit node.
 func DescribeFaults(faults []Fault) string {
-	texts := make([]string, len(faults))
-	for i, fault := range faults {
-		texts[i] = fault.String()
-	}
-
-	return strings.Join(slices.Compact(texts), "; ")
+	return strings.Join(slices.Compact(lists.Map(faults, Fault.String)), "; ")
 }
 
 // PackedFaults is a list of faults in the form that gossip carries. It holds their number, then their kinds and names,

@@ -3,6 +3,8 @@ package levels
 import (
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Limits of the in-sync sets and of the reports about them.
@@ -125,23 +127,12 @@ type ReplicaView struct {
 
 // Members returns the nodes that are in sync.
 func (v *ReplicationView) Members() []NodeID {
-	var members []NodeID
-	for _, replica := range v.Replicas {
-		if replica.InSync {
-			members = append(members, replica.Node)
-		}
-	}
-
-	return members
+	return lists.FilterMap(v.Replicas, func(r ReplicaView) (NodeID, bool) { return r.Node, r.InSync })
 }
 
 // ReplicationOf returns the replication of a component, or nil if it has neither a set nor reports.
 func (s *Status) ReplicationOf(component string) *ReplicationView {
-	if i := slices.IndexFunc(s.Replication, func(v ReplicationView) bool { return v.Component == component }); i >= 0 {
-		return &s.Replication[i]
-	}
-
-	return nil
+	return lists.FindPointer(s.Replication, func(v *ReplicationView) bool { return v.Component == component })
 }
 
 // OwnCopies returns the components whose copy on this node has that freshness.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
@@ -98,13 +99,7 @@ func (m *Machine) isOfMember(r *Registration) bool {
 
 // activeTarget returns the lowest target for which the unit runs now.
 func (m *Machine) activeTarget(unit string) (Target, bool) {
-	for _, target := range m.lastingTargets(unit) {
-		if m.isWanted(target, unit) {
-			return target, true
-		}
-	}
-
-	return Target{}, false
+	return lists.Find(m.lastingTargets(unit), func(target Target) bool { return m.isWanted(target, unit) })
 }
 
 // isSwitchedOff reports whether a service of the cluster is not meant to run in the present state of the node.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
@@ -55,13 +56,7 @@ func overdueReason(a *absentCallback) string {
 }
 
 func (m *Machine) absent(key registrationKey) *absentCallback {
-	for i := range m.state.Callbacks.Absent {
-		if a := &m.state.Callbacks.Absent[i]; a.key() == key {
-			return a
-		}
-	}
-
-	return nil
+	return lists.FindPointer(m.state.Callbacks.Absent, func(a *absentCallback) bool { return a.key() == key })
 }
 
 func (m *Machine) hasAbsent(position Position) bool {
@@ -144,9 +139,8 @@ func (m *Machine) ClientUnits() []string {
 	if m.mayStartReturning() {
 		units = append(units, state.Returning...)
 	}
-	slices.Sort(units)
 
-	return slices.Compact(units)
+	return lists.Union(units)
 }
 
 func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {

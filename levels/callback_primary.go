@@ -1,18 +1,16 @@
 package levels
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
+)
 
 // A program with a demote callback may be primary from the moment at which its node is master, until all such callbacks have succeeded.
 // For that time its unit counts as one of the master, so it is ended if the lease ends or the demote goes on without it.
 
 func (m *Machine) undemotedIndex(key registrationKey) int {
-	for i := range m.state.Callbacks.Undemoted {
-		if m.state.Callbacks.Undemoted[i].key() == key {
-			return i
-		}
-	}
-
-	return -1
+	return slices.IndexFunc(m.state.Callbacks.Undemoted, func(r Registration) bool { return r.key() == key })
 }
 
 func (m *Machine) noteDemoted(key registrationKey) {
@@ -98,9 +96,8 @@ func (m *Machine) primariesOf(matches func(Level) bool) (units []string) {
 			decided = r.Unit
 		}
 	}
-	slices.Sort(units)
 
-	return slices.Compact(units)
+	return lists.Union(units)
 }
 
 // strayPrimaries returns a callback of each component that may be primary although the mastership has ended.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Check returns an error for each broken invariant, by name. I4, I5 and I7 refer to docs/internals/invariants.md.
@@ -88,7 +90,8 @@ func (m *Machine) checkLists(test func(string, bool)) {
 			(slices.Contains(Sequences(), registration.Position.Sequence) || registration.Position.Sequence.isNotification())
 	}
 	test("registration-complete", whole)
-	test("follower-registered", slices.EqualFunc(m.state.Followers, m.followingRegistrations(),
+	following := lists.Filter(m.state.Registrations, func(r Registration) bool { return r.hasFollower() })
+	test("follower-registered", slices.EqualFunc(m.state.Followers, following,
 		func(f follower, r Registration) bool { return f.ID == r.ID && f.Position == r.Position }))
 	test("subscriber-order", ascending(m.state.CancelSubscribers, func(c ClientID) ClientID { return c }))
 	lasting, up := true, true

@@ -415,14 +415,11 @@ func compareTargets(a, b Target) int {
 
 // levelOrder returns the position of a target within its group.
 func levelOrder(t Target) int {
-	switch {
-	case t.Plain:
+	if t.Plain {
 		return -1
-	case t.Level == Last:
-		return int(MaxLevel) + 1
-	default:
-		return int(t.Level)
 	}
+
+	return t.Level.rank()
 }
 
 func compareKeys(a, b memberKey) int {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // View returns a copy of the visible state.
@@ -68,14 +70,9 @@ func (m *Machine) Role() Role { return m.state.Role }
 // Clients returns the connections that have registrations, open invocations or a subscription to
 // cancellations, sorted.
 func (m *Machine) Clients() []ClientID {
-	clients := slices.Clone(m.state.CancelSubscribers)
-	clients = slices.AppendSeq(clients, maps.Keys(m.perClient))
-	for _, open := range m.openInvocations() {
-		clients = append(clients, open.Registration.Client)
-	}
-	slices.Sort(clients)
+	invoked := lists.Map(m.openInvocations(), func(open InvocationView) ClientID { return open.Registration.Client })
 
-	return slices.Compact(clients)
+	return lists.Union(m.state.CancelSubscribers, slices.Collect(maps.Keys(m.perClient)), invoked)
 }
 
 // StartedTargets returns the lasting targets that were started and not stopped, lost ones included,

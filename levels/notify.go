@@ -45,17 +45,6 @@ func (m *Machine) dropFollowers() {
 	})
 }
 
-// followingRegistrations returns the registrations that must have a follower.
-func (m *Machine) followingRegistrations() (found []Registration) {
-	for _, registration := range m.state.Registrations {
-		if registration.hasFollower() {
-			found = append(found, registration)
-		}
-	}
-
-	return found
-}
-
 func cloneFollowers(followers []follower) []follower {
 	followers = slices.Clone(followers)
 	for i := range followers {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // ClusterSummary describes the cluster at the time of a request for an operation. The request
@@ -244,13 +245,11 @@ func quorumReason(summary *ClusterSummary) []Problem {
 }
 
 func (c *ClusterSummary) other(node NodeID) (TakeoverCandidate, bool) {
-	if c != nil {
-		if i := slices.IndexFunc(c.Candidates, func(o TakeoverCandidate) bool { return o.Node == node }); i >= 0 {
-			return c.Candidates[i], true
-		}
+	if c == nil {
+		return TakeoverCandidate{}, false
 	}
 
-	return TakeoverCandidate{}, false
+	return lists.Find(c.Candidates, func(o TakeoverCandidate) bool { return o.Node == node })
 }
 
 // takeoverTarget returns the vice if it can take over, or else the first node that can.
@@ -264,13 +263,9 @@ func (m *Machine) takeoverTarget(ev OperationRequested) NodeID {
 	if vice, found := ev.ClusterSummary.other(m.state.Vice); found && len(vice.Obstacles) == 0 {
 		return m.state.Vice
 	}
-	for _, candidate := range ev.ClusterSummary.Candidates {
-		if len(candidate.Obstacles) == 0 {
-			return candidate.Node
-		}
-	}
+	first, _ := lists.Find(ev.ClusterSummary.Candidates, func(c TakeoverCandidate) bool { return len(c.Obstacles) == 0 })
 
-	return ""
+	return first.Node
 }
 
 // hasTakeoverTarget reports whether another node can take over the role of this node.

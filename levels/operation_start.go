@@ -1,6 +1,10 @@
 package levels
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
+)
 
 // A shutdown stops the units of components, which no target starts. After a shutdown without a reboot, start must
 // therefore start them again, as a boot would.
@@ -27,12 +31,7 @@ func (m *Machine) startStoppedUnits() {
 }
 
 func (m *Machine) stoppedUnits() []string {
-	units := make([]string, len(m.state.StoppedUnits))
-	for i, stop := range m.state.StoppedUnits {
-		units[i] = stop.Unit
-	}
-
-	return units
+	return lists.Map(m.state.StoppedUnits, func(stop UnitStop) string { return stop.Unit })
 }
 
 // unregisteredComponent returns a component of a unit that was started again, if init must wait for its registration.

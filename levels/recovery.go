@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // The recovery acts on the faults of this node until they are gone. If other nodes run the same unit or check, it believes their results.
@@ -135,13 +137,9 @@ func (m *Machine) isShared(fault *localFault) bool {
 
 // followsFrom returns a node that has given up the role for the same fault, or "" if that says nothing about another move.
 func (m *Machine) followsFrom(fault *localFault) NodeID {
-	for _, peer := range m.peers() {
-		if m.isMaster() && peer.hasFailedWith(fault) && m.heedsEarlierTry(fault) {
-			return peer.Node
-		}
-	}
+	former, _ := lists.Find(m.peers(), func(p PeerState) bool { return m.isMaster() && p.hasFailedWith(fault) && m.heedsEarlierTry(fault) })
 
-	return ""
+	return former.Node
 }
 
 // heedsEarlierTry reports whether the failure of an earlier master predicts that of the next one.

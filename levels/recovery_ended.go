@@ -3,6 +3,8 @@ package levels
 import (
 	"maps"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // The members that have ended after their start, as systemd reports them. They are the faults of units.
@@ -145,14 +147,11 @@ func (m *Machine) ObservedUnits() []string {
 			}
 		}
 	}
-	slices.Sort(units)
 
-	return slices.Compact(units)
+	return lists.Union(units)
 }
 
 // isObserved reports whether a member was started, or has ended since then.
 func (m *Machine) isObserved(target Target, unit string) bool {
-	outcome := m.outcomes[memberKey{target, unit}].Outcome
-
-	return outcome == OutcomeDone || outcome == OutcomeAlready || m.endedIndex(target, unit) >= 0
+	return succeededToStart(m.outcomes[memberKey{target, unit}].Outcome) || m.endedIndex(target, unit) >= 0
 }

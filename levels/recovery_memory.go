@@ -5,6 +5,8 @@ import (
 	"hash/fnv"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -61,17 +63,8 @@ func (f Fault) bits() uint32 {
 	return 1<<(sum%32) | 1<<(sum>>8%32) | 1<<(sum>>16%32)
 }
 
-// find returns the first entry that matches, or nil.
-func (m *Machine) find(matches func(failure) bool) *failure {
-	if i := slices.IndexFunc(m.state.Failures, matches); i >= 0 {
-		return &m.state.Failures[i]
-	}
-
-	return nil
-}
-
 func (m *Machine) recall(kind failureKind, fault Fault) *failure {
-	return m.find(func(f failure) bool { return f.Kind == kind && f.Fault.isSame(fault) })
+	return lists.FindPointer(m.state.Failures, func(f *failure) bool { return f.Kind == kind && f.Fault.isSame(fault) })
 }
 
 // remember counts a failure that happens now.

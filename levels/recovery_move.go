@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -267,7 +269,9 @@ func (m *Machine) letGoTime(peer *PeerState, fault *localFault) due {
 
 // lettingGo returns the fault for which this node lets go now, or nil.
 func (m *Machine) lettingGo() *failure {
-	return m.find(func(f failure) bool { return f.Kind == letGoFor && f.Term == m.state.Term && m.state.MustReleaseRole })
+	return lists.FindPointer(m.state.Failures, func(f *failure) bool {
+		return f.Kind == letGoFor && f.Term == m.state.Term && m.state.MustReleaseRole
+	})
 }
 
 func (m *Machine) requestMove(move *plannedMove) {
@@ -322,7 +326,7 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 
 // openRequest returns the request for a move that has no answer yet, or nil.
 func (m *Machine) openRequest() *failure {
-	return m.find(func(f failure) bool { return f.Kind == askedInVain && f.At > m.now })
+	return lists.FindPointer(m.state.Failures, func(f *failure) bool { return f.Kind == askedInVain && f.At > m.now })
 }
 
 // noteAnswer begins the delay of the next request to that node. Meanwhile other nodes are asked, or units are restarted.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -35,13 +37,9 @@ func retryDelay(attempts int) time.Duration { return doubling(attempts, time.Sec
 
 // restartOf returns the restarts of a unit, which are zero if there were none.
 func (m *Machine) restartOf(unit string) UnitRestart {
-	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
-		if restart.Unit == unit {
-			return restart
-		}
-	}
+	restart, _ := lists.Find(cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts, func(r UnitRestart) bool { return r.Unit == unit })
 
-	return UnitRestart{}
+	return restart
 }
 
 func (m *Machine) ensureRestart(unit string) *UnitRestart {
@@ -253,10 +251,7 @@ func (m *Machine) followRestarts() {
 // KeepsFailing returns a unit that fails again after each restart or move, or "". Between the failures it is no fault. It counts until
 // it has worked twice as long as the last time.
 func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
-	if m.state.Recovery == nil {
-		return "", 0
-	}
-	for _, restart := range m.state.Recovery.Restarts {
+	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
 		if end := restart.At.Add(2 * restart.Lasted); restart.Lasted > 0 && now < end {
 			return restart.Unit, end
 		}
@@ -272,11 +267,7 @@ func (m *Machine) noteLasted(fault *localFault) {
 	if m.now < restart.At.Add(repairedTime) {
 		failures += restart.Attempts
 	}
-	for _, peer := range m.peers() {
-		if peer.Standing.Failed&fault.bits() == fault.bits() {
-			failures++
-		}
-	}
+	failures += lists.Count(m.peers(), func(peer PeerState) bool { return peer.Standing.Failed&fault.bits() == fault.bits() })
 	lasted := fault.since.Sub(max(restart.At, m.state.Recovery.MasterSince))
 	hasWorked := lasted > 0 && !restart.HasFailed && !fault.check.SinceStart && fault.Kind != FaultStopped
 	if fault.unit != "" && hasWorked && failures >= vainRestarts && lasted < repairedTime {

@@ -1,8 +1,11 @@
 package levels
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Without an explicit on_failure, a failed start need not end its run. The unit then counts as crashed, the units of higher levels are
@@ -176,8 +179,7 @@ func (m *Machine) stallReason() string {
 	position := m.state.Run.position()
 	target := SequenceTarget(position)
 	hasSteps := len(m.registrationsAt[position])+len(m.required[position]) > 0 || target.Momentary() && len(m.members[target]) > 0
-	isStarting := position.Sequence == Init || position.Sequence == Promote
-	if blocker := m.blocker(target, ""); blocker != "" && (hasSteps || m.hasAbsent(position)) && isStarting {
+	if blocker := m.blocker(target, ""); blocker != "" && (hasSteps || m.hasAbsent(position)) && m.state.Run.startsServices() {
 		return blocker + " has not started"
 	}
 
@@ -228,11 +230,7 @@ func (m *Machine) handleStall() bool {
 
 // FailedStarts returns the marked units, sorted. The owner keeps them for Options.FailedStarts of the next boot.
 func (m *Machine) FailedStarts() []string {
-	if m.state.Recovery == nil {
-		return nil
-	}
-
-	return slices.Clone(m.state.Recovery.FailedStarts)
+	return slices.Clone(cmp.Or(m.state.Recovery, &RecoveryState{}).FailedStarts)
 }
 
 // failIfMissed makes a failure of a skipped start if clients miss the unit: it has run here before this restart, or it is a listed service
@@ -255,7 +253,7 @@ func (m *Machine) markFailedStart(target Target, unit string) {
 		return
 	}
 	if target.Group == RoleMaster.String() && !isAddress(unit) {
-		recovery.FailedStarts = slices.Compact(slices.Sorted(slices.Values(append(m.FailedStarts(), unit))))
+		recovery.FailedStarts = lists.Union(append(m.FailedStarts(), unit))
 	}
 }
 

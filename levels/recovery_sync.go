@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // sync starts the missing units of levels that have been reached, one target after the other. A
@@ -112,10 +114,7 @@ func (m *Machine) syncNext() {
 		if all && len(units) == len(missing) {
 			named = nil
 		}
-		limits := make([]time.Duration, len(units))
-		for i, unit := range units {
-			limits[i] = m.syncLimit(unit)
-		}
+		limits := lists.Map(units, m.syncLimit)
 		sync.Task = Task{ID: m.nextTask(), Target: target, Units: named, Since: m.now, Deadline: m.syncDeadline(limits, secondAttemptLimit)}
 		if sync.Only == "" { // else a lost target stays lost, so that a later sync starts its other units
 			m.markActive(target)

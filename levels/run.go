@@ -3,6 +3,8 @@ package levels
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Values of RunRecord.Outcome.
@@ -182,21 +184,13 @@ func (m *Machine) mustHold() bool {
 
 // failuresText describes the failed participants of the level, or returns "" if there are none.
 func (r *RunState) failuresText() string {
-	first, count := -1, 0
-	for i := range r.Participants {
-		if r.Participants[i].Outcome == OutcomeFailed {
-			if count == 0 {
-				first = i
-			}
-			count++
-		}
-	}
-	if count == 0 {
+	failed := lists.Filter(r.Participants, func(p ParticipantState) bool { return p.Outcome == OutcomeFailed })
+	if len(failed) == 0 {
 		return ""
 	}
-	reason := failureText(&r.Participants[first])
-	if count > 1 {
-		reason += fmt.Sprintf(" (and %d more)", count-1)
+	reason := failureText(&failed[0])
+	if len(failed) > 1 {
+		reason += fmt.Sprintf(" (and %d more)", len(failed)-1)
 	}
 
 	return reason

@@ -1,6 +1,10 @@
 package levels
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
+)
 
 // A unit can leave its target while it runs: by cssc detach, a removed link or another configuration. If a role has
 // started it, it still belongs to that role. So the machine remembers it, and stops it together with the target,
@@ -44,14 +48,7 @@ func (m *Machine) dropFormer(matches func(MemberView) bool) {
 }
 
 func (m *Machine) formerOf(target Target) []string {
-	var units []string
-	for _, former := range m.state.FormerMembers {
-		if former.Target == target {
-			units = append(units, former.Unit)
-		}
-	}
-
-	return units
+	return lists.FilterMap(m.state.FormerMembers, func(former MemberView) (string, bool) { return former.Unit, former.Target == target })
 }
 
 // stopFormer stops the former members of a target.
@@ -95,12 +92,7 @@ func (m *Machine) stopUnreported(task Task) {
 
 // FormerMembers returns the units that the role has started and not stopped yet, and that its targets no longer want.
 func (m *Machine) FormerMembers(role Role) []string {
-	var units []string
-	for _, former := range m.state.FormerMembers {
-		if former.Target.Group == role.String() {
-			units = append(units, former.Unit)
-		}
-	}
+	units := lists.FilterMap(m.state.FormerMembers, func(v MemberView) (string, bool) { return v.Unit, v.Target.Group == role.String() })
 	if run := m.state.Run; run != nil {
 		for i := range run.Participants {
 			if p := &run.Participants[i]; p.Stop && p.Busy && p.Target.Group == role.String() {

@@ -3,6 +3,8 @@ package levels
 import (
 	"maps"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // RunRecord is the history of one run. Fields with omitempty were added later and are zero in the
@@ -146,12 +148,7 @@ func (m *Machine) recordLevel(reached Instant) {
 
 // visibleParticipants returns the participants of the current level without their internal state.
 func (r *RunState) visibleParticipants() []Participant {
-	list := make([]Participant, len(r.Participants))
-	for i := range r.Participants {
-		list[i] = r.Participants[i].Participant
-	}
-
-	return list
+	return lists.Map(r.Participants, func(p ParticipantState) Participant { return p.Participant })
 }
 
 // runRecord returns the record of a run that ends now.
@@ -171,11 +168,7 @@ func (m *Machine) operationByID(id OperationID) OperationView {
 	if op := m.state.Operation; op != nil && op.ID == id {
 		return op.OperationView
 	}
-	for _, ended := range m.state.Operations {
-		if ended.ID == id {
-			return ended
-		}
-	}
+	ended, _ := lists.Find(m.state.Operations, func(o OperationView) bool { return o.ID == id })
 
-	return OperationView{}
+	return ended
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // stages returns the stages of one level. Only this file knows which targets belong to which level.
@@ -154,12 +156,7 @@ func (m *Machine) shutStages(run *RunState, index int) []Stage {
 	for _, target := range m.mirroredTargets(run, index) {
 		stop(target)
 	}
-	var units []string
-	for _, unitStop := range run.UnitStops {
-		if unitStop.Index == index {
-			units = append(units, unitStop.Unit)
-		}
-	}
+	units := lists.FilterMap(run.UnitStops, func(s UnitStop) (string, bool) { return s.Unit, s.Index == index })
 	if len(units) > 0 {
 		stages = append(stages, Stage{Kind: StageStopUnits, Units: units})
 	}
@@ -284,13 +281,8 @@ func (m *Machine) unitStops(levelRange LevelRange) []UnitStop {
 		if index < 0 { // no component of the unit has a shut level
 			index = levelRange.Len() - 1
 		}
-		stop := UnitStop{Index: index, Unit: unit}
-		for _, registration := range m.state.Registrations {
-			if registration.Position.Sequence == Init && unitOf[registration.Component] == unit {
-				stop.Registrations = append(stop.Registrations, registration)
-			}
-		}
-		stops = append(stops, stop)
+		isOfInit := func(r Registration) bool { return r.Position.Sequence == Init && unitOf[r.Component] == unit }
+		stops = append(stops, UnitStop{Index: index, Unit: unit, Registrations: lists.Filter(m.state.Registrations, isOfInit)})
 	}
 
 	return stops

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // startMembers starts the given units of a target and adds them as participants. If named is nil,
@@ -262,13 +264,11 @@ func (m *Machine) addLateMember(task Task, member Member) {
 
 // findTask returns an open task of the run, or nil.
 func (m *Machine) findTask(id TaskID) *Task {
-	if run := m.state.Run; run != nil {
-		if i := slices.IndexFunc(run.Tasks, func(task Task) bool { return task.ID == id }); i >= 0 {
-			return &run.Tasks[i]
-		}
+	if m.state.Run == nil {
+		return nil
 	}
 
-	return nil
+	return lists.FindPointer(m.state.Run.Tasks, func(task *Task) bool { return task.ID == id })
 }
 
 // wants reports whether the unit is a member of the target.
@@ -283,7 +283,7 @@ func (m *Machine) observeMembers(ev MembersObserved) {
 	previous := m.members
 	m.members = map[Target][]string{}
 	for target, units := range ev.Members {
-		if units = slices.Compact(slices.Sorted(slices.Values(units))); len(units) > 0 {
+		if units = lists.Union(units); len(units) > 0 {
 			m.members[target] = units
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -24,9 +25,8 @@ func Replication(
 	for source := range reports {
 		components = append(components, source.Component)
 	}
-	slices.Sort(components)
 	var views []levels.ReplicationView
-	for _, component := range slices.Compact(components) {
+	for _, component := range lists.Union(components) {
 		view := levels.ReplicationView{Component: component, Replicas: []levels.ReplicaView{}}
 		view.AcceptedLosses, view.HasSet = losses[component]
 		for i := range nodes {

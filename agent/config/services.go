@@ -89,9 +89,8 @@ func ChangedServices(now, next []Service) []string {
 	units := lists.FilterMap(slices.Concat(now, next), func(s Service) (string, bool) {
 		return s.Unit, !slices.Contains(now, s) || !slices.Contains(next, s)
 	})
-	slices.Sort(units)
 
-	return slices.Compact(units)
+	return lists.Union(units)
 }
 
 // sortedServices returns the entries in an order that does not depend on the files, in which it has no meaning.

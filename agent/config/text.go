@@ -150,9 +150,7 @@ func flattenList(into map[string]string, entry map[string]any) {
 func Changes(from, to Config) []string {
 	lines := slices.Concat(nodeChanges(from.Nodes, to.Nodes), witnessChanges(from.Witness, to.Witness),
 		serviceChanges(from.Services, to.Services), groupChanges(from, to), fenceChanges(from.Fences, to.Fences))
-	keys := slices.Concat(sortedKeys(from.Settings), sortedKeys(to.Settings))
-	slices.Sort(keys)
-	for _, key := range slices.Compact(keys) {
+	for _, key := range lists.Union(sortedKeys(from.Settings), sortedKeys(to.Settings)) {
 		isGroupName := strings.HasPrefix(key, "group.") && strings.HasSuffix(key, ".name")
 		leavesGroup := strings.HasPrefix(key, "address.") && strings.HasSuffix(key, ".group") && to.Settings[key] == ""
 		if !isGroupName && !leavesGroup && from.Settings[key] != to.Settings[key] {

@@ -190,12 +190,7 @@ func (t *task) followRequest(ctx context.Context) {
 
 // hold is the goroutine of a worker. With retries, it tries without end to add the address for the first time.
 func (t *task) hold(ctx context.Context, w *worker, r request, retries bool) {
-	send := func(err error, hasEnded bool) {
-		select {
-		case t.results <- result{w, err, hasEnded}:
-		case <-ctx.Done():
-		}
-	}
+	send := func(err error, hasEnded bool) { async.Send(ctx.Done(), t.results, result{w, err, hasEnded}) }
 	report := func(problem string) { t.server.report(addressunit.Subject{Instance: t.instance, IP: w.ip}, problem) }
 	defer report("")
 	port := unitPort{instance: t.instance, file: t.file, beat: t.beat, onReport: report, onReady: func() {

@@ -73,12 +73,7 @@ func serve(ctx context.Context, isSpare bool) error {
 	defer func() { _ = s.lock.Close() }()
 	installed, failure := s.prepare(ctx)
 	s.report.Store(&report{})
-	s.send = func(event replica.Event) {
-		select {
-		case s.events <- event:
-		case <-ctx.Done():
-		}
-	}
+	s.send = func(event replica.Event) { async.Send(ctx.Done(), s.events, event) }
 	if s.agent, err = connectAgent(ctx, s.log, s.send); err != nil {
 		return err
 	}

@@ -75,8 +75,7 @@ func (v *Voter) configFor(hello *Hello) election.Config {
 			names = append(names, voter.Node)
 		}
 	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
+	for _, name := range lists.Union(names) {
 		config.Nodes = append(config.Nodes, election.Node{ID: name, Vote: true, Eligible: name != config.Self})
 	}
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -111,9 +112,7 @@ func (m *Machine) advanceItem(item *PlanItem) {
 		return
 	}
 	node := m.cluster.node(item.Node)
-	if item.Since == 0 {
-		item.Since = m.now
-	}
+	item.Since = cmp.Or(item.Since, m.now)
 	if item.Action == ItemAwait {
 		m.queryReturn(item)
 
@@ -292,13 +291,8 @@ func (m *Machine) item(id ItemRequestID) *PlanItem {
 	if m.plan == nil || id == 0 {
 		return nil
 	}
-	for i := range m.plan.Items {
-		if m.plan.Items[i].RequestID == id {
-			return &m.plan.Items[i]
-		}
-	}
 
-	return nil
+	return lists.FindPointer(m.plan.Items, func(item *PlanItem) bool { return item.RequestID == id })
 }
 
 // handleItemReply applies the reply to a StartItem. Without a reply it is sent again, which does not

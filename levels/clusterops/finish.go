@@ -103,8 +103,9 @@ func (m *Machine) leftOut() string {
 func (m *Machine) resultSummary() string {
 	var text strings.Builder
 	add := func(label string, is func(PlanItem) bool) {
-		if nodes := m.nodeList(is); nodes != "" {
-			text.WriteString("; " + label + ": " + nodes)
+		nodes := lists.FilterMap(m.plan.Items, func(i PlanItem) (levels.NodeID, bool) { return i.Node, is(i) })
+		if len(nodes) > 0 {
+			text.WriteString("; " + label + ": " + join(lists.AppendNew(nil, nodes...)))
 		}
 	}
 	has := func(i PlanItem, action ItemAction, state ItemState) bool {
@@ -118,18 +119,6 @@ func (m *Machine) resultSummary() string {
 	})
 
 	return text.String()
-}
-
-// nodeList lists the nodes of the selected items without duplicates.
-func (m *Machine) nodeList(which func(PlanItem) bool) string {
-	var nodes []levels.NodeID
-	for _, item := range m.plan.Items {
-		if which(item) && !slices.Contains(nodes, item.Node) {
-			nodes = append(nodes, item.Node)
-		}
-	}
-
-	return join(nodes)
 }
 
 // planText describes the operation in progress for a rejected request.

@@ -140,5 +140,5 @@ func SameMembers(a, b map[levels.Target][]string) bool {
 
 // Union returns the units of all lists, sorted.
 func Union(all ...[]string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(all...))))
+	return lists.Union(all...)
 }

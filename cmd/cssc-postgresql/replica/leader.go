@@ -106,11 +106,9 @@ func (l *leader) names(matches func(*peer) bool) []string {
 }
 
 func (l *leader) peer(name string) *peer {
-	if i := slices.IndexFunc(l.peers, func(p *peer) bool { return p.name == name }); i >= 0 {
-		return l.peers[i]
-	}
+	found, _ := lists.Find(l.peers, func(p *peer) bool { return p.name == name })
 
-	return nil
+	return found
 }
 
 func (l *leader) written(task Action, hasFailed bool, now time.Duration) {

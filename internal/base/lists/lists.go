@@ -2,6 +2,7 @@
 package lists
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -58,6 +59,25 @@ func Find[T any](list []T, matches func(T) bool) (found T, ok bool) {
 	}
 
 	return found, false
+}
+
+// FindPointer is Find for elements that are large, or that the caller changes. It returns nil if none matches.
+func FindPointer[T any](list []T, matches func(*T) bool) *T {
+	for i := range list {
+		if matches(&list[i]) {
+			return &list[i]
+		}
+	}
+
+	return nil
+}
+
+// Union returns each element of the lists once, sorted, in a new slice. It is nil if there are none.
+func Union[T cmp.Ordered](all ...[]T) []T {
+	union := slices.Concat(all...)
+	slices.Sort(union)
+
+	return slices.Compact(union)
 }
 
 // AppendNew appends those elements that the list does not have yet.

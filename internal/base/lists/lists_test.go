@@ -26,6 +26,15 @@ func TestOperationsKeepTheOrderAndTheirArgument(t *testing.T) {
 	if got, ok := lists.Find(numbers, isEven); got != 4 || !ok {
 		t.Errorf("Find = %v, %v", got, ok)
 	}
+	if got := lists.FindPointer(numbers, func(n *int) bool { return isEven(*n) }); got != &numbers[1] {
+		t.Errorf("FindPointer = %v, want %v", got, &numbers[1])
+	}
+	if got := lists.Union(numbers, []int{5, 3}); !slices.Equal(got, []int{1, 2, 3, 4, 5}) {
+		t.Errorf("Union = %v", got)
+	}
+	if lists.Union([]int{}) != nil || lists.FindPointer(numbers, func(*int) bool { return false }) != nil {
+		t.Error("want nil from Union and FindPointer")
+	}
 	if got := lists.AppendNew(numbers, 1, 5, 5); !slices.Equal(got, []int{3, 4, 1, 2, 5}) {
 		t.Errorf("AppendNew = %v", got)
 	}

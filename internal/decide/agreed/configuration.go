@@ -88,7 +88,7 @@ func (s *State) Replace(r Replacement) error {
 	for _, node := range r.Removed { // the next machine of that name is another one
 		delete(s.Locks, node)
 	}
-	removed := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Removed, r.Removed))))
+	removed := lists.Union(s.Removed, r.Removed)
 	s.Removed = slices.DeleteFunc(removed, isListed)
 
 	return nil

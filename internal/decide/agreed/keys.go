@@ -154,11 +154,7 @@ func (c *KeyCommand) IsEffective() bool {
 
 // dropUnused returns the keys of the nodes without those candidates that no node encrypts with.
 func dropUnused(rings []Keyring, candidates []string) Keys {
-	var used []string
-	for _, ring := range rings {
-		used = append(used, primary(ring.Keys))
-	}
-	used = sortedSet(used)
+	used := sortedSet(lists.Map(rings, func(ring Keyring) string { return primary(ring.Keys) }))
 	next := Keys{Dropped: sortedSet(without(candidates, append(used, "")...))}
 	next.Accepted = without(allKeys(rings), next.Dropped...)
 	if len(used) == 1 {
@@ -190,7 +186,7 @@ func nodesWhere(rings []Keyring, applies func(ring []string) bool) string {
 }
 
 func sortedSet(keys []string) []string {
-	return slices.Clip(slices.Compact(slices.Sorted(slices.Values(keys))))
+	return slices.Clip(lists.Union(keys))
 }
 
 func without(keys []string, others ...string) []string {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,11 +43,7 @@ type leftovers struct {
 
 // add records more units. The next attempt covers all of them.
 func (l *leftovers) add(units []string) {
-	l.units, l.stopAt, l.isStopWanted = union(l.units, units), 0, false
-}
-
-func union(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+	l.units, l.stopAt, l.isStopWanted = lists.Union(l.units, units), 0, false
 }
 
 // Traces is what a new agent finds of earlier ones.
@@ -184,7 +181,7 @@ func (m *Machine) BeginStop(f *Facts, masterUnits []string) (stop Stop, isDue bo
 	}
 	left.isStopping, left.isStopWanted = true, true
 	if stop = (Stop{Units: left.units, IsSearch: left.isUnknown}); stop.IsSearch {
-		stop.Units = union(left.units, masterUnits)
+		stop.Units = lists.Union(left.units, masterUnits)
 	}
 	if m.isDemoteOverdue(f) {
 		stop.Manner = Watch
@@ -232,5 +229,5 @@ func Unstopped(units []string, members []levels.Member, err error) (retry, runni
 		running = units
 	}
 
-	return union(units, running), running
+	return lists.Union(units, running), running
 }

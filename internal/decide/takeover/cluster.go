@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -81,13 +82,9 @@ func (c Cluster) find(name levels.NodeID) *levels.NodeView {
 // stillServing returns a live node other than the master that cannot stop the units of its former mastership, or nil.
 // No node stands while there is one.
 func (c Cluster) stillServing() *levels.NodeView {
-	for i := range c.Nodes {
-		if node := &c.Nodes[i]; node.Alive && node.Node != c.Master && Reported(node).Kind == levels.ProblemLeftoverUnits {
-			return node
-		}
-	}
-
-	return nil
+	return lists.FindPointer(c.Nodes, func(node *levels.NodeView) bool {
+		return node.Alive && node.Node != c.Master && Reported(node).Kind == levels.ProblemLeftoverUnits
+	})
 }
 
 // needsUnreachedWitness reports whether the node could replace the master only with a witness that it does not reach.

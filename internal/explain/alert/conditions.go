@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -117,13 +118,7 @@ func endOf(began Notice, status *levels.Status) Notice {
 }
 
 func findNode(status *levels.Status, id levels.NodeID) *levels.NodeView {
-	for i := range status.Nodes {
-		if status.Nodes[i].Node == id {
-			return &status.Nodes[i]
-		}
-	}
-
-	return nil
+	return lists.FindPointer(status.Nodes, func(node *levels.NodeView) bool { return node.Node == id })
 }
 
 func isAlive(status *levels.Status, id levels.NodeID) bool {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -80,10 +81,7 @@ func targetText(targets []levels.Target) string {
 	if len(targets) == 1 {
 		return "level " + targets[0].String()
 	}
-	words := make([]string, 0, most)
-	for _, target := range targets[:min(len(targets), most)] {
-		words = append(words, target.String())
-	}
+	words := lists.Map(targets[:min(len(targets), most)], levels.Target.String)
 	text := "levels " + strings.Join(words, ", ")
 	if more := len(targets) - most; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)

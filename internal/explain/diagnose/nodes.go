@@ -78,14 +78,7 @@ func ReplaceSteps(name string) string {
 
 // NodeNames returns the names of the nodes that match.
 func NodeNames(nodes []levels.NodeView, matches func(levels.NodeView) bool) []levels.NodeID {
-	var names []levels.NodeID
-	for _, node := range nodes {
-		if matches(node) {
-			names = append(names, node.Node)
-		}
-	}
-
-	return names
+	return lists.FilterMap(nodes, func(node levels.NodeView) (levels.NodeID, bool) { return node.Node, matches(node) })
 }
 
 // JoinNodes joins node names with a separator.
@@ -93,11 +86,9 @@ func JoinNodes(nodes []levels.NodeID, separator string) string { return lists.Jo
 
 // FindNode returns the node with the name, or the zero value.
 func FindNode(nodes []levels.NodeView, name levels.NodeID) levels.NodeView {
-	if at := slices.IndexFunc(nodes, func(node levels.NodeView) bool { return node.Node == name }); at >= 0 {
-		return nodes[at]
-	}
+	found, _ := lists.Find(nodes, func(node levels.NodeView) bool { return node.Node == name })
 
-	return levels.NodeView{}
+	return found
 }
 
 // masterDrift returns the master if its configuration differs from this node's, or nil. This node

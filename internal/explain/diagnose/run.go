@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -16,14 +17,7 @@ func IsHeld(status *levels.Status) bool {
 
 // FailedParticipants returns the failed participants of a run.
 func FailedParticipants(run *levels.RunView) []levels.Participant {
-	var list []levels.Participant
-	for _, participant := range run.Participants {
-		if participant.Outcome == levels.OutcomeFailed {
-			list = append(list, participant)
-		}
-	}
-
-	return list
+	return lists.Filter(run.Participants, func(p levels.Participant) bool { return p.Outcome == levels.OutcomeFailed })
 }
 
 // HeldHints returns the commands for a held run.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -89,12 +90,9 @@ func checkOutput(status *levels.Status) string {
 func fitnessProblems(status *levels.Status) []levels.Problem {
 	var list []levels.Problem
 	for _, node := range status.Nodes {
-		var faults []levels.Fault
-		for _, fault := range takeover.Unexpected(node.Faults) {
-			if !node.Self || fault.Kind == levels.FaultCheck || fault.Kind == levels.FaultStart || isAbsentComponent(status, fault) {
-				faults = append(faults, fault)
-			}
-		}
+		faults := lists.Filter(takeover.Unexpected(node.Faults), func(fault levels.Fault) bool {
+			return !node.Self || fault.Kind == levels.FaultCheck || fault.Kind == levels.FaultStart || isAbsentComponent(status, fault)
+		})
 		if len(faults) > 0 && node.Alive && (node.Eligible || node.Self) {
 			list = append(list, advise(advice.NodeUnfit, node.Node, levels.DescribeFaults(faults)).WithNode(node.Node))
 		}

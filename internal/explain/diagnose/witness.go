@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -16,11 +17,9 @@ func Agents(status *levels.Status) []levels.NodeView {
 
 // Witness returns the witness, or the zero value.
 func Witness(status *levels.Status) levels.NodeView {
-	if at := slices.IndexFunc(status.Nodes, func(node levels.NodeView) bool { return node.Witness }); at >= 0 {
-		return status.Nodes[at]
-	}
+	witness, _ := lists.Find(status.Nodes, func(node levels.NodeView) bool { return node.Witness })
 
-	return levels.NodeView{}
+	return witness
 }
 
 // witnessProblems returns the problem that the agent has found with the witness, and names the other nodes that do not reach it.

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"os"
 	"syscall"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // LeasedSeconds is the longest lifetime that cssc-address gives an entry. No other program keeps one so short.
@@ -31,15 +33,10 @@ type Entry struct {
 func (e Entry) IsLoopbackCopy() bool { return e.Link == LoopbackIndex && !e.IsLeased }
 
 // LoopbackCopies returns the addresses of all such entries, including 127.0.0.1.
-func LoopbackCopies() (ips []netip.Addr, _ error) {
+func LoopbackCopies() ([]netip.Addr, error) {
 	all, err := List()
-	for _, one := range all {
-		if one.IsLoopbackCopy() {
-			ips = append(ips, one.Addr())
-		}
-	}
 
-	return ips, err
+	return lists.FilterMap(all, func(one Entry) (netip.Addr, bool) { return one.Addr(), one.IsLoopbackCopy() }), err
 }
 
 // List returns all entries.

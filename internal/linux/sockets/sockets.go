@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Socket is a TCP socket.
@@ -27,11 +29,7 @@ func Listening() ([]Socket, error) { return list(1<<unix.BPF_TCP_LISTEN, 0) }
 // Waiting returns the cookies of the connections to a port that nobody has accepted yet, in ascending order.
 func Waiting(port uint16) (cookies []uint64, _ error) {
 	found, err := list(1<<unix.BPF_TCP_ESTABLISHED|1<<unix.BPF_TCP_CLOSE_WAIT, port)
-	for _, socket := range found {
-		if socket.Inode == 0 {
-			cookies = append(cookies, socket.Cookie)
-		}
-	}
+	cookies = lists.FilterMap(found, func(s Socket) (uint64, bool) { return s.Cookie, s.Inode == 0 })
 	slices.Sort(cookies)
 
 	return cookies, err

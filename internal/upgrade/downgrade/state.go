@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -47,7 +48,6 @@ func Registrations(all []levels.Registration, release Release) (found []string) 
 		}
 		found = append(found, fmt.Sprintf("%s is registered %s; stop that service", r.Component, what))
 	}
-	slices.Sort(found)
 
-	return slices.Compact(found)
+	return lists.Union(found)
 }

@@ -178,12 +178,8 @@ func causeOf(err error) string {
 }
 
 func (l *Link) report(ctx context.Context, event witness.Event) {
-	if ctx.Err() != nil {
-		return
-	}
-	select {
-	case l.events <- event:
-	case <-ctx.Done():
+	if ctx.Err() == nil {
+		async.Send(ctx.Done(), l.events, event)
 	}
 }
 

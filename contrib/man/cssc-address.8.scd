@@ -34,8 +34,6 @@ ends with the lease.
 
 ## Lists
 
-*cssc address add* writes _ips_ if you give it several addresses. An address that you add later joins a list that has the same settings.
-
 All _ips_ of one role and level share a unit, such as cssc-addresses@master.service, cssc-addresses@master-0.service or
 cssc-addresses@vice-fallback.service. It starts when all its addresses are there, and fails with the first one that fails, which it names.
 Drop-ins of cssc-address@.service do not apply to it, and it cannot have a process of its own.
@@ -50,17 +48,14 @@ processes are frozen. In a pair without a witness, no node takes over merely bec
 renewed every 4 s.
 
 - The kernel counts lifetimes in whole seconds, so it cannot enforce a lease under 1.8 s, as in the profiles _fast_ and _floor_. The program
-  then removes the address itself. If all processes are frozen, the next master waits up to 1.25 s until the old master stops answering.
-- The kernel checks lifetimes at most once a second. If another program changes any address of the node at the wrong moment, the address
-  expires after 1.9 s. This matters only while neither this program nor the guard runs.
+  then removes the address itself.
 - An address can expire while its virtual machine is paused for a second. It returns when the lease is renewed, and its connections
   continue.
 
 ## The address of the vice
 
 Two nodes may briefly both be vice after a network cut, so the vice's address has its own lease. That lease is as long as the master's, but
-at least 2 s. The master grants it, so no node has the address while there is no master. For the same reason, the address can be missing for
-about a second after the virtual machine of either node was paused.
+at least 2 s. The master grants it, so no node has the address while there is no master.
 
 The start of a vice's address waits up to 10 s for the vice's lease, except with _fallback_. After that, the address is added as soon as the
 lease is granted.
@@ -71,9 +66,7 @@ is never on two nodes:
 - If the vice is lost, the address moves to the master after two leases.
 - If the vice becomes less healthy than the master, the address moves after one lease. All addresses of the vice share that lease, so this
   happens only if all of them have _fallback_.
-- If the vice's data are too old for readers, the address leaves the vice at once, and reaches the master after one lease.
 - When a vice can serve again, the address moves there after one lease, and is on no node for about a second.
-- If the vice becomes master, it keeps the address until another node is vice.
 
 Because of the shared lease, one address with _fallback_ makes all addresses of the vice wait for a whole lease in a switchover. Addresses
 without _fallback_ then come after the vice's _init_, and delay it by 10 s for each level that has such an address.
@@ -81,20 +74,16 @@ without _fallback_ then come after the vice's _init_, and delay it by 10 s for e
 ## The service
 
 One process, cssc-address.service, keeps the addresses of all active units. A unit has started when its address is on the interface, and has
-stopped when it is gone, even if the service is dead or frozen. The address of a unit that was masked while active may stay for 0.25 s after
-the stop.
+stopped when it is gone, even if the service is dead or frozen.
 
 No address is lost if the service restarts within 0.75 s. If it is not back after 5 s, or if the unit's request file is removed, the agent
 counts the unit as failed, although systemd shows it as active. An address that is deleted is added again at once. If that fails for 5 s
 outside a pause, the unit fails. Loss of carrier does not fail it.
 
-If the service hangs, systemd restarts it after 2 s. The addresses may expire meanwhile, and then return.
-
 ## Connections
 
-When an address is stopped, the program resets its TCP connections. Clients can then reconnect at once, and a server that stops gracefully
-does not wait for connections that can never end. This needs a kernel with CONFIG_INET_DIAG_DESTROY, such as Debian's. To let requests
-finish instead, give the address a lower _level_ than the service.
+When an address is stopped, the program resets its TCP connections. This needs a kernel with CONFIG_INET_DIAG_DESTROY, such as Debian's. To
+let requests finish instead, give the address a lower _level_ than the service.
 
 If the node also has the address on lo, as for direct routing, its connections to the address outlast its role. Its checks of the address
 then reach only the node itself.
@@ -108,18 +97,15 @@ the unit fails. The program then keeps announcing the address (gratuitous ARP) a
 An entry that another program has set on this node is a conflict too. The exception is one without a network on lo, for IPv4 only with
 arp_ignore 1 or 2.
 
-Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and announcements. For IPv6 the interface needs no link-local
-address, and announcements have the router flag if it forwards packets.
+Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and announcements.
 
-A switch that suppresses ARP, as in EVPN, answers from its cache even if the last master is dead. The program therefore verifies an answer
-by unicast. If the named machine does not answer, the cache is stale, and the address is added after 0.1 s. If the switch answers every
-request, conflicts cannot be detected. The address is then added after 2 s, when it has expired on the previous master.
+A stale answer from the cache of a switch, as in EVPN, delays the address by 0.1 s. If the switch answers every request, conflicts cannot be
+detected. The address is then added after 2 s, when it has expired on the previous master.
 
 The master tests for a conflict before a switchover too. While another machine answers, the next master could not add the address. So the
 master keeps its role, unless clients cannot reach it.
 
-Announcements are repeated every 2 s. That also brings back clients which a resumed virtual machine has misdirected by answering queued ARP
-requests.
+Announcements are repeated every 2 s.
 
 Tests and announcements stay within _limits.arp_rate_, because a switch may disable a port that sends more. The kernel's own packets are not
 counted. The default is enough to move five addresses at once, and ten within a second. Further addresses are added after 2 s without a test
@@ -131,16 +117,14 @@ If the interface has an address of its own in the network, that one stays the so
 length 32, and acts as a secondary address would. So does one on lo.
 
 Any other IPv4 address has its prefix, and a route with metric 4096. The first one of a network in *cssc.toml*(5) is the source for that
-network, also for masquerading. The program sets promote_secondaries on the interface, so that the others outlast it. When it
-returns, it is the source again within a second.
+network, also for masquerading.
 
 An IPv6 address has prefix length 128, and such a route if the interface lacks its network. It is deprecated, and so no preferred source, if it
 is written with /128 or if the node has an address of its own in the network.
 
 With _source_, the node's own address has no such precedence, as after *ip address add*. An IPv4 address then has its prefix unless the
 interface has exactly that network, so it is the source in a network that is narrower than the node's. An IPv6 address is not deprecated, so
-the kernel prefers it as the newer one. Of several such addresses in one network, the first IPv4 address is the source, or the last IPv6 address;
-the other IPv6 addresses are deprecated. The agent still reaches the other nodes and the witness from the node's own address.
+the kernel prefers it as the newer one.
 
 ## Virtual MAC
 
@@ -170,8 +154,7 @@ user = "root"
 master = "systemctl try-restart ntpsec.service"
 ```
 
-ntpd must then synchronize again before clients accept its time, so give its servers _iburst_. *cssc address add*, *cssc migrate* and
-*cssc doctor* print the command that adds this hook, if ntpd is enabled on the node where they run.
+ntpd must then synchronize again before clients accept its time, so give its servers _iburst_.
 
 # DROP-INS
 
@@ -195,12 +178,12 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe*, *--detach* or *--
 	default.
 
 *--detach*
-	Give each address a process of its own, without an interruption, and stop cssc-address.service. That lasts until the agent has restarted
-	and systemd has reloaded. *cssc-agent downgrade* runs this, and each unit with its _IP_.
+	Give each address a process of its own, without an interruption, and stop cssc-address.service. *cssc-agent downgrade* runs this, and
+	each unit with its _IP_.
 
 *--drop-prefixes*
-	Give all IPv4 addresses the prefix length 32 of versions before 0.5, without an interruption. That lasts for 10 minutes, or until the
-	agent restarts. If no address has a prefix, nothing changes. *cssc-agent downgrade* runs this, and so does apt before it installs such a version.
+	Give all IPv4 addresses the prefix length 32 of versions before 0.5, without an interruption. *cssc-agent downgrade* runs this, and so
+	does apt before it installs such a version.
 
 *--early*
 	Deprecated. Do nothing until SIGTERM.
@@ -278,9 +261,6 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe*, *--detach* or *--
 
 /run/cssc-address
 	The state of the service, and the request file of each active unit.
-
-/run/systemd/generator/cssc-address.primaries
-	The addresses that come first in their networks, written by *cssc-generator*(8).
 
 # DIAGNOSTICS
 

@@ -28,8 +28,8 @@ One agent runs on each node. The agents elect a master, see *cssc-safety*(7), an
 
 ## Start
 
-The service is ready as soon as it answers on the bus; units that must wait for init belong in cssc-ready.target. The agent loads /etc/cssc
-at its start, and at *cssc apply* and *cssc reload*. An edit and *systemctl daemon-reload* alone change nothing.
+The service is ready as soon as it answers on the bus; units that must wait for init belong in cssc-ready.target. An edit of /etc/cssc and
+*systemctl daemon-reload* alone change nothing.
 
 ## Stopping the agent does not leave the cluster
 
@@ -39,8 +39,8 @@ _demote_ for callbacks, and the vice takes over. With one or two voters the leas
 *powers the master off* after the same time, and with _"available"_ the guard acts at most one lease after _restart_grace_.
 Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
 
-After a stop, the guard first asks systemd to stop the services. They have 0.3 leases until it kills them, or the time until the power-off.
-On the last node of an _"available"_ pair they have their own stop time.
+After a stop, the guard first asks systemd to stop the services, all at once. They have 0.3 leases until it kills them, or the time until
+the power-off. On the last node of an _"available"_ pair they have their own stop time.
 
 With _two_node = "available"_, *systemctl stop* on the master first switches over. A restart does not, nor a stop in a pause. If the
 switchover is refused, the lease ends after _restart_grace_. In any cluster, *systemctl stop* waits for a _demote_ of the master that is in
@@ -52,8 +52,7 @@ their own stop time. An agent that starts after the end of its lease kills what 
 ## Shutdown of the node
 
 *reboot*, *poweroff* and *shutdown* wait while the agent runs the sequences of *cssc shutdown*, for at most InhibitDelayMaxSec= of
-logind. *cssc status* says if that is too short. The wait outlasts a restart of the agent. logind has one limit for all programs, and cssc
-raises it to an hour. So *cssc doctor* names each other program that may delay a shutdown, and *cssc status* names one that does.
+logind. *cssc status* says if that is too short. logind has one limit for all programs, and cssc raises it to an hour.
 
 Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop *cssc-leave.service*. It calls the
 callbacks, and then systemd stops the units of the levels in reverse order. The network stays until the end. Before systemd 251, root's
@@ -69,24 +68,19 @@ systemd has queued all its stop jobs by then, and refuses any start. That makes 
 
 ## The first election
 
-If you install the same cssc.toml and keyring on all nodes instead of using *cssc init* and *cssc join*, the first election waits until all
-nodes have answered, or until *cssc voter reset*.
+Without *cssc init*, the first election waits until all nodes have answered, or until *cssc voter reset*.
 
 If the only node with a record of the voters cannot be master, run *cssc voter forget* there.
 
 ## A node that returns
 
-After a boot, a node first asks the others whether one has taken over. It waits 2 s or one lease for their answers. The only voter waits
-35 s, because it needs no other vote that would stop it.
-
 A machine that was removed while it was off learns that from any node that it reaches, also after a rotation of the keys. From then on it
-elects no master. Removed machines that were a majority and reach no node cannot know, and have a master of their own until one answers.
+elects no master.
 
 ## A restored node
 
-The nodes remember how often each of them has saved its state. A restored node that lacks a save may have forgotten promises and data, so it
-discards its vote and leaves the in-sync sets. The master then adds it as a new voter. A node with replicated data also counts as restored
-if you copy its files to a new disk, unless you move all nodes together. _operations.md_ has the steps. These cases differ:
+A restored node discards its vote and leaves the in-sync sets, see *cssc-safety*(7). A node with replicated data also counts as restored if
+you copy its files to a new disk, unless you move all nodes together. _operations.md_ has the steps. These cases differ:
 
 The master of a pair with manual failover
 	There is no master until you run the *cssc failover* that the other node's status suggests. It may need *--accept-data-loss*, because
@@ -94,12 +88,12 @@ The master of a pair with manual failover
 
 The only voter, while the other node is off
 	Nobody can tell it about the restore, so it serves its old data after 35 s. When the other node returns, the status reports the loss
-	until you restart the master's agent. PostgreSQL keeps the newer data beside the new copy. If the other node was master meanwhile,
-	behind a cut link, the restored node may yield instead. The status then reports the loss of its writes, and PostgreSQL keeps its data.
+	until you restart the master's agent. If the other node was master meanwhile, behind a cut link, the restored node may yield instead. The
+	status then reports the loss of its writes.
 
 A node without /var/lib/cssc, while the others are off
 	It waits for them. To serve its old data instead, run *cssc failover --last-resort*. That founds a new cluster, so a node that returns
-	needs *cssc merge*. PostgreSQL keeps that node's newer data beside the new copy.
+	needs *cssc merge*.
 
 All nodes
 	They continue if the backups are of the same moment. Otherwise the nodes with older backups discard their votes, and the status suggests
@@ -107,14 +101,11 @@ All nodes
 
 ## Disks
 
-A node that cannot write to /var/lib/cssc gives no vote, because it would forget that vote in a reboot. It gets no new role, except in an
-_"available"_ pair. As master it hands over after 12 s, if another node is as healthy and can write.
+A master that cannot write to /var/lib/cssc hands over after 12 s, if another node is as healthy and can write. In a pair without
+_"available"_, the other node then becomes the only voter and the master. The role cannot return before the repair, even if the services do
+not start there. The only voter cannot hand over if its own disk fails, because it cannot record the change.
 
-In any other pair, the other node then becomes the only voter and the master. The role cannot return before the repair, even if the services
-do not start there. The only voter cannot hand over if its own disk fails, because it cannot record the change.
-
-A standby with a full /run is unhealthy (check _space:/run_), since services need that directory to start. If it must take over, it frees a
-reserve of 1 MiB.
+A standby with a full /run is unhealthy (check _space:/run_), since services need that directory to start.
 
 ## Unreachable nodes
 
@@ -142,8 +133,7 @@ the master, as JSON for clients that accept _application/json_.
 
 */master*
 	Yes: this node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote,
-	all its units run, and none of its checks fails. A unit does not count if its _[[component]]_ or its level has
-	*on_failure = "continue"*.
+	all its units run, and none of its checks fails. An optional unit does not count, see *cssc-recovery*(7).
 
 */vice*
 	Yes: this node is the vice, promote is complete, all its units run, none of its checks fails, no copy of replicated data on it is too
@@ -173,28 +163,21 @@ answer to route clients, not as a fence, because it may be outdated on arrival.
 
 Each connection carries one request, which must arrive within two seconds. At most 128 connections are open, 500 per second are accepted,
 and eight requests for /live run at once. A further connection replaces the oldest one that has sent no request.
-_contrib/examples/haproxy_ in the source is a tested configuration for HAProxy.
 
 ## Without the cluster
 
 After *cssc shutdown --standalone*, or with _cssc.standalone_ on the kernel command line, neither the agent ("condition not met") nor a unit
 of a level starts. *cssc-standalone.service* removes the command's marker, so the node rejoins at the following boot.
 
-_packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an installation, an upgrade and a removal do.
-
 # ALERTS
 
-_monitoring.md_ shows how to set up an _[[alert]]_. To avoid duplicates, each node reports its own problems, and the master reports the
-problems of the cluster. Without a master, the first live node of the node table reports them. A node that has just booted waits a minute
-for the others, which may be booting too.
+To avoid duplicates, each node reports its own problems, and the master reports the problems of the cluster. Without a master, the first
+live node of the node table reports them. A node that has just booted waits a minute for the others, which may be booting too.
 
-A duplicate does less harm than a lost event. So each side of a partition reports what it sees, and a new master repeats the events of the
-last two leases. The end of a condition is reported by a node that has seen its beginning. An event can still be lost if the master fails or
-hands over just after its own start.
+An event can arrive twice. It can be lost if the master fails or hands over just after its own start.
 
-Each alert runs for one event at a time, in order. To prevent a flood, it runs only once a minute after 10 events in a row, with a _summary_
-for the rest. If the command fails, the node sends a summary after 30 s, and then at doubling intervals of up to an hour. Events that a node
-could not deliver before a restart or a crash also arrive as a summary.
+If an alert's command fails, the node sends a summary after 30 s, and then at doubling intervals of up to an hour. Events that a node could
+not deliver before a restart or a crash also arrive as a summary.
 
 The command runs at a low priority, with at most 128 tasks and 512 MiB, so that it cannot starve the services. When it exits, systemd ends
 its remaining processes. For other limits, use *unit* instead of *command*.
@@ -205,8 +188,8 @@ slow disk, so that these arrive once. _group-failed_ is an event only when a gro
 
 # SECURITY
 
-Root on any node is root on every node; _operations.md_ lists who can do what. Rotate the key after you have removed a node. If only one
-node is left, rotate it when you have added a node again.
+Root on any node is root on every node; _SECURITY.md_ lists who can do what. Rotate the key after you have removed a node. If only one node
+is left, rotate it when you have added a node again.
 
 To replace the keys by hand, make three passes over the nodes, so that they always share a key. Add the new key as the second line of the
 keyring, then move it to the first line, and then delete the old key. Run *cssc reload* after each edit. The agent keeps such a file, unless
@@ -214,14 +197,10 @@ keyring, then move it to the first line, and then delete the old key. Run *cssc 
 
 Each node logs the user and the node behind a request: *journalctl -u cssc-agent -g 'by='*. Root on another node can forge that name.
 
-Every user can read cssc.toml, unless you run *chmod 600* on each node. *cssc apply* and *cssc join* keep that mode.
+If polkit does not answer, all users but root are denied. The Python client never triggers a polkit dialog.
 
-The agent never asks polkit about root, so that a missing polkit cannot lock out the administrator. If polkit does not answer, all other
-users are denied. The Python client never triggers a polkit dialog.
-
-A host without the key that reaches the port can read the cluster's identity and term. If it has the address of a node, it can also keep the
-cluster without a master, see *cssc-safety*(7). The ports are not privileged, so a local user can occupy one while the agent is stopped, and
-keep the node out of the cluster.
+A host without the key that reaches the port can read the cluster's identity and term. The ports are not privileged, so a local user can
+occupy one while the agent is stopped, and keep the node out of the cluster.
 
 Both dbus-daemon and dbus-broker work. With dbus-broker, a root process that subscribes to signals and never reads them can fill root's
 quota, which the agent shares.
@@ -301,9 +280,6 @@ quota, which the agent shares.
 /usr/lib/systemd/system-preset/90-cssc.preset
 	Keeps the services disabled after the installation.
 
-/usr/lib/tmpfiles.d/cssc.conf
-	Removes the roles and markers of the last boot after a soft reboot, which keeps /run.
-
 # DIAGNOSTICS
 
 Every kind of message has a MESSAGE_ID. *journalctl -x -u cssc-agent* explains what happened, what the cluster does about it,
@@ -312,8 +288,7 @@ component, *journalctl CSSC_RUN=7* those of a run, and *journalctl CSSC_GROUP=db
 
 *systemctl status cssc-agent* shows role, level and master in one line.
 
-The agent and the guard never wait for journald, because they must act before a lease ends. They queue 1024 and 64 messages, and only the
-agent counts the messages that it drops.
+The agent and the guard never wait for journald, because they must act before a lease ends.
 
 # SIGNALS
 

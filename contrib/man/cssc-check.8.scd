@@ -38,23 +38,20 @@ that unit stops. Without cgroup v2 or before Linux 5.14, they end with cssc-chec
 
 # THE DUMMY PROCESS
 
-Some keepalived scripts force a failover by stopping keepalived. A dummy process takes its place, so that those scripts still work.
-
 While a check has _stand_in_, *cssc-generator*(8) keeps keepalived.service from running, and passes its start, stop and restart to
 cssc-keepalived.service. The same holds for a unit of another name from which *cssc migrate* has moved the node.
-The process of cssc-keepalived.service is named keepalived and has /run/keepalived.pid. cssc-check.service holds /run/vrrp.pid, so
-the real program exits if a script runs it without a PID file of its own.
+The dummy process of cssc-keepalived.service is named keepalived and has /run/keepalived.pid. cssc-check.service holds /run/vrrp.pid, so the
+real program exits if a script runs it without a PID file of its own.
 
 The check starts the dummy process once per boot: after keepalived has stopped, and after multi-user.target or 30 seconds. Until then the
-check is _unknown_. The check fails when the dummy process has ended or restarted, and the node then takes no role (_stand-in-stopped_). If
-the process has ended while dpkg or rpm ran, and /usr/sbin/keepalived then disappears, the check starts it again. Commands with _keepalived
-= true_ run only while the dummy process runs.
+check is _unknown_. The check fails when the dummy process has ended or restarted, and the node then takes no role (_stand-in-stopped_).
+Commands with _keepalived = true_ run only while the dummy process runs.
 
 # THE NETWORK CHECK
 
 The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier but passes no traffic. It asks two machines by
 ARP or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits.
-_limits.port_check_ = false turns it off. Its state is:
+Its state is:
 
 *passing*
 	A machine answers, or the loss of one ordinary machine or of other nodes explains the missing answers. The check is _untested_ unless a
@@ -65,8 +62,7 @@ _limits.port_check_ = false turns it off. Its state is:
 	The gateway, or two machines, no longer answer. The check passes again after four answers in a row. One answer is enough if the gateway
 	is the only machine that was ever seen.
 	The check also fails if it has lost all answers, while another node has had some from outside the cluster for 5 s. One answer ends that.
-	A failover goes only to a node whose check passes and is not _untested_, because any other node may have the same fault. That excludes
-	nodes of version 0.4.
+	A failover goes only to a node whose check passes and is not _untested_, because any other node may have the same fault.
 
 *unknown*
 	Nobody has answered yet since the start or the new carrier.
@@ -74,18 +70,14 @@ _limits.port_check_ = false turns it off. Its state is:
 *idle*
 	The interface has no carrier.
 
-The check asks the default gateway or else a client, and another node. It keeps a third machine in reserve, because the gateway and the
-master may fail together. The nodes tell each other which machines they ask. The check sends a request every 0.6 s, and at most five a
-second while nobody answers, so it finds a dead port within 2.8 s.
+The check sends a request every 0.6 s, and at most five a second while nobody answers, so it finds a dead port within 2.8 s.
 
 - A port that loses some packets still serves clients, so the check fails only if more than three quarters are lost.
 - If more than a third is lost, the node could miss the answer of a master. Its network then counts as unreliable, also for up to 15 s
   afterwards. That delays a takeover between two nodes, see *cssc-safety*(7).
 - A node that can reach only the gateway, as behind an isolated port, asks half as often, because the gateway may limit its answers. It
   finds a dead port within about 5 s.
-- Without a gateway, the check must know a client and a second machine, because a single machine may simply have been switched off.
 - If all known machines disappear at once, that looks like a dead port. The check then fails until any machine answers.
-- If the check fails on all nodes, a failover would not help. The master stays, and the status says that it may be unreachable.
 
 # COMMANDS
 
@@ -141,12 +133,6 @@ A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 
 /run/cssc-check/socket
 	The socket for the agent. Only root can connect.
-
-/run/cssc-stand-in
-	Exists once the dummy process has run in this boot, and is locked while it runs.
-
-/var/lib/cssc/ports
-	The machines that each network check asks, for its next start.
 
 # DIAGNOSTICS
 

@@ -134,23 +134,21 @@ settings must stay:
 The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
 switchover. As master it keeps serving, but removes the other node from the in-sync set.
 
-A node that lacks the kernel module, or whose files *drbdadm* rejects, tries again every 5 s. When you change the host name, also change it
-after *on* in the file of that node.
+A node that lacks the kernel module, or whose files *drbdadm* rejects, tries again every 5 s. It is unhealthy and gives up its role, unless
+it already serves the disk. When you change the host name, also change it after *on* in the file of that node.
 
 # SERVICES ON THE DISK
 
-The mount is at level 0, and services start later by default. A _[[resource]]_ that uses the files needs _level = 1_, so that it starts
-after the mount.
+A _[[resource]]_ that uses the files needs _level = 1_, so that it starts after the mount.
 
 A service of another group is refused if its unit depends on the mount, as by *RequiresMountsFor=*, because it could run on the other node.
 The adapter cannot see a path in a service's own configuration, or which address its clients use.
 
 # A HANDOVER
 
-Only one node may be primary. So when its services have stopped, the master keeps its role until it has made the device secondary:
+When its services have stopped, the master keeps its role until it has made the device secondary:
 
-. Every process that still uses the file system gets SIGTERM, and SIGKILL after 5 s. That includes a container that has kept the mount. If
-  new processes keep coming, the file system is unmounted lazily, so that they no longer find it.
+. Every process that still uses the file system gets SIGTERM, and SIGKILL after 5 s. That includes a container that has kept the mount.
 . Bind mounts of the file system, and mounts below it, are unmounted in every namespace, because they keep the device open.
 . The cache is written back, however long that takes, so that no write is lost. A shutdown is limited by _shutdown.timeout_.
 
@@ -163,45 +161,26 @@ its services again.
 	Writes wait until the standby has left the in-sync set, because until then it could be promoted. That takes about 1.5 leases. With
 	_two\_node = "fence"_ it takes up to _window_, unless the fence device reports that the standby is off.
 
-*The master loses only the cluster's link*
-	The standby takes over, and the former master replicates from it.
-
-*The master loses both links*
-	The master cannot remove the standby from the set, so it acknowledges no more writes. At the end of its lease, it kills every
-	process that uses the file system, and unmounts it.
-
 *A disk fails, or its backing storage is full*
 	A standby leaves the set, and tries its disk again at least once a minute. A master continues on the standby's disk, and hands over.
-	DRBD acknowledges a write that has failed on one disk, so the node marks its copy at once. The last writes can still be lost if the
-	power or the other disk fails within moments.
-
-*The master's disk hangs without an error*
-	Writes wait, and *cssc status* says so after 30 s. See *disk-timeout* below.
-
-*A node lacks the kernel module, or drbdadm rejects its files*
-	The node is unhealthy and gives up its role, unless it already serves the disk. It rejoins when the cause is gone.
+	The last writes can still be lost if the power or the other disk fails within moments.
 
 *Both nodes lose power*
 	The former master waits 15 s for the other copy, which DRBD may find newer, and then continues alone. DRBD does not wait until the
 	standby's disk has emptied its write cache, so the former standby is not promoted until it has met the other copy. If its disk has
 	no volatile cache ("write through" in /sys/block/\*/queue/write_cache), it too continues after 15 s.
 
-*cssc-drbd hangs or is killed*
-	Writes continue. If the link is lost meanwhile, they wait until systemd has restarted the program, which must remove the standby
-	from the set.
-
 *A node was restored, has lost /var/lib/cssc, or has forgotten its cluster*
-	The whole disk is copied from the master, because DRBD does not know which blocks differ. As a standby, the node keeps its copy and
-	does not connect until the master serves from a sound disk. Never resume a snapshot that includes the memory, because DRBD then
-	connects before cssc has noticed the restore. If the node has served before the restore was noticed, see A COPY THAT IS KEPT.
+	The whole disk is copied from the master, because DRBD does not know which blocks differ. Never resume a snapshot that includes the
+	memory, because DRBD then connects before cssc has noticed the restore. If the node has served before the restore was noticed, see A COPY
+	THAT IS KEPT.
 
 *The in-sync set is lost or deleted*
 	A new master does not mount the disk, because the other copy may be newer. To continue with its copy, run
 	*cssc failover --last-resort* there, which accepts a loss of data.
 
 *You accept a loss of data*
-	The other copy is *overwritten* when its node returns, because two copies cannot be merged. To save it first, boot that node with
-	the kernel parameter _cssc.standalone_.
+	The other copy is *overwritten* when its node returns. To save it first, boot that node with the kernel parameter _cssc.standalone_.
 
 # A COPY THAT IS KEPT
 
@@ -218,17 +197,16 @@ overwrites the standby.
 
 # A DISK THAT HAS FAILED
 
-After an I/O error, DRBD detaches the disk and continues with the other one. The node is unhealthy until it has attached the disk again and
-resynced it. If the disk is broken, use *replace*.
+After an I/O error, the node is unhealthy until it has attached the disk again and resynced it. If the disk is broken, use *replace*.
 
 A copy that has failed may lack writes, so it is not promoted until DRBD has compared it with the other one. If that one is lost for good,
 delete the mark:
 
 	# *rm /var/lib/cssc-drbd/data.failed\**
 
-Writes to a disk that hangs wait for the timeout of its driver. With *disk-timeout*
-in the section disk, DRBD gives the disk up sooner, but *the kernel panics* if the disk completes such a request after all. Set
-kernel.panic or use a watchdog, so that the node reboots.
+Writes to a disk that hangs wait for the timeout of its driver, and *cssc status* says so after 30 s. With *disk-timeout* in the section
+disk, DRBD gives the disk up sooner, but *the kernel panics* if the disk completes such a request after all. Set kernel.panic or use a
+watchdog, so that the node reboots.
 
 # EXIT STATUS
 
@@ -254,9 +232,7 @@ kernel.panic or use a watchdog, so that the node reboots.
 	The peer, the mount point and the group, and the component for which each promotion waits.
 
 /etc/systemd/system/_DIRECTORY_.mount
-	The mount, such as srv-data.mount, which cssc-master-0.target or its instance for the group wants.
-	The second node also adds it as a service of the cluster. Keep its _TimeoutSec=_ finite: the unmount of a frozen disk needs the
-	adapter, and systemd restarts a killed adapter only when that job has ended.
+	The mount, such as srv-data.mount, which cssc-master-0.target or its instance for the group wants. Keep its _TimeoutSec=_ finite.
 
 /var/lib/cssc-drbd/_NAME_.failed
 	The mark of a disk that has failed.

@@ -26,17 +26,11 @@ That includes units that another role also wants, and every unit that has belong
 has moved to _init_. It also includes each service whose _demote_ callbacks have not succeeded yet, see *cssc-safety*(7). Units that start
 again without a lease are killed again.
 
-If the agent was stopped and is not back within _restart_grace_, the guard first asks systemd to stop those of the units that have a process,
-all at once, so that they can save their data. That delays the kill only on the last node of an _"available"_ pair, see *cssc-agent*(8).
-
-The guard requests a real-time priority and locked memory, and continues without them; *systemctl status* shows the result.
-
 systemd restarts a guard that is stopped or hangs; WatchdogSec= and TimeoutAbortSec= follow the lease, and WatchdogSignal= is ignored.
 With a lease below 1.6 s, the new guard may be too late if the agent was stopped at the same moment.
 
 A unit _survives_ if a killed process stays blocked, if its stop makes no progress for about a lease, or if systemd does not answer or keeps
-starting it. The next master does not wait until the guard has detected that, even with *self_fence*. The guard logs the reason for a forced
-reboot after the next boot.
+starting it. The next master does not wait until the guard has detected that, even with *self_fence*.
 
 # HARDWARE WATCHDOG
 
@@ -95,8 +89,6 @@ soft_noboot=1. The guard cannot detect these cases.
 
 - The guard learns of a new unit after about 200 ms, later on a slow machine, and not while systemd does not answer.
 - The guard stops at most 4096 units; *cssc verify* warns if there are more.
-- The guard briefly freezes a process that systemd starts between its kill and the stop. If the guard is killed just then, systemd 257 may
-  keep waiting for that process.
 
 # OPTIONS
 
@@ -135,9 +127,6 @@ soft_noboot=1. The guard cannot detect these cases.
 
 /run/cssc/lease, /run/cssc/primaries
 	The lease, and the services that callbacks may have made primary. Both are written by *cssc-agent*(8).
-
-/run/cssc/guard\*, /run/cssc/forced-reboot, /var/lib/cssc/watchdog-\*, /var/lib/cssc/forced-reboot
-	The guard's own state, such as the count of resets by the watchdog.
 
 # DIAGNOSTICS
 

@@ -943,12 +943,6 @@ manifest.json
 
 # EXAMPLES
 
-Print the name of the master:
-
-```
-cssc status --json | jq -r .master
-```
-
 List the kinds of the problems that affect services or a takeover:
 
 ```

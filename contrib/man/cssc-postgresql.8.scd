@@ -112,18 +112,19 @@ A change takes effect when the unit restarts. Version 0.3 does not start with *m
 	The lag in bytes beyond which an asynchronous standby leaves the set. Default: 16777216.
 
 *standby_timeout*
-	How long a standby may lag without any progress before it leaves the set. Default: "2s".
+	How long a standby may lag without any progress before it leaves the set. It leaves at once if its connection closes. Default: "2s".
 
 *hang_timeout*
 	How long the primary may confirm no commit before its node is unhealthy, so that a standby in sync takes over. A server that for
-	this time neither answers nor computes nor waits for a disk is killed, also in its shutdown; a primary with a standby in sync
-	gets twice as long to answer. Default: "15s".
+	this time neither answers nor computes nor waits for a disk is killed and started again, or only killed in its shutdown; a primary with a
+	standby in sync gets twice as long to answer, so that the failover comes first. Default: "15s".
 
 *max_read_lag*
 	The age beyond which the data of this standby are too old for readers, at least "2s". It serves them again at half the age. Default: "5s".
 
 *excluded*
-	If true, this standby never joins the in-sync set.
+	If true, this standby never joins the in-sync set. So it does not count for the strict mode, and is promoted only if you accept a loss of
+	data.
 
 *sslmode*, *sslrootcert*
 	_require_, _verify-ca_ or _verify-full_, as in libpq. The servers then connect to each other only with TLS, and reject the role
@@ -167,29 +168,19 @@ hot_standby_feedback = on    # from version 17, with wal_level = logical
 cssc-postgresql sets the following itself, and removes them from postgresql.auto.conf: data_directory, port, hot_standby,
 wal_log_hints, full_page_writes, fsync, restart_after_crash, recovery_target_timeline, the recovery targets, synchronous_standby_names,
 primary_conninfo, primary_slot_name, and from version 17 synchronized_standby_slots and sync_replication_slots.
-A standby shows another restore_command, which runs yours for all files but those of timeline histories.
-The run that follows *adopt* keeps the recovery target. During a switchover, archive_command is empty.
+During a switchover, archive_command is empty.
 
-While *config_file* has an error, the generated file holds the settings that were last valid.
-
-It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the IP addresses of the eligible nodes, and
-postgres on the local socket. For a host name, these lines and the replication use its last known address.
-The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
-cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
-With archive_timeout, it writes the message only while it suspects a fault of a standby or of the disk.
+The program keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the IP addresses of the eligible nodes, and
+postgres on the local socket. The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with cssc\_
+belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
 
 # FAULTS
 
 In the synchronous and strict modes, no acknowledged transaction is lost by the faults below, or by one emptied data directory while all
-servers are in sync. *cssc status* shows each fault. It also shows the lag, the progress of a copy, a pending restart, and settings that
-differ.
+servers are in sync.
 
 *The master is lost*
 	A standby in sync takes over, however long it needs to replay its log. It ends the transactions of readers that hold up the replay.
-
-*A standby is lost*
-	Commits wait until the standby has left the in-sync set, because until then it could be promoted. It leaves at once if its
-	connection closes, and otherwise after *standby_timeout*.
 
 *A standby is slow*
 	The standby leaves the set if commits wait for it for *standby_timeout* while another standby has them, or if its replay stalls
@@ -202,12 +193,10 @@ differ.
 
 *The master shuts down, or its unit is stopped*
 	The primary sends its whole log to the standbys in the set, however slow the link is. One that has not confirmed the end 5 s after
-	that leaves the set, so it is not promoted. This holds in every mode. If an asynchronous primary is killed in such a stop, all standbys
-	leave the set, because none is known to have its last commits. An asynchronous standby that stops first waits until it has left the set.
+	that leaves the set, so it is not promoted. This holds in every mode.
 
 *The primary crashes*
-	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over. Each failover interrupts
-	clients, so once *flap_limit* of *cssc.toml*(5) is reached, the server is only restarted in place.
+	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over.
 
 *The file system is full, or a tablespace loses its files*
 	The master hands over to a healthy node. A standby that has lost files makes a new copy. A standby that lacks the directory of a new
@@ -229,8 +218,7 @@ differ.
 	A rewind would destroy these transactions, so the node moves its data to _DIRECTORY_.kept-_TIME_ and makes a new copy. This applies
 	to a crashed asynchronous primary, to a server that was started or promoted by hand, to one whose timeline is not in the primary's
 	history, to a primary whose node was restored or has lost /var/lib/cssc, and to every other server after
-	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself. Until then, *cssc status* names it,
-	and *--check* fails unless version 0.6 or earlier has made it.
+	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself.
 
 *The in-sync set is lost*
 	A cluster that was founded anew, as by *cssc voter reset*, does not know which node has the newest data, so no primary starts.
@@ -250,20 +238,15 @@ or waits for its disk. No timer ends a server that is still working, because a k
 - If a standby in sync takes over, the primary is killed. This is a failover, so the asynchronous mode loses the lag.
 - If no standby takes over, a slow server is reported and left alone.
 - A slow shutdown may take any time. After *hang_timeout*, the status suggests the command that ends it.
-- A server that neither answers nor works for *hang_timeout* is killed and started again. A primary with a standby in sync gets twice as
-  long, so that the failover comes first.
 
 PostgreSQL stops waiting for its last standby only when its checkpointer is free. So if that standby leaves during a long checkpoint,
 commits wait until the checkpoint ends, and the status reports an outage.
 
-A lock on a system catalog, as during *vacuumdb --all --full*, is not an outage, because other sessions can still commit. If the lock holds
-up cssc-postgresql too, the status says so, and no standby can leave the set. The primary then counts as healthy until a process has waited
-for the disk or for a standby for *hang_timeout*. The program sees such a lock in the titles of the processes, so with update_process_title
-= off, the lock can count as a hang.
+A lock on a system catalog, as during *vacuumdb --all --full*, is not an outage, because other sessions can still commit. With
+update_process_title = off, the lock can count as a hang.
 
-A killed process that waits for a dead disk cannot end, but it confirms nothing more, so the standby takes over. A late write of that
-process could damage the data. The node therefore stays unhealthy and does not touch its data until the disk has answered, or until a
-reboot.
+While a killed process waits for a dead disk, cssc-postgresql-killed.scope exists. The node stays unhealthy and does not touch its data
+until the disk has answered, or until a reboot.
 
 # READERS
 
@@ -280,8 +263,6 @@ for up to max_standby_streaming_delay (30 s). hot_standby_feedback = on avoids m
 
 A stale vice can still take over while it is in sync. So it stays vice, and its addresses do not move to a third server.
 
-No commit waits for an *excluded* standby. So it does not count for the strict mode, and is promoted only if you accept a loss of data.
-
 # ARCHIVING
 
 Only a primary archives, and only its own log files. So a former primary copies its unarchived files to _DIRECTORY_.archive, and runs
@@ -292,14 +273,9 @@ and a switchover to that node is refused.
   up the shutdown, and so the clients, for 15 s.
 - The program cannot suspend an archive_library, or a command that was set with ALTER SYSTEM. A switchover then waits for all files. If a
   library hangs for 15 s, its remaining files are not archived.
-- A standby follows no timeline of the archive other than its own and the primary's. It restores only files that its primary no longer has,
-  because a copy of the database may have archived another log under the same name. Before an asynchronous failover or an accepted loss
-  it also replays what the archive has beyond its own log, if that continues the log.
 - Each promotion begins a timeline, and so do *--accept-data-loss* and *adopt*, after which you need a new backup. Set restore_command,
   which tells the primary the numbers that the archive has. Otherwise, or while the archive is unreachable, it may reuse one, and archiving
   fails. That command must not hang.
-- A node that sets its data aside after *--accept-data-loss* or *adopt* archives nothing more of them, because that history is abandoned.
-- A command without %p, such as pg_probackup's, looks for the file in pg_wal. So the file is linked there while the command runs.
 - After a crash, the command may get a file again. It must then succeed if the archive has the same content.
 
 A server with recovery.signal does not start without *adopt*, because its old data must not count as in sync. An interrupted recovery
@@ -309,9 +285,8 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 
 *pg_ctl*
 	*pg_ctl stop* and *pg_ctlcluster stop* stop the unit too, so that no server starts on files on which you work. A smart shutdown
-	becomes a fast one. *systemctl start cssc-postgresql* brings the server back. After *pg_ctl restart*, the server restarts a second
-	time, to return to its unit. Do not use *pg_ctl start* or the single-user mode, because their commits are unprotected until a
-	standby has received them.
+	becomes a fast one. *systemctl start cssc-postgresql* brings the server back. Do not use *pg_ctl start* or the single-user mode, because
+	their commits are unprotected until a standby has received them.
 
 *Settings*
 	Each change of the in-sync set reloads the server, and so also loads your edits. ALTER SYSTEM changes one node, and a rewind or a
@@ -338,14 +313,13 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 	*cssc status --check* fails until you set that.
 
 *Package upgrades*
-	A server restarts when the program postgres is replaced, because the old program would fail with the new libraries. In a pause the
-	restart waits, and *cssc status --check* fails. If the new program would not start, the server keeps running, and the status shows
-	why. The upgrade of an extension causes no restart; follow its manual.
+	A server restarts when the program postgres is replaced. In a pause the restart waits, and *cssc status --check* fails. If the new
+	program would not start, the server keeps running, and the status shows why. The upgrade of an extension causes no restart; follow its
+	manual.
 
 *RPM distributions*
-	*init* and *join* take the data directory from the distribution's unit, and disable that unit. A standby needs no initdb. It gets
-	the primary's configuration with each copy or rewind, because those files are in the data directory. This is tested with those units
-	on Debian, and not with SELinux.
+	*init* and *join* disable the distribution's unit. A standby needs no initdb. It gets the primary's configuration with each copy or
+	rewind, because those files are in the data directory. This is tested with those units on Debian, and not with SELinux.
 
 # LIMITS
 
@@ -396,14 +370,7 @@ in a drop-in of both units.
 	*Environment=* and *EnvironmentFile=* of the distribution's unit at *init* or *join*.
 
 /var/lib/cssc-postgresql/record.json
-	Where the data came from, and whether a rewind or a copy is unfinished. It matches the file cssc_copy_id in the data
-	directory.
-
-/var/lib/cssc-postgresql/kept.json
-	The directories that were set aside, with their reasons.
-
-_DIRECTORY_.archive
-	The log files that this node has yet to archive from its time as primary.
+	Where the data came from, and whether a rewind or a copy is unfinished.
 
 /run/cssc-postgresql/postgresql.conf, /run/cssc-postgresql/restore_command
 	The generated configuration of the server.
@@ -418,17 +385,7 @@ _DIRECTORY_.archive
 
 The units set no time limit for a stop. To set one, give both a drop-in with *TimeoutStopSec=*.
 
-cssc-postgresql-killed.scope exists while killed processes of the server wait for their disk. No server starts on the node meanwhile.
-
-The trial start runs a second server, on a free port and without data. It omits TLS if
-ssl_passphrase_command is set.
-
 # EXAMPLES
-
-Run the database of the master n1 in the strict mode, with a standby on n2:
-
-	n1# *cssc-postgresql init --mode strict*++
-n1# *cssc-postgresql token | ssh n2 cssc-postgresql join*
 
 To change the password of the role _cssc_, write the new one to /etc/cssc-postgresql/password on all servers, and restart their
 units. Earlier tokens are then invalid.

@@ -18,8 +18,7 @@ once the check has not passed for *fall* attempts and at least a second. The mas
 
 *A service of the master alone gets one failover attempt*, because no standby can show whether it would work. If the fault appears on the
 new master too, it is _shared_. A process that still answers gets no further attempt within *flap_window* (10 minutes), because each attempt
-interrupts its other clients. A crash or a hang counts as a new fault if the service had worked for 30 s. After a repair,
-*cssc sequence retry promote* on the repaired node ends the wait.
+interrupts its other clients. A crash or a hang counts as a new fault if the service had worked for 30 s.
 
 The limit of one attempt also applies where the result on a standby misleads:
 
@@ -74,9 +73,6 @@ For each fault, the first situation that applies counts.
 
 *own fault*: cssc fails over to the healthiest node, and otherwise the unit is restarted
 	That node must be healthier than the master. While no client is served, an equal or unreachable node will do, as nothing can get worse.
-
-A service of the master alone may be too busy to answer its check, as Redis is during SAVE. Its stop would have to wait for the same work.
-So while it computes or waits for a disk without pause, it is only reported, for up to the *TimeoutStopSec=* that its unit sets.
 
 A lost carrier and a unit that does not start are tried on every node, because neither load nor a backend causes them. A dead unit is started
 again within 5 s, however often, so that a repair needs no command. From the third failure in a row, also on different masters, the status
@@ -157,8 +153,7 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 
 A master with a lost carrier, a dead switch port or a unit that does not start steps down even if it cannot reach a standby, because that
 standby may still be working. If no node takes over within three leases, it becomes master again. It repeats that every 40 s while some
-clients get nothing. Where the network check cannot work, a failing ping counts too. A standby that was last seen locked or shut down also
-counts, since it may have returned.
+clients get nothing.
 
 The master does not step down in a pair with _hold_ or _fence_, where the other node would need its vote, nor if a third voter cannot reach
 the other node either.
@@ -173,21 +168,18 @@ clients lose, and no number of lesser faults outweighs a greater one:
   resource, mount or address counts as all services, since they depend on it.
 . *Clients notice nothing now*: another check fails, a unit fails that a master does not need, or a start has failed earlier.
 
-*minor* in a check sets its rank. A unit is _optional_, and causes no fault, if its _[[component]]_ or its level has
-*on_failure = "continue"*. The same setting for a whole sequence only lets the run go on, because it would otherwise hide every dead service.
+A unit is _optional_, and causes no fault, if its _[[component]]_ or its level has *on_failure = "continue"*. The same setting for a whole
+sequence only lets the run go on, because it would otherwise hide every dead service.
 
 A start has also failed if the service exits with an error within a second, or dies before its check has passed. Such a failure, and even a
 dead optional unit, keeps the vice of a pair from powering off the master, where the unit may be working.
 
 # STOPS
 
-A unit that somebody has stopped stays stopped, because that person may be restoring its files. While a service of the master alone is
-stopped, the role stays even if other services fail, because the next master would start the stopped one.
-
-A stop needs evidence: a stop job, as from *systemctl stop*, or a server that announces its stop to systemd and exits with status 0. MariaDB
-does that after *mariadb-admin shutdown*, but also after any SIGTERM; give such a unit *Restart=always* if it should come back. An *umount*
-is a stop too. Every other end is a failure. If a unit ends while the agent does not run or has no connection to systemd, and systemd's data
-prove no crash, it stays stopped, and the status says that the cause is unknown.
+A unit that somebody has stopped stays stopped. A stop needs evidence: a stop job, as from *systemctl stop*, or a server that announces its
+stop to systemd and exits with status 0. MariaDB does that after *mariadb-admin shutdown*, but also after any SIGTERM; give such a unit
+*Restart=always* if it should come back. An *umount* is a stop too. Every other end is a failure. If a unit ends while the agent does not
+run or has no connection to systemd, and systemd's data prove no crash, it stays stopped, and the status says that the cause is unknown.
 
 The stop belongs to one node. It ends when that node boots, is switched over or locked, or when other nodes have all roles that run the service.
 
@@ -233,9 +225,7 @@ also kills it.
 A service with *Type=oneshot* has no limit for its start unless it sets one. If it is optional, the sequence goes on after 90 s and leaves it
 running. A handover always waits for *ExecStop=*, which may undo more than a process.
 
-After each start, a check has the *timeout* of the unit's level (90 s) to pass, so that a slow start is no fault. A check that has never passed
-on any node fails after 10 s, which shows a typo early. *start_period* replaces both times. A unit with a longer *TimeoutStartSec=* has that
-time while it computes or waits for a disk without pause, as in a crash recovery.
+*start_period* in *cssc.toml*(5) says how long a check may take to pass after a start.
 
 # CHECK STATES
 
@@ -254,9 +244,9 @@ time while it computes or waits for a disk without pause, as in a crash recovery
 
 # TCP PORT TESTS
 
-A check on localhost also passes behind a closed firewall. So every 5 s, another node connects to each checked port on the master's
-addresses. If it fails, up to two more nodes try. When no node connects three times in a row, the cluster reports _port-unreached_. If the
-address answers a ping and the port has worked before, the check _client:ADDRESS:PORT_ also fails, and cssc fails over once.
+Every 5 s, another node connects to each checked port on the master's addresses. When no node connects three times in a row, the cluster
+reports _port-unreached_. If the address answers a ping and the port has worked before, the check _client:ADDRESS:PORT_ also fails, and cssc
+fails over once.
 
 If the address refuses the master itself, the service does not listen on it. The cluster reports _port-refused_ if the port has been open on
 that address, or if the service listens on the node's own address in that network and on no other address of the master. Then
@@ -267,17 +257,14 @@ never tested, because MySQL bans hosts that connect without logging in. If only 
 outgoing connections looks like a fault of the master.
 
 Each standby also looks for a stray process on the checked port, because the unit would then fail in a takeover. cssc reports _stray-units_ and
-refuses a switchover to that node, but does not stop a process that it has not started. *probe = false* turns both tests off.
+refuses a switchover to that node, but does not stop a process that it has not started.
 
 # LIMITS
 
 - A failover attempt interrupts all services, and can uncover a typo in their files.
 - A service of the master alone that starts but never works keeps the role for its start period.
-- If an attempt of the agent uses up the start limit of a unit with *Restart=*, the agent resets it, so that *systemctl restart* works after
-  the repair. *cssc status* still shows the failure, but *systemctl --failed* does not.
 - Without an HTTP or command check, a hang is at most reported; see *SERVERS* in *cssc-units*(7).
 - The address waits for a start or a stop that hangs.
-- A restart that must first stop a working process runs alone, and a restart of a later level follows the others.
 - Components, and units of no level, are not restarted.
 
 # EXAMPLES

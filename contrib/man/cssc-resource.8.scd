@@ -31,8 +31,8 @@ with the role _all_ is probed only at its start.
 ## Results of the monitor
 
 The resource has failed as soon as the monitor reports "not running" or a failure. A monitor that times out, is killed, or returns an
-undefined status says less about the resource, so that must happen twice in a row. If the monitor reports "degraded" or cannot be executed,
-the resource keeps running, and *cssc status* on that node shows why.
+undefined status says less about the resource, so that must happen twice in a row. If the monitor reports "degraded" (190 or 191) or cannot
+be executed, the resource keeps running, and *cssc status* on that node shows why.
 
 ## Results of a probe
 
@@ -49,15 +49,14 @@ end the wait, run *systemctl start cssc-evict@*_NAME_ on the node that runs the 
 
 A resource with the role _all_ starts in _init_, before the master's resources of its level. While it is down, later levels and addresses do
 not start on that node, because they may need it. To let them start, give cssc-resource@_NAME_.service and cssc-monitor@_NAME_.service each
-a _[[component]]_ with _on_failure = "continue"_. Unlike other units, the resource is then still restarted. The role _all_ is refused while
-a node runs version 0.4.
+a _[[component]]_ with _on_failure = "continue"_. Unlike other units, the resource is then still restarted.
 
 ## Resources with two_node = "available"
 
 Such a pair can have two masters, so a resource of a role must keep no data. It may use ocf:pacemaker:Dummy, and these agents of the
 provider heartbeat: apache, nginx, haproxy, pound, varnish, Squid, ldirectord, mysql-proxy, MailTo, Delay, Dummy, IPaddr, IPaddr2, IPv6addr,
 IPsrcaddr, Route, SendArp, portblock, iface-bridge, iface-macvlan and iface-vlan. A resource of all nodes runs twice anyway, and may use any
-agent. No resource is allowed while a node runs version 0.4.
+agent.
 
 ## Limits
 
@@ -71,12 +70,11 @@ running.
 
 ## Options and time limits
 
-An option that is false is left out, because most agents take any value as true. If the option is true by default, the agent gets 0, which
-only some agents obey. With ssl_insecure = false, the certificate is verified. With verbose = true, the agent logs more.
+If an option is false, but true by default, the agent gets 0, which only some agents obey. With ssl_insecure = false, the certificate is
+verified. With verbose = true, the agent logs more.
 
 The entry's _timeout_ replaces the agent's own time limits, unless you set one of those limits or retry_on. fence_ldom and fence_raritan_px3
-keep their own limits. The _timeout_ includes a request for the agent's metadata before each action. An agent that is not built on the
-library of the fence-agents project is also asked for the status before a power-off.
+keep their own limits.
 
 ## Checks of the devices
 
@@ -120,7 +118,7 @@ systemd calls these.
 	failure.
 
 *monitor*
-	Monitor it until SIGTERM or a failure. A degraded resource (190 or 191) has not failed.
+	Monitor it until SIGTERM or a failure.
 
 *probe*
 	Record whether it runs outside its unit.
@@ -182,7 +180,7 @@ while the module is _optional_ in /etc/pam.d, as by default.
 # DIAGNOSTICS
 
 *cssc status* shows why a resource has failed, with the exit status of the agent and its reason. *journalctl -u 'cssc-\*@NAME.service'*
-has the agent's output; see _parameters_ in *cssc.toml*(5) for the secrets that are removed from it.
+has the agent's output.
 
 # EXAMPLES
 

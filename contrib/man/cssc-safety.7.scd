@@ -37,8 +37,8 @@ The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happe
 
 The guarantee: *at any moment at most one node acts as master*. Acting as master means running the units that
 cssc-master-\*.target and cssc-master.target want, and the services in them from _init_ or _promote_ until _demote_. The guarantee needs no
-setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings. Only
-*two_node = "available"* weakens it: two nodes then have *two masters while the clients' network separates them*.
+setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings. Only *two_node =
+"available"* weakens it: two nodes then have *two masters while the clients' network separates them*.
 
 The guarantee includes a system service that callbacks make primary: it counts as a unit of the master until all its _demote_ callbacks have
 succeeded. If the lease ends first, or the demote continues without one of them, the service is ended, and starts again as a standby.
@@ -50,30 +50,23 @@ protocol and its proof.
 The exception by default is *a stop that outlasts a lost lease on an unreachable node*: the next master starts when the lease has ended.
 With *require_stopped = true* it waits for the retirement instead.
 
-_two-nodes.md_ and _fencing.md_ there say what to configure for two nodes, and for a shared disk.
-
 Each _[[group]]_ has its own master, voters and lease, and this page applies to each of them. *cssc apply* gives a service, an address or a
-disk to another group only when no node can still have it in the former one. A move by an edit is refused while the cluster state exists.
-Links cannot give a unit to two groups, but its unlisted dependencies can run twice; see *cssc-units*(7).
-An in-sync set belongs to one group, so keep the services and the address of replicated data in the group of that data.
+disk to another group only when no node can still have it in the former one. Links cannot give a unit to two groups, but its unlisted
+dependencies can run twice; see *cssc-units*(7). An in-sync set belongs to one group, so keep the services and the address of replicated
+data in the group of that data.
 
-Only a command or *cssc apply* asks all nodes before such a move, so *cssc reload* refuses it, and the next boot restores the agreed file. A
-removed group keeps its votes and checkpoints, so that adding it again does not promote old data. If a voter was removed or replaced
-meanwhile, the group would wait for that voter, and therefore needs a new name.
+Only a command or *cssc apply* asks all nodes before such a move, so *cssc reload* refuses it, and the next boot restores the agreed file.
 
 If a group cannot stop a unit, a lock or an unforced shutdown of the node fails, and *cssc log* shows the unit. The other groups can then
 use the node again, so that one stuck unit does not take the node from all groups.
 
-A unit that is only attached or enabled for a target belongs to the group of that target. Where a link is ignored, Wants= and Requires= in a
-drop-in of the target are ignored too, and *cssc verify* shows the file. A service with EnvironmentFile=/run/cssc/role.env gets the role and
-the term of its own group.
+A unit that is only attached or enabled for a target belongs to the group of that target.
 
 # THE LEASE
 
 A lease is the time for which a master may act without a new answer from a majority of the voters. Each voter that answers *promises* to
-support no other node for that long. Only the master changes who votes, one vote at a time. A late, lost, duplicated or reordered message
-can cost a master its role, but never produces two masters. The clocks need not show the same time; each only has to run at the
-right *rate*.
+support no other node for that long. A late, lost, duplicated or reordered message can cost a master its role, but never produces two
+masters. The clocks need not show the same time; each only has to run at the right *rate*.
 
 ## The profiles
 
@@ -125,9 +118,8 @@ The times are in milliseconds since the last request that a majority has answere
 :  10100
 
 Every value is safe. A shorter lease speeds up a takeover, but a network outage that lasts until _demote after_ costs a healthy master its
-role. A master that was paused itself first asks the voters, for at most half of the time that is left until the kill. So it keeps its role
-through a pause of 0.65 leases, or half a lease with _floor_: 1.3 s by default.
-_floor_ is meant for dedicated machines, and _wide_ for networks with long pauses.
+role. A master that was paused itself keeps its role through a pause of 0.65 leases, or half a lease with _floor_: 1.3 s by default. _floor_
+is meant for dedicated machines, and _wide_ for networks with long pauses.
 
 The settings can change while the cluster runs; a longer lease that was already granted runs out first. With nodes of 0.1 or 0.2, shortening
 the lease can produce two masters.
@@ -141,8 +133,8 @@ the agent gets _restart_grace_, and a takeover waits that long if the node fails
 ## The term
 
 Every mastership has a number, the term, which is higher than all before it, with the exceptions below. Use it as a *fencing token*: send it
-with every write, and let the storage refuse a lower term than it has seen. This is the only protection that also holds in the cases under
-*WHAT IS NOT GUARANTEED*.
+with every write, and let the storage refuse a lower term than it has seen. Asking for the master before a write is not enough. The token is
+the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
 
 A sole voter also serves if it cannot write to its disk. After a crash, it may then use the terms of that time again, so the term can
 fall. Storage that checks the term refuses it until the term has risen again.
@@ -169,29 +161,22 @@ Only a node that could be master uses a _[[fence]]_ entry, and never in a pause.
 - *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
 - *The last master*, with *require_stopped*, one lease after the next election.
 
-A stop has timed out when a unit has survived its stop time, or when a resource still cannot stop after 90 s. That includes a stop that
-_on_failure = "retry"_ repeats, and does not depend on _two_node_. A master that still has its lease asks for the power-off only if another
-node would serve better, because clients would otherwise gain nothing.
+A stop has timed out when a unit has survived its stop time, or when a resource still cannot stop after 90 s. A master that still has its
+lease asks for the power-off only if another node would serve better, because clients would otherwise gain nothing.
 
 With _power_on_, the fenced node is switched on again. A canceled or unconfirmed power-off may still arrive, so a node that becomes
 unreachable within a minute of such an attempt is switched on too. If the last attempt found the machine already off, only a BMC or a power
-strip of a physical machine switches it on. A hypervisor, or a fence agent that cssc does not know, might resume a suspended master. That
-also applies if an earlier attempt has stopped the machine, because the machine may have run since.
+strip of a physical machine switches it on. A hypervisor, or a fence agent that cssc does not know, might resume a suspended master.
 
 ## Waiting for the last master
 
 With *require_stopped = true*, a new master starts nothing until the *last active node* is retired. That is the last machine that was
-allowed to start the master's units. The setting takes effect when the running master has recorded itself as the last active node. It has no
-effect beside nodes of 0.1 or 0.2.
-*cssc status* reports that, and each wait with the command that ends it.
+allowed to start the master's units. The setting takes effect when the running master has recorded itself as the last active node. *cssc
+status* reports that, and each wait with the command that ends it.
 
-- If the waiting master fails too, it has started nothing, so the next master waits for the same node. *cssc status --json* shows that node.
-- Turning the setting on restarts nothing. If the master is lost before it has recorded itself, any eligible node may have been active, so
-  the next master needs a proof for each of them.
+- Turning the setting on restarts nothing.
 - A reinstalled or replaced node cannot confirm that its former installation has stopped, and is not powered off. Wait for the watchdog, or
   run *cssc failover --fenced* with its name. The same applies to a removed node.
-- A node's report that it has stopped is not saved. If that node stays off after a shutdown of all nodes, the next master needs another
-  proof.
 - While a new master waits, it keeps running the units of its former role. If it has just booted, its _init_ waits too.
 
 ## The operator's confirmation
@@ -199,8 +184,7 @@ effect beside nodes of 0.1 or 0.2.
 *cssc failover --fenced* and *cssc voter reset* confirm that voters are off and stay off until they can reach the cluster, or have been
 reinstalled. cssc cannot verify that, and *a wrong confirmation can produce two masters*.
 
-*cssc failover --last-resort* confirms the same for every node that does not answer, and accepts a loss of data. No pause, lock, vote or
-in-sync set refuses it, only another master that answers, or a node that only the witness reaches.
+*cssc failover --last-resort* confirms the same for every node that does not answer, and accepts a loss of data.
 
 Do not let a script power-cycle the peer and then confirm that it is off. Behind a cut link, each node does so in turn, and both end as
 masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.
@@ -215,9 +199,7 @@ After a boot, a node asks the listed nodes whether it was retired or removed, be
 explain* shows.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and steps down if an
-answer arrives within 35 s, unless its agent has restarted. It remembers such a takeover, and its status says what to do. That takes version
-0.5 at the removal and on both nodes. Their addresses are also in /etc/cssc/.removed-nodes, if that can be written, so that members which
-have all lost /var/lib/cssc still ask them.
+answer arrives within 35 s, unless its agent has restarted. That takes version 0.5 at the removal and on both nodes.
 
 # CHANGES OF THE CLUSTER
 
@@ -232,7 +214,6 @@ is unknown takes effect on all nodes or on none.
 - While a file is pending on a node, its guard knows the units of the previous one. If that master's agent hangs, a service that the
   file moves from all nodes to the master keeps running there.
 - A change is refused while the master cannot save, or the last one has services that have not stopped.
-- Beside nodes of 0.1 or 0.2 there is no cluster state, and a lock is saved on its node alone.
 
 # SIZE OF THE CLUSTER
 
@@ -273,22 +254,15 @@ The master of an even number of voters has two votes. Nodes with vote = false do
 
 "Lost" means off, unreachable, or without its saved votes. A one-way link counts as cut; with *more_addresses*, all common networks must
 fail. Nodes without a majority are headless: services without a role keep running, and no new ones start. They elect a master when a
-majority is back. *cssc doctor* shows what losing each node would do.
+majority is back.
 
 The third voter may be a tiebreaker: a *cssc-witness*(8), or a voting-only node. It needs a reliable disk and clock, and must not share a
 host or a switch with another voter.
 
 ## Several networks
 
-With *more_addresses*, every datagram is sent once on each network. A failed network delays single requests by up to 250 ms. Commands need
-one network that works in both directions. An agent also starts while one of its addresses is missing, and uses that address when it
-appears. Services get only the first address of other nodes.
-
-When you replace the first network, the nodes lose contact for a moment, which _restart_grace_ covers. Above 50 nodes, a fault between two
-nodes other than the master is found only when they next exchange gossip.
-
-If all eligible nodes share a network that the cluster does not use, *cssc address add*, *cssc migrate* and *cssc doctor* print the commands
-that add it.
+With *more_addresses*, a failed network delays single requests by up to 250 ms. Commands need one network that works in both directions.
+Services get only the first address of other nodes.
 
 ## Two nodes
 
@@ -302,14 +276,10 @@ The status shows "can fail over" while the devices work, and the vice is up, unl
 - A vice that has no carrier for clients, has a dead port, or lacks a service would serve worse than the master. It takes over only if a
   device reports that the master is off already. The vice notices a lost carrier only through an address or a check, and a service that
   cannot start only when it tries to start it.
-- A switch may block a port for 30 s after its carrier returns. So a replugged vice powers off no master until its network check has a
-  verdict, or for 35 s if nothing answers. It still takes over from a master that is off. If _window_ ends during that wait, a hung master
-  needs an operator.
 - A master that sends but receives nothing serves nobody, although its messages arrive. If its network check fails outside a pause, the
   vice powers it off after five leases. Otherwise the vice only reports that it cannot reach the master.
-- If the link returns before the power is cut, the vice cancels the attempt.
 - An unstable link could make the nodes power each other off in turn. So after _flap_limit_ lost masters within _flap_window_, the vice
-  waits up to 30 s before it powers off a master that has power. Restarting both agents at once clears that count.
+  waits up to 30 s before it powers off a master that has power.
 - For up to _window_ after it loses the vice, the master refuses *cssc apply*, *cssc pause*, locks and changes of an in-sync set, because a
   takeover would lose them. The wait ends when a device reports that the vice is off, or with *cssc failover --fenced* on the master. A
   hypervisor also reports a suspended vice as off, so power such a vice off instead of resuming it.
@@ -322,23 +292,13 @@ node that boots alone, and to a master that has stepped down. Clients have no ot
 
 A node whose network is unreliable may miss the master's answer, so it waits 35 s instead. Its network counts as unreliable in these cases:
 
-- Its network check loses more than a third of the packets, or a ping check does not pass. There is no wait if the master's check was
-  failing too, because the fault is then not this node's.
+- Its network check loses more than a third of the packets, or a ping check does not pass.
 - Its probes have missed the running master five times in a row. Both nodes test the probe once a minute, and report wrong results as
-  _probe-unsure_. Any later answer of the master ends this case.
+  _probe-unsure_.
 - The network answers in place of any machine, or the answer comes from a third machine that the master has found too. That machine still
   keeps a node from adding the address.
 
-A broken master may step down and return every few seconds. While the network stays unreliable, answers within 70 s therefore do not restart
-the wait, or the vice would never take over. A node that receives nothing could serve nobody, so the wait also lasts until its interface has
-received ARP or IP packets twice within 3 s.
-
-A master without an agent could not step down for a second master. So an agent that is stopped first switches over, and waits for its
-services to stop. If it cannot switch over, the addresses and services end after _restart_grace_. If the agent crashes or hangs, they end
-one lease later, unless a new agent runs for half a lease. A restart of the agent, an upgrade and a pause keep them.
-
-After *cssc failover --fenced*, the master accepts changes alone until it can reach the other node, or until its own agent restarts. After
-a split, the warning _two-masters_ stays for an hour. It describes the past, so *cssc status --check* does not fail for it.
+After *cssc failover --fenced*, the master accepts changes alone until it can reach the other node, or until its own agent restarts.
 
 The limits:
 
@@ -358,8 +318,7 @@ The limits:
 
 # HOW SERVICES ARE STOPPED
 
-Until all of the master's units have stopped, see *cssc-units*(7), the node retries the stop. The nodes that can reach it do not take over
-in the meantime, unless it is powered off. Neither *--force* nor *cssc failover* overrides that.
+*cssc-units*(7) says what happens while a unit of the master does not stop.
 
 An _[[address]]_ ends with the lease even if agent and guard fail, because the kernel removes it. With a lease under 1.8 s, *cssc-address*(8) or
 the guard must do so. An address of the vice is on at most one node, too.
@@ -418,8 +377,8 @@ a pair without a witness, a frozen node keeps the address for up to 5.25 s, even
 
 *A primary that cssc does not end.* A program with callbacks is not ended in a login session, or with *spare_callback_services* in
 _[compat]_. If its demote has not succeeded, the status fails and says that it may still be primary. An optional component, and one without a
-_demote_ callback, is neither ended nor reported. Ending *cssc run-callback* ends only what runs in its unit.
-_Do:_ run the primary in the system service that registers its _demote_ callback, and run *cssc config end-compat* after an upgrade.
+_demote_ callback, is neither ended nor reported. _Do:_ run the primary in the system service that registers its _demote_ callback, and run
+*cssc config end-compat* after an upgrade.
 
 *Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes
 a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
@@ -444,7 +403,7 @@ first node that reaches no other founds a second cluster. So can different node 
 _Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one file to all.
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
-on any node, eligible or not, and with *insecure = true* every host. See _operations.md_.
+on any node, eligible or not, and with *insecure = true* every host.
 
 *A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed or removed
 address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never been in
@@ -473,8 +432,6 @@ otherwise: start those, or make sure that they are off and run *cssc failover --
 - The master was lost before it could add the listed voters, or while it had a second vote for a change.
 - Nodes that are off still have votes, although a file that was edited by hand no longer lists them. _Do:_ remove nodes with *cssc apply*.
 - The cluster is not founded yet, which takes an answer of every listed node. _Do:_ start them, or run *cssc voter reset*.
-- The candidate runs 0.2 beside a cluster state, or has missed the first record in an upgrade from 0.1. _Do:_ upgrade it, or start the last
-  master.
 
 ## No evidence for a retirement
 
@@ -489,29 +446,18 @@ _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover -
 ## Disks
 
 A sync of a voter's disk must take at most half of _demote after_: 600 ms by default, or half of that beside nodes of 0.1 or 0.2. Above
-_demote after_ no election succeeds. Renewals never wait for a disk.
+_demote after_ no election succeeds.
 
 A voter whose disk is read-only or hangs gives no vote, and gets no new role unless _two_node_ is _available_. A full disk has that effect
 only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute.
 All nodes report _cannot-vote_ if a write fails or hangs for ten
-seconds, and _disk-slow_ after three slow ones in a row. A master that cannot save hands over after 12 s.
+seconds, and _disk-slow_ after three slow ones in a row.
 
 ## Delays, and failures that cause no takeover
 
 - A unit of the vice that does not stop delays that node's takeover until the timeout of its level.
 - systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
-- A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. Nothing reports it. _Do:_ add a check.
-- A unit was stopped with *systemctl stop*, see *cssc-units*(7). _Do:_ run *cssc sync*.
-
-# WHAT A SERVICE MUST DO
-
-- Act in the role only between _promote_ (or _init_ in the role) and its answer to _demote_.
-- Belong to the master's targets, and survive SIGKILL.
-- Send the term with every request, and refuse requests with an older one. Asking for the master before a write is not enough.
-- Tolerate a second call for the same term, sequence and level.
-- Acknowledge only writes that its standbys have, and keep an in-sync set: a failover does not copy any data.
-
-*contrib/examples/tally* in the source is a service that does all of this, with a checker.
+- A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. _Do:_ add a check.
 
 # EXAMPLES
 

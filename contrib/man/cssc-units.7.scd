@@ -38,21 +38,17 @@ Units of every type are supported. Type=notify and Type=oneshot report when they
 
 _L_ is 0, 1, ... up to the configured number of levels, then _last_.
 
-Most services need only cssc-ready.target, for every node, or cssc-master.target. A unit that both the vice's and the master's targets want
-keeps running during the change of role. Targets that are active only while their level runs suit oneshot units.
-
-The targets without a level also start if they have no units, so that systemd shows the role.
+A unit that both the vice's and the master's targets want keeps running during the change of role. Targets that are active only while their
+level runs suit oneshot units.
 
 # GROUPS
 
 A _[[group]]_ has its own instance of each target, such as _cssc-master-3@db.target_, of _cssc-guard@.service_ and of
-_cssc-hooks@.service_. The files that this page names in _/run/cssc_ are in _/run/cssc/groups/NAME_. Its services get the variable
-*CSSC_GROUP*, by which *cssc* and the client libraries select the group. systemd loads the target of a group's empty level only when a
-unit or a command names it.
+_cssc-hooks@.service_. The files that this page names in _/run/cssc_ are in _/run/cssc/groups/NAME_.
 
 The master and the vice of such a group run only its _[[service]]_ entries and the units of cssc and its adapters. Any other link of their
 targets is masked, because another node could have enabled that unit for another group. The unit gets the drop-in _zz-cssc-unlisted.conf_, whose
-condition never holds. The links of all groups to a service that another one lists are masked too.
+condition never holds.
 
 Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends. A unit must not
 depend on a unit of another group.
@@ -73,8 +69,8 @@ included. If it belongs to a level itself, it stops with its own level.
 
 # SEQUENCES
 
-_levels.md_ in /usr/share/doc/cssc/docs introduces the sequences. A node that joins runs _init_ in the role that the election has given it.
-A lock runs _demote_ on a master or vice, and then _disqualify_. A shutdown runs both where they apply, and then _shut_.
+A node that joins runs _init_ in the role that the election has given it. A lock runs _demote_ on a master or vice, and then _disqualify_. A
+shutdown runs both where they apply, and then _shut_.
 
 A node is _joining_ until it knows a master, _initializing_ during init, and then _up_. A node that is up but knows no master is _headless_.
 Its services keep running, but nothing new starts.
@@ -101,8 +97,8 @@ forced shutdown and a demote after a lost lease have no time to spare, and do no
 
 ## Precedence
 
-Stopping is more urgent than starting. The order of precedence is shut, demote, disqualify, qualify, promote, init. An operation cancels a
-running sequence that comes later in this list, and otherwise waits for it.
+The order of precedence is shut, demote, disqualify, qualify, promote, init. An operation cancels a running sequence that comes later in
+this list, and otherwise waits for it.
 
 A run is also canceled when it would start the units of the wrong role. Losing the role cancels promote, as does the election of a promoting
 vice as master. Gaining or losing a role cancels init, which then starts over. A canceled run stops the units that were starting and closes
@@ -112,14 +108,10 @@ its open invocations, before the next run begins.
 
 A callback that is registered while its level runs is invoked at once. A late answer still counts while the run is held for it.
 
-When a client disconnects, its registrations are removed and its open invocations fail, since nobody is left to answer. A restarted agent
-keeps the registrations, and sends the open invocations again with the same tags. After a restart of the bus, clients must register again,
-and open invocations wait for that up to their time limit.
-
-The agent remembers the callbacks of a system service, and their levels wait for them, see _levels.md_. A forced shutdown waits at most
-10 s. If the unit is active again and does not register within *registration_timeout*, a service of the cluster with a callback for its role
-is unhealthy, and holds up no demote. Any other service may have closed its connection on purpose, so it is forgotten: after that time if it
-has restarted, lost the bus or asked to catch up, and otherwise after 5 s.
+The agent remembers the callbacks of a system service, and their levels wait for them, see *org.cssc.Agent1*(5). A forced shutdown waits at
+most 10 s. If the unit is active again and does not register within *registration_timeout*, a service of the cluster with a callback for its
+role is unhealthy, and holds up no demote. Any other service may have closed its connection on purpose, so it is forgotten: after that time
+if it has restarted, lost the bus or asked to catch up, and otherwise after 5 s.
 
 A program does not count as a system service in a scope or a user's manager, or in the unit of sshd, getty, cron or atd.
 
@@ -132,8 +124,7 @@ With *on_failure = "continue"* for its component or level, a program is optional
 # A RUN THAT FAILS
 
 The time limit and *on_failure* of a participant each come from the first of these that sets them: the component's configuration, the
-level's configuration, the registration, the sequence's configuration. A unit that fails because of a dependency needs the policy too. A
-daemon-reload delays every unit, so it does not count against the limit, except after a lost lease.
+level's configuration, the registration, the sequence's configuration. A unit that fails because of a dependency needs the policy too.
 
 A node with a held demote, disqualify or qualify gets no role, because its last change is incomplete. An abort has these effects:
 
@@ -154,9 +145,8 @@ shut, or a demote whose role is already gone
 
 ## A start that fails
 
-One broken service should not take the working ones down. So a _[[service]]_, resource or address that fails in init does not hold the run,
-nor does a _[[service]]_ in promote. Any other failure aborts a promote to master only if no service works. The master hands over if a
-healthier node can take over. Until then:
+A _[[service]]_, resource or address that fails in init does not hold the run, nor does a _[[service]]_ in promote. Any other failure aborts
+a promote to master only if no service works. The master hands over if a healthier node can take over. Until then:
 
 - The node retries what has failed. Higher levels wait, because they may depend on it. An address still starts if another service of the
   failed level runs, so that clients reach that service.
@@ -172,8 +162,8 @@ its init or its promote to master is held or retried, and after an aborted init.
 has been missing for 5 s. A master that is up needs that component only at its next promote.
 
 Such a node is elected only if there is no healthier candidate. As master, it hands over to a healthier node after 5 s, or after 2 s for a
-missing component, even if that node is still in its init. It stays master if the other nodes show the same fault. A fault that shows only
-on a master gets one failover attempt on each node. With _hold_, the role then stays for *flap_window*; see *cssc-recovery*(7).
+missing component, even if that node is still in its init. A fault that shows only on a master gets one failover attempt on each node. With
+_hold_, the role then stays for *flap_window*; see *cssc-recovery*(7).
 
 # WHAT COUNTS AS DONE
 
@@ -194,7 +184,7 @@ on a master gets one failover attempt on each node. With _hold_, the role then s
 |  takes longer than a *timeout* in *cssc.toml*(5), without progress
 :  failed, and is stopped
 
-StartLimitBurst= does not apply to the agent's starts. *on_failure* in *cssc.toml*(5) sets the effect of a failure on the run.
+StartLimitBurst= does not apply to the agent's starts.
 
 # SLOW STARTS AND STOPS
 
@@ -214,8 +204,7 @@ by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 |  infinity
 :  applies unchanged
 
-If a service sends no STATUS= and you lower its time limit, lower its timeout as well. Units of the same level that wait for such a
-service get their whole time limit after it.
+If a service sends no STATUS= and you lower its time limit, lower its timeout as well.
 
 After the lease has run out and with *cssc shutdown --force*, a unit has the time limit of its level, and nothing extends that.
 *cssc switchover* still waits only for the configured time limits of the next master, whose promote then continues.
@@ -235,9 +224,8 @@ Give a script *Type=oneshot*, so that its level waits for it. Give a daemon any 
 a failure. A failure is reported at once, or at the end of a run in progress; *on_member_failure* in *cssc.toml*(5) says what follows.
 
 A unit does not count as running while systemd restarts it. It is in a _restart loop_ when it has exited three times without being active
-for a minute in between, whatever *RestartSec=* and the start limit say. That ends when it has been active for twice as long as in its last
-run, but at least a second and at most a minute. It ends at once if a start succeeds after one that has failed, or if you restart the running
-unit. For a service that exits regularly, use a timer, or *on_failure = "continue"*.
+for a minute in between, whatever *RestartSec=* and the start limit say. For a service that exits regularly, use a timer, or *on_failure =
+"continue"*.
 
 *Restart=* also holds during a start: the level waits for up to three attempts, unless *RestartSec=* is a minute or more.
 
@@ -248,7 +236,7 @@ A service is a _server_ once its processes have listened on a TCP port for 10 s 
 A server has failed, although its unit is active, if it has lost all its ports for three looks and has no process left. If systemd knows no
 main process, it has also failed when a process whose parent is systemd has ended with the last port, and no new one has replaced it. The
 agent then restarts the unit, or fails over. If any other process of such a unit has ended with the last port, the status only reports
-_unit-unanswered_. While processes are left, a port that closes within 10 s of a reload counts for nothing.
+_unit-unanswered_.
 
 The cluster remembers a port of each _[[service]]_ that has been a server without a main process. After any later start, on any node, that
 unit has failed if it has no process and nothing listens on the port. While it has processes but no port, the status reports
@@ -281,14 +269,13 @@ unwatched for two minutes.
 # A STOP THAT FAILS
 
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Processes that remain in the control group of a
-master's service, as with *KillMode=process*, get SIGTERM, and the handover waits for them. *cssc-safety*(7) says what follows if a unit
-does not stop.
+master's service, as with *KillMode=process*, get SIGTERM, and the handover waits for them.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.
 
 While a unit of the master has not stopped, no node that can reach that master takes over, because the unit would run twice. Neither
-*on_failure* nor *--force* overrides that. What the node does depends on why it was stopping:
+*on_failure*, *--force* nor *cssc failover* overrides that. What the node does depends on why it was stopping:
 
 a switchover, a lock, or a shutdown without *--force*
 	The node promotes again, so that clients are served. The operation fails, and reports the unit.
@@ -318,8 +305,6 @@ and a unit that another level also wants may run on every node.
 A unit that needs such a service starts without it if it has only *Requires=* or *Wants=*. Use *BindsTo=* together with
 *After=*, or add that unit to the role as well. Add a socket together with its service: on other nodes it would fail
 at the first connection.
-
-A unit of a role can still run on another node, for example after *mount*(8). The agent then stops it; see *stray* in *cssc.toml*(5).
 
 To start a service deliberately without the role, for example for a repair, first make sure that it runs on no
 other node. Then mask its condition until the next reboot:
@@ -394,8 +379,7 @@ the Docker daemon restarts by itself needs the restart policy _no_.
 
 cssc-ipvs.service runs *keepalived --check*, which keeps the kernel's IPVS table for the _virtual_server_ blocks of keepalived.conf, and
 ignores its VRRP instances. *cssc migrate keepalived* adds it as a service of all nodes. It stops keepalived.service when it starts, and
-keepalived.service cannot start while it runs. After a script has stopped or killed keepalived, *systemctl start keepalived* starts
-cssc-ipvs.service anew, unless you have stopped that unit with *cssc service stop*, or with *systemctl stop* while it ran.
+keepalived.service cannot start while it runs.
 
 # DEPENDENCIES
 
@@ -409,8 +393,7 @@ that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
 To stop the units of a level, pause the cluster, and stop the units and not the level's target. A target that is
 stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all
 levels, and the agent then starts them again by itself, unless the cluster is paused. If an isolate stops the agent too, as for rescue mode,
-a master releases its role as soon as its units have stopped, and no _demote_ runs. The next master waits for _restart_grace_ only if that
-stop takes more than 3 s.
+a master releases its role as soon as its units have stopped, and no _demote_ runs.
 
 # EXAMPLES
 
@@ -424,8 +407,6 @@ ExecStart=/usr/lib/shop/last-copy
 [Install]
 WantedBy=cssc-demote-0.target
 ```
-
-_levels.md_ runs a script at a level with *cssc run-callback*.
 
 # SEE ALSO
 

@@ -16,8 +16,7 @@ cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this mac
 A witness gives two nodes a third vote, like Corosync's quorum device. Unlike a voting-only node, it lacks the cluster's key. It needs neither
 root nor systemd, and votes for any number of clusters on one TCP port. It opens no connection.
 
-It votes in every group of a cluster, with the same token. A group can be added only while the witness answers. Version 0.4 votes only in the
-default group.
+It votes in every group of a cluster, with the same token. A group can be added only while the witness answers.
 
 Do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
 
@@ -56,17 +55,13 @@ Root runs each command as the owner of _DIR_.
 # FAULTS
 
 The witness must save a vote before it casts it. While its disk is full or slow, it therefore keeps answering the present master, but no
-node can take over. To notice that fault early, it syncs a small file for each cluster and group once a minute, and once a lease while the
-vice cannot reach the master. A master that steps down before the fault is noticed is not elected again.
+node can take over. A master that steps down before the fault is noticed is not elected again.
 
 While the vice is lost, the master depends on the witness. If the vice is off, *cssc failover --fenced* _VICE_ on the master ends that
 dependence until the vice returns.
 
 A vice that is shut down while the witness is off gives up its vote, so that the master can continue alone. If the master is then lost too,
 the vice may lack its changes, and waits for *cssc failover --fenced* _MASTER_.
-
-Each node reports its own connection to the witness, and all nodes report a node that has no connection. All nodes need version 0.4 or
-later.
 
 # TRUST
 
@@ -110,9 +105,6 @@ _DIR_/_ID_/vote
 _DIR_/_ID_/vote@_GROUP_
 	The same for a group. It stays when the group is removed. Beyond 128 such files, the longest unused one is deleted; if its group
 	returns, the master gives a new vote.
-
-/var/lib/cssc/witness-keys.json, /var/lib/cssc/groups/_GROUP_/witness-keys.json
-	On each node: the count of the saves, and former keys of a witness that has missed a rotation.
 
 # EXIT STATUS
 

@@ -11,8 +11,7 @@ cssc - show and control the services of a cluster
 # DESCRIPTION
 
 *cssc* sends requests to the agent of this node, *cssc-agent*(8), over the system bus. Start with *cssc status*: it shows what runs where,
-and any problems with the commands that fix them. The pages named _NAME.md_ below are in /usr/share/doc/cssc/docs; _glossary.md_ translates
-the terms of keepalived, Pacemaker and Patroni.
+and any problems with the commands that fix them. The pages named _NAME.md_ below are in /usr/share/doc/cssc/docs.
 
 In a pipe or a file, the output is stable across versions, see *PLAIN OUTPUT*. A command that is blocked for two seconds without visible
 progress says why on standard error, in a line of which only the beginning, "note: waiting for", is stable.
@@ -162,11 +161,12 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	node reaches their ports. Otherwise it exits with 6, and the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_
-		Set these keys. Separate several roles by commas. The default role, _master_, suits a service with data. A proxy or web server
-		fails over sooner with _all_.
+		Set these keys. Separate several roles by commas. A proxy or web server fails over sooner with _all_. cssc moves services, not their
+		files, so a service with data needs them on the next master too; see _postgresql.md_ and _drbd.md_.
 
 	*--check* _URL_
-		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_.
+		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_. Name localhost, because
+		each node must check its own service.
 
 	*--start-period* _DURATION_
 		Set *start_period* in all checks of the unit.
@@ -223,8 +223,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc node remove* _NAME_
 	Remove a _[[node]]_, its vote, its lock, its _[[fence]]_ entries, and *prefer* of the groups that name it.
-	The command is refused for this node and for a master. A replacement
-	with the same name and address needs only *cssc join*, see _operations.md_.
+	The command is refused for this node and for a master.
 
 *cssc witness add* _NAME_=_ADDRESS_
 	Add a tiebreaker, *cssc-witness*(8), or change its address, and print the command that gives it its token. It gets its vote when it
@@ -242,7 +241,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc migrate keepalived* [_FILE_]
 	Apply _FILE_, by default the translation of the nodes' keepalived.conf, take its addresses over from the running keepalived, and disable
 	that on all nodes; see _from-keepalived.md_. All nodes must answer and allow _apply_ in *remote_operations*. The cluster must have no
-	address and no pause. Until *--back*, the file /var/lib/cssc/old-tool-retired makes systemd skip each start of keepalived.
+	address and no pause.
 
 	Unless the ports of the addresses, the master's services and its checks work in time, which *--timeout* can change, the move is undone, and
 	the exit status is 1. The same holds unless the cluster would then survive the loss of its master. That is not required if keepalived ran
@@ -268,8 +267,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		outside its unit, or *--back* is refused.
 
 *cssc migrate pacemaker* [_FILE_]
-	The same for Pacemaker, on one of its nodes; *MIGRATION* has the steps and the refusals. Pacemaker gets 3 minutes on each node to
-	stop its resources. Corosync, its quorum device and SBD are disabled with it. Without _FILE_, passwords count as losses.
+	The same for Pacemaker, on one of its nodes; *MIGRATION* has the steps and the refusals. Pacemaker gets 3 minutes on each node to stop
+	its resources, or the move is undone. Corosync, its quorum device and SBD are disabled with it. Without _FILE_, passwords count as
+	losses.
 
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, and install and load it on every node. Every reachable node first checks it
@@ -327,8 +327,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	nest, and that the units of the levels can be started and stopped in order and only with their role.
 
 *cssc import pacemaker* [_FILE_]
-	Translate a CIB in XML, with the same report as *cssc import keepalived*; see _from-pacemaker.md_. The default is the configuration
-	section from *cibadmin*(8), or else /var/lib/pacemaker/cib/cib.xml. A file may have 8 MiB and 400 primitives.
+	Translate a CIB in XML, as *pcs cluster cib* prints it, with the same report as *cssc import keepalived*; see _from-pacemaker.md_. The
+	default is the configuration section from *cibadmin*(8), or else /var/lib/pacemaker/cib/cib.xml. A file may have 8 MiB and 400
+	primitives.
 
 	*--all*
 		Print the whole report.
@@ -365,11 +366,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	answer, show what this node knows, and exit with 3.
 
 	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if
-	only a ping or a network check fails. An unreachable node is shown as _silent_ within one lease after its last answer. A node that was
-	never seen is _unknown_.
+	only a ping or a network check fails. An unreachable node is shown as _silent_. A node that was never seen is _unknown_.
 
-	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. A check is
-	_passing_, _failing_, _idle_ or _unknown_. The command asks up to eight other nodes, and waits a second for them.
+	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. The command asks
+	up to eight other nodes, and waits a second for them.
 
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
@@ -385,8 +385,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Wait until the agent answers and no run is in progress, or one is held.
 
 *cssc watch*
-	Show the status and the events continuously, across restarts of the agent, until interrupted or until *--timeout* expires. The arrows, *j*
-	and *k* select a node, *Enter* explains it, *?* shows all keys, and *q* quits.
+	Show the status and the events continuously, across restarts of the agent, until interrupted or until *--timeout* expires. *?* shows its
+	keys.
 
 	Without a terminal of known size, or with _TERM=dumb_, it prints each new or changed fact of the plain status with a timestamp, and
 	prefixes facts that no longer hold with "gone". With *--json* it prints the whole status, one document per line.
@@ -402,9 +402,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	majority. A power cut can lose that node's entries of the last half minute. A unit or check that keeps failing gets at most 20 entries an
 	hour.
 
-	Each recorded outage ends with "_NODE_ serves", or names the service whose stop has ended it. The entry has the length of the gap only if
-	the master's agent saw the gap begin. An operation, a pause or the start of a service is recorded on the node that runs it, and on the one
-	where it was requested. A warning names each node whose entries are missing, also after its replacement or removal.
+	A warning names each node whose entries are missing, also after its replacement or removal.
 
 	*-n*, *--limit* _COUNT_
 		Show the newest _COUNT_ entries; 0 shows all. Default: 40.
@@ -425,7 +423,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	as root. The checks are:
 
 	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot; each missed callback, as a pass that is
-	  always shown, because its program may read the role by itself
+	  always shown
 	- *versions*: systemd, cssc, and the agents of all nodes
 	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; this node has what they name;
 	  the keys of _[compat]_ in force, as a pass
@@ -476,12 +474,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	master then keeps its role), if another node or none becomes master, or after the time limits of promote. A service or an address
 	selects its group.
 
-	The master asks its successor before it stops anything, so that clients are not interrupted in vain. Without *--force*, the command is
-	refused if that node lacks or has masked a unit of the master, is less healthy, or does not answer within 5 s. It is also refused if
-	that node has failed its last promote, until you run *cssc sequence retry promote* there.
-
-	If no possible successor answers at the end of the demote, the master starts its services again. A successor that is lost later may
-	already be serving, so it counts as a lost master.
+	Without *--force*, the command is refused if the successor lacks or has masked a unit of the master, is less healthy, or does not answer
+	within 5 s. It is also refused if that node has failed its last promote, until you run *cssc sequence retry promote* there.
 
 	*--to* _NODE_
 		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
@@ -495,9 +489,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	still can. It always tries to end on the first master, also after a signal. If it has failed, the exit status is 1 if that node serves again,
 	and otherwise 6. After SIGKILL, run *cssc switchover* to return.
 
-	The ports must answer for 2 s on each master. A request on the node with the address does not cross the network, so another node must
-	connect too; the plan warns if none can. The drill fails if the standby does not serve within 15 s of its start, if a route or a hook
-	fails there, or if a hook runs for a minute.
+	The ports must answer for 2 s on each master. The plan warns if no other node can connect. The drill fails if the standby does not serve
+	within 15 s of its start, if a route or a hook fails there, or if a hook runs for a minute.
 
 	*--to* _NODE_
 		Try this node in place of the vice.
@@ -521,8 +514,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	end. It is refused without a master, and during an operation.
 
 *cssc resume*
-	End the pause. The command first lists failed units, stopped units and failing checks, and asks if there are any. It is refused while no
-	majority answers the master. A pause that expires ends in any case.
+	End the pause. The command first lists failed units, stopped units and failing checks, and asks if there are any. A pause that expires
+	ends in any case.
 
 *cssc shutdown* [_NODE_]
 	Stop the cluster services of the node in reverse order, leave the cluster, and then do one of the following:
@@ -552,9 +545,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	while a process holds a blocking inhibitor, and the machine waits for one that delays it; see *systemd-inhibit*(1).
 
 *cssc shutdown* *--all*
-	Shut down all nodes, the master last. The master's services stop after their clients on the other nodes, and before their replicas, see
-	*OPERATIONS*. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_. With it, the nodes
-	that can be reached shut down, and always this one. Stopped nodes keep voting while the master needs them.
+	Shut down all nodes, the master last. *OPERATIONS* has the order. Without *--force*, the operation ends if a node fails, refuses, is lost
+	or exceeds _[shutdown] timeout_. With it, the nodes that can be reached shut down, and always this one.
 
 *cssc start*
 	Rejoin the cluster after *cssc shutdown --noboot*, and start the services that it stopped.
@@ -569,8 +561,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	other node can run the master's services, or another operation is in progress, and waits for no check.
 
 	*--run* _UNIT_
-		Lock each node, and run this service of _Type=oneshot_ there before the reboot. The command is refused if a node lacks the unit, or runs
-		cssc 0.6 or earlier. It needs the polkit action _apply_ too.
+		Lock each node, and run this service of _Type=oneshot_ there before the reboot. The command is refused if a node lacks the unit. It
+		needs the polkit action _apply_ too.
 
 	*--cancel*
 		End the rolling reboot in progress before its next node.
@@ -607,8 +599,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Run an _[[alert]]_ of this node's files, applied or not, with CSSC_EVENT=test, and wait for its result. This needs root and the agent.
 
 *cssc insync list* [_COMPONENT_ ...]
-	List the in-sync sets, and the lag and state that the services report, as far as this node knows. A set has the nodes with every
-	acknowledged write, and a node is promoted only if it is in all sets; see _replication.md_.
+	List the in-sync sets, and the lag and state that the services report, as far as this node knows. See *IN-SYNC SETS* in
+	*org.cssc.Agent1*(5).
 
 *cssc insync get* _COMPONENT_
 	Print the nodes in sync as the master confirms them, or nothing if there is no set.
@@ -661,13 +653,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc failover* *--fenced* _NODE_[,_NODE_ ...] [*--force*]
 	Confirm that the named voters are off, and will not run while disconnected from this node.
-	*If one of them is still running, there will be two masters* (split brain), see *cssc-safety*(7). For a planned change of master, use
-	*cssc switchover*.
+	*If one of them is still running, there will be two masters* (split brain), see *cssc-safety*(7).
 
 	The command ends their pause, their permission to fence, and every wait for them. If the remaining nodes have no majority, name every
 	unreachable node. This node then becomes master as the only voter, until the others return. On the master, the command takes their
-	votes until they return, so that the master survives the loss of a further voter. With _two\_node = "available"_ it also permits changes
-	without the other node, see _two-nodes.md_.
+	votes until they return, so that the master survives the loss of a further voter.
 
 	With _require\_stopped_, it ends the wait of an elected master for _NODE_, even a removed or replaced one, and works on any node that
 	reaches that master. You then confirm only that nothing of the role runs on _NODE_; no vote changes.
@@ -706,15 +696,15 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	keeps its master, services and configuration. Each other node stops its services and joins it. Their data are not merged.
 	With *--group*, it merges only that group, as its status advises.
 
-	*cssc status* names the node on which to run it, preferring a cluster with an eligible node, then one with services, then the larger one.
-	Elsewhere it needs *--force*. The command is refused in a pause. Clusters with different keys need *cssc join*.
+	*cssc status* names the node on which to run it. Elsewhere it needs *--force*. The command is refused in a pause. Clusters with different
+	keys need *cssc join*.
 
 *cssc voter reset*
 	Form a new cluster, or one that has lost all saved votes, without the unreachable nodes. You confirm that these are off and will stay off;
 	otherwise there may be two masters.
 
 	The command is refused if this node, or a reachable one that could be master, has a record of the voters, unless all nodes are reachable
-	and too few votes are left. Of several reachable nodes, only one accepts it, and the others name that one.
+	and too few votes are left.
 
 *cssc voter forget*
 	Make this node forget its cluster, votes and promises, so that it can join another cluster. Refused
@@ -856,7 +846,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		The component, the sequence or notification, and the level: a number or _last_.
 
 	*CSSC_FLAGS*
-		The flags of the signal _Callback_ in *org.cssc.Agent1*(5): 1 for noboot, 2 for a failover, 4 for an initial call, 8 for a catch-up.
+		The flags of the signal _Callback_ in *org.cssc.Agent1*(5).
 
 	*CSSC_CATCH_UP*
 		_1_ if the node had passed the level when *run-callback* started. Otherwise empty.
@@ -884,40 +874,33 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 # MIGRATION
 
-These are the rules of *cssc import* and *cssc migrate*. _from-keepalived.md_ and _from-pacemaker.md_ have worked examples.
+These are the rules of *cssc import* and *cssc migrate*.
 
-After a move, the old tool would take the addresses a second time. So while /var/lib/cssc/old-tool-retired exists, a start of its units
-succeeds but does nothing. To use the tool for another purpose, remove that file on each node. After a move with version 0.5 or earlier,
-create the file to get this protection.
+After a move, the old tool would take the addresses a second time. So until *--back*, the file /var/lib/cssc/old-tool-retired makes systemd
+skip each start of its units. To use the tool for another purpose, remove that file on each node.
 
 ## The move from keepalived
 
-. The command checks the file, the interfaces, the units and keepalived on all nodes, and notes which TCP ports answer. The standby of a
-  pair tests its ARP probe, because a takeover depends on it. With use_vmac, only step 4 can test the probe.
+. The command checks the file, the interfaces, the units and keepalived on all nodes, and notes which TCP ports answer.
 . It tries the check scripts. *--dry-run* does not, because a script may change something. It makes the node with the address the master,
   and stops and disables keepalived on the other nodes.
-. It applies the file. To keep the outage short, keepalived stops on the master only when cssc is waiting for the address. cssc waits up to
-  a minute for that stop. With use_vmac, clients wait a little over a second, because keepalived keeps the MAC until it exits. The hooks for
-  _master_ run after keepalived's last notify scripts, which could otherwise undo their work.
+. It applies the file. cssc waits up to a minute for keepalived to stop on the master. With use_vmac, clients wait a little over a second,
+  because keepalived keeps the MAC until it exits.
 . It verifies the result. The ports must answer within 15 s, also to a node without the address, and the master's checks and routes must
   work. Within about 20 s more, a healthy node must be able to take over. A check that had already failed on a standby does not count,
   because the move has not caused that.
 . With *--drill*, it switches over and back.
 
-If step 2, 4 or 5 fails, the move is undone. It is also undone if an address disappears that keepalived served and the files do not list. An
-interruption has these results:
-
-- After Ctrl-C or a lost ssh session, the command undoes the move before step 3, and otherwise finishes it.
-- If the command is killed or a node is lost before step 3, keepalived is started again within about 10 s.
-- If that happens after the file is agreed, the agents complete the handover, but verify nothing.
-- If a node is lost in step 4 or 5, cssc keeps serving, on another node if need be. The exit status is 6.
+If step 2, 4 or 5 fails, the move is undone. It is also undone if an address disappears that keepalived served and the files do not list.
+After Ctrl-C or a lost ssh session, the command undoes the move before step 3, and otherwise finishes it. If a node is lost in step 4 or 5,
+the exit status is 6.
 
 keepalived must be the main process of one unit, whose file is not linked. If that unit is not named keepalived.service, it must be running
 on every eligible node, and cannot have a virtual_server. For any other set-up, the command prints the steps of a move by hand. A node that
-is off or runs version 0.4 cannot supply its keepalived.conf, so give *cssc import* a copy of each node's file.
+is off or runs 0.4 cannot supply its keepalived.conf, so give *cssc import* a copy of each node's file.
 
-The move may add *one_node* to a check, see *cssc.toml*(5). If you keep your own copy of the file, add the key there too. With such a check,
-a replica takes the address from a lost master before the database has promoted it.
+If the move adds *one_node* to a check, add the key to your own copy of the file too. With such a check, a replica takes the address from a
+lost master before the database has promoted it.
 
 *--back* is refused if keepalived is uninstalled, or if this node's keepalived.conf no longer has the addresses, because nothing would serve
 them. An unreachable node may still have the addresses, so keepalived then starts only if no machine answers for them. Repeat the command
@@ -926,49 +909,40 @@ when that node is back or removed. Until then, a failover to that node restores 
 ## Instances of keepalived
 
 Instances share a group if they always move together: they are in one sync group, or have the same preferred node, preemption, interface and
-tracks. The first instance that prefers the cluster's first node stays in the default group. Each other group gets _prefer_, and _failback_
-if it preempts. A script that several groups track runs once for each group. An address gets _source_ where keepalived makes it the source
-beside the node's own address.
+tracks.
 
 There are no groups beside a virtual_server, fence devices or a watchdog, because those concern a whole machine. There are also none if a
 group would have no address, if two would have routes or the same virtual MAC, or if there would be more than 16. All checks then count for
 all instances. An instance that prefers the other node gets addresses of the vice, which are gone for about 3 s when the master is lost.
 
-The move adds the empty groups in step 2, which needs this release on all nodes. It makes the node with a group's address its master, and
-verifies and drills each group. Only one keepalived may run in step 3, so all addresses visit that node. If a check keeps them away from it,
-their clients wait from step 2 to step 3. *--back* removes the groups last, when all nodes answer.
+Only one keepalived may run in step 3, so all addresses visit that node. If a check keeps them away from it, their clients wait from step 2
+to step 3.
 
 ## Scripts of keepalived
 
 Imported scripts get _keepalived = true_, so that they need no edit: they run as the same user, in /, and without a sandbox. *cssc-check*(8)
 has the details. A program that changes nothing, such as *curl* or *killall -0*, becomes an ordinary check.
 
-- A service that a script starts lives on in cssc-scripts.service, or in cssc-hooks.service for a notify script. A service that it has
-  started before the move keeps running on every node.
+- A service that a script has started before the move keeps running on every node.
 - A script that stops keepalived stops a dummy process, whether it uses *systemctl*, *service*, the init script, *killall*, *pkill* or the
   PID file. That includes the notify_down of a real server. The node gives up the addresses, runs its hooks for _stop_, and suspends its
-  check scripts. As under keepalived, it takes no role even if no other node is left. In a pause, it keeps the role that it has.
+  check scripts.
 - After a restart of the dummy process, the node gives up the addresses until each script has had the time for a run, which is 3 to 25 s.
   Removing the package acts like a restart, but does not end an earlier stop.
-- An agent that has just started looks at the dummy process before it serves as master, unless cssc-check.service fails.
-- A notify script has no time limit, and delays the next one by at most 10 s.
 
 ## Virtual servers of keepalived
 
-cssc-ipvs.service runs *keepalived --check* with the unchanged file. It has no VRRP instances, so lvs_sync_daemon must not name one; the
-report has the line to write.
+cssc-ipvs.service, see *cssc-units*(7), has no VRRP instances, so lvs_sync_daemon must not name one; the report has the line to write.
 
-The move and the drill require that the master's IPVS table has a real server for each TCP port that had one before. A standby that could
-connect to the port must still be able to. A request from a director that has the address on lo never leaves that node. So on such
-directors, the commands only test that the master has the ports open, and *--check* reaches the node that runs the command.
+The move and the drill require that the master's IPVS table has a real server for each TCP port that had one before. On directors that have
+the address on lo, the commands only test that the master has the ports open, and *--check* reaches the node that runs the command.
 
 ## The move from Pacemaker
 
 . The command translates the CIB, and refuses a loss. It needs Pacemaker to stop everything cleanly. So it also refuses maintenance mode, a
   failed or unmanaged resource, an unclean node, and a node that only Pacemaker knows.
-. It stops Pacemaker, last on the node with the address. If a stop fails, Pacemaker fences that node as usual. If a resource has not stopped
-  after three minutes, the move is undone.
-. It stops and disables Corosync and SBD. They come last, because Pacemaker needs its quorum until it has ended.
+. It stops Pacemaker, last on the node with the address. If a stop fails, Pacemaker fences that node as usual.
+. It stops and disables Corosync and SBD.
 . cssc starts the services, and the command verifies them as for keepalived. The ports must keep answering for the longest
   _monitor\_interval_ (10 s if unset, at most 30 s), so that a failing monitor is noticed.
 
@@ -976,27 +950,18 @@ An interruption has these results:
 
 - If the command is killed or a node is lost in step 2 or 3, Pacemaker starts again. If the Corosync of a pair had stopped, it waits for the
   other node as after a boot, or for *pcs quorum unblock*.
-- If the command is killed in step 4, the file is still applied. Pacemaker returns only if the file is refused.
 - If a node is lost in step 4 before the file is agreed, that node may already run the services. So clients wait until it returns, or until
   you repeat the command.
 
 ## The translation of a CIB
 
-The input is XML, as *pcs cluster cib* prints it. A script for *pcs* or *crm* is not enough.
-
 - What needs a lost resource is left out too, so that no service starts without its storage. Addresses stay.
-- A group that avoids another group runs on that group's vice, which is always a different node.
-- A clone runs on every eligible node, or on the role with which it must be colocated. A clone is lost if it is globally unique, if it must
-  avoid another resource, or if its agent is for storage, a database or node attributes.
 - Passwords are recognized by the name of the parameter, in URLs, and in forms such as "--password X". A form such as "-a X" is not
   recognized.
 - Two nodes without fencing get _two\_node = "available"_ only if no agent may hold data, because that mode risks split brain. Fence devices
   and shared disks set _require\_stopped_.
-- An IPaddr2 gets _source = true_ in a narrower IPv4 network, and for IPv6 without preferred_lft and lvs_ipv6_addrlabel, whose default is
-  read from the installed agent. That keeps the source address of outgoing connections.
 
-Resources that no colocation, order or common clone ties together become groups. The first one that prefers the cluster's first node, or no
-node, stays in the default group. Each other group gets _prefer_ from its locations, and _failback_ if that score exceeds its stickiness.
+Resources that no colocation, order or common clone ties together become groups.
 
 All resources go to one master instead if the cluster has fence devices, a watchdog, a shared disk or a promotable clone. They also do if
 the groups may run on different sets of nodes, if there would be more than 16, or if a group of an _available_ pair has no address to probe.
@@ -1010,14 +975,12 @@ or else to the default one, with these exceptions:
 - *status*, *watch*, *log*, *doctor*, *verify*, *report* and the lists of services, addresses, checks, in-sync sets and checkpoints cover
   all groups unless one is selected. *status --check* then fails if any group does not serve or needs attention. Nodes and runs are shown
   for one group.
-- A service that is added with *--role all* counts for every group, unless *--group* names one, which may be *default*.
 - A unit or an address of the cluster implies its group. A change with another *--group* is refused.
 - *pause*, *resume*, *failover --fenced*, *failover --last-resort* and *voter reset* apply to all groups unless one is selected, which
   cannot be *default*. *--accept-data-loss* always applies to one group.
 - *unlock* unlocks the machine, and ends its back-off in all groups. With *--group* it only ends the back-off in that one.
 - The other commands of a machine or the cluster, such as *lock*, *shutdown*, *apply* and *node add*, refuse *--group*. They and *unlock*
   ignore *CSSC_GROUP*.
-- *import* turns independent instances and resource groups into groups, or says why it cannot. *migrate* moves and proves each of them.
 - A command that only some groups accept has failed, and names the others.
 
 In the plain output, a list with rows of a group has the last column GROUP, and its lines *service*, *check* and *replica* end with *group=*.
@@ -1032,16 +995,13 @@ An operation continues if *cssc* or the local node goes down, but a restarted lo
 node has left gracefully. An operation has _failed_ if its node reports that, restarts, leaves in another way, or does not respond for 15
 seconds. Completed steps are not undone; check the node with *cssc explain* _NODE_.
 
-Only one operation runs in the cluster at a time, see *OPERATIONS*. The master runs *cssc shutdown --all* and *cssc reboot --rolling*,
-and skips absent nodes. *cssc operations* there shows the progress and the result. If the operation takes down the node on which *cssc*
-runs, the exit status is 0, and the JSON result is "running".
-
-_upgrade.md_ says which commands are refused beside nodes of earlier releases.
+The master runs *cssc shutdown --all* and *cssc reboot --rolling*, and skips absent nodes. *cssc operations* there shows the progress and
+the result. If the operation takes down the node on which *cssc* runs, the exit status is 0, and the JSON result is "running".
 
 # OPERATIONS
 
-Two simultaneous changes of role would produce a state that neither operator has planned. An operation therefore takes the _operation lock_,
-which a majority of the voters saves. A second operation is refused, and the message shows the first.
+An operation takes the _operation lock_, which a majority of the voters saves. A second operation is refused, and the message shows the
+first.
 
 Without a majority, *cssc lock* and *cssc switchover* are refused. You can still shut down or unlock a node, since a repair may need that.
 You can also switch over from a master that cannot write to /var/lib/cssc. A shutdown that is forced or comes from the operating system
@@ -1055,26 +1015,23 @@ that are done. Nodes that have begun their shutdown complete it.
 
 ## Rolling reboot
 
-The vice reboots after the other standbys. The master then switches over and reboots last, so that clients are interrupted once. The command
-is refused if a node is not _up_, if no vice can take over, or if the loss of one node would cost the majority. It also works with two
-voters. It ends if a node fails or is not back within 20 minutes, since the next node might fail in the same way. A
-failover does not wait for the operation, but ends it.
+The vice reboots after the other standbys. The master then switches over and reboots last. The command is refused if a node is not _up_, if
+no vice can take over, or if the loss of one node would cost the majority. It also works with two voters. It ends if a node fails or is not
+back within 20 minutes. A failover does not wait for the operation, but ends it.
 
 A node is back when its copies are in sync, and each unit and check that worked before the operation has worked for 5 s. A check with
-_one_node_ does not count. If the vice fails only such checks, the master hands over without a switchover, which they would undo. If a unit
-or check still fails two minutes after its first failure, the operation ends. A check in its _start_period_ and a copy that catches up get 20 minutes.
+_one_node_ does not count. If a unit or check still fails two minutes after its first failure, the operation ends. A check in its
+_start_period_ and a copy that catches up get 20 minutes.
 
-With *--run*, the masters of groups follow the other standbys, so that a unit that fails has moved as few roles as possible. Only the unit's
-own settings limit its time. If it fails or systemd skips it, the node stays locked, and the status reports _rolling-stopped_ until you unlock it. A node that
-you had locked before stays locked in any case.
+With *--run*, only the unit's own settings limit its time. If it fails or systemd skips it, the node stays locked, and the status reports
+_rolling-stopped_ until you unlock it. A node that you had locked before stays locked in any case.
 
 ## Shutdown of all nodes
 
 The other nodes stop together, then the vice, and then the master. They keep voting until the master has stopped, because the services of a
 master without a majority would be killed. A plain *poweroff* ends that wait.
 
-A replica that stops before its primary misses the last writes. A replica is a component with an in-sync set, or a service of both master
-and vice. A cluster with one stops in three steps:
+A replica is a component with an in-sync set, or a service of both master and vice. A cluster with one stops in three steps:
 
 . The standbys stop the clients of the master, and call their callbacks. Then the nodes that are not eligible shut down.
 . The master stops its services. It keeps its role, so that no other node is promoted.
@@ -1084,14 +1041,12 @@ Every unit of *--role all* or *--role vice* counts as a client, unless it is a r
 
 - a replica or a unit with callbacks in a named group, the mounts, resources and addresses of its level, and all units of lower levels;
 - all units of level 0, and of the roles _spare_ and _offline_;
-- the master's own units of *--role all*, and all units of a standby that runs 0.5 or earlier.
+- the master's own units of *--role all*.
 
-A shutdown with *--force* replaces any other operation, and several of them at once become one. If no master answers, the node on which you
-type it tells the others that it reaches, and then shuts down itself. Each node still runs its levels in reverse, but the nodes have no order.
-The command names each node that it has left out, and why.
+Several shutdowns with *--force* at once become one. If no master answers, the node on which you type it tells the others that it reaches,
+and then shuts down itself. Each node still runs its levels in reverse, but the nodes have no order.
 
-If a shutdown without *--force* fails, the remaining nodes serve again if they have a majority. After 10 s, a standby that waits after step 1 starts the
-clients again, and a node that has only kept voting completes its shutdown.
+If a shutdown without *--force* fails, the remaining nodes serve again if they have a majority.
 
 The shutdown does not wait forever for a held run, because other nodes have already stopped their services. If a demote is held 90 s after
 the node has begun, the operation fails. A held shut cannot be undone, so it continues after 55 minutes. *shutdown.timeout* replaces both
@@ -1099,9 +1054,8 @@ limits.
 
 # PAUSE
 
-In a pause the master serves without renewing its lease, so no other node may take over. A switchover, a lock, a rolling reboot, fencing,
-and adding or removing a node are refused. A shutdown of the master hands nothing over. A node that has missed the pause still restarts its
-own failed units. Events have these effects:
+In a pause, a switchover, a lock, a rolling reboot, fencing, and adding or removing a node are refused. A shutdown of the master hands
+nothing over. A node that has missed the pause still restarts its own failed units. Events have these effects:
 
 All links fail, or agents stop
 	Master and vice keep their roles and services, and the master keeps its addresses. A vice that cannot reach a master loses its address.
@@ -1119,9 +1073,6 @@ The master reboots
 The master dies, or is reinstalled
 	There is no master until the pause ends, or *cssc failover --fenced* ends it. In a pair, only that command helps, except with
 	_available_.
-
-The master cannot write to /var/lib/cssc
-	A resume works, and the master then hands over. If it is lost before the resume, the others need *cssc failover --fenced*.
 
 No majority answers
 	The cluster state cannot change, so a replicated service that must drop a standby waits.
@@ -1233,19 +1184,12 @@ signals and their arguments are those of *org.cssc.Agent1*(5).
 /etc/systemd/system/_UNIT_.d/50-cssc.conf
 	The levels that *cssc attach* has given the unit, and what *cssc detach* restores.
 
-/usr/share/bash-completion/completions/cssc, /usr/share/zsh/vendor-completions/\_cssc, /usr/share/fish/vendor\_completions.d/cssc.fish
-	The completions.
-
 # EXAMPLES
 
-Run a web server on the master, with a virtual IP address for its clients:
+Run a web server on all nodes, with a virtual IP address for its clients:
 
 	# *cssc service add nginx --role all --check http://localhost/*++
 # *cssc address add 192.0.2.100*
-
-Watch for failures from a script:
-
-	$ *cssc events --follow --limit 0 --json*
 
 # SEE ALSO
 

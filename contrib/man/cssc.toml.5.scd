@@ -71,8 +71,7 @@ The node table, in order of preference for roles. Other nodes are rejected. With
 # [[witness]]
 
 The tiebreaker, *cssc-witness*(8), which votes without being a node. *cssc witness add* writes the entry. A cluster has at most one. It
-needs two nodes or more and a *keyring*, and excludes any *two_node* but "hold". All keys are required. A difference between two nodes shows
-as _node.name_ or _node.address_.
+needs two nodes or more and a *keyring*, and excludes any *two_node* but "hold". All keys are required.
 
 *name*
 	Any name that no node has.
@@ -156,7 +155,7 @@ Settings of one component: the name under which a service registers callbacks, o
 
 *required*
 	Positions, such as ["init:0", "shut:last"], at which the component must have
-	registered; *registration_timeout* limits the wait. If _init_ requires the component, a node that lacks it for 5 s is unhealthy.
+	registered; *registration_timeout* limits the wait.
 
 *timeout*
 	Overrides the timeout of the level and of the sequence.
@@ -195,7 +194,7 @@ refuses a unit that is missing or masked on an eligible node. A node that lacks 
 
 *stopped*
 	If true, the unit runs on no node and cannot be started, and its checks rest. A socket or timer with its own entry stays. All entries of a
-	unit need the same value. A mount cannot be stopped while a service of its level or a later one runs. Default: false.
+	unit need the same value. Default: false.
 
 # [[address]]
 
@@ -207,8 +206,8 @@ and a changed level with the next start or stop.
 	already be configured on any node. Required, unless *ips* is set.
 
 *ips*
-	A list of such addresses instead of *ip*, of any families and networks. The other keys apply to all of them. All lists of one role and
-	level share a unit, so they move as fast as one address. They may have 1000 addresses together.
+	A list of such addresses instead of *ip*, of any families and networks. The other keys apply to all of them. The lists of one role and
+	level may have 1000 addresses together.
 
 *interface*
 	The name of the interface. Default: the one that has another address in that network. Required if no interface has one, and for the
@@ -232,8 +231,8 @@ and a changed level with the next start or stop.
 
 *source*
 	If true, the address is the source of outgoing packets wherever it would be after *ip address add*, even beside an address of the node
-	itself. That matters for IPv6, and for an IPv4 prefix that is longer than the node's; see *cssc-address*(8). A change takes effect within
-	10 seconds, and keeps the connections. With the node's own IPv4 prefix the key has no effect, and *cssc verify* warns. Default: false.
+	itself; see *cssc-address*(8). A change takes effect within 10 seconds, and keeps the connections. With the node's own IPv4 prefix the
+	key has no effect, and *cssc verify* warns. Default: false.
 
 # [routing]
 
@@ -330,8 +329,8 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	status shows only the program.
 
 *stand_in*
-	"keepalived". A process of that name replaces keepalived, for scripts that stop it to give up the address. The check fails while
-	that process is stopped, and the node then takes no role. It takes *interval*, by default "250ms", and *rise*, by default 1. See *cssc-check*(8).
+	"keepalived". A process of that name replaces keepalived, for scripts that stop it to give up the address. It takes *interval*, by
+	default "250ms", and *rise*, by default 1. See *cssc-check*(8).
 
 *keepalived*
 	If true, *command* runs by the rules of keepalived, see *cssc-check*(8). Above all, the processes that it starts live on. Not with
@@ -361,8 +360,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 *start_period*
 	The time after each start of *unit* in which failures do not count, unless the check has passed since. Default: the time limit
 	of the unit's level or "90s", and "10s" for a check that has never passed on any node, or that has *wait* and so has passed in
-	the start. By default, a unit that works without pause also has the _TimeoutStartSec=_ that it sets. The default only keeps a service
-	of all nodes from being restarted; the address still moves to a standby that serves. A stated value also keeps the address.
+	the start. By default, a unit that works without pause also has the _TimeoutStartSec=_ that it sets.
 
 *wait*
 	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the
@@ -521,22 +519,21 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 	No effect, but nodes still compare it; accepted for older files.
 
 *flap_limit*
-	How often a node hands over the master role for a fault within flap_window; 0 to 16, 0 for no limit. After that it hands over
-	only if clients are not served and a restart in place does not help. The election after a lost master is never delayed, but a
-	power-off of two_node = "fence" may be, see _two-nodes.md_. Default: 3.
+	How often a node hands over the master role for a fault within flap_window; 0 to 16, 0 for no limit. See *cssc-recovery*(7). The election
+	after a lost master is never delayed, but a power-off of two_node = "fence" may be, see *cssc-safety*(7). Default: 3.
 
 *flap_window*
 	The time window of flap_limit, and the time, at least 90 s, before a node that has failed as master gets another try while
-	some service works. That wait does not apply if the failing check or service works on that node now. Default: "10m".
+	some service works. Default: "10m".
 
 *failback*
 	The master hands over to a node that precedes it in the node table when that node has been healthy for this long. That
 	excludes a node from which an operator has moved the role with *cssc switchover*, and a node that has reached flap_limit or whose
 	promote has failed within flap_window. To allow such a node again, boot it or run *cssc sequence retry promote* on it. A node on which
-	a service of the master did not start needs that command even after a boot, unless compat-0.5.toml exists. Default: "0s", never.
+	a service of the master did not start needs that command even after a boot. Default: "0s", never.
 
 *two_node*
-	What happens if exactly two nodes have a vote, see _two-nodes.md_. With every value, the master continues alone if it loses the other node.
+	What happens if exactly two nodes have a vote, see _two-nodes.md_.
 
 	With _hold_, the default, a takeover from an unreachable master needs *cssc failover --fenced*. With _fence_, the vice powers a lost
 	master off and takes over. Both nodes then need a _[[fence]]_ entry.
@@ -563,8 +560,7 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 
 *stray*
 	_stop_ or _report_: what the agent does with a unit or a resource that runs on this node without its role. Every node shows it as a
-	problem in both cases. The agent never stops a unit whose condition is masked, see *cssc-units*(7). While it knows no master, it
-	stops nothing unless it was master itself and has given up the role. Default: _stop_.
+	problem in both cases. While it knows no master, it stops nothing unless it was master itself and has given up the role. Default: _stop_.
 
 Four times are derived from the lease and seldom need to be set:
 
@@ -573,8 +569,8 @@ Four times are derived from the lease and seldom need to be set:
 	into cease_after. Default: an eighth of the lease.
 
 *cease_after*
-	After this time without a response from a majority, the master begins to release the role. It must end before kill_margin begins. A master
-	that was paused at that time first asks once more, see *cssc-safety*(7). Default: six tenths of the lease.
+	After this time without a response from a majority, the master begins to release the role. It must end before kill_margin begins.
+	Default: six tenths of the lease.
 
 *kill_margin*
 	Services that still run this long before the end of the lease are killed. Default: a tenth of the lease, at least 50 ms and at most a fifth
@@ -591,8 +587,7 @@ Four times are derived from the lease and seldom need to be set:
 	Default: "1m", or the time to try every method once if that is longer.
 
 *power_on*
-	Switch a fenced node on again after the takeover. A failure is only reported. A machine that cssc has not stopped stays off
-	if it may be only suspended, as a virtual machine may. Default: true.
+	Switch a fenced node on again after the takeover. A failure is only reported. *cssc-safety*(7) has the exceptions. Default: true.
 
 # [[fence]]
 
@@ -618,7 +613,7 @@ A device that switches the power of a node (STONITH), see _fencing.md_. The name
 
 *timeout*
 	The time after which the agent is killed and has not confirmed, from "1s" to "10m". It must exceed the options delay
-	and power_wait, and replaces the agent's own time limits unless *options* sets one of those. Default: "30s".
+	and power_wait. Default: "30s".
 
 # [role.NAME]
 
@@ -626,18 +621,15 @@ NAME is master or vice. Nodes may have different values.
 
 *on_member_failure*
 	What the node does when a unit of a level fails or is stopped after its start, its check fails, or a component reports that it is
-	unhealthy. The failure is always reported. A unit does not count if its _[[component]]_ or its level has
-	*on_failure = "continue"*. The value of the vice applies to every node but the master. A failing check of the node can cause a failover
-	whatever the value is.
+	unhealthy. The failure is always reported. An optional unit does not count. The value of the vice applies to every node but the master. A
+	failing check of the node can cause a failover whatever the value is.
 
 	_switchover_
 		The master hands over to a node that serves better. If there is none, it acts as for _restart_. Only for the master,
 		where it is the default.
 
 	_restart_
-		The node restarts the unit: at once, then after 1, 2 and 4 s, and then every 5 s. It also restarts a unit whose check
-		fails, unless other nodes share the fault and the unit answers or uses CPU time. A
-		component is only reported. Default for the vice.
+		The node restarts the unit: at once, then after 1, 2 and 4 s, and then every 5 s; see *cssc-recovery*(7). Default for the vice.
 
 	_report_
 		The failure is only reported.
@@ -667,8 +659,8 @@ NAME is master or vice. Nodes may have different values.
 # [shutdown]
 
 *timeout*
-	The time limit of all sequences of one shutdown together. Default: "55m", which ends no stop of a unit. In a shutdown of all nodes,
-	it also ends a held run; without the key, one that can be undone is aborted after 90 s.
+	The time limit of all sequences of one shutdown together. Default: "55m", which ends no stop of a unit. See also *OPERATIONS* in
+	*cssc*(1).
 
 *emergency*
 	The time limit for the callbacks of *cssc-leave.service* if the operating system shuts down
@@ -695,8 +687,7 @@ and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 	discovery has the same limit. A change applies to each address from its next start. Default: 12.
 
 *port_check*
-	If false, the node does not ask other machines whether the port of an address works, see *cssc-check*(8). A lost carrier is still noticed.
-	Only a *ping* check then finds a port that has a carrier and passes nothing. Default: true.
+	If false, the node does not ask other machines whether the port of an address works, see *cssc-check*(8). Default: true.
 
 *history_runs*
 	The number of finished runs in the history. Default: 200. The newest 4 MiB of runs keep their
@@ -883,14 +874,11 @@ these keeps an agent from loading a file.
 # FILES
 
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
-	Every user can read them, unless you set mode 0600, which *cssc apply* keeps. So keep passwords out of commands and options. A package can
-	install a file in conf.d.
+	Every user can read them, unless you set mode 0600, which *cssc apply* and *cssc join* keep. So keep passwords out of commands and
+	options. A package can install a file in conf.d.
 
 /etc/cssc/keyring
 	The default keyring file.
-
-/run/cssc/config.json
-	The loaded configuration, for an agent that restarts while the files are invalid.
 
 # EXAMPLES
 

@@ -44,25 +44,6 @@ The first calls have *CSSC_FLAG_INITIAL*. NOTIFICATIONS in *org.cssc.Agent1*(5) 
 *CSSC_ESRCH*
 	No such invocation is open: it was answered, or is void.
 
-# EXAMPLE
-
-```
-static void on_node(const cssc_callparam_t *args, cssc_call_tag_t tag)
-{
-    cssc_peer_t peer;
-
-    if (cssc_call_peer(tag, &peer) != CSSC_OK) {
-        return;
-    }
-    if (peer.event == CSSC_PEER_JOINED) {
-        add_backend(args->client_data, peer.node, peer.address);
-    } else {
-        remove_backend(args->client_data, peer.node);
-    }
-    cssc_done(tag, CSSC_STATUS_DONE);
-}
-```
-
 # SEE ALSO
 
-*libcssc*(3), *cssc_register*(3), *cssc_done*(3), *org.cssc.Agent1*(5)
+*libcssc*(3), *cssc_done*(3)

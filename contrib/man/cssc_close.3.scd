@@ -18,8 +18,8 @@ void cssc_close(void);
 
 The next call of any function connects again. A process that exits need not call it.
 
-It can be called from a function that *cssc_dispatch*(3) calls. In a forked process it does nothing.
+In a forked process it does nothing.
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_register*(3), *cssc_fd*(3)
+*libcssc*(3), *cssc_register*(3)

@@ -18,8 +18,6 @@ cssc_error_t cssc_dispatch(int fd);
 
 The functions are called in the order of the agent's messages, see THREADS in *libcssc*(3). A slow function delays the others: start the work and return.
 
-Messages that do not come from the owner of the agent's name, or that do not match the interface, are ignored.
-
 # RETURN VALUE
 
 *CSSC_OK*
@@ -36,4 +34,4 @@ Messages that do not come from the owner of the agent's name, or that do not mat
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_fd*(3), *cssc_register*(3)
+*libcssc*(3), *cssc_register*(3)

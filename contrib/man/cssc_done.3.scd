@@ -17,9 +17,9 @@ cssc_error_t cssc_done(cssc_call_tag_t call_tag, int status);
 
 # DESCRIPTION
 
-*cssc_done*() answers one invocation of a callback: *CSSC_STATUS_DONE*, or *CSSC_STATUS_ERROR*. When every participant of the level is done, the next level begins. The effect of an error depends on the sequence and the configuration; *cssc_fail*(3) reports one with its reason.
+*cssc_done*() answers one invocation of a callback: *CSSC_STATUS_DONE*, or *CSSC_STATUS_ERROR*. The effect of an error depends on the sequence and the configuration; *cssc_fail*(3) reports one with its reason.
 
-_call_tag_ is the tag that was passed to the callback. Call the function once, from any thread of the invoked process.
+Call the function once, from any thread of the invoked process.
 
 The function waits for a running agent's reply, and not for a missing agent: *cssc_dispatch*(3) repeats the answer until the agent has accepted it.
 
@@ -42,4 +42,4 @@ The function waits for a running agent's reply, and not for a missing agent: *cs
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_fail*(3), *cssc_register*(3), *cssc_dispatch*(3)
+*libcssc*(3), *cssc_register*(3)

@@ -29,4 +29,4 @@ cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_done*(3)
+*libcssc*(3)

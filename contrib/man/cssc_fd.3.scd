@@ -14,7 +14,7 @@ cssc_error_t cssc_fd(int *fd_out);
 
 # DESCRIPTION
 
-*cssc_fd*() stores the one descriptor that becomes readable when *cssc_dispatch*(3) has something to do: a message of the agent, connection maintenance, or an expired timer. Wait for it to become readable with *poll*(2), *select*(2) or *epoll*(7); no timeout is needed. It is the descriptor of *sd_event_get_fd*(3).
+*cssc_fd*() stores the one descriptor that becomes readable when *cssc_dispatch*(3) has something to do: a message of the agent, connection maintenance, or an expired timer. It is the descriptor of *sd_event_get_fd*(3).
 
 It stays the same until *cssc_close*(3), across restarts of the agent and of the bus, and belongs to the library: do not read from it and do not close it.
 
@@ -28,4 +28,4 @@ It stays the same until *cssc_close*(3), across restarts of the agent and of the
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_dispatch*(3), *poll*(2)
+*libcssc*(3), *poll*(2)

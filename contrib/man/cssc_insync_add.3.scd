@@ -34,4 +34,4 @@ Only the service on the master changes the set. _term_ is that in which it was p
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_insync_remove*(3), *cssc_insync_has*(3), *cssc_report_replicas*(3)
+*libcssc*(3), *cssc_insync_has*(3), *cssc_report_replicas*(3)

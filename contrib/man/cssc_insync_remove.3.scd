@@ -34,4 +34,4 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_insync_add*(3), *cssc_insync_has*(3)
+*libcssc*(3), *cssc_insync_has*(3)

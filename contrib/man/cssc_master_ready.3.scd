@@ -19,7 +19,7 @@ cssc_error_t cssc_master_ready(cssc_master_t *master_out);
 
 # DESCRIPTION
 
-*cssc_master_ready*() stores the name of the master and the term of its mastership, when its services are ready: it has completed the last level of init or promote. The term is a fencing token: refuse messages with an older one.
+*cssc_master_ready*() stores the name of the master and the term of its mastership, when its services are ready: it has completed the last level of init or promote.
 
 # RETURN VALUE
 
@@ -34,4 +34,4 @@ cssc_error_t cssc_master_ready(cssc_master_t *master_out);
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_conf_get*(3), *cssc_node_info*(3)
+*libcssc*(3), *cssc_node_info*(3)

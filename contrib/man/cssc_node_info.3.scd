@@ -24,7 +24,7 @@ cssc_error_t cssc_node_info(cssc_node_info_t *info_out);
 
 # DESCRIPTION
 
-*cssc_node_info*() stores the current state of this node. Callbacks get the same structure with the state at the start of their run.
+*cssc_node_info*() stores the current state of this node.
 
 _node_, _cluster_
 	Names of the node and of the cluster.

@@ -50,8 +50,6 @@ _to_
 _reason_
 	A reason for operators and the history, within the LIMITS of *org.cssc.Agent1*(5).
 
-For the other endings of a shutdown and for cluster-wide operations, use *cssc*(1) or *org.cssc.Agent1*(5).
-
 # RETURN VALUE
 
 *CSSC_OK*
@@ -69,10 +67,6 @@ For the other endings of a shutdown and for cluster-wide operations, use *cssc*(
 *CSSC_ENOTSUP*
 	The operation is refused, because a precondition is not met.
 
-# NOTES
-
-A program that requests a reboot of its own node is stopped by it, and need not wait for the result.
-
 # SEE ALSO
 
-*libcssc*(3), *cssc_dispatch*(3), *cssc*(1)
+*libcssc*(3), *cssc*(1)

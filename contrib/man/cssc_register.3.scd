@@ -55,7 +55,7 @@ _timeout_usec_
 _on_failure_
 	The failure policy: *CSSC_POLICY_HOLD*, *CSSC_POLICY_ABORT*, *CSSC_POLICY_CONTINUE*, *CSSC_POLICY_FENCE*, *CSSC_POLICY_RETRY*, or *CSSC_POLICY_CONFIGURED*.
 
-A component may be registered at many levels, once at each. If the agent is not running, for example during its restart, *cssc_register*() waits for it up to the time of *cssc_set_wait*(3). The registration then survives restarts of the agent and of the message bus. It ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process. Do not unregister before an exit: the agent then does not wait for the service while it restarts.
+A component may be registered at many levels, once at each. The registration survives restarts of the agent and of the message bus. It ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process. Do not unregister before an exit: the agent then does not wait for the service while it restarts.
 
 ## The callback
 
@@ -71,8 +71,6 @@ _call_tag_
 	Identifies this invocation; tags never repeat.
 
 The function should start the work and return; report the end of the work with *cssc_done*(3) or *cssc_fail*(3), from the function itself or later, from any thread. Until then, the next level does not begin on this node.
-
-The same level may be called twice, with two tags: after a cancellation, and after a restart of the message bus.
 
 An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. A late *cssc_done*() then returns *CSSC_ESRCH*. The work of a void invocation must have ended before the component answers its next one, or a canceled promote could make it primary after its demote.
 
@@ -96,8 +94,8 @@ An invocation becomes void when its sequence is canceled (*cssc_notify_registrat
 
 # NOTES
 
-The first invocation may be waiting for *cssc_dispatch*(3) when *cssc_register*() returns, if the program was started late and its level is running. A program is not called for levels that the node has already passed, unless it uses *cssc_register_catch_up*(3).
+A program is not called for levels that the node has already passed, unless it uses *cssc_register_catch_up*(3).
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_register_catch_up*(3), *cssc_done*(3), *cssc_call_peer*(3), *cssc_unregister*(3), *cssc_notify_registration*(3), *cssc_dispatch*(3), *cssc_node_info*(3)
+*libcssc*(3)

@@ -18,12 +18,10 @@ cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args);
 
 Use it for all callbacks of a component. Register *CSSC_DEMOTE* and *CSSC_SHUT* first, then *CSSC_INIT*, then the others.
 
-A program that has lost its data in a restart can refuse to be primary with *cssc_fail*(3). The master then fails over.
-
 # RETURN VALUE
 
 As for *cssc_register*(3). With an agent before version 0.7, it returns *CSSC_EINVAL*.
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_register*(3), *cssc_fail*(3), *org.cssc.Agent1*(5)
+*libcssc*(3), *cssc_fail*(3)

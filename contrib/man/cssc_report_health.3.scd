@@ -18,7 +18,7 @@ With *cssc_report_health*(), a service that runs but cannot do its work tells th
 
 This process must have registered the component with *cssc_register*(3). ReportHealth in *org.cssc.Agent1*(5) has the effect.
 
-The library repeats the report after a restart of the agent or of the bus. It ends with the last registration of the component.
+The report ends with the last registration of the component.
 
 # RETURN VALUE
 
@@ -36,4 +36,4 @@ The library repeats the report after a restart of the agent or of the bus. It en
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_register*(3), *cssc.toml*(5)
+*libcssc*(3), *cssc.toml*(5)

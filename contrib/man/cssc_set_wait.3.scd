@@ -28,4 +28,4 @@ It does not change the time limit for the reply of a running agent: 25 seconds, 
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_register*(3)
+*libcssc*(3)

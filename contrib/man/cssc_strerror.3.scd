@@ -14,7 +14,7 @@ const char *cssc_strerror(cssc_error_t error);
 
 # DESCRIPTION
 
-*cssc_strerror*() returns a short English description of the error. The text is never freed or changed. *cssc_error_text*(3) returns the details of the last error.
+*cssc_strerror*() returns a short English description of the error. The text is never freed or changed.
 
 # SEE ALSO
 

@@ -33,4 +33,4 @@ cssc_error_t cssc_unregister(const char *component_name, cssc_sequence_t sequenc
 
 # SEE ALSO
 
-*libcssc*(3), *cssc_register*(3)
+*libcssc*(3)

@@ -29,8 +29,6 @@ With this library, a service registers callbacks for levels of sequences, throug
 |  errors
 :  *cssc_strerror*(3), *cssc_error_text*(3)
 
-A service that needs none of this can be a plain unit, see *cssc-units*(7). To run a command at a level, use *cssc run-callback*, see *cssc*(1).
-
 # EVENT LOOP
 
 Add the descriptor from *cssc_fd*(3) to your *poll*(2) set, without a timeout, and call *cssc_dispatch*(3) when it is readable:
@@ -58,9 +56,7 @@ The descriptor also works in an *epoll*(7) or *sd-event*(3) loop, level-triggere
 
 Every function can be called from any thread at any time; one lock protects the library. Calls that wait for the agent block the others, usually for milliseconds.
 
-Only *cssc_dispatch*(3) calls the program's functions. It calls them one at a time, in the calling thread, without holding the lock. They can call every function of the library, and so can other threads meanwhile. If a second thread calls *cssc_dispatch*() at the same time, it gets *CSSC_ENOMSG*.
-
-*cssc_done*(3) can be called from the callback or from another thread.
+Only *cssc_dispatch*(3) calls the program's functions. It calls them one at a time, in the calling thread, without holding the lock. They can call every function of the library, and so can other threads meanwhile.
 
 After *cssc_unregister*(3) or *cssc_close*(3) in another thread, a function that *cssc_dispatch*() is calling at this moment may still run.
 
@@ -71,8 +67,6 @@ A forked process can only execute another program: every function returns *CSSC_
 After a restart of the *agent*, *cssc_dispatch*(3) restores registrations and health reports, receives missed invocations once, and repeats every result until it is accepted.
 
 After a restart of the *message bus*, it reconnects within two seconds, and registers again. Open invocations are canceled, and the agent repeats the level.
-
-While the *service* restarts, a level waits for its callbacks, up to their time limit. With *cssc_register_catch_up*(3), the new process gets the calls that bring it to the node's role.
 
 # NOT GUARANTEED
 
@@ -89,29 +83,6 @@ The page of each function lists the errors that are particular to it. These appl
 - *CSSC_ENOTSUP* if there is no message bus, the process is out of memory or descriptors, or another unrecoverable error occurs.
 
 *cssc_error_text*(3) has the reason, and *errno*(3) the value of the same name, such as _ENOMSG_; the numbers differ.  After a failure, do not use the output arguments, unless the page says otherwise.
-
-[[ *CSSC_OK*
-:< done
-|  *CSSC_EALREADY*
-:  already registered or in progress
-|  *CSSC_EACCES*
-:  permission denied; or in a process that was forked
-|  *CSSC_EINVAL*
-:  invalid argument
-|  *CSSC_ENOENT*
-:  no such registration
-|  *CSSC_ESRCH*
-:  no such invocation is open
-|  *CSSC_EAGAIN*
-:  temporary failure; the same call may succeed later
-|  *CSSC_EBADF*
-:  not the descriptor of *cssc_fd*(3)
-|  *CSSC_ENOMSG*
-:  no message has arrived
-|  *CSSC_E2BIG*
-:  the value does not fit into the buffer
-|  *CSSC_ENOTSUP*
-:  anything else
 
 # NAMES OF OTHER INTERFACES
 

@@ -33,15 +33,13 @@ A component calls _RegisterCallback_ and receives the signal _Callback_ when its
 
 _Callback_ and _SequenceCanceled_ are sent to one connection only. Clients should check that the sender owns the name.
 
-The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail. So a registration by *busctl call* ends with that command; scripts use *cssc run-callback*.
+The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail.
 
 The agent remembers the callbacks of a system service whose connection has ended. While the service or the bus restarts, a level waits for such a callback up to its time limit, and then the failure policy applies. So a service should not unregister when it exits. The agent forgets a callback when it is unregistered, when its service is removed or stopped on purpose, or when the restarted program does not register it within 5 s of its other callbacks.
 
 The work of a canceled invocation must have ended before the component answers its next one. Otherwise a canceled promote could make it primary after its demote.
 
 A component that registers late is not called for levels that have passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
-
-There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_) and shells (*cssc run-callback*).
 
 # CATCH-UP
 
@@ -68,7 +66,7 @@ _master-change_, level 0
 	Called on registration if a master is ready, and whenever one is ready in a new term.
 
 _reconnect_, levels 0 to N (the higher one of init and promote) and last
-	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. A master of version 0.1 or 0.2 reaches all levels when it is ready. Another change of master cancels the open calls, and begins again at the lowest level.
+	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. Another change of master cancels the open calls, and begins again at the lowest level.
 
 _node-change_, level 0
 	Called when another node joins or leaves, one call at a time and in order. The info has peer (the name), peer-address (from the node table, without a port) and peer-event: _joined_, _left_ (in order, or removed from the table) or _lost_ (no answer for about two leases). The events of a node alternate between joined and one of the others. The first calls give the state of each node that has been in the cluster since the first such registration of this boot.
@@ -544,20 +542,16 @@ _replication.md_ explains how a service keeps its set. At most 32 components hav
 - Only a node that is in every set can be elected. A successor that is not in sync is refused in a switchover or a lock, even a forced one,
   because it would lose writes.
 - A node in sync is preferred as the vice, whatever its faults, because no other node could take over.
-- Each step of a rolling reboot waits up to 2 minutes for the nodes that are catching up, except for excluded copies.
-- A shutdown of all nodes stops the master's services after their clients and before the replicas, so that the sets stay as they are.
 - A node with a new /var/lib/cssc is not in sync, because it may have been reinstalled. If it has kept its data,
   *cssc failover --accept-data-loss* can promote it.
 - *cssc status --check* fails while a running standby is not in sync, unless that node is locked.
 
 Changes take effect in the order of the calls, when a majority of the voters has saved them. Without a majority, a removal waits, and the
-service's writes must wait too. With two\_node = "fence", an unreachable standby may still have permission to fence. Its removal therefore
-waits for up to _window_, unless its device reports that it is off. Each call gives up after 10 s. A waiting call holds up its connection,
-so a service with callbacks should use a second connection.
+service's writes must wait too. With two\_node = "fence", it may wait for _window_, see *cssc-safety*(7). Each call gives up after 10 s. A
+waiting call holds up its connection, so a service with callbacks should use a second connection.
 
 The field accepted\_losses of the status counts the uses of *cssc failover --accept-data-loss*, so that a service can keep the copy of a
-returning node instead of rewinding it. If the agent exits during that command with *--fenced*, a node whose own copy of the set lists it
-may continue without being counted.
+returning node instead of rewinding it.
 
 The state in ReportReplicas may have several parts, separated by "; ". The plan of a switchover repeats each part of the master's state that
 begins with "warning: ". Until the first ReportStandby in a boot, the vice has its addresses as usual. While its copy is stale, /vice and
@@ -566,13 +560,10 @@ begins with "warning: ". Until the first ReportStandby in a boot, the vice has i
 # CHECKPOINTS
 
 Checkpoints are part of the cluster state. At most 32 components have one, with 32 KiB in all, which always leaves room for the
-configuration. The master saves at most five a second. It waits for up to 2 s when the cluster makes another change, so that checkpoints
-cannot crowd out that change.
+configuration. The master saves at most five a second.
 
 A callback of promote has the flag _failover_ if the former master did not hand over, and so could not save a last checkpoint in demote. A
 node that becomes master in init must assume the same. Without the flag, that last write may still have failed, as on a full disk.
-
-A node of version 0.3 keeps the checkpoints, but its services can neither read nor save them. So upgrade all eligible nodes first.
 
 # STATUS DOCUMENT
 
@@ -877,16 +868,6 @@ manager='org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager'
 busctl call $manager MasterReady
 busctl call $manager RequestOperation 'ssta{sv}' switchover '' 0 1 reason s 'new memory'
 busctl monitor org.cssc.Agent1
-```
-
-Allow the users of a group to request switchovers, in
-/etc/polkit-1/rules.d/50-cssc.rules:
-
-```
-polkit.addRule(function(action, subject) {
-    if (action.id == "org.cssc.agent1.switchover" && subject.isInGroup("operators"))
-        return polkit.Result.YES;
-});
 ```
 
 # SEE ALSO

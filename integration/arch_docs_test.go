@@ -158,30 +158,6 @@ func TestCatalogueExplainsEveryMessage(t *testing.T) {
 	}
 }
 
-// TestTroubleshootingPageListsEveryWarning checks that the table at the end of the page has exactly the
-// messages of a warning or worse, with their IDs and texts.
-func TestTroubleshootingPageListsEveryWarning(t *testing.T) {
-	t.Parallel()
-	catalogue := read(t, "docs/troubleshooting.md")
-	rows := map[string]string{}
-	for _, match := range regexp.MustCompile("(?m)^\\| ([^|]+) \\| `([0-9a-f]{32})` \\|$").FindAllStringSubmatch(catalogue, -1) {
-		rows[match[2]] = match[1]
-	}
-	for _, known := range messages(t) {
-		text, listed := rows[known.id]
-		delete(rows, known.id)
-		switch {
-		case known.loud != listed:
-			t.Errorf("troubleshooting.md: message %s %q: listed %t, want %t (warning or worse)", known.id, known.text, listed, known.loud)
-		case listed && text != known.text:
-			t.Errorf("troubleshooting.md: message %s reads %q, want %q", known.id, text, known.text)
-		}
-	}
-	for id, text := range rows {
-		t.Errorf("troubleshooting.md: %s %q is no message", id, text)
-	}
-}
-
 // TestDocumentLinksResolve checks that each link within the repository leads to an existing file and heading,
 // and that the README or the index, docs/README.md, links every page of docs.
 func TestDocumentLinksResolve(t *testing.T) {

@@ -25,7 +25,6 @@ const (
 	statusTimeout = 3 * time.Second
 
 	page        = "docs/postgresql.md"
-	moveHeading = "Move from pg-cssc"
 	address     = "192.0.2.100"
 	defaultPort = 5432
 	// installation is not typed: the lab's roots have the package, and apt would only take time.
@@ -132,7 +131,7 @@ func NewFenced(t lab.TB) (*Database, []*lab.Board) {
 	t.Cleanup(d.printJournals)
 	d.Servers[0].Run(t, "cssc", "status", "--wait")
 	reader := manual.Open(t, d.Lab, page, installation, "", founding+witnessSetup, "")
-	reader.TypeUntil(moveHeading)
+	reader.TypeRest()
 	d.Writers = StartWriters(t, d.Lab, d.port, address)
 
 	return d, boards
@@ -211,7 +210,7 @@ func (d *Database) typePage(config Config) {
 	if config.Port != 0 {
 		d.Nodes()[0].Run(d.t, "pg_conftool", d.Version, "main", "set", "port", strconv.Itoa(config.Port))
 	}
-	reader.TypeUntil(moveHeading)
+	reader.TypeRest()
 }
 
 // foundingOfThree returns the commands that make a cluster of three nodes.
@@ -230,9 +229,7 @@ func foundingOfThree(config Config) string {
 // MoveFromScript types the steps from pg-cssc to cssc-postgresql.
 func (d *Database) MoveFromScript() {
 	d.t.Helper()
-	reader := manual.Open(d.t, d.Lab, page)
-	reader.SkipUntil(moveHeading)
-	reader.TypeRest()
+	manual.OpenSection(d.t, d.Lab, "docs/upgrade.md", "Move from pg-cssc").TypeRest()
 }
 
 // In returns the same database for a subtest.

@@ -25,6 +25,7 @@ const (
 	statusTimeout = 3 * time.Second
 
 	page        = "docs/postgresql.md"
+	testHeading = "A row survives"
 	address     = "192.0.2.100"
 	defaultPort = 5432
 	// installation is not typed: the lab's roots have the package, and apt would only take time.
@@ -131,7 +132,7 @@ func NewFenced(t lab.TB) (*Database, []*lab.Board) {
 	t.Cleanup(d.printJournals)
 	d.Servers[0].Run(t, "cssc", "status", "--wait")
 	reader := manual.Open(t, d.Lab, page, installation, "", founding+witnessSetup, "")
-	reader.TypeRest()
+	reader.TypeUntil(testHeading)
 	d.Writers = StartWriters(t, d.Lab, d.port, address)
 
 	return d, boards
@@ -210,7 +211,7 @@ func (d *Database) typePage(config Config) {
 	if config.Port != 0 {
 		d.Nodes()[0].Run(d.t, "pg_conftool", d.Version, "main", "set", "port", strconv.Itoa(config.Port))
 	}
-	reader.TypeRest()
+	reader.TypeUntil(testHeading)
 }
 
 // foundingOfThree returns the commands that make a cluster of three nodes.
@@ -224,6 +225,14 @@ func foundingOfThree(config Config) string {
 	}
 
 	return "n1# cssc init shop " + arguments + "\nn2# cssc join 192.0.2.1 --token …\nn3# cssc join 192.0.2.1 --token …\n"
+}
+
+// TypeTest types the commands of the page that write a row, switch over to n2, and read the row.
+func (d *Database) TypeTest() {
+	d.t.Helper()
+	reader := manual.Open(d.t, d.Lab, page)
+	reader.SkipUntil(testHeading)
+	reader.TypeRest()
 }
 
 // MoveFromScript types the steps from pg-cssc to cssc-postgresql.

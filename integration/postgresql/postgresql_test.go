@@ -55,6 +55,7 @@ func playCasesOn(t *testing.T, d *database.Database, cases ...databaseCase) {
 func TestPostgreSQLKeepsWhatWasAcknowledged(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{HasWitness: true},
+		databaseCase{"page", func(_ *testing.T, d *database.Database, _, _ *lab.Node) { d.TypeTest() }},
 		databaseCase{"stalled-switchover", switchOverStalled},
 		databaseCase{"power-cut", cutPowerOfMaster},
 	)

@@ -17,15 +17,15 @@ import (
 )
 
 // TestTrialSharedDiskPage types the section "Shared disk" of docs/fencing.md. A container cannot mount a disk, so a bind
-// mount takes its place.
+// mount of a shared folder takes its place.
 func TestTrialSharedDiskPage(t *testing.T) {
 	t.Parallel()
 	const disk = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 	l := lab.New(t)
 	manual.Boot(t, l, []lab.NodeConfig{{Extra: lab.WithAgents}, {Extra: lab.WithAgents}, {Name: "w"}})
 	n1, n2 := l.Nodes()[0], l.Nodes()[1]
-	reader := manual.OpenSection(t, l, "docs/fencing.md", "Shared disk", "n1# mkfs.ext4 -q "+disk, "both# mkdir /srv/disk",
-		disk, "/srv/disk", `fstype = "ext4"`, `fstype = "none", options = "bind"`)
+	reader := manual.OpenSection(t, l, "docs/fencing.md", "Shared disk", "n1# mkfs.ext4 -q "+disk, "n1# mkdir /lab/disk",
+		disk, "/lab/disk", `fstype = "ext4"`, `fstype = "none", options = "bind"`)
 	reader.TypeUntil("When the master is lost")
 	n2.PowerCut(t)
 	reader.TypeRest()

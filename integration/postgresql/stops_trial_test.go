@@ -46,6 +46,12 @@ func TestTrialPostgreSQLStoppedByHand(t *testing.T) {
 			requireTakeover(t, d, vice, since)
 			startAfterStop(t, d, master)
 		}},
+		databaseCase{"unit", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
+			since := time.Now()
+			master.Run(t, "systemctl", "stop", database.Unit)
+			requireTakeover(t, d, vice, since)
+			startAfterStop(t, d, master)
+		}},
 	)
 }
 

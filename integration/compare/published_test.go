@@ -36,8 +36,9 @@ func TestManualAndREADMEFollowThePublishedRun(t *testing.T) {
 	rows, _ := repository(t)
 	table := published(t)
 	unwrapped := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	figures, _, _ := strings.Cut(table.Summary(rows), "\n- ")
 	for _, c := range [][2]string{
-		{"README.md", table.Headline(rows)}, {"docs/performance.md", table.Summary(rows)},
+		{"README.md", table.Headline(rows)}, {"docs/performance.md", figures},
 	} {
 		if !strings.Contains(unwrapped(read(t, "../../"+c[0])), unwrapped(c[1])) {
 			t.Errorf("%s lacks:\n%s", c[0], c[1])

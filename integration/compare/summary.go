@@ -75,7 +75,7 @@ func (m measure) sum(results []Result) (sum float64) {
 	return sum
 }
 
-// Summary returns the part of docs/performance.md that has the figures: the counts of rows, the sums, and the scenarios that make a sum.
+// Summary returns the tables of docs/performance.md, with the counts of rows and the sums, and then the scenarios that make a sum.
 func (t Table) Summary(rows []Row) string {
 	counts := []string{
 		"| compared with | rows | cssc is better | level | cssc is worse | end without service | cssc shows a wrong status |",

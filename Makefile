@@ -23,7 +23,7 @@ export PATH := $(PATH):/usr/local/go/bin
 export GOFLAGS += -buildvcs=false -trimpath -vet=off -gcflags=all=-dwarf=false
 export CGO_ENABLED = 0
 # With fewer collections, the compiler and the tests take a fifth less time.
-check apidiff test test-all demo demo-web demo-cluster demo-database: export GOGC = 400
+check apidiff test test-all demo demo-callback demo-web demo-cluster demo-database: export GOGC = 400
 # The property tests draw the same cases in each run. With 0 they draw fresh ones, as in "make trials".
 export RAPID_SEED ?= 1
 export CSSC_LAB_CACHE ?= /var/cache/cssc-lab
@@ -371,11 +371,12 @@ bench: lab ## the figures that matter, each beside a reference in the same run, 
 compare: lab ## the same faults against cssc, keepalived and Pacemaker, as root; COMPARE has the arguments
 	$(GO) run ./integration/cmd/compare $(COMPARE)
 
-# $(call play_demo,STORY): the demo prepares the rest itself.
+# $(call play_demo,STORY): the demo prepares the rest itself. The lab compiles sooner than the demo, so it begins to install Debian.
 define play_demo
 	$(call install_missing,$(LAB_TOOLS))
 	@echo "Compiling the demo, which takes about a minute the first time ..."
-	@$(GO) run ./integration/cmd/demo -story $(1)
+	@$(GO) build -o $(BUILD)/lab ./integration/cmd/lab
+	@$(BUILD)/lab base & trap wait EXIT; $(GO) run ./integration/cmd/demo -story $(1)
 endef
 
 .PHONY: demo

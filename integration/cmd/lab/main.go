@@ -5,6 +5,7 @@
 //	go run ./integration/cmd/lab exec NODE [COMMAND…]
 //	go run ./integration/cmd/lab down            remove all nodes
 //	go run ./integration/cmd/lab sweep           remove the nodes of tests that have crashed or were interrupted
+//	go run ./integration/cmd/lab base            only create the root file system with which the demo begins
 //	go run ./integration/cmd/lab images          only create the root file systems of "make test"
 //	go run ./integration/cmd/lab prepare         the same for "make test-all"
 //	go run ./integration/cmd/lab programs        only build what "make test" installs
@@ -45,7 +46,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("which command? up [-nodes N] [SUITE…], exec NODE [COMMAND…], down, sweep, images, prepare, programs")
+		return errors.New("which command? up [-nodes N] [SUITE…], exec NODE [COMMAND…], down, sweep, base, images, prepare, programs")
 	}
 	switch args[0] {
 	case "up":
@@ -58,6 +59,8 @@ func run(ctx context.Context, args []string) error {
 		return down(ctx)
 	case "sweep":
 		return sweep(ctx)
+	case "base":
+		return createImages(ctx, images{lab.Trixie: {lab.Bare}})
 	case "images":
 		return createImages(ctx, storyImages())
 	case "prepare":
@@ -65,7 +68,7 @@ func run(ctx context.Context, args []string) error {
 	case "programs":
 		return buildPrograms()
 	default:
-		return fmt.Errorf("unknown command %q; there are up, exec, down, sweep, images, prepare, programs", args[0])
+		return fmt.Errorf("unknown command %q; there are up, exec, down, sweep, base, images, prepare, programs", args[0])
 	}
 }
 

@@ -110,6 +110,9 @@ func (n *Node) Start(ctx context.Context) error {
 	if n.SecondAddress != "" {
 		process.Args = append(process.Args, "--network-veth-extra="+n.port(Second)+":"+Second.Interface())
 	}
+	if n.hasContainers {
+		process.Args = append(process.Args, "--system-call-filter=bpf keyctl")
+	}
 	if n.disk != nil {
 		if err = n.disk.powerOn(); err != nil {
 			return err

@@ -118,6 +118,9 @@ func groupProcesses(group string, without int) (all []int) {
 	return all
 }
 
+// Processes returns all processes of the node by the host's IDs, also those in its containers. It needs no answer from the node.
+func (n *Node) Processes() []int { return groupProcesses(n.group, 0) }
+
 // unitGroup returns the control group of a unit of the running node.
 func (n *Node) unitGroup(unit string) (string, error) {
 	for _, slices := range []string{"*.slice", "*.slice/*.slice"} {

@@ -38,6 +38,8 @@ type NodeConfig struct {
 	ClientNetwork bool
 	// SecondNetwork connects the node to a second network between the nodes, [Second].
 	SecondNetwork Family
+	// Containers allows the system calls with which runc and crun give a container its device rules and its session keyring.
+	Containers bool
 }
 
 // Node is a container with its own systemd.
@@ -60,6 +62,8 @@ type Node struct {
 	disk    *stateDisk // or nil
 	volume  *stateDisk // with the file behind the block device, or nil
 	vm      *VM        // or nil
+
+	hasContainers bool
 
 	mutex        sync.Mutex
 	run          *nodeBoot // nil before the first boot
@@ -135,6 +139,8 @@ func (l *Lab) addNode(config NodeConfig) *Node {
 		lab: l, machine: fmt.Sprintf("%sn%d", l.name, number),
 		folder: filepath.Join(l.folder, config.Name),
 		group:  filepath.Join(l.groups, config.Name),
+
+		hasContainers: config.Containers,
 	}
 	if config.IPv6 {
 		node.Address, node.network = fmt.Sprintf("2001:db8::%d", number), "/64 nodad"

@@ -81,6 +81,8 @@ const (
 
 	WithRivals Extra = "with-rivals" // only on Trixie: the services, tools and cluster managers of the comparison
 
+	WithDocker Extra = "with-docker" // only on Trixie: with Compose; BusyBox is the content of a container
+
 	WithServers Extra = "with-ten-servers" // only on Trixie: small servers that no other test uses, and keepalived
 
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
@@ -165,6 +167,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		}
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
+	case WithDocker:
+		return []string{"docker.io", "docker-cli", "docker-compose", "busybox-static"}
 	case WithShells:
 		return []string{"bash-completion", "fish", "zsh"}
 	case Bare:

@@ -117,7 +117,7 @@ behavior-diff: ## the cells in which two RUNS of "make behavior" differ, such as
 
 .PHONY: soak
 soak: MINUTES = 120
-soak: lab ## PostgreSQL behind a proxy for MINUTES (120), with one event each minute, as root; prints what the programs use
+soak: lab ## PostgreSQL, a proxy and callbacks for MINUTES (120), with one event each minute, as root; prints what the programs use
 	CSSC_MINUTES=$(MINUTES) CSSC_KEEP=$(abspath $(BUILD))/soak $(GO) test -tags integration,trials -v -count=1 -timeout 0 ./integration/soak
 
 SEQUENCES ?= 200

@@ -36,6 +36,7 @@ func events() []event {
 			s.Settle("after the crash")
 			s.requireMasters("after the crash", "proxy")
 		}},
+		{"crash of the store", (*soak).crashStore},
 		{"change of the addresses", func(s *soak) {
 			s.command("address add 192.0.2.102/24 --group proxy")
 			s.command("address remove 192.0.2.102 --group proxy")
@@ -53,6 +54,21 @@ func (s *soak) switchOver(group string) {
 	s.command("switchover --group %s --to %s", group, next.Name)
 	if s.requireMasters("after the switchover", group); s.masters[group].node != next {
 		s.t.Errorf("the master of %s is %v, want %s", group, s.masters[group], next.Name)
+	}
+}
+
+// crashStore kills the primary, or a standby while n1 is the master.
+func (s *soak) crashStore() {
+	node := s.masters["default"].node
+	if node == s.Servers[0] {
+		node = s.victim()
+	}
+	crashed := harness.MainPIDs(s.t, node, storeUnit)
+	harness.KillUnit(node, storeUnit)
+	harness.AwaitSuccess(s.t, node, "systemctl is-active "+storeUnit+" && test $(systemctl show -P MainPID "+storeUnit+") != "+crashed)
+	s.Settle("after the crash")
+	if node == s.masters["default"].node {
+		s.requireMasters("after the crash", "default")
 	}
 }
 

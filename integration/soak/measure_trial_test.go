@@ -12,7 +12,7 @@ import (
 
 // measures prints figures and their names. The history and the logs take hours or days to reach their limits, so only an excess counts.
 const measures = `
-for pid in $(pgrep '^cssc-'); do
+for pid in $(pgrep '^cssc-|^store$'); do
 	read -r name <"/proc/$pid/comm" || continue
 	awk -v name="$name" '/^RssAnon/ {print $2, name, "memory KiB"}' "/proc/$pid/status"
 	echo "$(ls "/proc/$pid/fd" | wc -l) $name descriptors"

@@ -49,6 +49,10 @@ type soak struct {
 	random  *rand.Rand
 	proxied *database.Writers
 	masters map[string]mastership
+	// storeClients has a client for each node.
+	storeClients []*lab.WebClient
+	// updates counts the rolling updates that have begun.
+	updates int
 }
 
 // mastership is the node whose kernel has the address of a group. The term shows a failover that has ended on the same node.
@@ -61,17 +65,20 @@ func (m mastership) String() string { return m.node.Name + " " + m.term }
 
 // TestTrialSoak
 //
-// Goal: in hours of ordinary events, no acknowledged row is lost, no group fails over without a cause, and no program keeps growing.
-// Method: PostgreSQL runs on three nodes, and HAProxy in front of it in a second group. Clients write through both addresses, and one
-// event happens each minute, for CSSC_MINUTES. The agent of n1 runs from the beginning to the end, so that no restart hides a leak.
+// Goal: in hours of ordinary events, no acknowledged row is lost, no group fails over without a cause, a service with callbacks has one
+// primary, and no program keeps growing.
+// Method: PostgreSQL and the store run on three nodes, and HAProxy in a second group. Clients write through both addresses, and one event
+// happens each minute, for CSSC_MINUTES. The agent and the store of n1 run all that time, so that no restart hides a leak. That is why the
+// rolling update, which reboots n1 too, comes only before the first minute and after the last.
 func TestTrialSoak(t *testing.T) {
 	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("CSSC_MINUTES"), "120"))
 	if err != nil || minutes < 4*len(events()) {
 		t.Fatalf("CSSC_MINUTES must be a number of at least %d, so that each quarter of the run has every event", 4*len(events()))
 	}
 	s := newSoak(t)
-	const agentAndGuard = "systemctl show -P MainPID cssc-agent cssc-guard"
-	processes := s.Servers[0].Run(t, "sh", "-c", agentAndGuard)
+	update, lasting := event{"rolling update", (*soak).update}, []string{harness.AgentUnit, harness.GuardUnit, storeUnit}
+	s.play("at the beginning", update, nil)
+	processes := harness.MainPIDs(t, s.Servers[0], lasting...)
 	var deck []event
 	samples, ticks := []sample{measure(t, s.Servers)}, time.Tick(time.Minute)
 	for minute := range minutes {
@@ -79,33 +86,45 @@ func TestTrialSoak(t *testing.T) {
 			deck = events()
 			s.random.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
 		}
-		next, begin := deck[0], time.Now()
-		t.Logf("%s minute %d: %s, with %v", begin.Format(time.TimeOnly), minute+1, next.name, s.masters)
-		next.play(s)
-		s.Settle("after the " + next.name)
-		s.requireMasters("after the " + next.name)
-		<-ticks
-		s.requireMasters("at rest")
-		t.Logf("the proxy's clients have waited for %v", s.proxied.LongestPause(begin).Round(time.Second/10))
+		s.play(fmt.Sprint("minute ", minute+1), deck[0], ticks)
 		deck, samples = deck[1:], append(samples, measure(t, s.Servers))
 	}
-	if now := s.Servers[0].Run(t, "sh", "-c", agentAndGuard); now != processes {
-		t.Errorf("the agent or the guard of n1 has restarted: %q, before %q", now, processes)
+	if now := harness.MainPIDs(t, s.Servers[0], lasting...); now != processes {
+		t.Errorf("one of %v has restarted on n1: %q, before %q", lasting, now, processes)
 	}
 	t.Logf("%d rows were acknowledged\n%s", s.Writers.Count()+s.proxied.Count(), table(samples))
 	for _, name := range growing(samples) {
 		t.Errorf("%s keeps growing: %v", name, series(samples, name))
 	}
+	s.play("at the end", update, nil)
+}
+
+// play judges an event. With ticks, it also watches the cluster at rest until the next one.
+func (s *soak) play(when string, next event, ticks <-chan time.Time) {
+	s.t.Helper()
+	begin, since := time.Now(), lab.Now()
+	s.t.Logf("%s %s: %s, with %v", begin.Format(time.TimeOnly), when, next.name, s.masters)
+	next.play(s)
+	s.Settle("after the " + next.name)
+	s.requireMasters("after the " + next.name)
+	if ticks != nil {
+		<-ticks
+		s.requireMasters("at rest")
+	}
+	s.requireOnePrimary(since)
+	s.t.Logf("the proxy's clients have waited for %v", s.proxied.LongestPause(begin).Round(time.Second/10))
 }
 
 func newSoak(t *testing.T) *soak {
 	t.Helper()
+	store := lab.BuildProgram(t, "./"+callbacksFolder+"/store")
 	d := database.New(t, database.Config{Suite: lab.Bookworm, Extra: lab.WithProxiedPostgreSQL, HasThreeServers: true})
 	d.RaisePriority()
 	d.Writers.Pace(writePause)
 	for _, node := range d.Servers {
 		node.WriteFile(t, "/etc/haproxy/haproxy.cfg", proxyFile)
 		node.WriteFile(t, "/etc/systemd/system/idle.service", "[Service]\nExecStart=/bin/sleep infinity\n")
+		node.WriteFile(t, "/etc/systemd/system/update.service", updateFile)
 		node.Run(t, "systemctl", "restart", "haproxy")
 	}
 	d.Settle("before the proxy")
@@ -114,13 +133,14 @@ func newSoak(t *testing.T) *soak {
 		cssc address add $0/24 --group proxy --yes`, proxyAddress)
 	s := &soak{Database: d, t: t, random: rand.New(rand.NewPCG(harness.Seed(t), 0)), proxied: d.Writers.StartOn(t, proxyPort, proxyAddress)}
 	s.proxied.Pace(writePause)
+	s.addStore(store)
 	d.Settle("at the beginning")
 	s.masters = s.awaitMasters("at the beginning")
 
 	return s
 }
 
-// awaitMasters waits until clients write through both addresses, and requires all their earlier rows.
+// awaitMasters waits until clients write through both addresses and the store answers, and requires all earlier rows.
 func (s *soak) awaitMasters(when string) map[string]mastership {
 	s.t.Helper()
 	s.proxied.Await(s.t, when)
@@ -134,12 +154,13 @@ func (s *soak) awaitMasters(when string) map[string]mastership {
 			if other, exists := masters[group]; exists {
 				s.t.Fatalf("%s: %s and %s have %s", when, other.node.Name, node.Name, address)
 			}
-			masters[group] = mastership{node, strings.TrimSpace(node.Run(s.t, "grep", "TERM=", folder+"/role.env"))}
+			masters[group] = mastership{node, node.Run(s.t, "sh", "-ec", `. "$0"; printf %s "$CSSC_TERM"`, folder+"/role.env")}
 		}
 	}
 	if len(masters) != len(addresses) {
 		s.t.Fatalf("%s: an address is missing: %v", when, masters)
 	}
+	s.awaitStore(when, masters["default"])
 
 	return masters
 }

@@ -4,8 +4,6 @@ package clients_test
 
 import (
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,50 +12,13 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// installReleasedExamples replaces the porters with those of version 0.6, and adds its tally. The porters in C and Python use
-// today's libraries, as after an upgrade of the packages.
-func installReleasedExamples(p *porters) *fixture.PairCluster {
-	t := p.t
-	t.Helper()
-	source := t.TempDir()
-	const script = `git -c safe.directory='*' -C "$1" archive "$2" contrib | tar -x -C "$3"; make -s -C "$3/$4/c" VERSION="$2"`
-	build := exec.CommandContext(t.Context(), "sh", "-ec", script, "-", harness.SourcePath(t, "."), lab.SixthRelease, source, fixture.PorterFolder)
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the porter in C: %v\n%s", err, output)
-	}
-	program := func(folder string) string {
-		path, err := lab.CommitProgram(lab.SixthRelease, "./"+folder)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		return path
-	}
-	pair := &fixture.PairCluster{Cluster: p.Cluster, T: t}
-	pair.Install(program(fixture.PairFolder))
-	for _, node := range p.Members() {
-		node.Copy(t, filepath.Join(source, fixture.PairFolder, "tally.service"), "/etc/systemd/system/tally.service")
-		for language, path := range map[string]string{
-			"c":      filepath.Join(source, "build/porter/porter-c"),
-			"go":     program(fixture.PorterFolder + "/go"),
-			"python": filepath.Join(source, fixture.PorterFolder, "python/porter-python"),
-			"shell":  filepath.Join(source, fixture.PorterFolder, "shell/porter-shell"),
-		} {
-			name := "porter-" + language
-			node.Copy(t, path, "/usr/local/bin/"+name)
-			node.Copy(t, filepath.Join(source, fixture.PorterFolder, language, name+".service"), "/etc/systemd/system/"+name+".service")
-		}
-	}
-
-	return pair
-}
-
 // TestReleasedExamplesStayHealthy runs the examples of version 0.6, which read their role by themselves after a restart. Nothing is
-// replayed for them, the missed calls are shown, and the status is healthy.
+// replayed for them, the missed calls are shown, and the status is healthy. The porters in C and Python use today's
+// libraries, as after an upgrade of the packages.
 func TestReleasedExamplesStayHealthy(t *testing.T) {
 	t.Parallel()
 	p := newPorters(t, 2, lab.WithPython)
-	pair := installReleasedExamples(p)
+	pair := fixture.BuildReleasedExamples(t, lab.SixthRelease).Install(t, p.Cluster)
 	n1, n2 := p.Members()[0], p.Members()[1]
 	p.Boot(t)
 	p.waitLog(n1, 1, "init 0 master 1 done", "init last master 1 done")

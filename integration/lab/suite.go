@@ -95,6 +95,7 @@ const (
 	WithPgBouncer Extra = "with-postgresql-pgbouncer" // PostgreSQL and a pool of connections
 
 	WithProxiedPostgreSQL Extra = "with-postgresql-haproxy" // both
+	WithPostgreSQLPython  Extra = "with-postgresql-python"  // both
 
 	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
 
@@ -122,6 +123,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return []string{"postgresql", "pgbackrest"}
 	case WithProxiedPostgreSQL:
 		return []string{"postgresql", "haproxy"}
+	case WithPostgreSQLPython:
+		return append(WithPostgreSQL.debianPackages(), WithPython.debianPackages()...)
 	case WithMaintenance:
 		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
 	case WithPgBouncer:

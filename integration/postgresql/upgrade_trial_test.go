@@ -111,11 +111,11 @@ func typeUnderLoad(t *testing.T, d *database.Database, master, node *lab.Node, c
 	}
 }
 
-// requireInstalled checks that the node has the packages of the page in one version, and no others.
-func requireInstalled(t *testing.T, node *lab.Node, version string) {
+// requireInstalled checks that the node has the packages of the page and the further ones in one version, and no others.
+func requireInstalled(t *testing.T, node *lab.Node, version string, further ...string) {
 	t.Helper()
 	var want string
-	for _, name := range database.Packages() {
+	for _, name := range append(database.Packages(), further...) {
 		want += fmt.Sprintf("installed %s %s-1~cssc1\n", name, version)
 	}
 	if got := node.Run(t, "sh", "-c", installed); strings.TrimSpace(got) != strings.TrimSpace(want) {

@@ -43,7 +43,7 @@ func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
 		isOfAll := strings.HasPrefix(operation.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
 		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt {
 			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is stale", node, primary.system.name)
-			j.report(InvariantNothingLost, primary.system.machine, text, "lost:copy")
+			j.report(InvariantNothingLost, primary.system.machine, text, "lost:copy", fmt.Sprint("forced:", j.ledger.isStopForced))
 		}
 	}
 }

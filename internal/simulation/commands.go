@@ -149,7 +149,7 @@ func (s shell) shutdown(ctx context.Context) error {
 	if s.step.Kind == "shutdown-all" {
 		node, leaving, request.Kind = "", s.world.machines, levels.OperationClusterShutdown
 		for _, w := range s.world.worlds {
-			w.judge.ledger.allStoppedAt = w.now()
+			w.judge.ledger.allStoppedAt, w.judge.ledger.isStopForced = w.now(), s.step.Has("force")
 		}
 	}
 	for _, m := range leaving {

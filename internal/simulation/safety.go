@@ -24,6 +24,7 @@ type ledger struct {
 	isSetLost bool
 	// allStoppedAt is when the operator last asked for a shutdown of all nodes.
 	allStoppedAt time.Duration
+	isStopForced bool
 	// checkpoints numbers those that were written, savedCheckpoint is the last acknowledged one. epoch counts forgetClusterState.
 	checkpoints, savedCheckpoint, epoch int
 	// master is the last one of a configured cluster, term its term.

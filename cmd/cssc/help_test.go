@@ -45,7 +45,8 @@ func TestEveryCommandIsInOneGroup(t *testing.T) {
 	t.Parallel()
 	root := rootCommand(cli.New())
 	root.InitDefaultCompletionCmd()
-	got, want := slices.Sorted(slices.Values(groupedCommands())), lists.Map(root.Commands(), (*cobra.Command).Name)
+	got := slices.Sorted(slices.Values(groupedCommands()))
+	want := lists.FilterMap(root.Commands(), func(cmd *cobra.Command) (string, bool) { return cmd.Name(), !cmd.Hidden })
 	if !slices.Equal(got, want) {
 		t.Errorf("the groups have\n%q, want\n%q", got, want)
 	}
@@ -72,7 +73,7 @@ func TestHelpHas80Columns(t *testing.T) {
 func TestCommandIsInTheFileOfItsName(t *testing.T) {
 	t.Parallel()
 	for _, cmd := range rootCommand(cli.New()).Commands() {
-		if cmd.Name() == "help" {
+		if cmd.Name() == "help" || cmd.Hidden {
 			continue
 		}
 		name := strings.ReplaceAll(cmd.Name(), "-", "_") + ".go"

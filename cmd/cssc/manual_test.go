@@ -105,6 +105,9 @@ func TestManualListsEveryExitStatus(t *testing.T) {
 }
 
 func walkCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
+	if cmd.Hidden { // no user types it
+		return
+	}
 	visit(cmd)
 	for _, child := range cmd.Commands() {
 		walkCommands(child, visit)

@@ -32,6 +32,8 @@ func (m *Machine) missingVotesText() string {
 	need := fmt.Sprintf("an election needs %d of %d votes and has %d", all/2+1, all, votes)
 	if m.isQuorum(votes) {
 		need = "an election needs the vote of a second node"
+	} else if len(m.state.Record.Voters) == 2 { // the status counts voters, so a third vote would puzzle its reader
+		need = "an election needs both voters"
 	}
 	text := "waiting for " + strings.Join(missing, ", ") + "; " + need
 	var without []NodeID
@@ -78,7 +80,7 @@ func (m *Machine) missingVoterText(v Voter) string {
 	default:
 		return ""
 	}
-	if v.Votes > 1 {
+	if v.Votes > 1 && len(m.state.Record.Voters) > 2 {
 		facts = slices.Insert(facts, 0, "two votes")
 	}
 	if len(facts) == 0 {

@@ -155,7 +155,7 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 }
 
 // TwoNodesPage is the page of the manual that compares the ways in which two nodes fail over.
-const TwoNodesPage = "/usr/share/doc/cssc/docs/two-nodes.md"
+const TwoNodesPage = "/usr/share/doc/cssc/docs/two-nodes.md (package cssc-doc)"
 
 // TwoNodeHints returns the steps that change two_node in a running cluster.
 func TwoNodeHints(value string) []string {

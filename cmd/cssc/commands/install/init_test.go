@@ -74,8 +74,8 @@ func TestInitOnAMember(t *testing.T) {
 	m.makeMember(7)
 	nodes := " n2=" + m.address + " n1=127.0.0.2 --port 7950"
 	m.expectNoChange(cli.OK, "init web --dry-run"+nodes, `^enable cssc-agent.service\nstart cssc-agent.service\nwarning: two nodes`)
-	m.expectNoChange(cli.OK, "init web --dry-run"+nodes, `two-nodes.md\n[^\n]*"available"[^\n]*\n[^\n]*witness[^\n]*\n[^\n]*"fence"[^\n]*\n$`)
-	m.expectNoChange(cli.OK, "init web --dry-run --two-node hold"+nodes, `two-nodes.md\n$`)
+	m.expectNoChange(cli.OK, "init web --dry-run"+nodes, `two-nodes.md \(package cssc-doc\)\n[^\n]*"available"[^\n]*\n[^\n]*witness[^\n]*\n[^\n]*"fence"[^\n]*\n$`)
+	m.expectNoChange(cli.OK, "init web --dry-run --two-node hold"+nodes, `two-nodes.md \(package cssc-doc\)\n$`)
 	m.expectNoChange(cli.Refused, "init web --two-node available"+nodes, `exists already, with two_node = "hold".*cssc apply cluster.toml`)
 	for _, other := range []string{"db" + nodes, "web n3=127.0.0.3" + nodes, "web --witness n1" + nodes} {
 		m.expectNoChange(cli.Refused, "init "+other, `n2 is already a member of the cluster web.*cssc node add`)

@@ -23,7 +23,7 @@ func operationOffers(status *levels.Status) []cli.Completion {
 func operationsCommand(a *cli.App) *cobra.Command {
 	return cli.ListCommand(a, cli.Listing[levels.OperationView]{
 		Noun: "operation", Name: "operations", Short: "List running and recent operations",
-		Empty:       "no operations since the agent started",
+		Empty:       "no operations on this node since its agent started; for those of all nodes: cssc log",
 		Entries:     func(status *levels.Status) []levels.OperationView { return status.Operations },
 		NameOf:      func(operation levels.OperationView) string { return cli.Decimal(operation.ID) },
 		Completions: operationOffers,

@@ -49,12 +49,15 @@ func TestManualListsEveryProblemKind(t *testing.T) {
 func textSearches() map[string]string {
 	const (
 		doubled = "leaves out of an error of the agent what the line says already; nothing depends on the match"
+		plan    = "rewords the plain output of a plan, which is stable, and decides nothing"
 		program = "reads the output of another program"
 	)
 
 	return map[string]string{
 		"internal/base/advice Fact":                 "a semicolon separates fact and advice in every message",
-		"cmd/cssc/commands/operate lockPlan":        "takes the name of a sequence from the plain output of a plan, which is stable",
+		"cmd/cssc/internal/wording Operation":       plan,
+		"cmd/cssc/internal/wording actions":         plan,
+		"cmd/cssc/internal/wording Change":          plan,
 		"internal/explain/eventlog OfConfiguration": "takes the name of a command, which is stable, from a command line",
 		"internal/base/advice InGroup":              "finds the names of commands, which are stable",
 		"cmd/cssc/cli Why":                          doubled,

@@ -150,7 +150,11 @@ func rules() map[string]rule {
 
 		"cmd/cssc/cli": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/base/release", "internal/wire/serviceunit", "x/sys", "x/term",
+			"cmd/cssc/internal/wording",
 		})},
+
+		"cmd/cssc/internal/wording": {imports: []string{}},
+
 		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{"internal/wire/serviceunit"})},
 		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/explain/eventlog", "internal/decide/grouping", "internal/decide/takeover", "x/ansi"})},
 		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},

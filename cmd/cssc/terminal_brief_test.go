@@ -56,6 +56,45 @@ func TestLockSpeaksOfLock(t *testing.T) {
 	r.WaitOutput(`lock n1 will do this:`)
 }
 
+// TestPlansAreRewordedOnATerminal also runs the filter that gives Cockpit the same words.
+func TestPlansAreRewordedOnATerminal(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "cssc.toml")
+	if err := os.WriteFile(file, []byte("[[node]]\nname = \"n5\"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for args, want := range map[string]string{
+		"shutdown --dry-run":           "n2 leaves the cluster",
+		"shutdown n3":                  "  n3 leaves the cluster",
+		"switchover --dry-run":         "n1 leaves the cluster",
+		"shutdown --dry-run --verbose": "\nleave the cluster",
+		"shutdown --dry-run --json":    `"leave the cluster"`,
+		"apply --dry-run " + file:      "no service is interrupted",
+	} {
+		onTerminal(t, clitest.ScenarioDrift(), []string{"NO_COLOR=1"}, strings.Fields(args)...).WaitOutput(want)
+	}
+	r := onTerminal(t, clitest.ScenarioDrift(), nil, "__reword", "--", "switchover")
+	r.Type("release the role\rnode n3 is removed\r\x04")
+	r.WaitOutput(`"n1 gives up its role",\s+"remove the node n3"`)
+}
+
+func TestLevelsAreShownOnlyIfTheyMatter(t *testing.T) {
+	t.Parallel()
+	for _, args := range []string{"status", "node list", "service list"} {
+		for _, level := range []levels.Level{levels.Last, 3} {
+			status := clitest.ScenarioUp()
+			status.Registrations = nil
+			status.Services = []levels.ServiceView{{
+				Name: "web.service", Kind: levels.ServiceUnit, Node: status.Node, Target: levels.RoleTarget(levels.RoleMaster, level),
+				State: levels.ServiceRunning, Wanted: true,
+			}}
+			if got := screenOf(t, status, cli.OK, strings.Fields(args)...); strings.Contains(got, "LEVEL") != (level == 3) {
+				t.Errorf("%s with a service at level %v:\n%s", args, level, got)
+			}
+		}
+	}
+}
+
 func TestLongVersionsFollowTheNodeList(t *testing.T) {
 	t.Parallel()
 	status, version := clitest.ScenarioDrift(), "0.4.0~git20260301220000."+strings.Repeat("f", 40)

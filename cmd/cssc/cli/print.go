@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/internal/wording"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
@@ -159,8 +160,15 @@ func (a *App) ConfirmPlan(ctx context.Context, yes bool, what string, plan []str
 	}
 }
 
+// Rewords reports whether plans are reworded for a person. The plain output is stable, and keeps the agent's lines.
+func (a *App) Rewords() bool { return a.TerminalOut && !a.AsJSON && !a.IsVerbose }
+
 // PlanText formats the steps of a plan, one per line.
 func (a *App) PlanText(indent string, plan []string) string {
+	if a.Rewords() {
+		plan = wording.Change(plan)
+	}
+
 	return strings.Join(lists.Map(plan, func(step string) string {
 		return indent + Wrapped(Printable(step), len(indent)+2, a.Width()) + "\n"
 	}), "")

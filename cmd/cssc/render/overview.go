@@ -3,12 +3,14 @@ package render
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -44,8 +46,23 @@ func PrintServices(a *cli.App, overview diagnose.Overview, wantsAddresses bool, 
 		g.Add(cli.Printable(s.Name), HealthText(a.Paint(), s.State), cli.Printable(string(s.Node)), s.Target.String(), cli.Printable(s.Reason))
 	}
 	g.AddGroups(a, lists.Map(services, func(s levels.ServiceView) string { return s.Group }))
+	if a.TerminalOut {
+		DropIdleLevels(g, nil)
+	}
 
 	return a.PrintList(services, g, nothing)
+}
+
+// DropIdleLevels removes the column LEVEL if it has no number, as a busy node or a service with a level would. It stays if the node of a
+// status that is not nil has a callback or such a service.
+func DropIdleLevels(g *cli.Grid, status *levels.Status) {
+	status, at := cmp.Or(status, &levels.Status{}), slices.Index(g.Header, "LEVEL")
+	cells := append(lists.Map(g.Rows, func(row []string) string { return row[at] }),
+		lists.Map(status.Services, func(s levels.ServiceView) string { return s.Target.String() })...)
+	hasCallback := slices.ContainsFunc(status.Registrations, func(r levels.Registration) bool { return r.Component != names.GroupsComponent })
+	if !hasCallback && !strings.ContainsAny(strings.Join(cells, ""), "0123456789") {
+		g.Drop("LEVEL")
+	}
 }
 
 // Untested is what a terminal shows for the check of a port that passes only because it has nobody to ask.

@@ -54,6 +54,7 @@ func narrowNodeTable(a *cli.App, status *levels.Status, nodes []levels.NodeView)
 			voteText(p, node),
 			lastHeardText(a, node), config, cli.Printable(node.Version), cli.Printable(node.Address))
 	}
+	render.DropIdleLevels(g, status)
 	if g.Render(p, a.Width()) != g.Render(p, 0) {
 		moveVersions(a, g, nodes)
 	}

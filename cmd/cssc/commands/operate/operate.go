@@ -2,14 +2,16 @@
 package operate
 
 import (
+	"cmp"
 	"context"
-	"regexp"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
+	"github.com/cssc-ha/cssc/cmd/cssc/internal/wording"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -18,7 +20,7 @@ import (
 func Commands(a *cli.App) []*cobra.Command {
 	return []*cobra.Command{
 		shutdownCommand(a), rebootCommand(a), startCommand(a), switchoverCommand(a), lockCommand(a), unlockCommand(a),
-		operationsCommand(a),
+		operationsCommand(a), rewordCommand(a),
 	}
 }
 
@@ -39,6 +41,9 @@ func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted d
 			plan, err := agent.PlanOperation(ctx, wanted)
 			if err != nil {
 				return cli.Prefixed(follow.RequestText(wanted), err)
+			}
+			if a.Rewords() {
+				plan = reword(ctx, agent, wanted.Kind.String(), wanted.Node, plan)
 			}
 			if flags.DryRun {
 				return a.PrintResult(PlanDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", a.PlanText("", plan))
@@ -68,31 +73,37 @@ func confirmOperation(ctx context.Context, a *cli.App, yes bool, wanted dbusapi.
 	if wanted.Kind != levels.OperationDisqualify {
 		return a.ConfirmPlan(ctx, yes, follow.RequestText(wanted), plan)
 	}
-	if !a.IsVerbose {
-		plan = lockPlan(plan)
-	}
 
 	return a.ConfirmPlan(ctx, yes, "lock"+cli.Optional(" ", string(wanted.Node)), plan)
 }
 
-// lockPlan says the plan of a lock without its sequences and levels.
-func lockPlan(plan []string) (brief []string) {
-	for _, step := range plan {
-		group := regexp.MustCompile(`^group \S+: `).FindString(step)
-		switch sequence, _, _ := strings.Cut(step[len(group):], " "); sequence { // the line of a sequence begins with its name
-		case "": // its levels are indented
-		case levels.Demote.String():
-			brief = append(brief, group+"stop the services of its role")
-		case levels.Disqualify.String():
-			if group == "" {
-				brief = append(brief, "take no role until cssc unlock")
-			}
-		default:
-			brief = append(brief, step)
-		}
+// reword names the node that acts in each step. It keeps the plan if that node is unknown.
+func reword(ctx context.Context, agent *cli.Agent, kind string, node levels.NodeID, plan []string) []string {
+	status, err := agent.Status(ctx)
+	if err != nil {
+		return plan
+	}
+	if kind == levels.OperationSwitchover.String() {
+		node = cmp.Or(status.Master, "the master")
 	}
 
-	return brief
+	return wording.Operation(string(cmp.Or(node, status.Node)), plan)
+}
+
+// rewordCommand gives Cockpit the wording of a terminal. It filters the lines of a plan; that of an edit has no OPERATION.
+func rewordCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "__reword [OPERATION] [NODE]", Hidden: true,
+		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
+			text, err := io.ReadAll(a.In)
+			plan := wording.Change(strings.Split(string(text), "\n"))
+			if len(args) > 0 {
+				plan = reword(ctx, agent, args[0], levels.NodeID(cli.FirstArgument(args[1:])), plan)
+			}
+
+			return cmp.Or(err, a.PrintJSON(plan))
+		}),
+	}
 }
 
 // PlanDocument is the output of --dry-run.

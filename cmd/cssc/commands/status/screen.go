@@ -14,7 +14,9 @@ import (
 
 // statusScreen formats the status for a terminal, the most important first.
 func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview) string {
-	blocks := []string{clusterText(a, status) + "\n" + guaranteeText(a, status), nodeGrid(a, status).Render(a.Paint(), a.Width()) + "\n"}
+	nodes := nodeGrid(a, status)
+	render.DropIdleLevels(nodes, status)
+	blocks := []string{clusterText(a, status) + "\n" + guaranteeText(a, status), nodes.Render(a.Paint(), a.Width()) + "\n"}
 	blocks = append(blocks, overviewScreens(a, status, overview)...)
 	if views := slices.Concat(status.Replication, overview.GroupReplication); len(views) > 0 {
 		blocks = append(blocks, render.ReplicationGrid(a, views).Render(a.Paint(), a.Width())+"\n")

@@ -93,6 +93,9 @@ func overviewTable(a *cli.App, rows []overviewRow, name, about string) string {
 			cli.Printable(row.about), cli.Printable(row.why))
 	}
 	g.AddGroups(a, lists.Map(rows, func(row overviewRow) string { return row.group }))
+	if about == "LEVEL" {
+		render.DropIdleLevels(g, nil)
+	}
 
 	return g.Render(p, a.Width()) + "\n"
 }

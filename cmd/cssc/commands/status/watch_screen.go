@@ -215,17 +215,19 @@ func (f *fullScreen) buildContent() screen.Content {
 	}
 	content.Title = clusterText(a, status)
 	table := nodeGrid(a, status)
+	for i, node := range status.Nodes {
+		if at := slices.IndexFunc(f.otherStatuses, func(there *levels.Status) bool { return there.Node == node.Node }); at >= 0 {
+			there := f.otherStatuses[at]
+			node.Self = true
+			table.Rows[i][3], table.Rows[i][4] = reachedText(there), cli.Printable(render.NodeWhy(node, there))
+		}
+	}
+	render.DropIdleLevels(table, status)
 	content.Header = append([]string{"NODE"}, table.Header[1:]...)
 	for i, node := range status.Nodes {
 		row := screen.Row{Name: string(node.Node), Cells: append([]string{p.Name(node.Node)}, table.Rows[i][1:]...)}
 		if node.Self {
 			row.Mark = stateMark(p, status)
-		}
-		if at := slices.IndexFunc(f.otherStatuses, func(there *levels.Status) bool { return there.Node == node.Node }); at >= 0 {
-			there := f.otherStatuses[at]
-			self := node
-			self.Self = true
-			row.Cells[3], row.Cells[4] = reachedText(there), cli.Printable(render.NodeWhy(self, there))
 		}
 		content.Rows = append(content.Rows, row)
 	}

@@ -47,6 +47,7 @@ export function connect({ onChange, group }) {
 		edit: async (action, values) =>
 			JSON.parse(await spawn(["cssc", ...editArguments(action, { ...values, group })], "try")),
 		plan: async (request) => (await change("PlanOperation", operationArguments(request)))[0],
+		reword: (lines, request = {}) => reword(lines, request, group),
 		// An agent of an earlier release cannot tell, so the user may try.
 		isForceable: (request) =>
 			change("ListObstacles", operationArguments(request)).then(
@@ -76,6 +77,14 @@ const completed = (status) =>
 		.spawn(["cssc", "status", "--json"], { err: "ignore" })
 		.then((text) => JSON.parse(text))
 		.catch(() => status);
+
+// The command words a plan as on a terminal. If it fails, the page shows the agent's own lines.
+const reword = (lines, { kind, node }, group) =>
+	cockpit
+		.spawn(["cssc", "__reword", ...groupFlags(group), "--", ...[kind, node].filter(Boolean)], { err: "ignore" })
+		.input(lines.join("\n"))
+		.then((text) => JSON.parse(text))
+		.catch(() => lines);
 
 // What a command has waited for is no part of its error. Cockpit's own promises do not reject when a handler throws.
 async function spawn(args, superuser) {

@@ -5,7 +5,7 @@ import { nodeActions } from "./actions.js";
 import { element, mark, rowButtons, table, update } from "./dom.js";
 import { journalLink } from "./services.js";
 import { translate as _, format } from "./text.js";
-import { attention, guarantee, headline, nodeRows, operationViews, runView, worstTone } from "./view.js";
+import { attention, guarantee, headline, nodeRows, operationViews, runView, showsLevels, worstTone } from "./view.js";
 
 const byId = (id) => document.getElementById(id);
 
@@ -24,7 +24,8 @@ export function showOverview(status, others, act) {
 		const remedies = row.remedies.filter(({ kind }) => !actions.some((action) => action.kind === kind));
 		return { ...row, remedies: [...remedies, ...actions] };
 	});
-	update(byId("nodes"), act.offered(rows), (offered) => nodeTable(offered, act));
+	const shown = { rows: act.offered(rows), withLevels: showsLevels(status, rows) };
+	update(byId("nodes"), shown, () => nodeTable(shown, act));
 }
 
 function showAttention(items, act) {
@@ -41,15 +42,22 @@ function showAttention(items, act) {
 	);
 }
 
-function nodeTable(rows, act) {
+function nodeTable({ rows, withLevels }, act) {
 	const hasActions = rows.some((row) => row.remedies.length > 0);
 	return table(
-		[_("Node"), _("Role"), _("State"), _("Level"), _("Why"), ...(hasActions ? [_("Actions")] : [])],
+		[
+			_("Node"),
+			_("Role"),
+			_("State"),
+			...(withLevels ? [_("Level")] : []),
+			_("Why"),
+			...(hasActions ? [_("Actions")] : []),
+		],
 		rows.map((row) => [
 			[row.name, row.self ? element("small", {}, _("this node")) : ""],
 			mark(row.role),
 			mark(row.state),
-			row.level,
+			...(withLevels ? [row.level] : []),
 			row.why,
 			...(hasActions ? [rowButtons(row.remedies.map(act.button))] : []),
 		]),

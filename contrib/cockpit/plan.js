@@ -81,8 +81,14 @@ export class PlanDialog {
 
 	async #readPlan() {
 		const { isOperation, command, steps } = ACTIONS[this.#action.kind];
-		if (command) return this.#agent.edit(this.#action, { ...chosenValues(), "dry-run": true });
-		if (isOperation) return { plan: await this.#agent.plan(operationOf(this.#action, chosenValues())) };
+		if (command) {
+			const edit = await this.#agent.edit(this.#action, { ...chosenValues(), "dry-run": true });
+			return { ...edit, plan: await this.#agent.reword(edit.plan) };
+		}
+		if (isOperation) {
+			const request = operationOf(this.#action, chosenValues());
+			return { plan: await this.#agent.reword(await this.#agent.plan(request), request) };
+		}
 		return { plan: [steps(this.#action, chosenValues(), this.#status)].flat() };
 	}
 

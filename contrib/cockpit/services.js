@@ -4,6 +4,7 @@
 import { element, mark, rowButtons, table, update } from "./dom.js";
 import { checkRows, controls, removals, serviceRows } from "./serviceview.js";
 import { translate as _, format } from "./text.js";
+import { hasLevels } from "./view.js";
 
 const cockpit = globalThis.cockpit;
 
@@ -12,19 +13,20 @@ export function showServices(status, statuses, origins, act) {
 	const withActions = (row) => ({ ...row, remedies: [...controls(row, origins), ...removals(row, origins)] });
 	const rows = act.offered(serviceRows(status, statuses).map(withActions));
 	const hasActions = rows.some((row) => row.remedies.length > 0);
+	const withLevels = statuses.some(hasLevels);
 	const names = statuses.map(({ node }) => node);
 	const section = document.getElementById("services");
 	const additions = ["add-service", "add-address"].map((kind) => ({ kind })).filter(act.offers);
 	update(document.getElementById("additions"), additions, (list) => list.map(act.button));
 	document.getElementById("no-services").hidden = rows.length > 0;
-	update(section.querySelector("table"), { rows, names }, () =>
+	update(section.querySelector("table"), { rows, names, withLevels }, () =>
 		rows.length === 0
 			? []
 			: table(
-					[_("Service"), _("Level"), ...names, ...(hasActions ? [_("Actions")] : [])],
+					[_("Service"), ...(withLevels ? [_("Level")] : []), ...names, ...(hasActions ? [_("Actions")] : [])],
 					rows.map((row) => [
 						nameCell(row),
-						row.place,
+						...(withLevels ? [row.place] : []),
 						...row.nodes.map(nodeCell),
 						...(hasActions ? [rowButtons(row.remedies.map(act.button))] : []),
 					]),

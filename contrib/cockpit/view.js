@@ -91,6 +91,16 @@ function presence(status, node) {
 	return { text: node.state, tone: node.state === "up" ? "good" : "warn" };
 }
 
+const DEFAULT_TARGET = /^(init|ready|master|vice|spare|offline)(-last)?$/;
+
+// hasLevels reports whether a node has a callback, or a unit for which somebody has chosen a level.
+export const hasLevels = ({ members, registrations, notifications }) =>
+	(members ?? []).some(({ target }) => !DEFAULT_TARGET.test(target)) ||
+	[...(registrations ?? []), ...(notifications?.registrations ?? [])].some((r) => r.component !== "cssc-groups");
+
+// showsLevels reports whether the rows of nodeRows need their levels. Only that of a busy node has a number.
+export const showsLevels = (status, rows) => hasLevels(status) || rows.some(({ level }) => /\d/.test(level));
+
 function otherLevel(node) {
 	if (!node.alive || !node.reached_any) return "";
 	return node.reached === "last" ? _("init complete") : format(_("init $0"), node.reached);

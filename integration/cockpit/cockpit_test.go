@@ -98,7 +98,7 @@ func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 		}
 		admin.run(t, `await app.locator("#result:empty").waitFor({state: "attached"})`)
 		admin.plan(t, "Make master", master.Name, "kernel update")
-		admin.see(t, "#steps > li > ul > li", "^level .*shop.service")
+		admin.see(t, "#steps > li", "^%s stops shop$", harness.WaitMaster(t, c).Name)
 		admin.shoot(t, "plan", 600, "light")
 		admin.run(t, `await app.locator("#confirm").click()`)
 		for _, p := range both {

@@ -57,6 +57,7 @@ func checkCockpitEdits(t *testing.T, c *lab.Cluster, admin, guest *tab) {
 
 	for _, name := range []string{address + "/24", "web.service"} {
 		admin.press(t, "Remove: "+name)
+		admin.see(t, "#steps li", "^remove the (address|service) %s$", strings.TrimSuffix(name, "/24"))
 		admin.see(t, "#warnings li", "%s", strings.TrimSuffix(name, "/24"))
 		admin.confirm(t, "Remove")
 	}

@@ -45,6 +45,7 @@ const settle = () => new Promise((resolve) => setImmediate(resolve));
 
 const page = new FakeElement("body");
 let methods, calls, command, ended;
+let reword = async (_args, text) => JSON.stringify(text.split("\n"));
 
 globalThis.document = { getElementById: byId, createElement: (tag) => new FakeElement(tag) };
 globalThis.cockpit = {
@@ -52,6 +53,7 @@ globalThis.cockpit = {
 	message: (error) => error.message,
 	variant: (_type, value) => value,
 	spawn: (args) => {
+		if (args[1] === "__reword") return { input: (text) => reword(args.slice(2), text) };
 		calls.push(args.join(" "));
 		return command();
 	},
@@ -191,4 +193,20 @@ test("a failed edit needs a new plan, and is reported also after the dialog was 
 		if (isClosed) assert.deepEqual(ended, [["Remove: web.service", "the text of the agent"]]);
 		else assert.deepEqual([byId("refusal").hidden, byId("confirm").textContent], [false, "Show plan"]);
 	}
+});
+
+test("a plan is shown in the words of the command, as text, or else in those of the agent", async () => {
+	const steps = () => byId("steps").children.map((item) => item.children[0]);
+	const before = reword;
+	reword = async (args, text) => JSON.stringify([`<b>${args.join(" ")}</b> ${text}`]);
+	methods = { PlanOperation: () => [["demote", "release"]] };
+	await openDialog({ kind: "disqualify", node: "n2" });
+	assert.deepEqual(steps(), ["<b>-- disqualify n2</b> demote\nrelease"]);
+	command = planned(true);
+	await openDialog({ kind: "remove-service", name: "web.service" });
+	assert.deepEqual(steps(), ["<b>--</b> add it"]);
+	reword = refused;
+	await openDialog({ kind: "disqualify", node: "n2" });
+	assert.deepEqual(steps(), ["demote", "release"]);
+	reword = before;
 });

@@ -11,6 +11,7 @@ import {
 	nodeRows,
 	resultView,
 	runView,
+	showsLevels,
 	worstTone,
 } from "../view.js";
 import { cluster, heldRun } from "./status.js";
@@ -144,4 +145,16 @@ test("the time line opens with the newest run in which something has happened", 
 	}
 	assert.equal(firstRun([empty, { ...empty }]), empty);
 	assert.equal(firstRun([]), undefined);
+});
+
+test("levels are shown once one is set, or while a node is busy", () => {
+	const idle = [{ level: "init complete" }, { level: "" }];
+	const plain = {
+		members: [{ target: "master" }, { target: "init-last" }],
+		registrations: [{ component: "cssc-groups" }],
+	};
+	assert.equal(showsLevels(plain, idle), false);
+	assert.equal(showsLevels(plain, [...idle, { level: "init 3 of 10" }]), true);
+	assert.equal(showsLevels({ members: [{ target: "master-3" }] }, idle), true);
+	assert.equal(showsLevels({ registrations: [{ component: "shop" }] }, idle), true);
 });

@@ -13,8 +13,8 @@ import (
 
 // TestTrialGroupsPage
 //
-// Goal: the page gives nginx a master of its own, moves it, and removes the group. nginx runs only where the page says.
-// Method: the page is typed on a cluster without services. In between, the commands that cover all groups examine it.
+// Goal: the page gives a service a master of its own, moves it, and removes the group. The service runs only where the page says.
+// Method: the page is typed on the README's cluster. In between, the commands that cover all groups examine it.
 func TestTrialGroupsPage(t *testing.T) {
 	t.Parallel()
 	const page = "docs/groups.md"
@@ -22,17 +22,21 @@ func TestTrialGroupsPage(t *testing.T) {
 	n1, n2, n3 := c.Members()[0], c.Members()[1], c.Members()[2]
 	c.Boot(t, n1, n2, n3)
 	c.WaitRolesAndVotes()
-	for _, node := range c.Members() {
-		node.Run(t, "systemctl", "unmask", "dpkg-db-backup.timer") // the lab masks it for a faster boot
+	c.Expect(n1, 0, "cssc service add nginx --role all --check http://localhost/ && cssc address add 192.0.2.100/24")
+	requireMailerOn := func(holder *lab.Node) {
+		t.Helper()
+		for _, node := range c.Members() {
+			c.Expect(node, map[bool]int{true: 0, false: 1}[node == holder], "test $(systemctl is-active mailer) = active")
+		}
 	}
-	reader := manual.Open(t, c.Lab, page)
+	reader := manual.Open(t, c.Lab, page, "running  n2\n", "running  n2 …\n") // the recorders have levels, which adds a column
 	reader.TypeUntil("Operate")
-	requireNginxOn(t, c.Lab, n2)
+	requireMailerOn(n2)
 	c.Expect(n3, 0, "cssc status --wait --check")
 	c.Expect(n1, 4, "cssc node remove n2", "it is the master of group www")
 
 	reader.TypeUntil("Move a service, remove a group")
-	requireNginxOn(t, c.Lab, n3)
+	requireMailerOn(n3)
 	c.Expect(n1, 0, "cssc lock n3")
 	if body, isServed := c.Get(t.Context(), "http://192.0.2.101/"); !isServed {
 		t.Errorf("the lock has ended before the group serves again: %q", body)
@@ -40,9 +44,13 @@ func TestTrialGroupsPage(t *testing.T) {
 	c.Expect(n1, 0, "cssc unlock n3")
 	c.Expect(n1, 0, "cssc log", `n3 .*\twww`)
 	n1.Run(t, "cssc", "report", "/run/report.tar.gz")
-	c.Expect(n1, 0, "tar -tzf /run/report.tar.gz", "state/groups/www/", "units/nginx.service.txt")
+	c.Expect(n1, 0, "tar -tzf /run/report.tar.gz", "state/groups/www/", "units/mailer.service.txt")
 	c.Expect(n1, 0, "tar -xzOf /run/report.tar.gz --wildcards '*/doctor.txt' '*/groups/www/n1/status.txt'", "group www serves on", "group=www")
 
+	for _, node := range c.Members() {
+		node.Run(t, "systemctl", "unmask", "dpkg-db-backup.timer") // the lab masks it for a faster boot
+	}
+	c.Expect(n1, 0, "cssc service add dpkg-db-backup.timer")
 	n3.WriteFile(t, "/etc/systemd/system/tied.service",
 		"[Unit]\nRequires=dpkg-db-backup.timer\n[Service]\nExecStart=sleep infinity\n"+manual.Block(t, page, "ini"))
 	n3.Run(t, "systemctl", "enable", "--no-reload", "tied.service")
@@ -50,7 +58,7 @@ func TestTrialGroupsPage(t *testing.T) {
 	n3.Run(t, "systemctl", "disable", "--no-reload", "tied.service")
 
 	reader.TypeUntil("An active-active pair")
-	requireNginxOn(t, c.Lab, n1)
+	requireMailerOn(n1)
 }
 
 // TestTrialActiveActivePair

@@ -37,15 +37,28 @@ func (i *Installed) outsideStarts() []Finding {
 	var out []Finding
 	for _, service := range sortedUnits(services) {
 		if command := i.tree.outsideCommand(service); command != "" && !hasSlice[services[service]] {
-			out = append(out, Finding{
-				Kind: FindingOutside, Unit: service,
-				Text: fmt.Sprintf("what %q starts is not in its control group, and may run on when the node loses the role; "+
-					"start it in a slice that belongs to the role, see cssc-units(7)", command),
-			})
+			out = append(out, Finding{Kind: FindingOutside, Unit: service, Text: fmt.Sprintf(
+				"what %q starts is not in its control group, and may run on when the node loses the role; %s",
+				command, sliceAdvice(service, command, services[service]))})
 		}
 	}
 
 	return out
+}
+
+// sliceAdvice says how to start the processes of a command in a slice of the role.
+func sliceAdvice(service, command string, role levels.Role) string {
+	// A dash would nest the slice in another one.
+	slice := strings.NewReplacer("-", "_", "@", "_").Replace(strings.TrimSuffix(service, ".service")) + ".slice"
+	add := ", and run: " + serviceCommand(slice, levels.RoleTarget(role, 0)) + "; see containers.md of the manual"
+	switch {
+	case strings.Contains(command, "compose"):
+		return "give every service in the Compose file the lines cgroup_parent: " + slice + ` and restart: "no"` + add
+	case strings.HasPrefix(command, "docker"), strings.HasPrefix(command, "podman"):
+		return "create the container with --cgroup-parent=" + slice + " and --restart=no" + add
+	default:
+		return "start it in a slice that belongs to the role, see cssc-units(7)"
+	}
 }
 
 // outsideCommand returns the first such command of a unit, or "".

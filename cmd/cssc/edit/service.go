@@ -30,6 +30,9 @@ const (
 	maxCheckStem = 60
 )
 
+// quadletFile matches the files from which Podman generates a service that keeps running.
+var quadletFile = regexp.MustCompile(`^(.+)\.(container|kube|pod)$`)
+
 // ServiceFlags are the flags of cssc service add. Those that are not given are nil.
 type ServiceFlags struct {
 	Roles                     []string
@@ -47,13 +50,6 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 	}
 	e, err := serviceEdit("service add", name)
 	options.unit, e.change, e.Starts = e.Subject, options.put, true
-	e.notes = func(text *tomltext.Document) []string {
-		if len(options.roles) > 0 || !strings.HasSuffix(e.Subject, ".service") || len(findEntries(text, ServiceArray, e.isSubject)) > 0 {
-			return nil
-		}
-
-		return []string{"a service with data runs once; give a proxy or web server --role all"}
-	}
 
 	return e, err
 }
@@ -116,6 +112,9 @@ func ServiceUnit(action, name string) (string, error) {
 func serviceEdit(action, name string) (Edit, error) {
 	if mount, err := units.UnitName(name); err == nil && strings.HasPrefix(name, "/") {
 		name = mount
+	}
+	if match := quadletFile.FindStringSubmatch(name); match != nil {
+		name = match[1] + map[string]string{"pod": "-pod"}[match[2]] + ".service"
 	}
 	unit, err := config.ServiceUnit(name)
 	if err != nil {

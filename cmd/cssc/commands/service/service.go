@@ -31,17 +31,19 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 		Long: "Add a [[service]] to the agreed cssc.toml, and apply it as cssc apply does. The unit must be " +
 			"installed on every node that can run it. If the service exists, the given options replace its " +
 			"settings, and an empty --level, --check or --start-period removes that setting. The command " +
-			"waits until the unit runs and its checks pass.",
+			"waits until the unit runs and its checks pass. " +
+			"cssc moves services, not their files. Before you add a database or a container, follow postgresql.md, " +
+			"mariadb-redis.md, containers.md or drbd.md of the manual (package cssc-doc).",
 		Example: "  cssc service add nginx --role all --check http://localhost/\n" +
-			"  cssc service add scheduler\n" +
-			"  cssc service add postgresql@17-main --role master,vice --level 1 \\\n    --check tcp://localhost:5432",
+			"  cssc service add haproxy --role all --check tcp://localhost:443\n" +
+			"  cssc service add report.timer --dry-run",
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),
 	}
 	cmd.Flags().StringSliceVar(&roles, "role", nil,
 		"run it on the node with this `ROLE`: "+cli.OneOf(config.ServiceRoles())+" (default master)")
 	cmd.Flags().StringVar(&level, "level", "", "start it at this `LEVEL` (default last)")
-	cmd.Flags().StringVar(&check, "check", "", "check it at this `URL`: http://…, https://… or tcp://HOST:PORT")
+	cmd.Flags().StringVar(&check, "check", "", "check it at this `URL` of localhost: http://…, https://… or tcp://localhost:PORT")
 	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start "+
 		"(default: the level's time limit or 90s, but 10s for a check that has never passed)")
 	cli.SetCompletion(cmd, "role", cli.CompleteFixed(config.ServiceRoles()...))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -22,6 +23,10 @@ const masterTimeout = 10 * time.Second
 
 // foundingTimeout limits the wait for the master of a group, which a sole voter delays by 35 s after a boot.
 const foundingTimeout = 45 * time.Second
+
+// earlyExitWindow is how long a new service without a check must keep running. systemd calls one of Type=simple active before its
+// program has been loaded.
+const earlyExitWindow = 500 * time.Millisecond
 
 const rollbackHint = "return to the previous configuration: cssc config rollback"
 
@@ -334,6 +339,7 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 			if node.State != levels.RolloutActive {
 				continue
 			}
+			var runsSince time.Time
 			wait.Judge = func(status *levels.Status) diagnose.Verdict {
 				f.warnOfUnreachable(status, unreachable)
 				verdict := diagnose.ServiceVerdict(status, func(subject string) bool { return slices.Contains(f.subjects, subject) })
@@ -342,6 +348,9 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 				}
 				if verdict.Failure != "" {
 					node.State, node.Detail = levels.RolloutFailed, verdict.Failure
+				} else if verdict.Pending == "" {
+					runsSince = cmp.Or(runsSince, time.Now())
+					verdict.Pending = f.mayExitEarly(status, time.Since(runsSince))
 				}
 
 				return verdict
@@ -353,6 +362,18 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 
 		return nil
 	})
+}
+
+// mayExitEarly says what to wait for while a new service has shown nothing but its start, or returns "".
+func (f *rolloutFollower) mayExitEarly(status *levels.Status, runTime time.Duration) string {
+	unit := f.subjects[0]
+	if f.action != "service add" || f.isUnchanged || runTime >= earlyExitWindow || !strings.HasSuffix(unit, ".service") ||
+		!slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == unit && s.Wanted }) ||
+		slices.ContainsFunc(status.Checks, func(check levels.CheckView) bool { return check.Unit == unit }) {
+		return ""
+	}
+
+	return unit + " on " + string(status.Node)
 }
 
 // warnOfUnreachable prints each callback of the subjects that no run can reach, unless it is in printed.

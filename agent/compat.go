@@ -168,6 +168,8 @@ func (oldFiles) ValidateResources(context.Context, config.Config, []string) ([]c
 	return nil, nil
 }
 
+func (oldFiles) Findings(context.Context, *config.Config, string) []serviceunit.Finding { return nil }
+
 func (oldFiles) MissingNames(context.Context, config.Config) ([]needs.Missing, error) {
 	return nil, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -70,6 +71,15 @@ func (etcFiles) MissingAddresses(context.Context, config.Config) []string { retu
 
 func (etcFiles) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
 	return nil, nil
+}
+
+// Findings finds that each started service whose name begins with db has its own data.
+func (etcFiles) Findings(_ context.Context, c *config.Config, group string) []serviceunit.Finding {
+	own, _ := c.OfGroup(group)
+
+	return lists.FilterMap(own.Services, func(s config.Service) (serviceunit.Finding, bool) {
+		return serviceunit.Finding{Kind: serviceunit.FindingData, Subject: s.Unit, Text: "own data"}, strings.HasPrefix(s.Unit, "db") && !s.Stopped
+	})
 }
 
 // MissingNames lacks the programs below /missing/NODE.

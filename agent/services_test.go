@@ -113,7 +113,10 @@ func TestPlanOfServicesIsTrue(t *testing.T) {
 		c.waitPermits()
 		c.startWeb("n1", "n2", "n3")
 		for _, step := range []struct{ tables, plan, events string }{
-			{webService, "service web.service is added: runs on the master\nweb.service keeps running on n1; stops on n2, n3", "n2:stop n3:stop"},
+			{
+				webService, "service web.service is added: runs on the master\nwarning: web.service keeps running on n1; stops on n2, n3",
+				"n2:stop n3:stop",
+			},
 			{webService + "level = 2\n", "service web.service: the master → the master (level 2)\nweb.service keeps running on n1", ""},
 			{
 				webService + "role = \"vice\"\n", "service web.service: the master (level 2) → the vice\n" +
@@ -135,6 +138,27 @@ func TestPlanOfServicesIsTrue(t *testing.T) {
 		} {
 			if plan, events := c.applyWeb(step.tables); plan != step.plan || events != step.events {
 				t.Errorf("%q: got %q after the plan\n%s\nwant %q after\n%s", step.tables, events, plan, step.events, step.plan)
+			}
+		}
+	}, withWeb)
+}
+
+// TestPlanShowsOnlyNewFindings requires one line for all nodes when a service is added, and none for later changes.
+func TestPlanShowsOnlyNewFindings(t *testing.T) {
+	const db = "[[service]]\nunit = \"db\"\n"
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		for _, step := range []struct{ tables, want string }{
+			{db, "warning: db.service on n1, n2, n3: own data"},
+			{db + webService, ""},
+			{db + "stopped = true\n", ""},
+			{db, ""},
+		} {
+			result := c.applyAs("n2", tableOf("", "n1", "n2", "n3")+step.tables, levels.ApplyRequest{})
+			c.rolledOut("n2", result.Generation)
+			found := slices.DeleteFunc(result.Plan, func(line string) bool { return !strings.Contains(line, "own data") })
+			if got := strings.Join(found, "\n"); got != step.want {
+				t.Errorf("%q: got %q, want %q", step.tables, got, step.want)
 			}
 		}
 	}, withWeb)

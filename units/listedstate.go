@@ -43,7 +43,7 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 		return nil, err
 	}
 	t := l.open(root, loadPath())
-	starters, enabled := t.findStarters(), t.enabledUnits()
+	enabled := t.enabledUnits()
 	out, foreign := map[string]serviceunit.State{}, l.foreignUnits(t)
 	for name, st := range states {
 		dependents, err := s.activeDependents(ctx, st)
@@ -55,7 +55,6 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 			Unit: st.id, Obstacle: cmp.Or(obstacleOf(st), t.crossing(unit, foreign)),
 			IsActive: !st.inactive(), Dependents: dependents, Needs: st.needs,
 			Listed: t.listedAt(unit), Attached: t.attachedAt(unit), IsEnabled: enabled[unit], IsGenerated: t.isGenerated(unit),
-			Starters: slices.Concat(starters.texts(unit), t.otherRoles(unit), t.unstartedSubunits(unit)),
 		}
 	}
 

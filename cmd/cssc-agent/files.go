@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -52,6 +53,11 @@ func (f configFiles) Check(ctx context.Context, text string) (config.Config, err
 	}
 
 	return c, err
+}
+
+// Findings runs in the agent's sandbox, which hides the disks. So it cannot see that one has multi-mount protection, and says so.
+func (configFiles) Findings(ctx context.Context, c *config.Config, group string) []serviceunit.Finding {
+	return nodecheck.Findings(ctx, "", c, group)
 }
 
 // MissingAddresses returns the addresses of this node that the machine does not have.

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -63,6 +64,8 @@ type ConfigFiles interface {
 	MissingAddresses(ctx context.Context, c config.Config) []string
 	// MissingNames returns the needs of a configuration that this machine does not meet.
 	MissingNames(ctx context.Context, c config.Config) ([]needs.Missing, error)
+	// Findings returns what this machine finds about the services of a group.
+	Findings(ctx context.Context, c *config.Config, group string) []serviceunit.Finding
 	// ValidateResources lets the resource agents check this node. changed names the resources that differ from the active ones.
 	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
 	// WriteCompat, CompatMark and SetCompatMark are those of package compatfiles.

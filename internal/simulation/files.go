@@ -12,6 +12,7 @@ import (
 	nodeneeds "github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -105,6 +106,8 @@ func (filesPort) MissingAddresses(context.Context, config.Config) []string { ret
 func (filesPort) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {
 	return nil, nil
 }
+
+func (filesPort) Findings(context.Context, *config.Config, string) []serviceunit.Finding { return nil }
 
 func (filesPort) MissingNames(context.Context, config.Config) ([]nodeneeds.Missing, error) {
 	return nil, nil

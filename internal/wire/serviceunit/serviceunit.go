@@ -74,8 +74,6 @@ type State struct {
 	IsEnabled bool
 	// IsGenerated means that a generator writes the unit and its links, so that systemctl cannot disable it.
 	IsGenerated bool
-	// Starters describe what else starts the unit, each with the command that ends it.
-	Starters []string
 }
 
 // StartsJobs reports whether the unit starts a service that does its work and ends.

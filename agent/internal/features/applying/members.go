@@ -13,7 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/base/advice"
-	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -34,6 +34,8 @@ type checkResponse struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Services are the effects of the changed [[service]] entries.
 	Services []serviceEffect `json:"services,omitempty"`
+	// Findings are those that the text adds. Version 0.6 and earlier have some of them in Warnings and Services instead.
+	Findings []serviceunit.Finding `json:"findings,omitempty"`
 	// Names is nil in the answer of version 0.4 and earlier.
 	Names *namesAnswer `json:"names,omitempty"`
 	// Groups has the hash of each group. GroupLags means that one has not loaded the active configuration.
@@ -70,8 +72,7 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 		}
 		answer.Services = append(answer.Services, effects...)
 	}
-	ofAddresses := lists.FilterMap(p.Next.Warnings, func(w config.Problem) (string, bool) { return w.Text, w.Key == "address" })
-	answer.Warnings = append(serviceWarnings(f.Config(), &p.Next), ofAddresses...)
+	answer.Warnings, answer.Findings = serviceWarnings(f.Config(), &p.Next), f.newFindings(ctx, &p.Next)
 	answer.Names = f.findNames(ctx, new(p.Next.Merged()))
 
 	return answer, nil

@@ -46,8 +46,8 @@ func (r *run) plan() []levels.ConfigStep {
 	if configchange.NeedsRestart(&r.now, &r.next) {
 		lines = append(lines, restart)
 	}
-	plan = slices.Concat(plan, plainSteps(append(lines, r.memberSteps()...)...), serviceSteps, r.trial,
-		warningSteps(warnings...), serviceNotices, warningSteps(r.notices()...), r.replacedEdits(), warningSteps(r.networkNotices()...))
+	plan = slices.Concat(plan, plainSteps(append(lines, r.memberSteps()...)...), serviceSteps, r.trial, warningSteps(warnings...),
+		serviceNotices, r.findingSteps(), warningSteps(r.notices()...), r.replacedEdits(), warningSteps(r.networkNotices()...))
 	for i := range plan {
 		plan[i].Text = peer.Clean(plan[i].Text)
 	}

@@ -144,7 +144,6 @@ func effectOf(c *configchange.Service, status *levels.Status) serviceEffect {
 		}
 	}
 	if len(c.Listed) > 0 {
-		effect.Warnings = append(effect.Warnings, c.Starters...)
 		effect.Warnings = append(effect.Warnings, adapterWarnings(c, status)...)
 	} else if len(c.Attached) > 0 && !c.IsStopped {
 		effect.Warnings = append(effect.Warnings,
@@ -191,19 +190,15 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 
 // serviceLines describes where the changed services run, start and stop. isDisruptive reports that one of them stops somewhere.
 func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive bool) {
-	now, next := r.now.Merged().Services, r.next.Merged().Services
+	next := r.next.Merged().Services
 	for _, p := range r.servicePlans() {
-		isNew, isRemoved := len(config.ServicesOf(now, p.unit)) == 0, len(config.ServicesOf(next, p.unit)) == 0
-		stopping := p.nodesOf[serviceStops]
+		stopping, isRemoved := p.nodesOf[serviceStops], len(config.ServicesOf(next, p.unit)) == 0
 		isDisruptive = isDisruptive || len(stopping) > 0
 		kind := levels.ConfigStepOther
 		if len(p.nodesOf[serviceKeepsRunning]) > 0 {
 			kind = agreed.StepKeepsRunning
 		}
-		// Stopping the copies on the standbys is the purpose of a new entry.
-		stopsOnMaster := slices.Contains(stopping, r.seen.Master) && len(config.ServicesOf(r.next.Services, p.unit)) > 0
-		isAdoption := isNew && kind == agreed.StepKeepsRunning && !stopsOnMaster
-		if len(stopping) == 0 || isAdoption || config.IsStopped(next, p.unit) {
+		if len(stopping) == 0 || config.IsStopped(next, p.unit) {
 			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
 		} else {
 			warnings = append(warnings, warningStep(kind, p.summary()))

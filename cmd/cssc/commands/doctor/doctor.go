@@ -11,11 +11,12 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 )
 
 // Commands returns the commands of this family.
 func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{doctorCommand(a), verifier{a, readLimits, checkGraph}.verifyCommand()}
+	return []*cobra.Command{doctorCommand(a), verifier{a, readLimits, nodecheck.Findings}.verifyCommand()}
 }
 
 func doctorCommand(a *cli.App) *cobra.Command {
@@ -79,7 +80,7 @@ func showDiagnosis(a *cli.App, results []checks.Result, all bool) error {
 		if r.Verdict == checks.Pass && !all && !r.IsNote {
 			continue
 		}
-		a.Printf("%s", render.FindingText(p, verdictText(p, r.Verdict)+" "+p.Dim(fmt.Sprintf("%-15s", r.Check)), r.Text, r.Do, a.Width()))
+		a.Printf("%s", render.FindingText(p, verdictText(p, r)+" "+p.Dim(fmt.Sprintf("%-15s", r.Check)), r.Text, r.Do, a.Width()))
 	}
 	if all || document.Passed < len(results) || slices.ContainsFunc(results, func(r checks.Result) bool { return r.IsNote }) {
 		a.Printf("\n")
@@ -89,10 +90,13 @@ func showDiagnosis(a *cli.App, results []checks.Result, all bool) error {
 	return nil
 }
 
-func verdictText(p cli.Painter, verdict checks.Verdict) string {
+func verdictText(p cli.Painter, r checks.Result) string {
+	if r.IsNote {
+		return p.Warn("NOTE")
+	}
 	colors := map[checks.Verdict]func(string) string{checks.Pass: p.Good, checks.Warn: p.Warn, checks.Fail: p.Bad, checks.Skip: p.Dim}
 
-	return colors[verdict](strings.ToUpper(string(verdict)))
+	return colors[r.Verdict](strings.ToUpper(string(r.Verdict)))
 }
 
 // words returns the summary line.

@@ -25,7 +25,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
+	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -125,8 +127,15 @@ func configFacts(ctx context.Context, a *cli.App, facts *checks.Facts) {
 	}
 	ring, err := keyring.Load(loaded.Security.Keyring)
 	facts.Keyring = checks.FactOf(len(ring), err)
-	for _, found := range ofGroups(a, loaded, func(c config.Config) []finding { return checkGraph(loaded, c.Group) }) {
-		facts.Units = append(facts.Units, found.Key+": "+found.Text)
+	for _, found := range (verifier{App: a, find: nodecheck.Findings}).serviceFindings(ctx, loaded) {
+		switch found.kind {
+		case serviceunit.FindingDisk:
+			facts.ResourceWarnings = append(facts.ResourceWarnings, found.line)
+		case serviceunit.FindingAddress, serviceunit.FindingData, serviceunit.FindingCheck:
+			facts.UnitNotes = append(facts.UnitNotes, found.Key+": "+found.Text)
+		default:
+			facts.Units = append(facts.Units, found.Key+": "+found.Text)
+		}
 	}
 	for _, found := range ofGroups(a, loaded, func(c config.Config) []finding { return resourceFindings(ctx, c, true) }) {
 		if found.Severity == "error" {

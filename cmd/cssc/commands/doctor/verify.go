@@ -23,9 +23,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/fence"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
-	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
-	"github.com/cssc-ha/cssc/units"
 )
 
 // finding is one result of cssc verify.
@@ -41,6 +41,8 @@ type finding struct {
 	Text   string `json:"text"`
 	// line is the text form.
 	line string
+	// kind is that of a serviceunit.Finding.
+	kind string
 }
 
 // verifier is cssc verify, with what it reads of the operating system.
@@ -48,7 +50,7 @@ type verifier struct {
 	*cli.App
 
 	limits func(ctx context.Context) systemLimits
-	graph  func(all config.Config, group string) []finding
+	find   func(ctx context.Context, root string, c *config.Config, group string) []serviceunit.Finding
 }
 
 func (a verifier) verifyCommand() *cobra.Command {
@@ -120,8 +122,7 @@ func (a verifier) verify(ctx context.Context, path string, own bool) ([]finding,
 		findings = append(findings, notChecked("configuration", "secrets files that only root may read: run as root"))
 	}
 	if own {
-		findings = slices.Concat(findings, nameFindings(ctx, loaded), ofGroups(a.App, loaded, bindFindings),
-			keyringFindings(loaded.Security.Keyring), ofGroups(a.App, loaded, func(c config.Config) []finding { return a.graph(loaded, c.Group) }))
+		findings = slices.Concat(findings, nameFindings(ctx, loaded), keyringFindings(loaded.Security.Keyring), a.serviceFindings(ctx, loaded))
 	} else { // the old tool or a cluster on another network may have the addresses
 		findings = append(findings, slices.DeleteFunc(nameFindings(ctx, loaded), func(f finding) bool { return f.Key == "address" })...)
 	}
@@ -161,10 +162,6 @@ func ofGroups(a *cli.App, loaded config.Config, check func(config.Config) []find
 	return all
 }
 
-func listedUnits(loaded config.Config) units.Listed {
-	return units.Listed(activeconfig.Services(&loaded))
-}
-
 // nameFindings reports the names in the configuration that this node lacks. The agent starts without them.
 func nameFindings(ctx context.Context, loaded config.Config) []finding {
 	missing, err := cli.UntilDone(ctx, func() ([]needs.Missing, error) { return nodecheck.MissingNames(ctx, new(loaded.Merged())) })
@@ -175,36 +172,15 @@ func nameFindings(ctx context.Context, loaded config.Config) []finding {
 	return problemFindings("warning", "configuration", lists.Map(missing, needs.Missing.Problem))
 }
 
-// bindFindings checks that the services of this node can bind the addresses, and that the key source has an effect.
-func bindFindings(loaded config.Config) []finding {
-	if len(loaded.Addresses) == 0 {
-		return nil
-	}
-	all, _ := config.Interfaces() // nameFindings reports the error
-	problems := nodecheck.Machine{Interfaces: all}.IdleSources(loaded.Addresses)
-	addresses := lists.Map(loaded.Addresses, func(a config.Address) units.Address {
-		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
-	})
-	for _, text := range listedUnits(loaded).CheckBinds("/", addresses) {
-		problems = append(problems, config.Problem{Key: "address", Text: text})
-	}
-
-	return problemFindings("warning", "configuration", problems)
-}
-
 // resourceFindings compares the resources with the metadata of their agents on this node. With own, the agents also
-// check what they need on this node, and the check for shared disks includes mount units.
+// check what they need on this node.
 func resourceFindings(ctx context.Context, loaded config.Config, own bool) []finding {
 	problems, warnings := resource.Verify(ctx, resource.Root, loaded)
 	if own && len(problems) == 0 && os.Geteuid() == 0 {
 		warnings = append(warnings, resource.Validate(ctx, resource.Root, loaded)...)
 	}
-	var mounts []resource.Mount
-	if own && !loaded.ClusterOfOne() {
-		mounts = lists.Map(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
-	}
 
-	return agentFindings(problems, append(warnings, resource.SharedDisks(ctx, loaded, mounts)...))
+	return agentFindings(problems, append(warnings, resource.SharedDisks(ctx, loaded, nil)...))
 }
 
 // agentFindings converts the result of a comparison with the metadata of resource or fence agents.
@@ -360,15 +336,24 @@ func readLimits(ctx context.Context) systemLimits {
 	return systemLimits{window: window, stopTimeout: stop}
 }
 
-// checkGraph checks the units of a group that are installed on this machine.
-func checkGraph(all config.Config, group string) []finding {
-	own, _ := all.OfGroup(group)
-	listed := listedUnits(*own)
-	listed.Foreign = activeconfig.Foreign(&all, group)
+// serviceFindings checks the services of each group with the units that are installed on this machine.
+func (a verifier) serviceFindings(ctx context.Context, loaded config.Config) []finding {
+	return ofGroups(a.App, loaded, func(c config.Config) []finding {
+		found := a.find(ctx, "", &loaded, c.Group)
+		var status *levels.Status
+		if slices.ContainsFunc(found, func(f serviceunit.Finding) bool { return f.Kind == serviceunit.FindingData }) {
+			asking, cancel := context.WithTimeout(ctx, cli.SystemTimeout)
+			defer cancel()
+			status, _ = a.InGroup(c.Group).Status(asking) // verify also works without the agent
+		}
 
-	return lists.Map(listed.CheckGraph("", units.LevelRangesOf(own.Levels)), graphFinding)
-}
+		return lists.FilterMap(found, func(f serviceunit.Finding) (finding, bool) {
+			shown := finding{Severity: "warning", Check: "configuration", Key: f.Subject, Text: f.Text, line: f.Subject + ": " + f.Text, kind: f.Kind}
+			if f.Kind != serviceunit.FindingAddress && f.Kind != serviceunit.FindingDisk {
+				shown.Check, shown.line = "unit graph", f.Kind+": "+shown.line
+			}
 
-func graphFinding(found units.Finding) finding {
-	return finding{Severity: "warning", Check: "unit graph", Key: found.Unit, Text: found.Text, line: found.String()}
+			return shown, f.Holds(status)
+		})
+	})
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -52,8 +52,8 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 	sys.limits = func(context.Context) systemLimits {
 		return systemLimits{window: 5 * time.Second, stopTimeout: time.Second}
 	}
-	sys.graph = func(config.Config, string) []finding {
-		return lists.Map([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
+	sys.find = func(context.Context, string, *config.Config, string) []serviceunit.Finding {
+		return []serviceunit.Finding{{Kind: string(units.FindingCycle), Subject: "a.service", Text: "After=b.service, which is of level 5"}}
 	}
 	if code := clitest.Run(sys.App, []string{"verify"}, sys.verifyCommand()); code != cli.Failed {
 		t.Errorf("exit status %d, want %d", code, cli.Failed)

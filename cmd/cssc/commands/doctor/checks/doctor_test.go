@@ -361,6 +361,7 @@ func faultCases() []faultCase {
 			[]string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but n2 would not take over now: the master has changed too often"},
 		},
 		{"many members", func(f *Facts) { f.MembersUnread = 7 }, []string{"limits skip the limits of 7 more members not checked: there are too many to read"}},
+		{"a note is no warning", func(f *Facts) { f.UnitNotes = []string{"db.service: own data"} }, nil},
 		{"double enablement", func(f *Facts) { f.Units = []string{"db.service: also enabled in multi-user.target"} }, []string{"units warn db.service: also enabled in multi-user.target"}},
 		{"no guard", func(f *Facts) { f.Host.GuardActive.Value = "failed" }, []string{"guard fail cssc-guard.service is failed"}},
 		{"guard's watchdog", func(f *Facts) { f.Host.GuardWatchdog.Value = 0 }, []string{"guard warn the guard's watchdog (0s) does not match the lease of 2s"}},

@@ -61,6 +61,9 @@ func unitGraph(f Facts) []Result {
 	if len(results) == 0 {
 		results = append(results, pass("members are started by their level only, and no ordering contradicts the levels"))
 	}
+	for _, text := range f.UnitNotes {
+		results = append(results, Result{Verdict: Pass, IsNote: true, Text: text})
+	}
 
 	return results
 }

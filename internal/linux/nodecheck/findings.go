@@ -1,0 +1,103 @@
+package nodecheck
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/units"
+)
+
+const localDataText = "each node has its own data, because no replicated or shared storage moves with the master: after a failover, " +
+	"the service lacks what it has written; if it keeps data, first follow postgresql.md, mariadb-redis.md, containers.md or drbd.md " +
+	"of the manual (package cssc-doc); a proxy or web server belongs on all nodes (--role all)"
+
+// Findings returns what cssc verify, cssc doctor and the plan of a change say about the services of a group on this machine.
+// root is empty except in tests. The files do not tell whether the group has an in-sync set, see serviceunit.FindingData.
+func Findings(ctx context.Context, root string, cluster *config.Config, group string) []serviceunit.Finding {
+	c, _ := cluster.OfGroup(group)
+	listed := units.Listed(activeconfig.Services(c))
+	listed.Foreign = activeconfig.Foreign(cluster, group)
+	found := lists.Map(listed.CheckGraph(root, units.LevelRangesOf(c.Levels)), func(f units.Finding) serviceunit.Finding {
+		return serviceunit.Finding{Kind: string(f.Kind), Subject: f.Unit, Text: f.Text}
+	})
+	add := func(kind string, problems ...config.Problem) {
+		for _, problem := range problems {
+			found = append(found, serviceunit.Finding{Kind: kind, Subject: problem.Key, Text: problem.Text})
+		}
+	}
+	interfaces, _ := config.Interfaces() // MissingNames reports the error
+	machine := Machine{Interfaces: interfaces}
+	add(serviceunit.FindingAddress, append(machine.IdleSources(c.Addresses), bindWarnings(*c)...)...)
+	if !c.Levels.Eligible || lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible }) < 2 {
+		return found
+	}
+	mounts := lists.Map(listed.RoleMounts(root), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
+	withoutResources := *c
+	withoutResources.Resources = nil // their agents check them
+	add(serviceunit.FindingDisk, resource.SharedDisks(ctx, withoutResources, mounts)...)
+	if !slices.ContainsFunc(c.Resources, isStorage) {
+		for _, unit := range listed.LocalData(root) {
+			add(serviceunit.FindingData, config.Problem{Key: unit, Text: localDataText})
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
+	for _, check := range c.Checks {
+		if text := machine.foreignTarget(ctx, cluster, check); text != "" {
+			add(serviceunit.FindingCheck, config.Problem{Key: check.Unit, Text: "check " + check.Name + " asks " + text})
+		}
+	}
+
+	return found
+}
+
+// isStorage reports whether a resource gives the master a disk, a network file system, or a pool of ZFS or Ceph.
+func isStorage(r config.Resource) bool {
+	return r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "")
+}
+
+// foreignTarget describes the host of a unit's check, unless that is the node which runs the check. A name that has no address fails the
+// check, which says enough.
+func (m Machine) foreignTarget(ctx context.Context, cluster *config.Config, check config.HealthCheck) string {
+	const advice = "so it can pass while the unit hangs, and fail while it works; use localhost"
+	target, isURL := map[string]string{config.CheckHTTP: check.Target, config.CheckTCP: "//" + check.Target}[check.Kind]
+	parsed, err := url.Parse(target)
+	if !isURL || err != nil || check.Unit == "" {
+		return ""
+	}
+	host := parsed.Hostname()
+	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	ips = lists.Map(ips, netip.Addr.Unmap)
+	isHost := func(address string) bool {
+		other, _, _ := net.SplitHostPort(address)
+
+		return strings.EqualFold(other, host) || slices.ContainsFunc(ips, func(ip netip.Addr) bool { return ip.String() == other })
+	}
+	for _, node := range cluster.Nodes {
+		if strings.EqualFold(string(node.Name), host) || slices.ContainsFunc(node.Addresses(), isHost) {
+			return fmt.Sprintf("%s wherever it runs, %s", node.Name, advice)
+		}
+	}
+	for _, address := range cluster.Merged().Addresses {
+		if ip := address.IP.Addr(); slices.Contains(ips, ip) {
+			return fmt.Sprintf("whichever node has the virtual IP %s, %s, unless the unit listens only on that address", ip, advice)
+		}
+	}
+	isOwn := func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() || m.findIP(ip.String()) == nil }
+	if len(ips) == 0 || slices.ContainsFunc(ips, isOwn) {
+		return ""
+	}
+
+	return fmt.Sprintf("%s, which is not this node, %s", host, advice)
+}

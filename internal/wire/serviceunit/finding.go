@@ -1,0 +1,24 @@
+package serviceunit
+
+import "github.com/cssc-ha/cssc/levels"
+
+// The kinds of findings beside those of units.FindingKind.
+const (
+	FindingAddress = "address" // a service cannot bind an address, or a setting of the address has no effect
+	FindingDisk    = "disk"    // two nodes may mount one disk
+	FindingData    = "data"    // each node has its own data, unless the group has an in-sync set
+	FindingCheck   = "check"   // the check of a unit asks another machine
+)
+
+// Finding is something that keeps the cluster from protecting a service on one node.
+type Finding struct {
+	Kind string `json:"kind"`
+	// Subject is a unit, or a key of the configuration.
+	Subject string `json:"subject"`
+	Text    string `json:"text"`
+}
+
+// Holds reports whether the status of the group, which may be nil, leaves the finding standing.
+func (f Finding) Holds(status *levels.Status) bool {
+	return f.Kind != FindingData || status == nil || len(status.Replication) == 0
+}

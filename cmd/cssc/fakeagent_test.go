@@ -46,6 +46,7 @@ type fakeAgent struct {
 	// starts has the requests for single units. startErrors has the error of the next one on a node.
 	starts      []string
 	startErrors map[levels.NodeID]error
+	exiting     *levels.ServiceView
 	// reports has each node's answer to all steps of a migration.
 	reports map[levels.NodeID]string
 	// refuse is the error of every request, or nil.
@@ -284,6 +285,7 @@ func (f *fakeAgent) NodeStatus(_ context.Context, node levels.NodeID) (string, e
 	there.Run = f.there[node]
 	clitest.DescribeServices(&there)
 	f.markStopped(there.Services)
+	f.addExiting(&there)
 	text, err := json.Marshal(there)
 
 	return string(text), err

@@ -42,6 +42,14 @@ func (f *fakeAgent) markStopped(services []levels.ServiceView) {
 	}
 }
 
+// addExiting adds the unit of "starts exits UNIT", which runs in the first status of the master and has failed in the later ones.
+func (f *fakeAgent) addExiting(status *levels.Status) {
+	if f.exiting != nil && status.Node == status.Master {
+		status.Services = append(status.Services, *f.exiting)
+		f.exiting.State = levels.ServiceFailed
+	}
+}
+
 // scriptStarts is "starts fail NODE" or "starts busy NODE", which decide the next request there, or "starts were [REQUEST…]", which
 // compares the requests since its last use. After "starts frozen NODE", that node counts as alive and does not answer.
 func scriptStarts(ts *testscript.TestScript, _ bool, args []string) {
@@ -51,6 +59,8 @@ func scriptStarts(ts *testscript.TestScript, _ bool, args []string) {
 	switch args[0] {
 	case "fail":
 		f.startErrors = map[levels.NodeID]error{levels.NodeID(args[1]): errors.New("it has not started again: exit status 1")}
+	case "exits":
+		f.exiting = &levels.ServiceView{Name: args[1], Unit: args[1], State: levels.ServiceRunning, Wanted: true, Target: levels.ReadyTarget()}
 	case "busy":
 		f.startErrors = map[levels.NodeID]error{levels.NodeID(args[1]): fmt.Errorf("%w: it is starting units", levels.ErrBusy)}
 	case "frozen":

@@ -348,12 +348,9 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 				}
 				if verdict.Failure != "" {
 					node.State, node.Detail = levels.RolloutFailed, verdict.Failure
-				} else if verdict.Pending == "" {
-					runsSince = cmp.Or(runsSince, time.Now())
-					verdict.Pending = f.mayExitEarly(status, time.Since(runsSince))
 				}
 
-				return verdict
+				return f.awaitEarlyExit(verdict, status, &runsSince)
 			}
 			if err := wait.Run(ctx, node.Node); err != nil {
 				return err
@@ -364,16 +361,20 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 	})
 }
 
-// mayExitEarly says what to wait for while a new service has shown nothing but its start, or returns "".
-func (f *rolloutFollower) mayExitEarly(status *levels.Status, runTime time.Duration) string {
+// awaitEarlyExit holds back a good verdict while a new service has shown nothing but its start. It sets runsSince at the first one.
+func (f *rolloutFollower) awaitEarlyExit(verdict diagnose.Verdict, status *levels.Status, runsSince *time.Time) diagnose.Verdict {
 	unit := f.subjects[0]
-	if f.action != "service add" || f.isUnchanged || runTime >= earlyExitWindow || !strings.HasSuffix(unit, ".service") ||
-		!slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == unit && s.Wanted }) ||
-		slices.ContainsFunc(status.Checks, func(check levels.CheckView) bool { return check.Unit == unit }) {
-		return ""
+	isNew := f.action == "service add" && !f.isUnchanged && strings.HasSuffix(unit, ".service")
+	isWanted := slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == unit && s.Wanted })
+	isChecked := slices.ContainsFunc(status.Checks, func(check levels.CheckView) bool { return check.Unit == unit })
+	if verdict.Failure+verdict.Pending != "" || !isNew || !isWanted || isChecked {
+		return verdict
+	}
+	if *runsSince = cmp.Or(*runsSince, time.Now()); time.Since(*runsSince) < earlyExitWindow {
+		verdict.Pending = unit + " on " + string(status.Node)
 	}
 
-	return unit + " on " + string(status.Node)
+	return verdict
 }
 
 // warnOfUnreachable prints each callback of the subjects that no run can reach, unless it is in printed.

@@ -139,7 +139,7 @@ func TestTrialServiceThatNeedsItsAddress(t *testing.T) {
 	}
 	c.Require(c.vice, "cssc verify", 0, fix)
 	c.Require(c.master, fix+" --yes", 0)
-	c.Require(c.vice, "cssc verify 2>&1 | grep postfix", 1)
+	c.Require(c.vice, "cssc verify 2>&1 | grep -v 'its own data' | grep postfix", 1)
 	c.awaitHealthy()
 	c.Require(c.master, "cssc switchover --yes", 0)
 	c.awaitMail(c.vice)
@@ -175,18 +175,25 @@ esac
 `
 )
 
+// writeQuadlet installs box.container, which serves the name of the node.
+func writeQuadlet(t *testing.T, node *lab.Node) {
+	t.Helper()
+	node.WriteFile(t, "/etc/containers/storage.conf", "[storage]\ndriver = 'vfs'\nrunroot = '/run/containers'\ngraphroot = '/srv/containers'\n")
+	node.WriteFile(t, "/etc/containers/containers.conf", "[containers]\nkeyring = false\n")
+	node.WriteFile(t, "/etc/containers/systemd/box.container", unitsQuadlet)
+	node.WriteFile(t, "/srv/box/index.html", node.Name)
+	harness.Shell(t, node, "cp /usr/bin/busybox /srv/box")
+}
+
 // TestTrialGeneratedServices lists a container of Quadlet and an init script, which are enabled and run on all nodes.
 func TestTrialGeneratedServices(t *testing.T) {
 	t.Parallel()
 	const isDown = "! pgrep -x busybox"
 	c := newUnitsCluster(t, lab.Trixie, lab.WithPodman)
 	for _, node := range c.Members() {
-		node.WriteFile(t, "/etc/containers/storage.conf", "[storage]\ndriver = 'vfs'\nrunroot = '/run/containers'\ngraphroot = '/srv/containers'\n")
-		node.WriteFile(t, "/etc/containers/containers.conf", "[containers]\nkeyring = false\n")
-		node.WriteFile(t, "/etc/containers/systemd/box.container", unitsQuadlet)
+		writeQuadlet(t, node)
 		node.WriteFile(t, "/etc/init.d/legacy", unitsInitScript)
-		node.WriteFile(t, "/srv/box/index.html", node.Name)
-		harness.Shell(t, node, "cp /usr/bin/busybox /srv/box && chmod +x /etc/init.d/legacy && update-rc.d legacy defaults && "+
+		harness.Shell(t, node, "chmod +x /etc/init.d/legacy && update-rc.d legacy defaults && "+
 			"systemctl daemon-reload && systemctl start box legacy || { journalctl -u box -u legacy; false; }")
 	}
 	for _, unit := range []string{"box", "legacy"} {
@@ -203,7 +210,7 @@ func TestTrialGeneratedServices(t *testing.T) {
 		c.awaitHealthy()
 		c.Require(node, "systemctl show -P WantedBy box legacy | grep -e multi-user -e graphical", 1)
 		c.Require(node, "systemctl start box legacy && "+isDown, 0)
-		c.Require(node, "cssc verify 2>&1 | grep -e box -e legacy", 1)
+		c.Require(node, "cssc verify 2>&1 | grep -v 'legacy.service: each node has' | grep -e box -e legacy", 1)
 	}
 	c.Require(c.master, "cssc service remove box --dry-run", 0, "remove WantedBy= from its Quadlet file")
 	c.master.Signal(t, harness.AgentUnit, "STOP")

@@ -1,0 +1,148 @@
+//go:build integration && trials
+
+package everyday_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/terminal"
+)
+
+const planOwnData = "each node has its own data"
+
+// TestTrialPlanWarnsOnATerminal types cssc service add for services that cssc cannot protect, which must ask first, and for their
+// opposites, which must not.
+func TestTrialPlanWarnsOnATerminal(t *testing.T) {
+	t.Run("servers", func(t *testing.T) {
+		c := newUnitsCluster(t, lab.Bookworm, lab.WithServices)
+		c.onServers("systemctl start nginx redis-server")
+		c.planChecks()
+		c.planWorkOutsideTheUnit()
+		c.planDatabase()
+		c.planStorage()
+	})
+	t.Run("Quadlets", func(t *testing.T) {
+		c := newUnitsCluster(t, lab.Trixie, lab.WithPodman)
+		for _, node := range c.Without(c.witness) {
+			writeQuadlet(t, node)
+			node.WriteFile(t, "/etc/containers/systemd/blog.container", "[Container]\nRootfs=/srv/box\nVolume=posts:/posts\n")
+		}
+		c.onServers("systemctl daemon-reload")
+		c.requireNoQuestion("cssc service add box.container")
+		c.awaitPage("8080", c.master.Name)
+		c.answer("n", "cssc service add blog.container", "blog.service on n1, n2: "+planOwnData)
+	})
+}
+
+func (c *unitsCluster) planChecks() {
+	const add = "cssc service add nginx --role all --check http://"
+	c.answer("n", add+c.vice.Address+"/", "check nginx asks "+c.vice.Name+" wherever it runs", "use localhost")
+	c.answer("y", add+harness.SharedAddress+"/", "check nginx asks whichever node has the virtual IP")
+	c.Require(c.vice, "cssc verify", 0, "check nginx asks whichever node")
+	c.requireNoQuestion(add + "localhost/")
+}
+
+// planWorkOutsideTheUnit needs no Docker, because the plan reads only the unit.
+func (c *unitsCluster) planWorkOutsideTheUnit() {
+	c.writeUnit("shop.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/docker compose up -d\n")
+	c.answer("n", "cssc service add shop", "not in its control group", `cgroup_parent: shop.slice and restart: "no"`,
+		"cssc service add shop.slice --role master --level 0")
+	c.requireNoQuestion("cssc service add shop.slice --role master --level 0")
+	c.Require(c.master, "cssc service add shop --dry-run | grep 'control group'", 1)
+}
+
+func (c *unitsCluster) planDatabase() {
+	const redis, add, strict = "redis-server.service", "cssc service add redis-server", "cssc doctor | grep -c '^units verdict=[wf]'"
+	c.answer("n", add, "stops on "+c.vice.Name, redis+" on n1, n2: "+planOwnData, "mariadb-redis.md")
+	c.Require(c.vice, "systemctl is-active "+redis, 0)
+	c.Require(c.master, add, 0, "warning: "+redis+" keeps running on "+c.master.Name+"; stops on "+c.vice.Name, planOwnData)
+	c.RequireRunning(redis, c.master)
+	c.Require(c.vice, "cssc verify", 0, planOwnData)
+	c.Require(c.vice, "cssc doctor | grep '^units verdict=pass'", 0, planOwnData)
+	c.Require(c.vice, strict, 1)
+
+	c.requireNoQuestion("cssc service stop redis-server")
+	c.requireNoQuestion("cssc service start redis-server")
+	c.writeUnit("stateless.service", "[Service]\nProtectSystem=strict\nExecStart=sleep infinity\n")
+	c.requireNoQuestion("cssc service add stateless")
+
+	for _, lines := range []string{"ExecStart=true", "ExecStart=false\nRestart=always"} {
+		c.writeUnit("typo.service", "[Service]\nType=simple\n"+lines+"\n")
+		c.Require(c.master, "cssc service add typo", 6, "journalctl -b -u typo.service")
+		c.Require(c.master, "cssc service remove typo", 0)
+	}
+	c.Require(c.master, "cssc service remove redis-server", 0)
+	c.awaitHealthy()
+}
+
+// planStorage adds the database again beside each kind of storage. A bind mount of the master stands for DRBD and a shared disk.
+func (c *unitsCluster) planStorage() {
+	const add = "cssc service add redis-server"
+	c.writeUnit("var-lib-redis.mount", "[Mount]\nWhat=nas:/redis\nWhere=/var/lib/redis\nType=nfs\n")
+	c.Require(c.master, add+" --dry-run | grep warning", 1)
+	c.onServers("rm /etc/systemd/system/var-lib-redis.mount && systemctl daemon-reload")
+
+	c.Require(c.master, "set -a; . /run/cssc/role.env; cssc insync add db && cssc insync add db "+c.vice.Name, 0)
+	c.AwaitOutput(c.vice, "cssc insync list", "db")
+	c.Require(c.master, add+" --dry-run | grep warning", 1)
+	c.Require(c.master, "cssc insync delete db --yes", 0)
+	c.AwaitOutput(c.master, add+" --dry-run", "on n1, n2: "+planOwnData)
+
+	c.onServers("cp -a /var/lib/redis /srv/disk")
+	c.writeUnit("var-lib-redis.mount", "[Mount]\nWhat=/srv/disk\nWhere=/var/lib/redis\nOptions=bind\n")
+	c.requireNoQuestion("cssc service add /var/lib/redis --level 0")
+	c.requireNoQuestion(add)
+	c.Require(c.vice, "cssc verify | grep warning", 1)
+}
+
+func (c *unitsCluster) onServers(command string) {
+	c.T.Helper()
+	for _, node := range c.Without(c.witness) {
+		harness.Shell(c.T, node, command)
+	}
+}
+
+func (c *unitsCluster) writeUnit(name, text string) {
+	c.T.Helper()
+	for _, node := range c.Without(c.witness) {
+		node.WriteFile(c.T, "/etc/systemd/system/"+name, text)
+	}
+	c.onServers("systemctl daemon-reload")
+}
+
+func (c *unitsCluster) onTerminal(command string) *terminal.Terminal {
+	c.T.Helper()
+
+	return terminal.Start(c.T, c.master.Command(c.T.Context(), 0, "/bin/sh", "-c", "TERM=xterm NO_COLOR=1 "+command))
+}
+
+// answer requires a question after a plan with all parts. A refusal must leave the configuration as it is.
+func (c *unitsCluster) answer(key, command string, parts ...string) {
+	c.T.Helper()
+	before, screen := c.master.ReadFile(c.T, "/etc/cssc/cssc.toml"), c.onTerminal(command)
+	screen.WaitOutput(`Continue\? \[y/N\] $`)
+	c.Printf("%s# %s\n%s\n", c.master.Name, command, screen.Output())
+	for _, part := range parts {
+		if !strings.Contains(strings.Join(strings.Fields(screen.Output()), " "), part) {
+			c.T.Errorf("%s does not say %q", command, part)
+		}
+	}
+	screen.Type(key + "\r")
+	screen.WaitExit(map[string]int{"y": 0, "n": 1}[key])
+	if isChanged := c.master.ReadFile(c.T, "/etc/cssc/cssc.toml") != before; isChanged != (key == "y") {
+		c.T.Errorf("%s after the answer %s: the configuration has changed: %v", command, key, isChanged)
+	}
+}
+
+func (c *unitsCluster) requireNoQuestion(command string) {
+	c.T.Helper()
+	screen := c.onTerminal(command)
+	screen.WaitOutput(`✓|Continue|cssc: `)
+	if output := screen.Output(); strings.Contains(output, "warning") || strings.Contains(output, "Continue") {
+		c.T.Fatalf("%s is not quiet:\n%s", command, output)
+	}
+	screen.WaitExit(0)
+}

@@ -348,7 +348,8 @@ func (a verifier) serviceFindings(ctx context.Context, loaded config.Config) []f
 		}
 
 		return lists.FilterMap(found, func(f serviceunit.Finding) (finding, bool) {
-			shown := finding{Severity: "warning", Check: "configuration", Key: f.Subject, Text: f.Text, line: f.Subject + ": " + f.Text, kind: f.Kind}
+			shown := finding{Severity: "warning", Check: "configuration", Key: f.Subject, Text: f.Text, kind: f.Kind}
+			shown.line = f.Subject + ": " + f.Text
 			if f.Kind != serviceunit.FindingAddress && f.Kind != serviceunit.FindingDisk {
 				shown.Check, shown.line = "unit graph", f.Kind+": "+shown.line
 			}

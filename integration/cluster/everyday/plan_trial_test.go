@@ -49,8 +49,8 @@ func (c *unitsCluster) planChecks() {
 func (c *unitsCluster) planWorkOutsideTheUnit() {
 	c.writeUnit("shop.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/docker compose up -d\n")
 	c.answer("n", "cssc service add shop", "not in its control group", `cgroup_parent: shop.slice and restart: "no"`,
-		"cssc service add shop.slice --role master --level 0")
-	c.requireNoQuestion("cssc service add shop.slice --role master --level 0")
+		"cssc service add shop.slice --role master --level 1")
+	c.requireNoQuestion("cssc service add shop.slice --role master --level 1")
 	c.Require(c.master, "cssc service add shop --dry-run | grep 'control group'", 1)
 }
 
@@ -58,7 +58,7 @@ func (c *unitsCluster) planDatabase() {
 	const redis, add, strict = "redis-server.service", "cssc service add redis-server", "cssc doctor | grep -c '^units verdict=[wf]'"
 	c.answer("n", add, "stops on "+c.vice.Name, redis+" on n1, n2: "+planOwnData, "mariadb-redis.md")
 	c.Require(c.vice, "systemctl is-active "+redis, 0)
-	c.Require(c.master, add, 0, "warning: "+redis+" keeps running on "+c.master.Name+"; stops on "+c.vice.Name, planOwnData)
+	c.Require(c.master, add, 0, "warning: "+redis+" runs on "+c.vice.Name+" too, and is stopped there", planOwnData)
 	c.RequireRunning(redis, c.master)
 	c.Require(c.vice, "cssc verify", 0, planOwnData)
 	c.Require(c.vice, "cssc doctor | grep '^units verdict=pass'", 0, planOwnData)

@@ -198,9 +198,14 @@ func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive 
 		if len(p.nodesOf[serviceKeepsRunning]) > 0 {
 			kind = agreed.StepKeepsRunning
 		}
-		if len(stopping) == 0 || config.IsStopped(next, p.unit) {
+		switch {
+		case len(stopping) == 0 || config.IsStopped(next, p.unit):
 			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
-		} else {
+		case r.isAdoption(p):
+			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
+			warnings = append(warnings, warningSteps(fmt.Sprintf("%s runs on %s too, and is stopped there; "+
+				"if such a copy has the data that clients need, first switch over to its node", p.unit, sortedNames(stopping)))...)
+		default:
 			warnings = append(warnings, warningStep(kind, p.summary()))
 		}
 		if len(p.atBoot) > 0 {
@@ -222,6 +227,13 @@ func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive 
 	}
 
 	return steps, warnings, isDisruptive
+}
+
+// isAdoption reports whether a new service keeps running where it belongs.
+func (r *run) isAdoption(p *servicePlan) bool {
+	stopsOnMaster := slices.Contains(p.nodesOf[serviceStops], r.seen.Master) && len(config.ServicesOf(r.next.Services, p.unit)) > 0
+
+	return len(config.ServicesOf(r.now.Merged().Services, p.unit)) == 0 && len(p.nodesOf[serviceKeepsRunning]) > 0 && !stopsOnMaster
 }
 
 // summary returns a line such as "nginx.service keeps running on n1; stops on n2, n3".

@@ -50,7 +50,7 @@ func (i *Installed) outsideStarts() []Finding {
 func sliceAdvice(service, command string, role levels.Role) string {
 	// A dash would nest the slice in another one.
 	slice := strings.NewReplacer("-", "_", "@", "_").Replace(strings.TrimSuffix(service, ".service")) + ".slice"
-	add := ", and run: " + serviceCommand(slice, levels.RoleTarget(role, 0)) + "; see containers.md of the manual"
+	add := ", and run: " + serviceCommand(slice, levels.RoleTarget(role, 1)) + "; see containers.md of the manual"
 	switch {
 	case strings.Contains(command, "compose"):
 		return "give every service in the Compose file the lines cgroup_parent: " + slice + ` and restart: "no"` + add

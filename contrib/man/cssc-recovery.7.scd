@@ -181,6 +181,8 @@ stop to systemd and exits with status 0. MariaDB does that after *mariadb-admin 
 *Restart=always* if it should come back. An *umount* is a stop too. Every other end is a failure. If a unit ends while the agent does not
 run or has no connection to systemd, and systemd's data prove no crash, it stays stopped, and the status says that the cause is unknown.
 
+A stop of the primary of *cssc-postgresql*(8) is the exception: outside a pause, it causes a failover.
+
 The stop belongs to one node. It ends when that node boots, is switched over or locked, or when other nodes have all roles that run the service.
 
 systemd does not show a stop of a unit that has failed, waits for its level, or is already being stopped for a restart. So the agent starts

@@ -358,13 +358,15 @@ node without the role.
 ```
 # /etc/systemd/system/shop.slice
 [Install]
-WantedBy=cssc-master-0.target
+WantedBy=cssc-master-1.target
 ```
 
 [[ *started by*
 :[ *option*
 |  *docker run*, *podman run*
 :  --cgroup-parent=shop.slice
+|  *docker compose*
+:  cgroup_parent: shop.slice, in every service
 |  *podman run* in a service, *podman-systemd.unit*(5)
 :  --cgroups=split keeps the container in the service; no slice is necessary
 |  *virsh*

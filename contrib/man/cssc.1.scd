@@ -22,7 +22,7 @@ progress says why on standard error, in a line of which only the beginning, "not
 	Print JSON instead of text, see *cssc-json*(5).
 
 *-v*, *--verbose*
-	On a terminal, print each step of a change, as the plain output always does.
+	On a terminal, print each step of a change, and plans with their sequences, levels and keys, as the plain output always does.
 
 *--version*
 	Print the version.
@@ -157,8 +157,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	List the services and resources, or the addresses, of the whole cluster, with a row for each node.
 
 *cssc service add* _UNIT_
-	Add a _[[service]]_. A path stands for its mount unit. The command waits, unless forced, until the unit runs, its checks pass and another
-	node reaches their ports. Otherwise it exits with 6, and the service stays configured.
+	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan warns of each running copy that it
+	stops, and of what *cssc verify* would newly find. The command waits, unless forced, until the unit runs, its checks pass and another
+	node reaches their ports; without a check, the unit must last half a second. Otherwise it exits with 6, and the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_
 		Set these keys. Separate several roles by commas. A proxy or web server fails over sooner with _all_. cssc moves services, not their
@@ -324,7 +325,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
 	on this node. Warn of each program, user, interface and other name that this node lacks, and of a file too large for *cssc apply*.
 	Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
-	nest, and that the units of the levels can be started and stopped in order and only with their role.
+	nest, and that the units of the levels can be started and stopped in order and only with their role. Also warn if a service of the
+	master has its own data on each node, or if the check of a unit asks another machine.
 
 *cssc import pacemaker* [_FILE_]
 	Translate a CIB in XML, as *pcs cluster cib* prints it, with the same report as *cssc import keepalived*; see _from-pacemaker.md_. The
@@ -419,8 +421,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc doctor*
 	Check the node, the cluster and the operating system, and show how to fix problems. The verdicts are *FAIL*, broken or unsafe; *WARN*, a
-	risk; *SKIP*, not checked; and *PASS*. The command changes nothing. It sees other nodes only through their agents, so run it on every node,
-	as root. The checks are:
+	risk; *SKIP*, not checked; and *PASS*. A terminal shows some passes as *NOTE*; they do not fail *--strict*. The command changes nothing. It
+	sees other nodes only through their agents, so run it on every node, as root. The checks are:
 
 	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot; each missed callback, as a pass that is
 	  always shown

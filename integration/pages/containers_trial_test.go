@@ -127,11 +127,10 @@ func (c *containerCluster) awaitHealthy() {
 	}
 }
 
-// typeSection types a section of the page, and returns the node that serves. The examples have no data, so it accepts a plan's warning
-// that data do not move.
+// typeSection types a section of the page, and returns the node that serves.
 func (c *containerCluster) typeSection(section string) *lab.Node {
 	c.T.Helper()
-	manual.OpenSection(c.T, c.Lab, "docs/containers.md", section, "# cssc service add ", "# cssc service add --yes ").TypeRest()
+	manual.OpenSection(c.T, c.Lab, "docs/containers.md", section).TypeRest()
 	c.awaitHealthy()
 
 	return c.awaitServer(c.Members()...)

@@ -133,7 +133,7 @@ func TestComposeStackGetsTheLinesToWrite(t *testing.T) {
 	t.Parallel()
 	got := findingsOf(t, "outside", findingsPair+"[[service]]\nunit = 'my-shop'\n",
 		map[string]string{"my-shop.service": "[Service]\nExecStart=docker compose up -d\n"})
-	for _, want := range []string{"cgroup_parent: my_shop.slice", `restart: "no"`, "cssc service add my_shop.slice --role master --level 0"} {
+	for _, want := range []string{"cgroup_parent: my_shop.slice", `restart: "no"`, "cssc service add my_shop.slice --role master --level 1"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q in it", got, want)
 		}

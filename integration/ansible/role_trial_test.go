@@ -22,6 +22,9 @@ func TestTrialAnsibleConvergesTheExample(t *testing.T) {
 	s.converge(true)
 	s.requireCluster(text, nodes...)
 	fixture.AwaitPage(t, s.Lab, nodes[0])
+	for _, node := range nodes {
+		harness.AwaitSuccess(t, node, "cssc status --check && systemctl is-active nginx")
+	}
 
 	before := s.processes(nodes...)
 	s.converge(false)
@@ -62,7 +65,7 @@ func TestTrialAnsibleFoundsNoSecondCluster(t *testing.T) {
 	s := newSite(t)
 	nodes, text := s.Nodes(), s.read("cssc.toml")
 	s.write("cssc.toml", text+"colour = \"red\"\n")
-	s.requireRefusal("cssc.toml:29:1")
+	s.requireRefusal("cssc.toml:30:1")
 	s.requireOutside(nodes...)
 	s.write("cssc.toml", text+"[[service]]\nunit = \"absent.service\"\n")
 	s.requireRefusal("absent.service")

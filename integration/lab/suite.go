@@ -97,6 +97,8 @@ const (
 	WithProxiedPostgreSQL Extra = "with-postgresql-haproxy" // both
 	WithPostgreSQLPython  Extra = "with-postgresql-python"  // both
 
+	WithMariaDBRedis Extra = "with-mariadb-redis" // both, with Galera and Sentinel
+
 	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
 
 	WithDRBD          Extra = "with-drbd"           // its tools; the driver needs a [VM]
@@ -127,6 +129,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return append(WithPostgreSQL.debianPackages(), WithPython.debianPackages()...)
 	case WithMaintenance:
 		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
+	case WithMariaDBRedis:
+		return []string{"mariadb-server", "redis-server", "redis-sentinel"}
 	case WithPgBouncer:
 		return []string{"postgresql", "pgbouncer"}
 	case WithTwoPostgreSQLs:

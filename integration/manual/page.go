@@ -97,7 +97,7 @@ func parseCommands(page, text string) []command {
 			place := fmt.Sprintf("%s:%d", page, number+1)
 			node := strings.TrimRight(begin[1], "#$")
 			all = append(all, command{place: place, section: section, heading: heading, node: node, command: begin[2]})
-			if document := regexp.MustCompile(`<<'(\w+)'$`).FindStringSubmatch(line); document != nil {
+			if document := regexp.MustCompile(`<<'?(\w+)'?$`).FindStringSubmatch(line); document != nil {
 				until = document[1]
 			}
 		default:

@@ -1,6 +1,7 @@
 package nodecheck
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -100,9 +101,7 @@ func TestStorageOfTheGroupCountsForItsServices(t *testing.T) {
 			"db.service": "[Service]\n", "data.mount": "[Mount]\nWhat=/dev/drbd0\n", "memory.mount": "[Mount]\nType=tmpfs\n",
 			"nfs.mount": "[Mount]\nType=nfs\n",
 		}
-		for path, content := range c.files {
-			files[path] = content
-		}
+		maps.Copy(files, c.files)
 		text := strings.Replace(c.text, "address = '192.0.2.2'\n", "address = '192.0.2.2'\n[[node]]\nname = 'n3'\naddress = '192.0.2.3'\n", 1)
 		if got := findingsOf(t, "data", text, files); (got != "") != c.want {
 			t.Errorf("%s: got %q, want a finding: %v", name, got, c.want)

@@ -38,12 +38,9 @@ func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted d
 
 	return a.WithAgent(ctx, limit, func(ctx context.Context, agent *cli.Agent) error {
 		if flags.DryRun || a.AsksFirst(flags.Yes) {
-			plan, err := agent.PlanOperation(ctx, wanted)
+			plan, err := planOf(ctx, a, agent, wanted)
 			if err != nil {
 				return cli.Prefixed(follow.RequestText(wanted), err)
-			}
-			if a.Rewords() {
-				plan = reword(ctx, agent, wanted.Kind.String(), wanted.Node, plan)
 			}
 			if flags.DryRun {
 				return a.PrintResult(PlanDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", a.PlanText("", plan))
@@ -66,6 +63,15 @@ func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted d
 
 		return nil
 	})
+}
+
+func planOf(ctx context.Context, a *cli.App, agent *cli.Agent, wanted dbusapi.OperationRequest) ([]string, error) {
+	plan, err := agent.PlanOperation(ctx, wanted)
+	if err == nil && a.Rewords() {
+		plan = reword(ctx, agent, wanted.Kind.String(), wanted.Node, plan)
+	}
+
+	return plan, err
 }
 
 // confirmOperation is ConfirmPlan with the name of the command.

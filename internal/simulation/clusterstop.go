@@ -36,14 +36,19 @@ func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
 }
 
 // checkRemoval follows the removal of standbys from the in-sync set. A shutdown of all nodes must end the primary before it stops one.
-// A primary that has started since serves because that shutdown has failed.
+// A primary that has started since serves because that shutdown has failed. A forced one keeps its order only while the master's agent
+// answers, and a standby whose state the operator wipes leaves at once.
 func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
+	if master := primary.system.machine.agent(); j.ledger.isStopForced && (master == nil || master.begunAt > j.ledger.allStoppedAt) {
+		return
+	}
 	for _, node := range removed {
-		operation, exists := j.world.machine(string(node)).shutdown()
+		standby := j.world.machine(string(node))
+		operation, exists := standby.shutdown()
 		isOfAll := strings.HasPrefix(operation.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
-		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt {
+		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt && !j.hasSeen(standby, "wiped") {
 			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is stale", node, primary.system.name)
-			j.report(InvariantNothingLost, primary.system.machine, text, "lost:copy", fmt.Sprint("forced:", j.ledger.isStopForced))
+			j.report(InvariantNothingLost, primary.system.machine, text, "lost:copy")
 		}
 	}
 }

@@ -30,6 +30,8 @@ type process struct {
 	*system
 
 	agent *agent.Agent
+	// begunAt is the start of the process.
+	begunAt time.Duration
 	// life ends with the process. terminate is SIGTERM.
 	life      context.Context //nolint:containedctx // bounds the calls to the agent
 	endLife   context.CancelFunc
@@ -132,7 +134,7 @@ func (p *process) resume() {
 }
 
 func (s *system) newProcess(ctx context.Context, halt *atomic.Pointer[chan struct{}]) *process {
-	s.process = &process{system: s, halt: halt, changed: make(chan struct{}, 1), announced: make(chan levels.Mode, 1)}
+	s.process = &process{system: s, begunAt: s.world.now(), halt: halt, changed: make(chan struct{}, 1), announced: make(chan levels.Mode, 1)}
 	s.process.life, s.process.endLife = context.WithCancel(ctx)
 	s.world.log("%s: the agent starts", s.name)
 

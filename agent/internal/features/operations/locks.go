@@ -27,7 +27,7 @@ const relockDelay = time.Minute
 type lockPart struct {
 	*Feature
 
-	// written is the version of the entry that the newest operation has written, until that operation has ended.
+	// written is the version of the entry that this node has written last, until it is saved as obeyed.
 	written uint64
 	// isSavedAhead reports that the durable state has the result of an operation that may have failed.
 	isSavedAhead bool
@@ -186,10 +186,11 @@ func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, 
 	}
 	var state agreed.State
 	var err error
+	var hasChanged bool
 	p.writer.Run(func(ctx context.Context) {
 		state, err = write(ctx, func(next *agreed.State) error {
 			hasEnded := ended.Owner == self && next.End(ended)
-			if hasChanged := !next.Locks[self].Overrides(local) && next.SetLock(self, local.IsLocked); !hasChanged && !hasEnded {
+			if hasChanged = !next.Locks[self].Overrides(local) && next.SetLock(self, local.IsLocked); !hasChanged && !hasEnded {
 				return agreed.ErrUnchanged
 			}
 
@@ -202,7 +203,9 @@ func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, 
 		case err == nil && entry.Overrides(p.local()) && p.local() == local:
 			p.follow(entry)
 		case err == nil:
-			p.writer.Allow()
+			if p.writer.Allow(); hasChanged { // an operation may have overtaken the write, and must not take it for a missed change
+				p.written = max(p.written, entry.Version)
+			}
 		case needsCaretaker && p.facts().IsForgotten():
 			// The stored lock already keeps the node from a role. Obeying it lets the status show why, and lets an unlock end it.
 			p.follow(p.Register.Stored().Locks[self])

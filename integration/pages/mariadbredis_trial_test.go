@@ -262,7 +262,7 @@ func TestTrialSentinel(t *testing.T) {
 		n1 := s.Member(t, "n1")
 		harness.Shell(t, n1, "redis-cli sadd items before-setup")
 		s.section(databasesPage, "Redis with Sentinel").TypeRest()
-		s.stores, s.items = []dataStore{redisStore(n1.ReadFile(t, "/root/password"), 1)}, []string{"before-setup"}
+		s.stores, s.items = []dataStore{redisStore(n1.ReadFile(t, "/etc/redis.pass"), 1)}, []string{"before-setup"}
 		s.awaitSentinels()
 		s.writeAndRead("first")
 
@@ -288,7 +288,7 @@ func TestTrialSentinel(t *testing.T) {
 // awaitSentinels waits until a failover is possible: the master has both replicas, and each Sentinel knows all servers.
 func (s *databaseSite) awaitSentinels() {
 	s.t.Helper()
-	const client = "REDISCLI_AUTH=$(cat /root/password) timeout 10 redis-cli "
+	const client = "REDISCLI_AUTH=$(cat /etc/redis.pass) timeout 10 redis-cli "
 	for _, node := range s.Members() {
 		s.await(node, client+"-p 26379 info sentinel | grep 'status=ok.*slaves=2,sentinels=3'")
 		s.await(node, "test $("+client+"-h "+harness.SharedAddress+" info replication | grep -c state=online) = 2")

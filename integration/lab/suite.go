@@ -109,7 +109,7 @@ const (
 )
 
 // debianPackages returns the packages of the extra.
-func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
+func (e Extra) debianPackages() []string {
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}
@@ -119,26 +119,6 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return []string{"python3-dbus", "python3-gi"}
 	case WithPolkitPython:
 		return append(WithPolkit.debianPackages(), WithPython.debianPackages()...)
-	case WithPostgreSQL:
-		return []string{"postgresql"}
-	case WithBackups:
-		return []string{"postgresql", "pgbackrest"}
-	case WithProxiedPostgreSQL:
-		return []string{"postgresql", "haproxy"}
-	case WithPostgreSQLPython:
-		return append(WithPostgreSQL.debianPackages(), WithPython.debianPackages()...)
-	case WithMaintenance:
-		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
-	case WithMariaDBRedis:
-		return []string{"mariadb-server", "redis-server", "redis-sentinel"}
-	case WithPgBouncer:
-		return []string{"postgresql", "pgbouncer"}
-	case WithTwoPostgreSQLs:
-		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
-	case WithPostgreSQLPacemaker:
-		return []string{"postgresql", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "resource-agents-paf", "psmisc"}
-	case WithPatroni:
-		return []string{"postgresql", "patroni", "python3-etcd", "etcd-server"}
 	case WithAgents:
 		return []string{"resource-agents", "kmod", "psmisc"}
 	case WithFenceAgents:
@@ -178,10 +158,36 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 		return []string{"docker.io", "docker-cli", "docker-compose", "busybox-static"}
 	case WithShells:
 		return []string{"bash-completion", "fish", "zsh"}
-	case Bare:
+	default:
+		return e.databasePackages()
 	}
+}
 
-	return nil
+func (e Extra) databasePackages() []string {
+	switch e {
+	case WithPostgreSQL:
+		return []string{"postgresql"}
+	case WithBackups:
+		return []string{"postgresql", "pgbackrest"}
+	case WithProxiedPostgreSQL:
+		return []string{"postgresql", "haproxy"}
+	case WithPostgreSQLPython:
+		return append(WithPostgreSQL.debianPackages(), WithPython.debianPackages()...)
+	case WithMaintenance:
+		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
+	case WithMariaDBRedis:
+		return []string{"mariadb-server", "redis-server", "redis-sentinel"}
+	case WithPgBouncer:
+		return []string{"postgresql", "pgbouncer"}
+	case WithTwoPostgreSQLs:
+		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
+	case WithPostgreSQLPacemaker:
+		return []string{"postgresql", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "resource-agents-paf", "psmisc"}
+	case WithPatroni:
+		return []string{"postgresql", "patroni", "python3-etcd", "etcd-server"}
+	default:
+		return nil
+	}
 }
 
 // Prepare returns the folder of the suite's root file system with the extra, and creates it if it is not

@@ -40,7 +40,6 @@ func newWebCluster(t *testing.T, target, mastership string) *webCluster {
 	}
 	for _, node := range []*lab.Node{w.n1, w.n2} {
 		n := harness.NodeOf(t, node)
-		node.WriteFile(t, "/etc/systemd/system.conf.d/stop.conf", "[Manager]\nDefaultTimeoutStopSec=10min\n") // only the agent ends a hang
 		n.InstallUnit(webUnit, "[Service]\nType=notify\nExecStart=/usr/bin/probe web :8080 /run/none\n"+
 			"ExecStop=/bin/sh -c 'while grep -qs stopped /proc/$MAINPID/status; do sleep 1; done'\n[Install]\nWantedBy="+target+"\n")
 		n.InstallUnit("mail.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/test ! -e "+mailFailure+"\n[Install]\nWantedBy=cssc-master.target\n")
@@ -94,6 +93,9 @@ func (w *webCluster) signal(node *lab.Node, signal string) {
 
 		return nil
 	})
+	if log := node.Run(w.t, "journalctl", "-b", "-u", webUnit); strings.Contains(log, "timed out") {
+		w.t.Errorf("systemd's time limit has ended the hang on %s, and not the agent:\n%s", node.Name, log)
+	}
 }
 
 // TestServiceReturnsWithoutAnOperator lets the service hang on the master, and then on the other node, which must restart it in

@@ -109,16 +109,34 @@ const (
 )
 
 // debianPackages returns the packages of the extra.
-func (e Extra) debianPackages() []string {
+func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}
-	case WithHAProxy, WithKeepalived, WithNginx, WithPostfix, WithNTPsec:
+	case WithHAProxy, WithKeepalived, WithNginx, WithPostfix, WithNTPsec, WithPostgreSQL:
 		return []string{strings.TrimPrefix(string(e), "with-")}
 	case WithPython:
 		return []string{"python3-dbus", "python3-gi"}
 	case WithPolkitPython:
 		return append(WithPolkit.debianPackages(), WithPython.debianPackages()...)
+	case WithBackups:
+		return []string{"postgresql", "pgbackrest"}
+	case WithProxiedPostgreSQL:
+		return []string{"postgresql", "haproxy"}
+	case WithPostgreSQLPython:
+		return append(WithPostgreSQL.debianPackages(), WithPython.debianPackages()...)
+	case WithMaintenance:
+		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
+	case WithMariaDBRedis:
+		return []string{"mariadb-server", "redis-server", "redis-sentinel"}
+	case WithPgBouncer:
+		return []string{"postgresql", "pgbouncer"}
+	case WithTwoPostgreSQLs:
+		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
+	case WithPostgreSQLPacemaker:
+		return []string{"postgresql", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "resource-agents-paf", "psmisc"}
+	case WithPatroni:
+		return []string{"postgresql", "patroni", "python3-etcd", "etcd-server"}
 	case WithAgents:
 		return []string{"resource-agents", "kmod", "psmisc"}
 	case WithFenceAgents:
@@ -148,46 +166,17 @@ func (e Extra) debianPackages() []string {
 		return append(WithFenceAgents.debianPackages(), "nginx", "haproxy", "redis-server", "mariadb-server", "curl", "nftables",
 			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
 	case WithServers:
-		return []string{
-			"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd",
-			"keepalived",
-		}
+		return []string{"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd", "keepalived"}
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
 	case WithDocker:
 		return []string{"docker.io", "docker-cli", "docker-compose", "busybox-static"}
 	case WithShells:
 		return []string{"bash-completion", "fish", "zsh"}
-	default:
-		return e.databasePackages()
+	case Bare:
 	}
-}
 
-func (e Extra) databasePackages() []string {
-	switch e {
-	case WithPostgreSQL:
-		return []string{"postgresql"}
-	case WithBackups:
-		return []string{"postgresql", "pgbackrest"}
-	case WithProxiedPostgreSQL:
-		return []string{"postgresql", "haproxy"}
-	case WithPostgreSQLPython:
-		return append(WithPostgreSQL.debianPackages(), WithPython.debianPackages()...)
-	case WithMaintenance:
-		return []string{"postgresql", "nginx", "nut-server", "nut-client", "dpkg-repack", "apt-utils"}
-	case WithMariaDBRedis:
-		return []string{"mariadb-server", "redis-server", "redis-sentinel"}
-	case WithPgBouncer:
-		return []string{"postgresql", "pgbouncer"}
-	case WithTwoPostgreSQLs:
-		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
-	case WithPostgreSQLPacemaker:
-		return []string{"postgresql", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "resource-agents-paf", "psmisc"}
-	case WithPatroni:
-		return []string{"postgresql", "patroni", "python3-etcd", "etcd-server"}
-	default:
-		return nil
-	}
+	return nil
 }
 
 // Prepare returns the folder of the suite's root file system with the extra, and creates it if it is not

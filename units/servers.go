@@ -221,7 +221,7 @@ func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *stat
 		ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
 		w.crashed = append(w.crashed, member)
 	case isUnproven && isEmpty && isClosed(port):
-		reason := fmt.Sprintf("%s is active, but has no process, and nothing listens on its port %d", unit, port)
+		reason := fmt.Sprintf("it has no process, and nothing listens on its port %d; if it needs none now, remove and add the service", port)
 		ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
 		w.crashed = append(w.crashed, member)
 	case found.isStarting && found.IsLate(st.activeEnter.since(0), age) && isClosed(port):

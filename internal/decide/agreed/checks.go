@@ -31,11 +31,11 @@ func (s *State) ChangeNewServices(added, removed []string) error {
 	return nil
 }
 
-// ChangeServers adds the servers that are not known yet, and removes others. A known one keeps its port, which may differ between nodes.
+// ChangeServers adds or replaces entries of Servers, and removes others.
 func (s *State) ChangeServers(added map[string]uint16, removed []string) error {
 	next := map[string]uint16{}
-	maps.Copy(next, added)
 	maps.Copy(next, s.Servers)
+	maps.Copy(next, added)
 	if maps.DeleteFunc(next, func(unit string, _ uint16) bool { return slices.Contains(removed, unit) }); maps.Equal(next, s.Servers) {
 		return ErrUnchanged
 	}

@@ -26,14 +26,16 @@ func (p *serverPart) joinResync(query *resync.Query) host.Resync {
 	return host.Resync{Apply: func() { p.own = query.OwnServers }}
 }
 
-// changes removes only on the master, since the configuration of a standby may be behind.
+// changes replaces and removes only on the master, since a standby may have another port, or an older configuration.
 func (p *serverPart) changes() (added map[string]uint16, removed []string) {
 	stored := p.Register.Stored().Servers
 	if len(stored)+len(p.own) == 0 { // as after nearly every batch
 		return nil, nil
 	}
 	added = maps.Clone(p.own)
-	maps.DeleteFunc(added, func(unit string, _ uint16) bool { return stored[unit] != 0 || !hasService(p.Config(), unit) })
+	maps.DeleteFunc(added, func(unit string, port uint16) bool {
+		return stored[unit] == port || stored[unit] != 0 && p.View.Role != levels.RoleMaster || !hasService(p.Config(), unit)
+	})
 
 	return added, lists.Filter(slices.Sorted(maps.Keys(stored)), func(unit string) bool {
 		return p.View.Role == levels.RoleMaster && !hasService(p.Config(), unit)

@@ -1,9 +1,13 @@
 package units
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/coreos/go-systemd/v22/unit"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -14,21 +18,23 @@ var outsideCommand = regexp.MustCompile(`(?:^|[\s/'"@!+:-])` +
 	`((?:docker|podman|nerdctl)(?:\s+-\S+)*\s+(?:run|start|restart|compose|kube|pod)|docker-compose|podman-compose` +
 	`|virsh(?:\s+-\S+)*\s+(?:start|create)|(?:lxc|incus)\s+start|lxc-start|machinectl\s+start|systemd-run)(?:\s|$)`)
 
-// outsideStarts finds the services of a role whose commands start something outside of their control group. A slice
-// of the same role is taken as the answer.
+var dockerCommand = regexp.MustCompile(`(?:^|[\s/])docker\s(?:.*\s)?(?:run|start|up)(?:\s|$)`)
+
+// outsideStarts finds the services of a role whose commands start something outside of their control group. A slice of the same role is
+// the answer if the unit names it, or has its name.
 func (i *Installed) outsideStarts() []Finding {
-	hasSlice := map[levels.Role]bool{}
+	slicesOf := map[levels.Role][]string{}
 	services := map[string]levels.Role{}
-	for _, unit := range sortedUnits(i.Wanted) {
-		target, _ := parseTarget(unit)
+	for _, name := range sortedUnits(i.Wanted) {
+		target, _ := parseTarget(name)
 		role, err := levels.ParseRole(target.Group)
 		if err != nil || !role.Leads() {
 			continue
 		}
-		for _, member := range i.withStarted(i.Wanted[unit]) {
+		for _, member := range i.withStarted(i.Wanted[name]) {
 			switch unitType(member) {
 			case "slice":
-				hasSlice[role] = true
+				slicesOf[role] = append(slicesOf[role], member)
 			case "service":
 				services[member] = role
 			}
@@ -36,20 +42,45 @@ func (i *Installed) outsideStarts() []Finding {
 	}
 	var out []Finding
 	for _, service := range sortedUnits(services) {
-		if command := i.tree.outsideCommand(service); command != "" && !hasSlice[services[service]] {
-			out = append(out, Finding{Kind: FindingOutside, Unit: service, Text: fmt.Sprintf(
+		role, command, kind := services[service], i.tree.outsideCommand(service), FindingOutside
+		if command == "" || len(slicesOf[role]) > 0 {
+			command, kind = cmp.Or(command, i.tree.dockerClient(service)), FindingMaybeOutside
+		}
+		if command != "" && !slices.ContainsFunc(slicesOf[role], func(slice string) bool { return i.tree.usesSlice(service, slice) }) {
+			out = append(out, Finding{Kind: kind, Unit: service, Text: fmt.Sprintf(
 				"what %q starts is not in its control group, and may run on when the node loses the role; %s",
-				command, sliceAdvice(service, command, services[service]))})
+				command, sliceAdvice(service, command, role))})
 		}
 	}
 
 	return out
 }
 
+// sliceFor avoids the dash, which would nest the slice in another one.
+func sliceFor(service string) string {
+	return strings.NewReplacer("-", "_", "@", "_").Replace(strings.TrimSuffix(service, ".service")) + ".slice"
+}
+
+func (t *tree) usesSlice(service, slice string) bool {
+	return slice == sliceFor(service) ||
+		slices.ContainsFunc(t.options(service), func(option *unit.UnitOption) bool { return strings.Contains(option.Value, slice) })
+}
+
+// dockerClient covers a script or a form of the command that outsideCommand does not know.
+func (t *tree) dockerClient(service string) string {
+	if slices.ContainsFunc(t.options(service), func(option *unit.UnitOption) bool {
+		return slices.Contains(startOptions(), option.Name) && slices.Contains(strings.Fields(option.Value), "docker.service") ||
+			strings.HasPrefix(option.Name, "ExecStart") && dockerCommand.MatchString(option.Value)
+	}) {
+		return "docker"
+	}
+
+	return ""
+}
+
 // sliceAdvice says how to start the processes of a command in a slice of the role.
 func sliceAdvice(service, command string, role levels.Role) string {
-	// A dash would nest the slice in another one.
-	slice := strings.NewReplacer("-", "_", "@", "_").Replace(strings.TrimSuffix(service, ".service")) + ".slice"
+	slice := sliceFor(service)
 	add := ", and run: " + serviceCommand(slice, levels.RoleTarget(role, 1)) + "; see containers.md of the manual"
 	switch {
 	case strings.Contains(command, "compose"):

@@ -26,6 +26,8 @@ const (
 	FindingMasked FindingKind = "masked"
 	// FindingOutside: a unit of a role starts processes that do not stop with it.
 	FindingOutside FindingKind = "outside"
+	// FindingMaybeOutside: it seems to, but its files do not prove that.
+	FindingMaybeOutside FindingKind = "maybe-outside"
 	// FindingGroups: a unit is in two groups, depends on one of another group, or lacks the [[service]] that its group needs.
 	FindingGroups FindingKind = "groups"
 )

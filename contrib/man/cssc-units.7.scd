@@ -374,8 +374,8 @@ WantedBy=cssc-master-1.target
 |  *systemd-run*
 :  --slice=shop.slice
 
-*cssc verify* reports services of a role that use such a command without a slice. A container that
-the Docker daemon restarts by itself needs the restart policy _no_.
+*cssc verify* reports a service of a role that uses such a command or requires Docker, unless it names such a slice or has its name. A
+container that the Docker daemon restarts by itself needs the restart policy _no_.
 
 # LOAD BALANCING
 

@@ -1,6 +1,7 @@
 package nodecheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -18,9 +19,17 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-const localDataText = "each node has its own data, because no replicated or shared storage moves with the master: after a failover, " +
-	"the service lacks what it has written; if it keeps data, first follow postgresql.md, mariadb-redis.md, containers.md or drbd.md " +
-	"of the manual (package cssc-doc); a proxy or web server belongs on all nodes (--role all)"
+const dataGuides = "first follow postgresql.md, mariadb-redis.md, containers.md or drbd.md of the manual (package cssc-doc)"
+
+func localDataText(path string) string {
+	if path != "" {
+		return "each node has its own data in " + path + ", which does not move with the master: after a failover, clients find other data, " +
+			"unless the service replicates them itself; otherwise " + dataGuides
+	}
+
+	return "each node has its own data, because no replicated or shared storage moves with the master: after a failover, the service lacks " +
+		"what it has written; if it keeps data, " + dataGuides + "; a proxy or web server without data belongs on all nodes (--role all)"
+}
 
 // Findings returns what cssc verify, cssc doctor and the plan of a change say about the services of a group on this machine.
 // root is empty except in tests. The files do not tell whether the group has an in-sync set, see serviceunit.FindingData.
@@ -46,10 +55,8 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	withoutResources := *c
 	withoutResources.Resources = nil // their agents check them
 	add(serviceunit.FindingDisk, resource.SharedDisks(ctx, withoutResources, mounts)...)
-	if !slices.ContainsFunc(c.Resources, isStorage) {
-		for _, unit := range listed.LocalData(root) {
-			add(serviceunit.FindingData, config.Problem{Key: unit, Text: localDataText})
-		}
+	for _, data := range listed.LocalData(root, storageFolders(c.Resources)) {
+		add(serviceunit.FindingData, config.Problem{Key: data.Unit, Text: localDataText(data.Path)})
 	}
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
@@ -62,9 +69,12 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	return found
 }
 
-// isStorage reports whether a resource gives the master a disk, a network file system, or a pool of ZFS or Ceph.
-func isStorage(r config.Resource) bool {
-	return r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "")
+// storageFolders returns where the resources give the master a disk, a network file system, or a pool of ZFS or Ceph. That may be anywhere
+// if a resource does not say.
+func storageFolders(resources []config.Resource) []string {
+	return lists.FilterMap(resources, func(r config.Resource) (string, bool) {
+		return cmp.Or(r.Parameters["directory"], "/"), r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "")
+	})
 }
 
 // foreignTarget describes the host of a unit's check, unless that is the node which runs the check. A name that has no address fails the

@@ -109,6 +109,51 @@ func TestStorageOfTheGroupCountsForItsServices(t *testing.T) {
 	}
 }
 
+func TestUnitThatShowsItsDataIsJudgedByThem(t *testing.T) {
+	t.Parallel()
+	const (
+		onAll, disk = findingsDB + "role = 'all'\n", "[[service]]\nunit = 'srv-data.mount'\n"
+		confined    = "ProtectSystem=strict\nReadWritePaths=-/var/lib/db "
+	)
+	for name, c := range map[string]struct{ entries, service, want string }{
+		"a database on all nodes":       {onAll, "User=mysql", "/var/lib/mysql"},
+		"one on master and vice":        {findingsDB + findingsDB + "role = 'vice'\n", confined, "/var/lib/db"},
+		"a proxy on all nodes":          {onAll, "User=proxy", ""},
+		"a target that starts it":       {"[[service]]\nunit = 'stack.target'\n", "User=mysql", "/var/lib/mysql"},
+		"one that starts no database":   {"[[service]]\nunit = 'stack.target'\n", "", ""},
+		"a disk that it cannot write":   {findingsDB + disk, confined, "/var/lib/db"},
+		"a disk that it can write":      {findingsDB + disk, confined + "-/srv/data/db", ""},
+		"a disk that it may be told of": {findingsDB + disk, "User=mysql", ""},
+		"a volume on the disk":          {findingsDB + disk, quadlet + "--mount type=bind,src=/srv/data,dst=/d db", ""},
+		"a volume of Podman":            {findingsDB + disk, quadlet + "-v data:/srv/data db", "data:/srv/data"},
+	} {
+		got := findingsOf(t, "data", findingsPair+c.entries, map[string]string{
+			"db.service": "[Service]\n" + c.service + "\n", "srv-data.mount": "[Mount]\nWhat=/dev/drbd0\n",
+			"stack.target": "[Unit]\nWants=db.service\n", "../../../var/lib/mysql/ibdata1": "",
+		})
+		if (got == "") != (c.want == "") || got != "" && !strings.HasPrefix(got, "db.service: each node has its own data in "+c.want+",") {
+			t.Errorf("%s: got %q, want a finding for %q", name, got, c.want)
+		}
+	}
+}
+
+func TestSliceCountsOnlyForItsOwnContainers(t *testing.T) {
+	t.Parallel()
+	for service, want := range map[string]bool{
+		"ExecStart=docker compose up":                            true,
+		"ExecStart=docker container run --rm db":                 true,
+		"ExecStart=/usr/bin/up\n[Unit]\nRequires=docker.service": true,
+		"ExecStart=/usr/bin/app\n[Unit]\nAfter=docker.service":   false,
+		"ExecStart=docker run --cgroup-parent=shop.slice db":     false,
+	} {
+		got := findingsOf(t, "maybe-outside", findingsPair+findingsDB+"[[service]]\nunit = 'shop'\n[[service]]\nunit = 'shop.slice'\n",
+			map[string]string{"db.service": "[Service]\n" + service + "\n", "shop.service": "[Service]\nExecStart=docker compose up\n"})
+		if strings.HasPrefix(got, "db.service: ") != want || strings.Contains(got, "shop.service") {
+			t.Errorf("%q: got %q, want a finding for db alone: %v", service, got, want)
+		}
+	}
+}
+
 func TestCheckOfAUnitMustAskItsOwnNode(t *testing.T) {
 	t.Parallel()
 	const ofUnit = "unit = 'db.service'\n"

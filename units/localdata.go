@@ -104,6 +104,7 @@ func (t *tree) dataOf(service string, moving []string) (data serviceData) {
 			writable = append(writable, strings.Fields(option.Value)...)
 		case name == "RequiresMountsFor":
 			data.likely, _ = lists.Find(strings.Fields(option.Value), func(path string) bool { return strings.HasPrefix(path, "/var/lib/") })
+			data.likely, _, _ = strings.Cut(data.likely, "/%")
 		case strings.HasPrefix(name, "ExecStart") && removedContainer.MatchString(option.Value):
 			data.isConfined = true
 			for _, match := range volumeOption.FindAllStringSubmatch(option.Value, -1) {

@@ -48,8 +48,8 @@ func (i *Installed) outsideStarts() []Finding {
 		}
 		if command != "" && !slices.ContainsFunc(slicesOf[role], func(slice string) bool { return i.tree.usesSlice(service, slice) }) {
 			out = append(out, Finding{Kind: kind, Unit: service, Text: fmt.Sprintf(
-				"what %q starts is not in its control group, and may run on when the node loses the role; %s",
-				command, sliceAdvice(service, command, role))})
+				"what %q starts is %snot in its control group, and may run on when the node loses the role; %s",
+				command, map[FindingKind]string{FindingMaybeOutside: "probably "}[kind], sliceAdvice(service, command, role))})
 		}
 	}
 

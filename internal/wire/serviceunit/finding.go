@@ -1,6 +1,10 @@
 package serviceunit
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // The kinds of findings beside those of units.FindingKind.
 const (
@@ -18,7 +22,9 @@ type Finding struct {
 	Text    string `json:"text"`
 }
 
-// Holds reports whether the status of the group, which may be nil, leaves the finding standing.
+// Holds reports whether the status of the group, which may be nil, leaves the finding standing. The in-sync set of cssc's PostgreSQL
+// covers no other service's files.
 func (f Finding) Holds(status *levels.Status) bool {
-	return f.Kind != FindingData || status == nil || len(status.Replication) == 0
+	return f.Kind != FindingData || status == nil ||
+		!slices.ContainsFunc(status.Replication, func(set levels.ReplicationView) bool { return set.Component != "postgresql" })
 }

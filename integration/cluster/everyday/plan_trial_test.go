@@ -58,7 +58,7 @@ func (c *unitsCluster) planDatabase() {
 	const redis, add, strict = "redis-server.service", "cssc service add redis-server", "cssc doctor | grep -c '^units verdict=[wf]'"
 	c.answer("n", add, "stops on "+c.vice.Name, redis+" on n1, n2: "+planOwnData, "mariadb-redis.md")
 	c.Require(c.vice, "systemctl is-active "+redis, 0)
-	c.Require(c.master, add, 0, "warning: "+redis+" runs on "+c.vice.Name+" too, and is stopped there", planOwnData)
+	c.Require(c.master, add, 0, "warning: "+redis+" runs on "+c.vice.Name+", n3 too, and is stopped there", planOwnData)
 	c.RequireRunning(redis, c.master)
 	c.Require(c.vice, "cssc verify", 0, planOwnData)
 	c.Require(c.vice, "cssc doctor | grep '^units verdict=pass'", 0, planOwnData)

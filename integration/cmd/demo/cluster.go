@@ -131,7 +131,7 @@ func (d *demo) rollingReboot(c *lab.Cluster) {
 	d.printf("%s is the last to reboot. After that, on %s:", master.Name, vice.Name)
 	d.roles(c.Members())
 	lab.Eventually(d.t, rebootTimeout, "the end of the rolling reboot", func() error {
-		if text, code, err := master.Exec("sh", "-c", "cssc operations | grep 'rolling-reboot.*done'"); err != nil || code != 0 {
+		if text, code, err := master.Exec("sh", "-c", "cssc operations | grep rolling-reboot | grep -v running"); err != nil || code != 0 {
 			return errors.Join(err, errors.New("it still runs: "+text))
 		}
 

@@ -32,6 +32,7 @@ func namesOf(samples []sample) []string {
 
 // growing returns the figures that never return in the last quarter to what they were in the second, and whose lowest value rises from
 // each quarter to the next. Caches and rings fill in the first quarter. A single step, such as a rotated log, is no growth.
+// Nor is a hundredth: a Go heap that has settled still touches a new page now and then.
 func growing(samples []sample) []string {
 	return slices.DeleteFunc(namesOf(samples), func(name string) bool {
 		all := series(samples, name)
@@ -41,7 +42,7 @@ func growing(samples []sample) []string {
 		}
 		second, third, last := slices.Min(quarter(2)), slices.Min(quarter(3)), slices.Min(quarter(4))
 
-		return second >= third || third >= last || last <= slices.Max(quarter(2))
+		return second >= third || third >= last || last <= slices.Max(quarter(2))*101/100
 	})
 }
 
@@ -64,6 +65,7 @@ func TestOnlyLastingGrowthCounts(t *testing.T) {
 	for minute := range 120 {
 		samples = append(samples, sample{
 			"leak": 20 + minute/9 + minute%2, "cache": min(minute, 40), "ring": minute % 25, "step": minute / 70, "constant": 1,
+			"heap": 7000 + minute/10*4,
 		})
 	}
 	if got := growing(samples); !slices.Equal(got, []string{"leak"}) {

@@ -33,18 +33,7 @@ type LocalData struct{ Unit, Path string }
 // that the next master has too, beside those of mount units.
 func (l Listed) LocalData(root string, moving []string) (found []LocalData) {
 	t := l.open(root, loadPath())
-	installed, isOfMaster := &Installed{tree: t}, func(target levels.Target) bool { return target.Group == levels.RoleMaster.String() }
-	hasStorage := len(moving) > 0
-	for name, members := range t.levelMembers() {
-		target, _ := parseTarget(name)
-		for _, member := range installed.withStarted(members) {
-			isDisk := unitType(member) == "mount" && isOfMaster(target) && settingsIn(t.options(member), "Mount")["Type"] != "tmpfs"
-			if isDisk || t.isSharedMount(member) {
-				moving = append(moving, unit.UnitNamePathUnescape(strings.TrimSuffix(member, ".mount")))
-			}
-			hasStorage = hasStorage || len(moving) > 0 || member == names.PostgreSQLUnit
-		}
-	}
+	moving, hasStorage := t.storage(moving)
 	for _, listed := range allUnits(t.listed) {
 		runsOnce := !slices.ContainsFunc(t.listedAt(listed), func(target levels.Target) bool { return !isOfMaster(target) })
 		for _, service := range t.servicesStartedBy(listed) {
@@ -63,6 +52,24 @@ func (l Listed) LocalData(root string, moving []string) (found []LocalData) {
 	}
 
 	return found
+}
+
+func isOfMaster(target levels.Target) bool { return target.Group == levels.RoleMaster.String() }
+
+// storage adds the folders of the mounts that the next master has too. PostgreSQL is storage without a folder for other services.
+func (t *tree) storage(folders []string) (_ []string, exists bool) {
+	for name, members := range t.levelMembers() {
+		target, _ := parseTarget(name)
+		for _, member := range (&Installed{tree: t}).withStarted(members) {
+			isDisk := unitType(member) == "mount" && isOfMaster(target) && settingsIn(t.options(member), "Mount")["Type"] != "tmpfs"
+			if isDisk || t.isSharedMount(member) {
+				folders = append(folders, unit.UnitNamePathUnescape(strings.TrimSuffix(member, ".mount")))
+			}
+			exists = exists || member == names.PostgreSQLUnit
+		}
+	}
+
+	return folders, exists || len(folders) > 0
 }
 
 // servicesStartedBy includes the unit itself. It leaves out other listed units, and the services of cssc and systemd.

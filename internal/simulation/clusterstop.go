@@ -39,7 +39,7 @@ func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
 // A primary that has started since serves because that shutdown has failed. A forced one keeps its order only while the master's agent
 // answers, and a standby whose state the operator wipes leaves at once.
 func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
-	if master := primary.system.machine.agent(); j.ledger.isStopForced && (master == nil || master.begunAt > j.ledger.allStoppedAt) {
+	if master := primary.system.agent(); j.ledger.isStopForced && (master == nil || master.begunAt > j.ledger.allStoppedAt) {
 		return
 	}
 	for _, node := range removed {

@@ -73,7 +73,9 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 // if a resource does not say.
 func storageFolders(resources []config.Resource) []string {
 	return lists.FilterMap(resources, func(r config.Resource) (string, bool) {
-		return cmp.Or(r.Parameters["directory"], "/"), r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "")
+		isStorage := r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "")
+
+		return cmp.Or(r.Parameters["directory"], "/"), isStorage
 	})
 }
 

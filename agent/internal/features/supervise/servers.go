@@ -16,12 +16,13 @@ import (
 type serverPart struct {
 	*feature
 
-	own    map[string]uint16
-	writer *register.Keeper
+	// known are those of the cluster state after the last batch, and own those of this node.
+	known, own map[string]uint16
+	writer     *register.Keeper
 }
 
 func (p *serverPart) joinResync(query *resync.Query) host.Resync {
-	query.KnownServers = p.Register.Stored().Servers
+	query.KnownServers = p.known
 
 	return host.Resync{Apply: func() { p.own = query.OwnServers }}
 }
@@ -49,7 +50,7 @@ func (p *serverPart) deadline() levels.Instant {
 }
 
 func (p *serverPart) follow(now levels.Instant) {
-	if now >= p.deadline() {
+	if p.known = p.Register.Stored().Servers; now >= p.deadline() {
 		added, removed := p.changes()
 		p.writer.Write(func(next *agreed.State) error { return next.ChangeServers(added, removed) })
 	}

@@ -77,7 +77,7 @@ func wings() map[string]rule {
 	return map[string]rule{
 		"base":    {imports: []string{"toml"}},
 		"wire":    {imports: []string{base, "levels", "agent/config", "agent/store", "serfcmm/keyring"}},
-		"decide":  {std: pure, imports: []string{"levels", "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire"}},
+		"decide":  {std: pure, imports: []string{"levels", "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
 		"explain": {std: pure, imports: []string{"levels", "internal/decide/...", "internal/wire/serviceunit"}},
 		"linux": {imports: []string{
 			base, wire, "levels", "units", "agent/config", "agent/resource", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",

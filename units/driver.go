@@ -72,7 +72,7 @@ func NewDriver(options Options) *Driver {
 		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
 		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
 		restarts: restartWatch{histories: map[string]*restartHistory{}},
-		servers:  serverWatch{all: map[string]*server{}},
+		servers:  serverWatch{all: map[string]*server{}, createdAt: monotonicNow()},
 		packages: func(units []packagelock.Unit) levels.PackageActivity { return packagelock.Activity("/", units...) },
 	}
 	d.link.onSignal = d.handleSignal

@@ -1,10 +1,15 @@
 package units
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"net/netip"
+	"os"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -28,8 +33,10 @@ type serverWatch struct {
 	// crashed and unanswered are from the last call of Ended.
 	crashed    []string
 	unanswered []serviceunit.Unanswered
-	// known has the port of each service without a main process that has been a server on any node.
-	known map[string]uint16
+	// known has each service without a main process that has been a server on any node.
+	known serviceunit.Servers
+	// createdAt is when the agent began.
+	createdAt monotonic
 }
 
 type server struct {
@@ -39,6 +46,9 @@ type server struct {
 	// hasMain means that systemd watches a main process, which answers for the others.
 	hasMain   bool
 	processes listening.Processes
+	// commands is the digest of what a unit without a main process has run for its start at startedAt.
+	commands  string
+	startedAt monotonic
 	// isStarting means that a known server has not listened for long since its start, so that each look may change the result of Ended.
 	isStarting bool
 	// addresses are those of the last look at which it had any.
@@ -54,13 +64,14 @@ func (d *Driver) watchServers(ctx context.Context) {
 		if d.keeps(levels.CompatIgnoreListeners) {
 			continue
 		}
-		if d.findGroups(ctx); d.servers.look(monotonicNow().since(0)) {
+		if hasStarted := d.findGroups(ctx); d.servers.look(monotonicNow().since(0)) || hasStarted {
 			d.notifyChanged()
 		}
 	}
 }
 
-func (d *Driver) findGroups(ctx context.Context) {
+// findGroups reports whether it has found a new start of a unit without a main process.
+func (d *Driver) findGroups(ctx context.Context) (hasStarted bool) {
 	w := &d.servers
 	w.mu.Lock()
 	units := w.outdated
@@ -69,7 +80,7 @@ func (d *Driver) findGroups(ctx context.Context) {
 	for _, unit := range units {
 		s, err := d.link.session(ctx)
 		if err != nil {
-			return
+			break
 		}
 		group, hasMain, err := s.controlGroup(ctx, unit)
 		if err != nil {
@@ -78,13 +89,54 @@ func (d *Driver) findGroups(ctx context.Context) {
 		w.mu.Lock()
 		w.server(unit).group, w.server(unit).hasMain = group, hasMain
 		w.mu.Unlock()
+		hasStarted = !hasMain && w.readCommands(ctx, s, unit) || hasStarted
 	}
+
+	return hasStarted
+}
+
+// readCommands reads them once for each start, because a later edit says nothing about the daemon that still runs.
+func (w *serverWatch) readCommands(ctx context.Context, s *session, unit string) (hasStarted bool) {
+	found, err := s.unitProperties(ctx, unit, "Unit.ActiveEnterTimestampMonotonic", "Service.ExecStart")
+	startedAt := stamp(found, "ActiveEnterTimestampMonotonic")
+	w.mu.Lock()
+	hasStarted = err == nil && startedAt != w.server(unit).startedAt
+	w.mu.Unlock()
+	if hasStarted {
+		commands := commandDigest(value[[][]any](found, "ExecStart")) // a file may be slow, so without the lock
+		w.mu.Lock()
+		w.server(unit).commands, w.server(unit).startedAt = commands, startedAt
+		w.mu.Unlock()
+	}
+
+	return hasStarted
+}
+
+// commandDigest covers the words of the commands, and the scripts that they name. Other programs differ between the releases of the nodes.
+func commandDigest(commands [][]any) string {
+	const maxScriptSize = 1 << 20
+	digest := sha256.New()
+	for _, command := range commands {
+		words, _ := command[1].([]string)
+		for _, word := range words {
+			var text []byte
+			if info, err := os.Stat(word); err == nil && path.IsAbs(word) && info.Mode().IsRegular() && info.Size() < maxScriptSize {
+				text, _ = os.ReadFile(word)
+			}
+			if !bytes.HasPrefix(text, []byte("#!")) && path.Ext(word) != ".sh" {
+				text = nil
+			}
+			digest.Write(fmt.Appendf(nil, "%q%q", word, text))
+		}
+	}
+
+	return hex.EncodeToString(digest.Sum(nil)[:8])
 }
 
 func (s *session) controlGroup(ctx context.Context, unit string) (group process.Group, hasMain bool, _ error) {
 	found, err := s.unitProperties(ctx, unit, "Service.ControlGroup", "Service.MainPID")
-	if path := value[string](found, "ControlGroup"); path != "" {
-		group = process.FindGroup("/sys/fs/cgroup" + path)
+	if name := value[string](found, "ControlGroup"); name != "" {
+		group = process.FindGroup("/sys/fs/cgroup" + name)
 	}
 
 	return group, value[uint32](found, "MainPID") != 0, err
@@ -181,13 +233,13 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	suspects := lists.Filter(units, func(unit string) bool {
 		found := w.all[unit]
 
-		return w.known[unit] != 0 ||
+		return w.known[unit].Port != 0 ||
 			found != nil && (found.End(0, 0) != listening.None || found.stalled != 0 || found.HasServed(0) && isScript(unit))
 	})
 	known := w.known
 	w.mu.Unlock()
 	// The states come second, so that they show a start or a stop that has come in between.
-	empty := s.withoutProcesses(ctx, lists.Filter(suspects, func(unit string) bool { return known[unit] != 0 }))
+	empty := s.withoutProcesses(ctx, lists.Filter(suspects, func(unit string) bool { return known[unit].Port != 0 }))
 	states, err := s.readAll(ctx, suspects)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
@@ -208,8 +260,9 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 
 // judge needs the lock. The unit is the member or one of its subunits.
 func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *state, isEmpty bool) []levels.Member {
-	found, port := w.server(unit), w.known[unit]
-	age, isUnproven := monotonicNow().since(st.activeEnter), port != 0 && !found.HasServed(st.activeEnter.since(0))
+	found, port, age := w.server(unit), w.known[unit].Port, monotonicNow().since(st.activeEnter)
+	isKnown := port != 0 && found.startedAt == st.activeEnter && found.commands == w.known[unit].Commands
+	isUnproven := isKnown && !found.HasServed(st.activeEnter.since(0))
 	found.isStarting = isUnproven && age < maxScriptTime // later, it has probably been set up to need no port
 	i := slices.IndexFunc(ended, func(m levels.Member) bool { return m.Unit == member })
 	switch end := found.End(st.activeEnter.since(0), st.changedAt.since(0)); {
@@ -256,16 +309,17 @@ func isClosed(port uint16) bool {
 	return err == nil && !slices.ContainsFunc(all, func(socket sockets.Socket) bool { return socket.Address.Port() == port })
 }
 
-// ShareServers takes the ports of the services that have been servers on any node, for Ended, and returns those of this node. It covers
+// ShareServers takes the services that have been servers on any node, for Ended, and returns those of this node. It covers
 // only services without a main process, because systemd cannot tell their failed start from a script that has done its work.
-func (d *Driver) ShareServers(known map[string]uint16) map[string]uint16 {
+func (d *Driver) ShareServers(known serviceunit.Servers) serviceunit.Servers {
 	d.servers.mu.Lock()
 	defer d.servers.mu.Unlock()
 	d.servers.known = known
-	own := map[string]uint16{}
+	own := serviceunit.Servers{}
 	for unit, s := range d.servers.all {
-		if !s.hasMain && len(s.processes.All) > 0 && s.HasServed(0) {
-			own[unit] = slices.Min(lists.Map(s.addresses, netip.AddrPort.Port))
+		mayBeEdited := s.startedAt < d.servers.createdAt && known[unit].Port != 0 // since its start, before this agent could read it
+		if !s.hasMain && !mayBeEdited && len(s.processes.All) > 0 && s.HasServed(s.startedAt.since(0)) {
+			own[unit] = serviceunit.Server{Port: slices.Min(lists.Map(s.addresses, netip.AddrPort.Port)), Commands: s.commands}
 		}
 	}
 

@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/decide/listening"
 	"github.com/cssc-ha/cssc/internal/linux/process"
 	"github.com/cssc-ha/cssc/internal/linux/sockets"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -79,5 +81,48 @@ func TestServerIsNoFinishedScript(t *testing.T) {
 	ended, err = d.withDeadServers(limited(t), s, ended, []string{"server.service", "script.service"}, nil)
 	if err != nil || len(ended) != 2 || ended[0].ScriptTime != 0 || ended[1].ScriptTime == 0 {
 		t.Errorf("got %+v, %v", ended, err)
+	}
+}
+
+func TestKnownPortHoldsForTheSameCommands(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	start := func(script, settings string, more ...string) string {
+		writeBelow(t, folder, "start", "#!/bin/sh\n"+script)
+		writeBelow(t, folder, "settings", settings)
+
+		return commandDigest([][]any{{folder + "/start", append([]string{folder + "/start", folder + "/settings"}, more...)}})
+	}
+	known := serviceunit.Servers{"a.service": {Port: 1, Commands: start("daemon &", "good")}}
+	for _, c := range []struct {
+		name      string
+		server    server
+		hasFailed bool
+	}{
+		{"unchanged", server{startedAt: 5, commands: start("daemon &", "good")}, true},
+		{"other settings", server{startedAt: 5, commands: start("daemon &", "mistake")}, true},
+		{"another script", server{startedAt: 5, commands: start("job", "good")}, false},
+		{"another argument", server{startedAt: 5, commands: start("daemon &", "good", "--once")}, false},
+		{"not read since the start", server{startedAt: 4, commands: start("daemon &", "good")}, false},
+	} {
+		w := serverWatch{all: map[string]*server{"a.service": &c.server}, known: known}
+		if ended := w.judge(nil, "a.service", "a.service", &state{activeState: "active", activeEnter: 5}, true); (len(ended) > 0) != c.hasFailed {
+			t.Errorf("%s: got %+v", c.name, ended)
+		}
+	}
+}
+
+func TestServerOfAnEarlierAgentKeepsItsEntry(t *testing.T) {
+	t.Parallel()
+	s := &server{startedAt: 5, commands: "edited", processes: listening.Processes{All: []int{2}}, addresses: make([]netip.AddrPort, 1)}
+	s.Listens(time.Second, s.processes)
+	s.Listens(time.Minute, s.processes)
+	d, known := &Driver{servers: serverWatch{all: map[string]*server{"a.service": s}}}, serviceunit.Servers{"a.service": {Port: 1}}
+	if own := d.ShareServers(known); len(own) != 1 {
+		t.Errorf("a start that this agent has seen: got %v", own)
+	}
+	d.servers.createdAt = 6
+	if replaced, added := d.ShareServers(known), d.ShareServers(nil); len(replaced) != 0 || len(added) != 1 {
+		t.Errorf("an earlier start: got %v with an entry, and %v without", replaced, added)
 	}
 }

@@ -240,7 +240,8 @@ _unit-unanswered_.
 
 The cluster remembers a port of each _[[service]]_ that has been a server without a main process. After any later start, on any node, that
 unit has failed if it has no process and nothing listens on the port. While it has processes but no port, the status reports
-_unit-unanswered_, from 3 s to 90 s after the start. Removing the service ends that memory.
+_unit-unanswered_, from 3 s to 90 s after the start. That memory holds only for the same *ExecStart=* and the same text of the scripts that
+it names, because a changed unit may need no daemon. Removing the service ends it.
 
 The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s. It may only be busy, so
 that moves and restarts nothing. It does not apply to a unit with an HTTP or command check.

@@ -3,6 +3,8 @@ package agreed
 import (
 	"maps"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
 
 // maxPassedChecks is more than a configuration can have, so that nodes with different files do not undo each other's writes.
@@ -32,11 +34,12 @@ func (s *State) ChangeNewServices(added, removed []string) error {
 }
 
 // ChangeServers adds or replaces entries of Servers, and removes others.
-func (s *State) ChangeServers(added map[string]uint16, removed []string) error {
-	next := map[string]uint16{}
+func (s *State) ChangeServers(added serviceunit.Servers, removed []string) error {
+	next := serviceunit.Servers{}
 	maps.Copy(next, s.Servers)
 	maps.Copy(next, added)
-	if maps.DeleteFunc(next, func(unit string, _ uint16) bool { return slices.Contains(removed, unit) }); maps.Equal(next, s.Servers) {
+	maps.DeleteFunc(next, func(unit string, _ serviceunit.Server) bool { return slices.Contains(removed, unit) })
+	if maps.Equal(next, s.Servers) {
 		return ErrUnchanged
 	}
 	s.Servers = next

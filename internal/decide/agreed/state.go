@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/cssc-ha/cssc/internal/decide/holder"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -59,8 +60,8 @@ type State struct {
 	PassedChecks []string `json:"passed_checks,omitempty"`
 	// NewServices are the units of the services that have been added, and have never run on any node, sorted.
 	NewServices []string `json:"new_services,omitempty"`
-	// Servers has a TCP port of each service without a main process that has listened on any node.
-	Servers map[string]uint16 `json:"servers,omitempty"`
+	// Servers has each service without a main process that has listened on any node.
+	Servers serviceunit.Servers `json:"servers,omitempty"`
 
 	// Writes are the IDs of the newest writes, the newest first.
 	Writes []string `json:"writes,omitempty"`

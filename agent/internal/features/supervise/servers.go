@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -17,7 +18,7 @@ type serverPart struct {
 	*feature
 
 	// known are those of the cluster state after the last batch, and own those of this node.
-	known, own map[string]uint16
+	known, own serviceunit.Servers
 	writer     *register.Keeper
 }
 
@@ -28,14 +29,14 @@ func (p *serverPart) joinResync(query *resync.Query) host.Resync {
 }
 
 // changes replaces and removes only on the master, since a standby may have another port, or an older configuration.
-func (p *serverPart) changes() (added map[string]uint16, removed []string) {
+func (p *serverPart) changes() (added serviceunit.Servers, removed []string) {
 	stored := p.Register.Stored().Servers
 	if len(stored)+len(p.own) == 0 { // as after nearly every batch
 		return nil, nil
 	}
 	added = maps.Clone(p.own)
-	maps.DeleteFunc(added, func(unit string, port uint16) bool {
-		return stored[unit] == port || stored[unit] != 0 && p.View.Role != levels.RoleMaster || !hasService(p.Config(), unit)
+	maps.DeleteFunc(added, func(unit string, own serviceunit.Server) bool {
+		return stored[unit] == own || stored[unit].Port != 0 && p.View.Role != levels.RoleMaster || !hasService(p.Config(), unit)
 	})
 
 	return added, lists.Filter(slices.Sorted(maps.Keys(stored)), func(unit string) bool {

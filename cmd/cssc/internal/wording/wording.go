@@ -112,6 +112,13 @@ func Change(plan []string) []string {
 	if slices.ContainsFunc(plan, func(line string) bool { return strings.HasSuffix(line, "(shutdown --noboot)") }) {
 		undisturbed += " on $2"
 	}
+	checkUnit := regexp.MustCompile(`(?m)^check\."?([\w.-]+)"?\.unit: .* → "(\S+)"$`)
+	for _, m := range checkUnit.FindAllStringSubmatch(strings.Join(plan, "\n"), -1) {
+		if slices.ContainsFunc(plan, func(line string) bool { return strings.Contains(" "+line, " "+m[2]+" starts on ") }) {
+			plan = replace(plan, "warning: check "+regexp.QuoteMeta(m[1])+" was not tried: it would run on no reachable node now",
+				"check "+m[1]+" begins when "+m[2]+" has started")
+		}
+	}
 
 	return replace(settings(plan),
 		`(\S+(?:, \S+)*): check the file, put it in force, and keep services and roles`, undisturbed,

@@ -91,6 +91,20 @@ func TestChangeSpeaksOfEntries(t *testing.T) {
 	})
 }
 
+func TestCheckOfAServiceThatStartsIsNoWarning(t *testing.T) {
+	t.Parallel()
+	const (
+		unit, added = `check.shop.unit: default → "shop.service"` + "\n", `set unit of the check shop to "shop.service"` + "\n"
+		untried     = "\nwarning: check shop was not tried: it would run on no reachable node now"
+		later       = "\ncheck shop begins when shop.service has started"
+	)
+	compare(t, wording.Change, [][2]string{
+		{unit + "shop.service starts on n1" + untried, added + "shop.service starts on n1" + later},
+		{unit + "group a: shop.service starts on n1" + untried, added + "group a: shop.service starts on n1" + later},
+		{unit + "workshop.service starts on n1" + untried, added + "workshop.service starts on n1" + untried},
+	})
+}
+
 // TestPlansOfTheMachinesAreReworded takes the plans from the golden scenarios, so that it fails if their lines change.
 func TestPlansOfTheMachinesAreReworded(t *testing.T) {
 	t.Parallel()

@@ -19,28 +19,32 @@ import (
 // restartTimeout is how long a request is repeated, because an agent may restart for a new configuration.
 const restartTimeout = 3 * time.Second
 
+// askAll returns the answer of each node to a request, in the order of the nodes.
+func askAll(ctx context.Context, a *cli.App, nodes []levels.NodeID, request migration.Request) []cli.Answer[*migration.Report] {
+	return cli.AskAll(ctx, a, nodes, func(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*migration.Report, error) {
+		data, err := json.Marshal(request)
+		if err != nil {
+			return nil, err
+		}
+		var report migration.Report
+
+		return &report, cli.Poll(ctx, "", restartTimeout, func(*cli.Wait) (bool, error) {
+			text, err := agent.Migrate(ctx, node, data)
+			if err == nil {
+				err = json.Unmarshal([]byte(text), &report)
+			}
+
+			return !cli.IsTransient(err), err
+		})
+	})
+}
+
 // send returns the reports of the nodes that answer, and the error of one that does not.
-func send(ctx context.Context, a *cli.App, nodes []levels.NodeID, request migration.Request) (migration.Reports, error) {
-	data, err := json.Marshal(request)
-	if err != nil {
-		return nil, err
-	}
+func send(ctx context.Context, a *cli.App, nodes []levels.NodeID, request migration.Request) (_ migration.Reports, err error) {
 	ctx, cancel := a.Limited(ctx, cli.OperationTimeout)
 	defer cancel()
 	reports := migration.Reports{}
-	for _, answer := range cli.AskAll(ctx, a, nodes,
-		func(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*migration.Report, error) {
-			var report migration.Report
-
-			return &report, cli.Poll(ctx, "", restartTimeout, func(*cli.Wait) (bool, error) {
-				text, err := agent.Migrate(ctx, node, data)
-				if err == nil {
-					err = json.Unmarshal([]byte(text), &report)
-				}
-
-				return !cli.IsTransient(err), err
-			})
-		}) {
+	for _, answer := range askAll(ctx, a, nodes, request) {
 		if answer.Err == nil {
 			reports[answer.Node] = answer.Value
 		} else {

@@ -3,7 +3,6 @@ package migrate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"os"
 	"strings"
@@ -25,7 +24,7 @@ func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sou
 	ctx, cancel := a.Limited(ctx, cli.CallTimeout)
 	defer cancel()
 	nodes := lists.Map(base.Config.Nodes, func(node config.Node) levels.NodeID { return node.Name })
-	for i, answer := range cli.AskAll(ctx, a, nodes, askForFiles) {
+	for i, answer := range askAll(ctx, a, nodes, migration.Request{Action: migration.Peek, Tool: "keepalived", WithFiles: true}) {
 		file := keepalived.DefaultFile
 		if answer.Err == nil {
 			file = cmp.Or(answer.Value.File, file)
@@ -48,23 +47,6 @@ func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sou
 	}
 
 	return sources
-}
-
-func askForFiles(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*migration.Report, error) {
-	request, err := json.Marshal(migration.Request{Action: migration.Peek, Tool: "keepalived", WithFiles: true})
-	if err != nil {
-		return nil, err
-	}
-	var report migration.Report
-
-	return &report, cli.Poll(ctx, "", restartTimeout, func(*cli.Wait) (bool, error) {
-		text, err := agent.Migrate(ctx, node, request)
-		if err == nil {
-			err = json.Unmarshal([]byte(text), &report)
-		}
-
-		return !cli.IsTransient(err), err
-	})
 }
 
 func supplyOf(answer cli.Answer[*migration.Report]) keepalivedconf.Supply {

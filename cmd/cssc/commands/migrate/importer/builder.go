@@ -79,13 +79,13 @@ type Field struct {
 	Value any
 }
 
-// Flag returns a field that is left out unless it is true.
-func Flag(key string, isSet bool) Field {
-	if !isSet {
+// UnlessZero returns a field that is left out if it has the zero value.
+func UnlessZero[T comparable](key string, value T) Field {
+	if value == *new(T) {
 		return Field{Key: key}
 	}
 
-	return Field{key, true}
+	return Field{key, value}
 }
 
 // F returns a field.

@@ -149,7 +149,7 @@ func (t *translation) writeAddressList(r *router, p placement, list []address) {
 		fields[0] = importer.F("ip", ips[0])
 	}
 	fields = append(fields, importer.F("interface", p.device), importer.F("label", p.label), importer.F("mac", p.mac),
-		importer.Flag("source", p.isSource))
+		importer.UnlessZero("source", p.isSource))
 	if r.isVice {
 		fields, role = append(fields, importer.F("role", "vice"), importer.F("fallback", true)), "vice"
 	}

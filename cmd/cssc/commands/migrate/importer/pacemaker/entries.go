@@ -81,15 +81,6 @@ func (t *translation) add(p *primitive, array string, fields ...importer.Field) 
 	return !p.isOmitted
 }
 
-// unlessZero returns a field that is left out if it has the zero value.
-func unlessZero[T comparable](key string, value T) importer.Field {
-	if value == *new(T) {
-		return importer.F(key, nil)
-	}
-
-	return importer.F(key, value)
-}
-
 func (t *translation) writeService(p *primitive, times operations) {
 	unit, err := config.ServiceUnit(p.name)
 	if err != nil {
@@ -136,7 +127,8 @@ func (t *translation) writeComponents(p *primitive, times operations, units ...s
 		limit = 0
 	}
 	for i := 0; i < len(units) && (limit > 0 || policy != ""); i, limit = i+1, 0 {
-		err := t.builder.Add("component", "", importer.F("name", units[i]), unlessZero("timeout", limit), unlessZero("on_failure", policy))
+		err := t.builder.Add("component", "", importer.F("name", units[i]),
+			importer.UnlessZero("timeout", limit), importer.UnlessZero("on_failure", policy))
 		if err != nil {
 			t.notef(importer.Lost, p.element, "%s keeps the timeout and the on_failure of its level: %v", units[i], err)
 		}
@@ -150,8 +142,9 @@ func (t *translation) writeResource(p *primitive, times operations) {
 		path = "" // cssc verify refuses a file that does not exist
 	}
 	if !t.add(p, "resource", importer.F("name", p.id), importer.F("agent", p.agent), importer.F("parameters", parameters),
-		importer.F("secrets_file", path), unlessZero("start_timeout", times.start), unlessZero("stop_timeout", times.stop),
-		unlessZero("monitor_timeout", times.monitor), unlessZero("monitor_interval", times.interval), unlessZero("monitor_depth", times.depth)) {
+		importer.F("secrets_file", path), importer.UnlessZero("start_timeout", times.start), importer.UnlessZero("stop_timeout", times.stop),
+		importer.UnlessZero("monitor_timeout", times.monitor), importer.UnlessZero("monitor_interval", times.interval),
+		importer.UnlessZero("monitor_depth", times.depth)) {
 		return
 	}
 	t.notef(importer.Same, p.element, "%s becomes a [[resource]] with the same agent, parameters and times", p.id)
@@ -256,7 +249,7 @@ func (t *translation) writeAddress(p *primitive) {
 		label = device + ":" + label
 	}
 	ip := netip.PrefixFrom(address, bits)
-	source := importer.Flag("source", t.Base.NeedsSource(ip, address.Is6() && t.avoidsAsSource(p)))
+	source := importer.UnlessZero("source", t.Base.NeedsSource(ip, address.Is6() && t.avoidsAsSource(p)))
 	if t.add(p, "address", importer.F("ip", ip.String()), importer.F("interface", device), importer.F("label", label), source) {
 		t.notef(importer.Same, p.element, "%.80s becomes the [[address]] %s, which cssc watches itself, without the times of the agent", p.id, ip)
 		t.explain(p.parameters, explainAddress)
@@ -361,8 +354,8 @@ func (t *translation) writeChecks(p *primitive, times operations) {
 		if len(targets) > 1 {
 			name += "-" + strconv.Itoa(i+1)
 		}
-		if !t.addCheck(p, name, importer.F(key, target), unlessZero("interval", times.interval),
-			unlessZero("timeout", timeout), unlessZero("minor", isMinor)) {
+		if !t.addCheck(p, name, importer.F(key, target), importer.UnlessZero("interval", times.interval),
+			importer.UnlessZero("timeout", timeout), importer.UnlessZero("minor", isMinor)) {
 			return
 		}
 	}

@@ -123,7 +123,7 @@ func (t *translation) fenceFields(d *device, node, plug string, method int) []im
 
 	return []importer.Field{
 		importer.F("node", node), importer.F("agent", d.name), importer.F("options", options),
-		importer.F("secrets", t.secretsPath(d.primitive, d.secrets)), importer.F("method", method), unlessZero("timeout", d.timeout),
+		importer.F("secrets", t.secretsPath(d.primitive, d.secrets)), importer.F("method", method), importer.UnlessZero("timeout", d.timeout),
 	}
 }
 

@@ -150,10 +150,8 @@ func keyViews(report serfcmm.KeyReport) []levels.KeyView {
 	for _, holder := range report.Nodes {
 		keys, primaries = append(keys, holder.Keys...), append(primaries, holder.Keys[:min(len(holder.Keys), 1)]...)
 	}
-	slices.Sort(keys)
-	slices.Sort(primaries)
 
-	return lists.Map(lists.AppendNew(slices.Compact(primaries), keys...), func(key string) levels.KeyView {
+	return lists.Map(lists.AppendNew(lists.Union(primaries), lists.Union(keys)...), func(key string) levels.KeyView {
 		view := levels.KeyView{Key: key}
 		for _, holder := range report.Nodes {
 			if at := slices.Index(holder.Keys, key); at < 0 {

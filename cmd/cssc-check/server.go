@@ -35,7 +35,7 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 	tasks.Go(func() {
 		defer cancel()
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			if !send(ctx, accepted, conn) {
+			if !async.Send(ctx.Done(), accepted, conn) {
 				_ = conn.Close()
 			}
 		}
@@ -48,7 +48,7 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 			clients, unused = clients+1, nil
 			tasks.Go(func() {
 				serveClient(ctx, conn, h)
-				send(ctx, ended, struct{}{})
+				async.Send(ctx.Done(), ended, struct{}{})
 			})
 		case <-ended:
 			if clients--; clients == 0 {
@@ -61,15 +61,6 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 		case <-ctx.Done():
 			return
 		}
-	}
-}
-
-func send[T any](ctx context.Context, to chan<- T, value T) bool {
-	select {
-	case to <- value:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

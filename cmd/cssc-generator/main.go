@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
@@ -155,9 +156,7 @@ func generatedUnits(loaded *config.Config) (addresses []units.Address, resources
 				Source: a.Source, Group: loaded.Group,
 			})
 			for _, target := range a.Targets() {
-				if member := (units.GeneratedMember{Unit: a.Unit(), Target: target}); !slices.Contains(members, member) {
-					members = append(members, member)
-				}
+				members = lists.AppendNew(members, units.GeneratedMember{Unit: a.Unit(), Target: target})
 			}
 		}
 		for _, r := range loaded.Resources {

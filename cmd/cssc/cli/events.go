@@ -45,9 +45,7 @@ func (c *Agent) Events(ctx context.Context) (<-chan Event, error) {
 					continue
 				}
 			}
-			select {
-			case events <- converted:
-			case <-ctx.Done():
+			if !async.Send(ctx.Done(), events, converted) {
 				return
 			}
 		}

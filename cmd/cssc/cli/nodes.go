@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -29,19 +29,11 @@ type question[T any] func(ctx context.Context, agent *Agent, node levels.NodeID)
 // AskAll asks the nodes in parallel, and returns their answers in the same order. Each has its own connection, because the agent
 // answers the calls of one connection in order.
 func AskAll[T any](ctx context.Context, a *App, nodes []levels.NodeID, send question[T]) []Answer[T] {
-	answers, places := make([]Answer[T], len(nodes)), make(chan struct{}, maxAsked)
-	var asking sync.WaitGroup
-	for i, node := range nodes {
-		places <- struct{}{}
-		asking.Go(func() {
-			value, err := Ask(ctx, a, 0, func(ctx context.Context, agent *Agent) (T, error) { return send(ctx, agent, node) })
-			answers[i] = Answer[T]{node, value, err}
-			<-places
-		})
-	}
-	asking.Wait()
+	return async.MapParallel(nodes, maxAsked, func(node levels.NodeID) Answer[T] {
+		value, err := Ask(ctx, a, 0, func(ctx context.Context, agent *Agent) (T, error) { return send(ctx, agent, node) })
 
-	return answers
+		return Answer[T]{node, value, err}
+	})
 }
 
 var errNodeDown = errors.New("down or unreachable")

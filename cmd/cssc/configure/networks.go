@@ -48,10 +48,7 @@ func NetworkNotes(ctx context.Context, a *cli.App, status *levels.Status, c *con
 			used = append(used, lists.Map(found, netip.Addr.Unmap)...)
 		}
 	}
-	answers, _ := cli.Collect(ctx, a, diagnose.Agents(status),
-		func(ctx context.Context, agent *cli.Agent, node levels.NodeID) (*levels.Status, error) {
-			return agent.NodeStatus(ctx, string(node))
-		})
+	answers, _ := cli.Collect(ctx, a, diagnose.Agents(status), cli.StatusOfNode)
 	unused := map[levels.NodeID][]netip.Prefix{}
 	for _, answer := range answers {
 		unused[answer.Node] = unusedAddresses(answer.Value.OwnAddresses, used, c.Merged().Addresses)

@@ -147,13 +147,9 @@ func writeSecrets(secrets []importer.Secret) error {
 			return fmt.Errorf("write the secrets: %w", err)
 		}
 	}
-	options := atomicfile.Options{Mode: 0o600, IsShared: true, Durability: atomicfile.DurableIf(true)}
+	options := atomicfile.Options{Mode: 0o600, DirectoryMode: 0o700, IsShared: true, Durability: atomicfile.Durable}
 	for _, secret := range secrets {
-		err := os.MkdirAll(filepath.Dir(secret.Path), 0o700)
-		if err == nil {
-			err = atomicfile.Write(secret.Path, []byte(secret.Text), options)
-		}
-		if err != nil {
+		if err := atomicfile.Write(secret.Path, []byte(secret.Text), options); err != nil {
 			return fmt.Errorf("write the secrets: %w", err)
 		}
 	}

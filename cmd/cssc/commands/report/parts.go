@@ -147,7 +147,7 @@ func directoryLines(dirs ...string) []byte {
 	var lines bytes.Buffer
 	for _, dir := range dirs {
 		count := 0
-		err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if count++; count > 10*maxStateFiles {
 				return fs.SkipAll
 			}
@@ -161,10 +161,7 @@ func directoryLines(dirs ...string) []byte {
 			}
 
 			return nil
-		})
-		if err != nil {
-			fmt.Fprintf(&lines, "%s: %v\n", dir, err)
-		}
+		}) // the function lists each error and returns none
 	}
 
 	return lines.Bytes()

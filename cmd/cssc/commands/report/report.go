@@ -272,12 +272,10 @@ func reportUnits(status *levels.Status) []string {
 // configParts lists the configuration files that the agent reads.
 func configParts() []bundle.Part {
 	files, _ := filepath.Glob(filepath.Join(names.ConfigDir, names.DropInName, "*.toml"))
-	var parts []bundle.Part
-	for _, path := range append([]string{filepath.Join(names.ConfigDir, names.ConfigName)}, files...) {
-		parts = append(parts, redactedPart("config/"+strings.TrimPrefix(path, names.ConfigDir+"/"), path, redactConfig))
-	}
 
-	return parts
+	return lists.Map(append([]string{filepath.Join(names.ConfigDir, names.ConfigName)}, files...), func(path string) bundle.Part {
+		return redactedPart("config/"+strings.TrimPrefix(path, names.ConfigDir+"/"), path, redactConfig)
+	})
 }
 
 // Document describes the bundle of cssc report.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -18,7 +19,10 @@ var outsideCommand = regexp.MustCompile(`(?:^|[\s/'"@!+:-])` +
 	`((?:docker|podman|nerdctl)(?:\s+-\S+)*\s+(?:run|start|restart|compose|kube|pod)|docker-compose|podman-compose` +
 	`|virsh(?:\s+-\S+)*\s+(?:start|create)|(?:lxc|incus)\s+start|lxc-start|machinectl\s+start|systemd-run)(?:\s|$)`)
 
-var dockerCommand = regexp.MustCompile(`(?:^|[\s/])docker\s(?:.*\s)?(?:run|start|up)(?:\s|$)`)
+var (
+	dockerCommand  = regexp.MustCompile(`(?:^|[\s/(])docker\s(?:.*\s)?(?:run|start|up)(?:\s|$)`)
+	composeCommand = regexp.MustCompile(`(?:^|[\s/(])docker[ -]compose\s(?:.*\s)?(?:run|start|up)(?:\s|$)`)
+)
 
 // outsideStarts finds the services of a role whose commands start something outside of their control group. A slice of the same role is
 // the answer if the unit names it, or has its name.
@@ -66,16 +70,35 @@ func (t *tree) usesSlice(service, slice string) bool {
 		slices.ContainsFunc(t.options(service), func(option *unit.UnitOption) bool { return strings.Contains(option.Value, slice) })
 }
 
-// dockerClient covers a script or a form of the command that outsideCommand does not know.
+// dockerClient covers a script or a form of the command that outsideCommand does not know. A unit that only waits for Docker counts if
+// its script starts a container, or if it needs no process of its own to stay active.
 func (t *tree) dockerClient(service string) string {
-	if slices.ContainsFunc(t.options(service), func(option *unit.UnitOption) bool {
-		return slices.Contains(startOptions(), option.Name) && slices.Contains(strings.Fields(option.Value), "docker.service") ||
-			strings.HasPrefix(option.Name, "ExecStart") && dockerCommand.MatchString(option.Value)
-	}) {
-		return "docker"
+	options := t.options(service)
+	waits := slices.Contains(unitsIn(options, "After"), "docker.service")
+	isClient := slices.Contains(unitsIn(options, startOptions()...), "docker.service") ||
+		waits && isTrue(settingsIn(options, "Service")["RemainAfterExit"])
+	for _, option := range lists.Filter(options, func(option *unit.UnitOption) bool { return strings.HasPrefix(option.Name, "ExecStart") }) {
+		lines := []string{option.Value}
+		if waits {
+			lines = append(lines, slices.Concat(lists.Map(anyPath.FindAllString(option.Value, -1), t.scriptLines)...)...)
+		}
+		if slices.ContainsFunc(lines, composeCommand.MatchString) {
+			return "docker compose"
+		}
+		isClient = isClient || slices.ContainsFunc(lines, dockerCommand.MatchString)
 	}
 
-	return ""
+	return map[bool]string{true: "docker"}[isClient]
+}
+
+// scriptLines returns the commands of a script, and nothing for another file.
+func (t *tree) scriptLines(path string) []string {
+	text := string(t.readText(t.root + path))
+	if !strings.HasPrefix(text, "#!") && !strings.HasSuffix(path, ".sh") {
+		return nil
+	}
+
+	return strings.Split(comment.ReplaceAllString(text, ""), "\n")
 }
 
 // sliceAdvice says how to start the processes of a command in a slice of the role.

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,10 +22,19 @@ import (
 
 const dataGuides = "first follow postgresql.md, mariadb-redis.md, containers.md or drbd.md of the manual (package cssc-doc)"
 
-func localDataText(path string) string {
-	if path != "" {
-		return "each node has its own data in " + path + ", which does not move with the master: after a failover, clients find other data, " +
-			"unless the service replicates them itself; otherwise " + dataGuides
+// commandHost matches a host in a command line: in a URL, after -h, host= or dig's @, or as the first operand of a common client.
+var commandHost = regexp.MustCompile(`(?:://(?:[^\s/@]*@)?|\s-h\s*["']?|(?:--host\s+|(?:host|HOST)=)["']?|\s@` +
+	`|\b(?:nc|ncat|curl|wget)\s+(?:-\S+\s+|\d+\s+)*)(?:\w+://(?:[^\s/@]*@)?)?\[?((?:[\da-f]*:){2,}[\da-f]+|[\w.-]+)`)
+
+const checkAdvice = "so it can pass while the unit hangs, and fail while it works; use localhost"
+
+func localDataText(data units.LocalData) string {
+	if data.IsOnMaster {
+		return "each node has its own data in " + data.Path + ", because only the master mounts the storage: on the other nodes, the service " +
+			"finds other files or none; run it on the master alone (--role master)"
+	} else if data.Path != "" {
+		return "each node has its own data in " + data.Path + ", which does not move with the master: after a failover, clients find other " +
+			"data, unless the service replicates them itself; otherwise " + dataGuides
 	}
 
 	return "each node has its own data, because no replicated or shared storage moves with the master: after a failover, the service lacks " +
@@ -56,7 +66,7 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	withoutResources.Resources = nil // their agents check them
 	add(serviceunit.FindingDisk, resource.SharedDisks(ctx, withoutResources, mounts)...)
 	for _, data := range listed.LocalData(root, storageFolders(c.Resources)) {
-		add(serviceunit.FindingData, config.Problem{Key: data.Unit, Text: localDataText(data.Path)})
+		found = append(found, serviceunit.Finding{Kind: serviceunit.FindingData, Subject: data.Unit, Text: localDataText(data), Path: data.Path})
 	}
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
@@ -70,27 +80,48 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 }
 
 // storageFolders returns where the resources give the master a disk, a network file system, or a pool of ZFS or Ceph. That may be anywhere
-// if a resource does not say.
-func storageFolders(resources []config.Resource) []string {
-	return lists.FilterMap(resources, func(r config.Resource) (string, bool) {
-		isStorage := r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "")
+// if a resource does not say. The value is whether only the master has it.
+func storageFolders(resources []config.Resource) map[string]bool {
+	folders := map[string]bool{}
+	for _, r := range resources {
+		if r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "") {
+			folders[cmp.Or(r.Parameters["directory"], "/")] = r.Target.Group == levels.RoleMaster.String()
+		}
+	}
 
-		return cmp.Or(r.Parameters["directory"], "/"), isStorage
-	})
+	return folders
 }
 
 // foreignTarget describes the host of a unit's check, unless that is the node which runs the check. A name that has no address fails the
-// check, which says enough.
+// check, which says enough. In a command, only the cluster's own hosts count, because it may reach others through the unit, as in a proxy.
 func (m Machine) foreignTarget(ctx context.Context, cluster *config.Config, check config.HealthCheck) string {
-	const advice = "so it can pass while the unit hangs, and fail while it works; use localhost"
+	if check.Unit == "" {
+		return ""
+	}
+	for _, match := range commandHost.FindAllStringSubmatch(strings.Join(check.Command, " "), -1) {
+		ip, _ := netip.ParseAddr(match[1]) // a name is compared as it is
+		if text := clusterTarget(cluster, match[1], []netip.Addr{ip}); text != "" {
+			return text
+		}
+	}
 	target, isURL := map[string]string{config.CheckHTTP: check.Target, config.CheckTCP: "//" + check.Target}[check.Kind]
 	parsed, err := url.Parse(target)
-	if !isURL || err != nil || check.Unit == "" {
+	if !isURL || err != nil {
 		return ""
 	}
 	host := parsed.Hostname()
 	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	ips = lists.Map(ips, netip.Addr.Unmap)
+	isOwn := func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() || m.findIP(ip.String()) == nil }
+	if text := clusterTarget(cluster, host, ips); text != "" || len(ips) == 0 || slices.ContainsFunc(ips, isOwn) {
+		return text
+	}
+
+	return fmt.Sprintf("%s, which is not this node, %s", host, checkAdvice)
+}
+
+// clusterTarget describes a host that is a node or a virtual IP.
+func clusterTarget(cluster *config.Config, host string, ips []netip.Addr) string {
 	isHost := func(address string) bool {
 		other, _, _ := net.SplitHostPort(address)
 
@@ -98,18 +129,14 @@ func (m Machine) foreignTarget(ctx context.Context, cluster *config.Config, chec
 	}
 	for _, node := range cluster.Nodes {
 		if strings.EqualFold(string(node.Name), host) || slices.ContainsFunc(node.Addresses(), isHost) {
-			return fmt.Sprintf("%s wherever it runs, %s", node.Name, advice)
+			return fmt.Sprintf("%s wherever it runs, %s", node.Name, checkAdvice)
 		}
 	}
 	for _, address := range cluster.Merged().Addresses {
 		if ip := address.IP.Addr(); slices.Contains(ips, ip) {
-			return fmt.Sprintf("whichever node has the virtual IP %s, %s, unless the unit listens only on that address", ip, advice)
+			return fmt.Sprintf("whichever node has the virtual IP %s, %s, unless the unit listens only on that address", ip, checkAdvice)
 		}
 	}
-	isOwn := func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() || m.findIP(ip.String()) == nil }
-	if len(ips) == 0 || slices.ContainsFunc(ips, isOwn) {
-		return ""
-	}
 
-	return fmt.Sprintf("%s, which is not this node, %s", host, advice)
+	return ""
 }

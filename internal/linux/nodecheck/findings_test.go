@@ -18,6 +18,7 @@ const (
 )
 
 // findingsOf returns the findings of one kind for a configuration and its files, whose paths begin in /etc/systemd/system.
+// The content "-> TARGET" makes a symbolic link.
 func findingsOf(t *testing.T, kind, text string, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -26,7 +27,11 @@ func findingsOf(t *testing.T, kind, text string, files map[string]string) string
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		if target, isLink := strings.CutPrefix(content, "-> "); isLink {
+			if err := os.Symlink(target, path); err != nil {
+				t.Fatal(err)
+			}
+		} else if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -133,6 +138,133 @@ func TestUnitThatShowsItsDataIsJudgedByThem(t *testing.T) {
 		})
 		if (got == "") != (c.want == "") || got != "" && !strings.HasPrefix(got, "db.service: each node has its own data in "+c.want+",") {
 			t.Errorf("%s: got %q, want a finding for %q", name, got, c.want)
+		}
+	}
+}
+
+func TestDatabaseBesideADiskMustUseIt(t *testing.T) {
+	t.Parallel()
+	const (
+		cnf, dropIn, top = "../../mysql/conf.d/90.cnf", "db.service.d/own.conf", "../../../"
+		disk             = "[[service]]\nunit = 'srv-data.mount'\n"
+		resource         = "[[resource]]\nname = 'data'\nagent = 'ocf:heartbeat:Filesystem'\n" +
+			"parameters = { device = '/dev/sdb', directory = '/srv/data' }\n"
+	)
+	type files = map[string]string
+	for name, c := range map[string]struct {
+		files files
+		want  bool
+	}{
+		"as installed":            {nil, true},
+		"a comment":               {files{cnf: "# datadir = /srv/data/mysql"}, true},
+		"a folder of a like name": {files{cnf: "datadir = /srv/database"}, true},
+		"a changed datadir":       {files{cnf: "[mariadbd]\ndatadir = /srv/data/mysql\n"}, false},
+		"one behind a link":       {files{cnf: "datadir=/data/mysql", top + "data": "-> srv/data"}, false},
+		"one on NFS":              {files{cnf: "datadir=/nas/mysql", "nas.mount": "[Mount]\nType=nfs\n"}, false},
+		"an option":               {files{dropIn: "[Service]\nEnvironment=OPTS=--datadir=/srv/data/mysql\n"}, false},
+		"an environment file":     {files{dropIn: "[Service]\nEnvironmentFile=-/etc/env\n", "../../env": "DIR='/srv/data'"}, false},
+		"a link":                  {files{top + "var/lib/mysql": "-> ../../srv/data/mysql", top + "srv/data/mysql/ibdata1": ""}, false},
+		"a bind mount":            {files{"var-lib-mysql.mount": "[Mount]\nWhat=/srv/data/mysql\nOptions=bind\n"}, false},
+		"an unreadable file":      {files{cnf: "-> /missing"}, false},
+	} {
+		all := files{
+			"db.service": "[Service]\nUser=mysql\n", "srv-data.mount": "[Mount]\nWhat=/dev/drbd0\n",
+			"../../mysql/my.cnf": "basedir = /usr\n", top + "var/lib/mysql": "",
+		}
+		maps.Copy(all, c.files)
+		for _, storage := range []string{disk, resource} {
+			got := findingsOf(t, "data", findingsPair+findingsDB+storage, all)
+			if (got != "") != c.want || c.want && !strings.Contains(got, "its own data in /var/lib/mysql,") {
+				t.Errorf("%s, beside %q: got %q, want a finding: %v", name, storage, got, c.want)
+			}
+		}
+	}
+}
+
+func TestOnlyPostgreSQLsFolderMovesWithIt(t *testing.T) {
+	t.Parallel()
+	for folder, want := range map[string]bool{"postgresql": false, "mysql": true} {
+		got := findingsOf(t, "data", findingsPair+findingsDB, map[string]string{
+			"db.service": "[Unit]\nRequiresMountsFor=/var/lib/" + folder + "\n", "../../db/db.ini": "", "../../../var/lib/" + folder: "",
+			"cssc-master-0.target.d/own.conf": "[Unit]\nWants=cssc-postgresql.service\n",
+		})
+		if (got != "") != want {
+			t.Errorf("%s: got %q, want a finding: %v", folder, got, want)
+		}
+	}
+}
+
+func TestServiceOfAllNodesNeedsItsMountOnAllNodes(t *testing.T) {
+	t.Parallel()
+	const (
+		disk, nfs = "[[service]]\nunit = 'srv-data.mount'\n", "[[service]]\nunit = 'var-lib-db.mount'\n"
+		resource  = "[[resource]]\nname = 'data'\nagent = 'ocf:heartbeat:Filesystem'\n" +
+			"parameters = { device = 'nas:/a', directory = '/srv/data', fstype = 'nfs' }\n"
+		onAll, writes = "role = 'all'\n", "ProtectSystem=strict\nReadWritePaths=-/srv/data/db"
+	)
+	for name, c := range map[string]struct{ entries, service, want string }{
+		"the master's disk":       {disk, writes, "/srv/data/db"},
+		"the master's resource":   {resource, writes, "/srv/data/db"},
+		"the master's NFS":        {nfs, "StateDirectory=db", "/var/lib/db"},
+		"a changed datadir":       {disk, "User=mysql", "/srv/data/mysql"},
+		"a volume":                {disk, quadlet + "-v /srv/data:/d db", "/srv/data:/d"},
+		"NFS on all nodes":        {nfs + onAll, "StateDirectory=db", ""},
+		"a resource of all nodes": {resource + onAll, writes, ""},
+		"a proxy":                 {disk, "ExecStart=/usr/sbin/nginx", ""},
+	} {
+		got := findingsOf(t, "data", findingsPair+findingsDB+onAll+c.entries, map[string]string{
+			"db.service": "[Service]\n" + c.service + "\n", "srv-data.mount": "[Mount]\nWhat=/dev/drbd0\n",
+			"var-lib-db.mount": "[Mount]\nType=nfs\n", "../../../var/lib/mysql/ibdata1": "", "../../mysql/my.cnf": "datadir=/srv/data/mysql",
+		})
+		if (got == "") != (c.want == "") || got != "" && !strings.Contains(got, "data in "+c.want+", because only the master") {
+			t.Errorf("%s: got %q, want a finding for %q", name, got, c.want)
+		}
+	}
+}
+
+func TestUnitAfterDockerIsJudgedByItsScript(t *testing.T) {
+	t.Parallel()
+	for service, want := range map[string]string{
+		"ExecStart=/opt/compose":                           "cgroup_parent: db.slice",
+		"ExecStart=/bin/sh /opt/run.sh":                    "--cgroup-parent=db.slice",
+		"ExecStart=/usr/bin/make up\nRemainAfterExit=true": "--cgroup-parent=db.slice",
+		"ExecStart=/opt/app":                               "",
+		"ExecStart=/opt/binary":                            "",
+	} {
+		got := findingsOf(t, "maybe-outside", findingsPair+findingsDB, map[string]string{
+			"db.service":           "[Unit]\nAfter=network.target docker.service\n[Service]\n" + service + "\n",
+			"../../../opt/compose": "#!/bin/sh\ncd /opt\nexec docker compose up\n", "../../../opt/run.sh": "docker container run db\n",
+			"../../../opt/app":    "#!/bin/sh\n# not with docker run any more\ndocker ps\nexec app start\n",
+			"../../../opt/binary": "\x7fELF\x00 docker run ",
+		})
+		if (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%q: got %q, want %q", service, got, want)
+		}
+	}
+}
+
+func TestCommandOfAUnitsCheckMustAskItsOwnNode(t *testing.T) {
+	t.Parallel()
+	const ofUnit, n2, virtual = "unit = 'db.service'\ncommand = ", "asks n2 wherever", "asks whichever node has the virtual IP"
+	for check, want := range map[string]string{
+		ofUnit + `'curl -fsS http://me:secret@192.0.2.2:80/'`:            n2,
+		ofUnit + `'curl -m 2 192.0.2.100/health'`:                        virtual,
+		ofUnit + `['mysqladmin', '-h192.0.2.2', 'ping']`:                 n2,
+		ofUnit + `'mysqladmin --host="n2" ping'`:                         n2,
+		ofUnit + `['pg_isready', '-h', '192.0.2.100']`:                   virtual,
+		ofUnit + `'redis-cli -h localhost ping && redis-cli -h n2 ping'`: n2,
+		ofUnit + `'/bin/nc -z -w 1 192.0.2.2 25'`:                        n2,
+		ofUnit + `'dig @192.0.2.100 example.com'`:                        virtual,
+		ofUnit + `'curl -H "Host: 192.0.2.100" http://localhost/'`:       "",
+		ofUnit + `'curl -x localhost:3128 http://203.0.113.9/'`:          "",
+		ofUnit + `'pg_isready -h 127.0.0.1 -d n2'`:                       "",
+		ofUnit + `'ip address | grep 192.0.2.100'`:                       "",
+		`command = 'ping -c1 192.0.2.254'`:                               "",
+		`command = 'nc -z 192.0.2.2 22'`:                                 "",
+	} {
+		got := findingsOf(t, "check", findingsPair+findingsDB+"[[address]]\nip = '192.0.2.100/24'\n[[check]]\nname = 'c'\n"+check, nil)
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%q: got %q, want %q", check, got, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package serviceunit
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -20,11 +21,14 @@ type Finding struct {
 	// Subject is a unit, or a key of the configuration.
 	Subject string `json:"subject"`
 	Text    string `json:"text"`
+	// Path is the folder of a FindingData, if it is known.
+	Path string `json:"path,omitempty"`
 }
 
 // Holds reports whether the status of the group, which may be nil, leaves the finding standing. The in-sync set of cssc's PostgreSQL
-// covers no other service's files.
+// covers no other service's files, and that of a replicated disk no folder beside the disk.
 func (f Finding) Holds(status *levels.Status) bool {
-	return f.Kind != FindingData || status == nil ||
-		!slices.ContainsFunc(status.Replication, func(set levels.ReplicationView) bool { return set.Component != "postgresql" })
+	return f.Kind != FindingData || status == nil || !slices.ContainsFunc(status.Replication, func(set levels.ReplicationView) bool {
+		return set.Component != "postgresql" && (f.Path == "" || !strings.HasPrefix(set.Component, "drbd-"))
+	})
 }

@@ -14,3 +14,13 @@ func TestOnlyAnotherInSyncSetThanPostgreSQLsMayCoverTheData(t *testing.T) {
 		}
 	}
 }
+
+// A node without a copy of the disk sees no storage, and so names no folder.
+func TestReplicatedDiskCoversNoFolderBesideIt(t *testing.T) {
+	status := &levels.Status{Replication: []levels.ReplicationView{{Component: "drbd-data"}}}
+	for path, want := range map[string]bool{"/var/lib/mysql": true, "": false} {
+		if got := (Finding{Kind: FindingData, Path: path}).Holds(status); got != want {
+			t.Errorf("the finding for %q holds: %v, want %v", path, got, want)
+		}
+	}
+}

@@ -300,7 +300,6 @@ func validInterface(name string) bool {
 // checkAddresses checks the addresses against nodes and levels.
 func (r *reader) checkAddresses() {
 	c := &r.config
-	top := max(c.Levels.Sequences[levels.Init].LevelRange.Top, c.Levels.Sequences[levels.Promote].LevelRange.Top)
 	r.checkSharing()
 	for _, a := range c.Addresses {
 		place := r.serviceAddresses[a.IP.Addr()]
@@ -317,8 +316,8 @@ func (r *reader) checkAddresses() {
 			r.relation(place, place.Key, "%s is added after all levels, but %s waits for the check %q of it, so no node could take the role; "+
 				"set level = 0 for the address and attach the unit to a higher level, or remove wait",
 				a.IP.Addr(), c.Checks[waiting].Unit, c.Checks[waiting].Name)
-		case !a.Target.Plain && a.Target.Level != levels.Last && a.Target.Level > top:
-			r.relation(place, place.Key, "level %s does not exist, the sequences init and promote have levels = %d", a.Target.Level, top)
+		default:
+			r.checkLevel(place, a.Target)
 		}
 	}
 }

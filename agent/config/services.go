@@ -229,7 +229,7 @@ func (r *reader) checkServices() {
 	}
 }
 
-// checkLevel checks that a sequence reaches the target of a service or a resource.
+// checkLevel checks that a sequence reaches the target of a service, a resource or an address.
 func (r *reader) checkLevel(place Problem, target levels.Target) {
 	sequences := &r.config.Levels.Sequences
 	top, which := sequences[levels.Init].LevelRange.Top, "the sequence init has"

@@ -122,9 +122,7 @@ type Limits struct{ Start, Stop, Monitor, Interval time.Duration }
 // Limits returns the times that the agent recommends, replaced by those of the configuration.
 func (m Metadata) Limits(r config.Resource) Limits {
 	pick := func(own time.Duration, text string, otherwise time.Duration) time.Duration {
-		recommended, _ := parseTime(text) // 0 if it is not a time
-
-		return cmp.Or(own, max(recommended, 0), otherwise)
+		return cmp.Or(own, max(parseTime(text), 0), otherwise)
 	}
 	start, _ := m.action("start", 0)
 	stop, _ := m.action("stop", 0)
@@ -136,24 +134,20 @@ func (m Metadata) Limits(r config.Resource) Limits {
 	}
 }
 
-// parseTime reads a time such as "20s", "2min" or "20", which counts seconds.
-func parseTime(text string) (time.Duration, error) {
+// parseTime reads a time such as "20s", "2min" or "20", which counts seconds. It returns 0 if the text is not a time.
+func parseTime(text string) time.Duration {
 	text = strings.TrimSpace(text)
 	digits := len(text) - len(strings.TrimLeft(text, "0123456789"))
 	number, err := strconv.Atoi(text[:digits])
 	if err != nil || number > int(24*time.Hour/time.Millisecond) {
-		return 0, fmt.Errorf("%q is not a time", text)
+		return 0
 	}
 	units := map[string]time.Duration{
 		"": time.Second, "s": time.Second, "sec": time.Second, "ms": time.Millisecond, "msec": time.Millisecond,
 		"m": time.Minute, "min": time.Minute, "h": time.Hour, "hr": time.Hour,
 	}
-	unit, known := units[strings.ToLower(strings.TrimSpace(text[digits:]))]
-	if !known {
-		return 0, fmt.Errorf("%q is not a time", text)
-	}
 
-	return time.Duration(number) * unit, nil
+	return time.Duration(number) * units[strings.ToLower(strings.TrimSpace(text[digits:]))]
 }
 
 // maxOutput bounds the description of an agent. The longest one of Debian has 13 kB.

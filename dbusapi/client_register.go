@@ -11,6 +11,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -233,10 +234,8 @@ func (c *Client) retryUntilDone(ctx context.Context, attempt func(link *clientLi
 }
 
 func (c *Client) withRegistrationLock(ctx context.Context, attempt func(link *clientLink) error) error {
-	select {
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), c.registrationLock, struct{}{}) {
 		return context.Cause(ctx)
-	case c.registrationLock <- struct{}{}:
 	}
 	defer func() { <-c.registrationLock }()
 	link, err := c.current()

@@ -10,9 +10,7 @@ func (s *Server) prepareMigrate(node levels.NodeID, c *call) (preparedCall, erro
 	return preparedCall{
 		details: map[string]string{"operation": "migrate", "node": string(node)},
 		run: func(ctx context.Context) ([]any, error) {
-			report, err := s.backend.Migrate(ctx, node, string(c.body[1].([]byte)), callerText(ctx))
-
-			return []any{report}, err
+			return result(s.backend.Migrate(ctx, node, string(c.body[1].([]byte)), callerText(ctx)))
 		},
 	}, nil
 }

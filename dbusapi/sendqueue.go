@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/base/async"
 )
 
 // sendQueue holds the messages for the bus in order. Any goroutine may add messages; one sends
@@ -25,26 +27,13 @@ func newSendQueue() *sendQueue {
 }
 
 // put queues a message. It returns false if there is no room.
-func (s *sendQueue) put(message any) bool {
-	select {
-	case s.messages <- message:
-		return true
-	default:
-		return false
-	}
-}
+func (s *sendQueue) put(message any) bool { return async.Offer(s.messages, message) }
 
 // reply queues a reply and waits for room until the sender ends. A dropped reply could block its caller forever: dbus-broker
 // limits neither the open calls of a connection nor their duration.
 func (s *sendQueue) reply(message any) {
-	select {
-	case <-s.ended:
-		return
-	case s.replies <- struct{}{}:
-	}
-	select {
-	case <-s.ended:
-	case s.messages <- message:
+	if async.Send(s.ended, s.replies, struct{}{}) {
+		async.Send(s.ended, s.messages, message)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -46,12 +47,8 @@ func (b *builder) clusters() []levels.ClusterView {
 		slices.Sort(c.Nodes)
 	}
 	slices.SortFunc(all, compareClusters)
-	views := make([]levels.ClusterView, len(all))
-	for i, c := range all {
-		views[i] = c.ClusterView
-	}
 
-	return views
+	return lists.Map(all, func(c *cluster) levels.ClusterView { return c.ClusterView })
 }
 
 func (c *cluster) add(node levels.NodeID, member levels.Membership) {

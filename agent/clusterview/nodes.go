@@ -328,17 +328,3 @@ func showsHold(node *levels.NodeView) bool {
 func settings(node *levels.NodeView) string {
 	return cmp.Or(strings.Join(node.Differs, ", "), "settings unknown")
 }
-
-// countVoters counts the voters, and those of them that are alive.
-func countVoters(nodes []levels.NodeView) (all, heard int) {
-	for i := range nodes {
-		if nodes[i].Vote {
-			all++
-			if nodes[i].Alive {
-				heard++
-			}
-		}
-	}
-
-	return all, heard
-}

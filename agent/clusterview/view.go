@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/liveness"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -82,7 +83,8 @@ func New(input Input) View {
 		Quorate: seen.Quorate, Nodes: nodes, Phase: seen.Phase.String(), Why: why, WhyKind: problem.Kind,
 		MessageVersion: messageVersion(seen), OldNodes: nodeIDs(seen.OldNodes),
 	}
-	view.Voters, view.VotersHeard = countVoters(view.Nodes)
+	view.Voters = lists.Count(nodes, func(node levels.NodeView) bool { return node.Vote })
+	view.VotersHeard = lists.Count(nodes, func(node levels.NodeView) bool { return node.Vote && node.Alive })
 	if seen.Phase != election.PhaseAway {
 		view.Clusters = b.clusters()
 	}

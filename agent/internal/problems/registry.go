@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -62,12 +63,9 @@ func (r *Registry) Has(topic string) bool { return r.byTopic[topic].Text != "" }
 
 // List returns the problems in the order of their topics. Those that name no other node get this one.
 func (r *Registry) List(self levels.NodeID) []levels.Problem {
-	list := make([]levels.Problem, 0, len(r.byTopic))
-	for _, topic := range slices.Sorted(maps.Keys(r.byTopic)) {
-		list = append(list, r.byTopic[topic].WithNode(cmp.Or(r.byTopic[topic].Node, self)))
-	}
-
-	return list
+	return lists.Map(slices.Sorted(maps.Keys(r.byTopic)), func(topic string) levels.Problem {
+		return r.byTopic[topic].WithNode(cmp.Or(r.byTopic[topic].Node, self))
+	})
 }
 
 // Clone returns a copy.

@@ -1,6 +1,9 @@
 package agreed
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // Compat holds the files that keep the behavior of earlier releases. They are no part of the Configuration, because a node that is
 // downgraded would refuse their keys in cssc.toml, and the next apply of an operator's file would drop them.
@@ -14,11 +17,7 @@ type Compat struct {
 // MayAdopt reports whether the files that a node has loaded must become the agreed ones, given those of all other reachable nodes. Before
 // the first agreement, a node without any file has no say: it was installed anew, not upgraded.
 func (c *Compat) MayAdopt(own map[string]string, others []map[string]string) bool {
-	for _, files := range others {
-		if !maps.Equal(files, own) && (c.ID != "" || len(files) > 0) {
-			return false
-		}
-	}
+	objects := func(files map[string]string) bool { return !maps.Equal(files, own) && (c.ID != "" || len(files) > 0) }
 
-	return !maps.Equal(own, c.Files)
+	return !slices.ContainsFunc(others, objects) && !maps.Equal(own, c.Files)
 }

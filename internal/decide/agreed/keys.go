@@ -173,12 +173,7 @@ func primary(ring []string) string {
 }
 
 func allKeys(rings []Keyring) []string {
-	var all []string
-	for _, ring := range rings {
-		all = append(all, ring.Keys...)
-	}
-
-	return sortedSet(all)
+	return sortedSet(slices.Concat(lists.Map(rings, func(ring Keyring) []string { return ring.Keys })...))
 }
 
 func nodesWhere(rings []Keyring, applies func(ring []string) bool) string {

@@ -46,14 +46,8 @@ type Sight struct {
 }
 
 // Claims counts the nodes that have started the unit of an address.
-func (s *Sight) Claims() (count int) {
-	for _, report := range append([]*Report{&s.Own}, s.Others...) {
-		if report != nil && report.Claims {
-			count++
-		}
-	}
-
-	return count
+func (s *Sight) Claims() int {
+	return lists.Count(append([]*Report{&s.Own}, s.Others...), func(r *Report) bool { return r != nil && r.Claims })
 }
 
 // IsApplying reports whether a change of the configuration is under way. It may be that of a command that is gone.

@@ -61,13 +61,11 @@ func (p *filePart) loadedGeneration() uint64 {
 // reportUnknownVoters sets the problem of voters that the node table lacks. After a boot, it has only the nodes of the files.
 func (p *filePart) reportUnknownVoters(found *problems.Registry) {
 	c := p.Config()
-	var unknown []election.NodeID
-	for _, voter := range p.Election.Machine.State().Record.Voters {
+	unknown := lists.FilterMap(p.Election.Machine.State().Record.Voters, func(voter election.Voter) (election.NodeID, bool) {
 		isVoter := func(node config.Node) bool { return node.Name == levels.NodeID(voter.Node) }
-		if voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.NodesAndWitness(), isVoter) {
-			unknown = append(unknown, voter.Node)
-		}
-	}
+
+		return voter.Node, voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.NodesAndWitness(), isVoter)
+	})
 	if len(unknown) > 0 && !p.isOutstanding() {
 		found.Put("unknown voters", problems.Of(advice.UnknownVoters, problems.Names(unknown)))
 	}

@@ -173,10 +173,6 @@ func (p *rolloutPart) begin() {
 	p.before, p.members, p.failure = p.Config(), resync.MemberUnits(p.Units.Members), ""
 }
 
-func (p *rolloutPart) expect(nodes []levels.NodeID) {
-	p.expected, p.expectedAt = nodes, p.Clock()
-}
-
 func (p *rolloutPart) expectedNodes() []levels.NodeID {
 	if p.Clock().Sub(p.expectedAt) > returnTimeout {
 		return nil
@@ -248,6 +244,6 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 func (f *Feature) Expect(ctx context.Context, digest string, nodes []levels.NodeID) error {
 	return f.Tasks.Do(ctx, func() {
 		f.files.ownDigest = digest
-		f.rollout.expect(nodes)
+		f.rollout.expected, f.rollout.expectedAt = nodes, f.Clock()
 	})
 }

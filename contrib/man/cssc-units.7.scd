@@ -375,8 +375,9 @@ WantedBy=cssc-master-1.target
 |  *systemd-run*
 :  --slice=shop.slice
 
-*cssc verify* reports a service of a role that uses such a command or requires Docker, unless it names such a slice or has its name. A
-container that the Docker daemon restarts by itself needs the restart policy _no_.
+*cssc verify* reports a service of a role that uses such a command or requires Docker, unless it names such a slice or has its name.
+*After=docker.service* counts with *RemainAfterExit=yes*, or if the unit's own script starts a container. A container
+that the Docker daemon restarts by itself needs the restart policy _no_.
 
 # LOAD BALANCING
 

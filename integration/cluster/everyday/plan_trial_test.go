@@ -3,6 +3,7 @@
 package everyday_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -24,6 +25,7 @@ func TestTrialPlanWarnsOnATerminal(t *testing.T) {
 		c.planDatabase()
 		c.planStorage()
 	})
+	t.Run("beside a disk", func(t *testing.T) { newUnitsCluster(t, lab.Bookworm, lab.WithMariaDBRedis).planBesideADisk() })
 	t.Run("Quadlets", func(t *testing.T) {
 		c := newUnitsCluster(t, lab.Trixie, lab.WithPodman)
 		for _, node := range c.Without(c.witness) {
@@ -43,6 +45,10 @@ func (c *unitsCluster) planChecks() {
 	c.answer("y", add+harness.SharedAddress+"/", "check nginx asks whichever node has the virtual IP")
 	c.Require(c.vice, "cssc verify", 0, "check nginx asks whichever node")
 	c.requireNoQuestion(add + "localhost/")
+	c.master.WriteFile(c.T, "/run/check.toml", fmt.Sprintf("\n[[check]]\nname = \"page\"\nunit = \"nginx.service\"\ncommand = %q\n",
+		"curl -f http://"+c.vice.Address+"/"))
+	c.Require(c.master, "cssc config show | cat - /run/check.toml >/run/new.toml && cssc apply /run/new.toml --dry-run", 0,
+		"check page asks "+c.vice.Name)
 }
 
 // planWorkOutsideTheUnit needs no Docker, because the plan reads only the unit.
@@ -52,6 +58,12 @@ func (c *unitsCluster) planWorkOutsideTheUnit() {
 		"cssc service add shop.slice --role master --level 1")
 	c.requireNoQuestion("cssc service add shop.slice --role master --level 1")
 	c.Require(c.master, "cssc service add shop --dry-run | grep 'control group'", 1)
+
+	c.onServers(`printf '#!/bin/sh\nexec docker compose up\n' >/opt/up && chmod +x /opt/up`)
+	c.writeUnit("wrapper.service", "[Unit]\nAfter=docker.service\n[Service]\nExecStart=/opt/up\n")
+	c.answer("n", "cssc service add wrapper", "not in its control group")
+	c.writeUnit("wrapper.service", "[Unit]\nAfter=docker.service\n[Service]\nExecStart=sleep infinity\n")
+	c.Require(c.master, "cssc service add wrapper --dry-run | grep 'control group'", 1)
 }
 
 func (c *unitsCluster) planDatabase() {
@@ -96,6 +108,17 @@ func (c *unitsCluster) planStorage() {
 	c.requireNoQuestion("cssc service add /var/lib/redis --level 0")
 	c.requireNoQuestion(add)
 	c.Require(c.vice, "cssc verify | grep warning", 1)
+}
+
+func (c *unitsCluster) planBesideADisk() {
+	const add = "cssc service add mariadb"
+	c.onServers("mkdir /srv/disk /srv/data")
+	c.writeUnit("srv-data.mount", "[Mount]\nWhat=/srv/disk\nWhere=/srv/data\nOptions=bind\n")
+	c.requireNoQuestion("cssc service add /srv/data --level 0")
+	c.answer("n", add, planOwnData+" in /var/lib/mysql")
+	c.onServers(`printf '[mysqld]\ndatadir = /srv/data/mysql\n' >/etc/mysql/mariadb.conf.d/90-data.cnf`)
+	c.Require(c.master, add+" --dry-run | grep 'own data'", 1)
+	c.answer("n", add+" --role all", "only the master mounts the storage")
 }
 
 func (c *unitsCluster) onServers(command string) {

@@ -90,7 +90,7 @@ type Member struct {
 	IsUnmet bool `json:"unmet,omitempty"`
 	// IsStopping means that an ended unit is still on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
-	// IsRestarting means that the job for which it stops will start it again.
+	// IsRestarting means that its job will leave it running: a restart, or the start into which systemd turns that after the stop.
 	IsRestarting bool `json:"restarting,omitempty"`
 	// IsStuck means that a stop has failed because the unit has survived systemd's SIGKILL.
 	IsStuck bool `json:"stuck,omitempty"`

@@ -34,7 +34,7 @@ type callbackState struct {
 	Start     *Task    `json:"start,omitempty"`
 	// Leaving are the primaries that must not return: true if one was removed from the cluster, false if somebody is stopping it.
 	Leaving map[string]bool `json:"leaving,omitempty"`
-	// Restarting are the primaries that stop only for a restart. Ending them cancels its start, so they must return.
+	// Restarting are the primaries that are down only for a restart. Ending them cancels its start, so they must return.
 	Restarting []string `json:"restarting,omitempty"`
 }
 

@@ -224,7 +224,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	}
 	var ended []levels.Member
 	for _, unit := range sortedUnits(whole) {
-		st, isRestarting := whole[unit], states[unit].jobType == "restart"
+		st, isRestarting := whole[unit], states[unit].jobType == "restart" || states[unit].jobType == "start"
 		if states[unit] = st; !st.hasEnded() {
 			if s.survivesKill(ctx, st) {
 				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})

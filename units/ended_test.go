@@ -175,10 +175,30 @@ func TestOnlyAJobMakesAStopRequested(t *testing.T) {
 	f.called(t, "EnqueueUnitJob stopped.service stop", 1)
 	f.change("stopped.service", "deactivating")
 	members, err := d.Ended(limited(t), []string{"crashed.service", "stopped.service"})
-	if err != nil || len(members) != 2 || members[0].IsRequested || !members[1].IsRequested || !members[1].IsStopping {
+	if err != nil || len(members) != 2 || members[0].IsRequested || !members[1].IsRequested || !members[1].IsStopping ||
+		members[1].IsRestarting {
 		t.Errorf("got %+v, %v", members, err)
 	}
 	f.change("stopped.service", "inactive")
 	f.finish("stopped.service")
 	stop.wait(t)
+}
+
+func TestStartJobCountsAsARestart(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"db.service": {hold: true}})
+	d := newDriver(t, f)
+	start := background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
+		target := levels.SequenceTarget(levels.Position{Sequence: levels.Init})
+
+		return d.Start(ctx, levels.StartUnits{Target: target, Units: []string{"db.service"}}, report)
+	})
+	f.called(t, "EnqueueUnitJob db.service start", 1)
+	f.change("db.service", "activating")
+	if members, err := d.Ended(limited(t), []string{"db.service"}); err != nil || len(members) != 1 || !members[0].IsRestarting {
+		t.Errorf("got %+v, %v", members, err)
+	}
+	f.finish("db.service")
+	start.wait(t)
 }

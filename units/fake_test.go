@@ -196,7 +196,7 @@ func (f *fake) byNames(names []string) []any {
 			Name: name, LoadState: s.loadState, ActiveState: s.activeState, SubState: s.subState, Path: "/", JobPath: "/",
 		}
 		if ids := f.jobsOf(s.id); len(ids) > 0 {
-			one.Job = ids[0]
+			one.Job, one.JobType = ids[0], f.jobs[ids[0]].verb
 		}
 		list = append(list, one)
 	}

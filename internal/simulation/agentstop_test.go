@@ -88,3 +88,33 @@ func TestStoppedAgentLetsServicesSave(t *testing.T) {
 		}
 	}
 }
+
+// TestOnlyTheGuardsEndOfARestartIsUndone reads from the trace whether the next agent starts a service whose start the last one has seen.
+func TestOnlyTheGuardsEndOfARestartIsUndone(t *testing.T) {
+	const (
+		restart, stop = "\n+0s service-restart n1 unit=cache", "\n+20ms stop-agent n1 for=70s"
+		slow, byHand  = "\n+0s slow-start n1 unit=cache takes=5s for=20s", "stop-unit n1 unit=cache for=10m disabled"
+	)
+	for _, settings := range []string{
+		"cache_has=catch-up,simple nodes=n1,n2,n3", "cache_has=catch-up,restart nodes=n1,n2,n3", "nodes=n1,n2,n3 group=web",
+		"cache_has=catch-up nodes=n1,n2 cssc_witness=1 keyring=yes", "cache_has=catch-up,simple nodes=n1,n2,n3 upgraded=yes",
+	} {
+		for steps, returns := range map[string]bool{
+			restart + stop:                              true,
+			slow + restart + stop:                       true,
+			restart + stop + "\n+2s " + byHand:          false,
+			slow + restart + stop + "\n+2s " + byHand:   false,
+			slow + restart + "\n+1s " + byHand + stop:   false,
+			restart + "\n+1s " + byHand + stop:          false,
+			slow + restart + "\n+1s isolate n1 for=70s": true,
+		} {
+			var trace strings.Builder
+			result := simulate(t, parse(t, "settings cache=all "+settings+steps+"\n+150s back-up n2"), &trace, plantNone)
+			journal, _, _ := strings.Cut(trace.String(), "STEP back-up")
+			_, last, _ := strings.Cut(journal[strings.LastIndex(journal, "n1: cache.service is "):], " is ")
+			if strings.HasPrefix(last, "active") != returns || len(result.Violations) > 0 {
+				t.Errorf("%q: want a return: %t; violations: %v\n%s", settings+steps, returns, result.Violations, journal)
+			}
+		}
+	}
+}

@@ -326,7 +326,7 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 			default:
 				member := u.stopped(levels.OutcomeWaiting, "systemd is stopping or starting it")
 				member.IsRequested, member.IsStopping = !u.isAutoRestarting, u.isProgram() && u.state == unitDeactivating
-				member.IsRestarting = u.isRestarting && u.state == unitDeactivating
+				member.IsRestarting = u.isRestarting && u.state == unitDeactivating || member.IsRequested && u.state == unitActivating
 				ended = append(ended, member)
 			}
 		}

@@ -54,11 +54,13 @@ func (s shell) subject() *machine {
 func (s shell) operate(ctx context.Context, node levels.NodeID, request levels.OperationRequested) error {
 	request.By, request.Force = requester, request.Force || s.step.Has("force")
 	var id levels.OperationID
+	s.order.isInTransit = true
 	err := s.call(func() (err error) {
 		id, _, err = s.process.agent.OperationOn(ctx, node, request)
 
 		return err
 	})
+	s.order.isInTransit = false
 	for delay := 100 * time.Millisecond; err == nil && s.world.plant != plantEarlyResult; delay = min(2*delay, time.Second) {
 		if !s.world.sleep(ctx, delay) {
 			return context.Cause(ctx)
@@ -176,8 +178,8 @@ func (s shell) start(ctx context.Context) error {
 
 		return err
 	})
-	if err == nil {
-		s.nodes[s.process.index].shutdowns = nil
+	if orders := &s.nodes[s.process.index]; err == nil {
+		orders.shutdowns = slices.DeleteFunc(orders.shutdowns, func(one *order) bool { return !one.isInTransit })
 	}
 
 	return err

@@ -17,6 +17,8 @@ type order struct {
 	begin, end time.Duration
 	// isUnfinished reports that the command has returned without a success, so that the cluster may still work on it.
 	isUnfinished bool
+	// isInTransit reports that no agent has accepted or refused its operation yet, so that a later command may overtake it.
+	isInTransit bool
 	// dismisses are the machines whose services it may stop.
 	dismisses [history.MaxNodes]bool
 	// only is the group that it concerns, or nil for all.

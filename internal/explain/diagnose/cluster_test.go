@@ -64,6 +64,26 @@ func TestOutageOfOneServiceAmongSeveral(t *testing.T) {
 	}
 }
 
+func TestStartIsNotAdvisedWhileTheMasterWaitsForASlowUnit(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		kind levels.ProblemKind
+		node levels.NodeID
+		want string
+	}{
+		{levels.ProblemUnitSlow, "n1", ""},
+		{levels.ProblemUnitSlow, "n2", "cssc service start web"},
+		{levels.ProblemMemberFailed, "n1", "cssc service start web"},
+	} {
+		status := healthy()
+		status.MasterReady, status.Diagnosis = false, []levels.Problem{{Kind: c.kind, Node: c.node}}
+		status.OutageCause = levels.Outage{Kind: levels.OutageStopped, Node: "n1", Name: "web.service"}
+		if got, _ := outageFix(status); got != c.want {
+			t.Errorf("beside %s on %s: got %q, want %q", c.kind, c.node, got, c.want)
+		}
+	}
+}
+
 // impairMaster gives the master the outage that the checks of the status show.
 func impairMaster(s *levels.Status) {
 	s.OutageCause = s.OwnOutage()

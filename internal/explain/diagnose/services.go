@@ -156,10 +156,13 @@ func plansStart(status *levels.Status, unit string) bool {
 	return slices.ContainsFunc(status.RecoveryPlan, isStart)
 }
 
-// outageFix returns the command that ends an outage from which no recovery follows, and its description.
+// outageFix returns the command that ends an outage from which no recovery follows, and its description. A master that waits for a slow
+// unit refuses the command while it restarts units or steps down.
 func outageFix(status *levels.Status) (command, step string) {
+	isWait := func(p levels.Problem) bool { return p.Kind == levels.ProblemUnitSlow && p.Node == status.Master }
 	switch command = serviceunit.StartCommand(status.OutageCause.Name); {
-	case status.OutageCause.Kind != levels.OutageStopped || status.OutageCause.Node != status.Master:
+	case status.OutageCause.Kind != levels.OutageStopped || status.OutageCause.Node != status.Master,
+		slices.ContainsFunc(status.Diagnosis, isWait):
 		return "", ""
 	case command == advice.Sync:
 		return command, "to start it, run on " + string(status.Master) + ": " + command

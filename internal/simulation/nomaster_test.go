@@ -94,6 +94,14 @@ func TestNodeWithoutMasterSaysWhatToType(t *testing.T) {
 	}
 }
 
+func TestLockedSingleNodeNamesTheUnlock(t *testing.T) {
+	status := statusAfter(t, "settings nodes=n2\n+5s lock n2 force\n+20s boot n2")
+	if _, explained := statusTexts(status); !strings.Contains(status.Nodes[0].Why, "cssc unlock n2") ||
+		!strings.Contains(explained, "cssc unlock n2") {
+		t.Errorf("want the unlock in the node's line %q, and in the explanation:\n%s", status.Nodes[0].Why, explained)
+	}
+}
+
 // statusTexts returns what needs attention in "cssc status", and what "cssc explain" says of each node.
 func statusTexts(status *levels.Status) (shown, explained string) {
 	var lines []string

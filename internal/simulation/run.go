@@ -212,8 +212,11 @@ func (w *world) settle() {
 		case hasAsked || j.helpless() == "":
 			return
 		case quiet > j.statedTime()/2:
-			hasAsked = true
-			w.operator.followAdvice()
+			lastStep := j.lastStep
+			w.pass(time.Microsecond) // a command of this instant has not begun yet, and the operator first waits for its effect
+			if hasAsked = j.lastStep == lastStep; hasAsked {
+				w.operator.followAdvice()
+			}
 		}
 	}
 }

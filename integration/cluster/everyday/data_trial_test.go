@@ -80,7 +80,7 @@ func (s *dataSite) restore() {
 func (s *dataSite) upgrade() {
 	master, invoke := s.master(), "deb-systemd-invoke %s "+s.db.unit+".service\n"
 	s.Fault("a package upgrade that takes %v", shortJob)
-	file := s.buildPackage(master, "server", fmt.Sprintf(invoke+"sleep %v", "stop", shortJob.Seconds()),
+	file := s.buildUpgrade(master, fmt.Sprintf(invoke+"sleep %v", "stop", shortJob.Seconds()),
 		"if systemctl is-active "+s.db.unit+"; then exit 1; fi\n"+fmt.Sprintf(invoke+invoke, "stop", "start"))
 	s.write(master)
 	command := master.Background(s.T, "dpkg", "-i", file)

@@ -49,7 +49,7 @@ func (s *dataSite) upgradeInAPause() {
 	master := s.master()
 	s.Fault("a package stops the disabled server in a pause")
 	s.write(master)
-	s.run(master, "cssc pause", "dpkg -i "+s.buildPackage(master, "server", "deb-systemd-invoke stop "+s.db.unit+".service", ":"))
+	s.run(master, "cssc pause", "dpkg -i "+s.buildUpgrade(master, "deb-systemd-invoke stop "+s.db.unit+".service", ":"))
 	s.requireStopped()
 	s.run(master, "cssc resume")
 	s.requireNumber(master, s.number)
@@ -81,7 +81,16 @@ func (s *dataSite) requireStopped() {
 	}
 }
 
-// buildPackage returns the file of a package that has only these scripts.
+// buildUpgrade installs a package that owns the server's unit, and returns the file of its next version, which has these scripts.
+func (s *dataSite) buildUpgrade(node *lab.Node, preinst, postinst string) string {
+	const folder = "/srv/server/usr/local/lib/systemd/system"
+	s.run(node, fmt.Sprintf("mkdir -p %s && cp /lib/systemd/system/%s.service %[1]s", folder, s.db.unit))
+	s.run(node, "dpkg -i "+s.buildPackage(node, "server", ":", ":"))
+
+	return s.buildPackage(node, "server", preinst, postinst)
+}
+
+// buildPackage returns the file of a package that has these scripts.
 func (s *dataSite) buildPackage(node *lab.Node, name, preinst, postinst string) string {
 	dir := "/srv/" + name
 	node.WriteFile(s.T, dir+"/DEBIAN/control", "Package: "+name+"\nVersion: 2\nArchitecture: all\nMaintainer: root\nDescription: test\n")

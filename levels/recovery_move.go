@@ -64,6 +64,8 @@ type plannedMove struct {
 	retryAt Instant
 	// expected is the handicap that the target may turn out to have.
 	expected Handicap
+	// failures is 1 if the target has failed as master with the same cause, of which a standby cannot show the repair.
+	failures int
 	// letsGo means that the target cannot be asked, so the master steps down instead.
 	letsGo bool
 }
@@ -90,7 +92,8 @@ func (m *Machine) planMove(faults []localFault) plannedMove {
 			continue
 		}
 		next := slices.MinFunc(moves, func(a, b plannedMove) int { return cmp.Compare(a.at, b.at) })
-		order := cmp.Or(cmp.Compare(next.at, best.at), cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected))
+		order := cmp.Or(cmp.Compare(next.at, best.at), cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected),
+			cmp.Compare(next.failures, best.failures))
 		isSoundVice := next.to == m.state.Vice && peer.Standing.Lacked == 0
 		if order < 0 || order == 0 && isSoundVice {
 			best = next
@@ -158,7 +161,9 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) []plannedMove {
 func (m *Machine) weighMove(move *plannedMove, peer *PeerState, assumed, own Handicap) {
 	standing, fault := &peer.Standing, move.cause
 	remembered := standing.Handicap.plus(max(assumed, standing.Lacked))
-	move.expected = remembered.plus(standing.Doubted)
+	if move.expected = remembered.plus(standing.Doubted); fault.isOfMaster() && peer.hasFailedWith(fault) {
+		move.failures = 1
+	}
 	d := move.after(m.ownFaultTime(peer, fault))
 	risksClients := standing.Doubted.AffectsClients() && !fault.handicap.AffectsClients()
 	mayBeAsBad := standing.Handicap.plus(assumed).plus(standing.Doubted) >= own

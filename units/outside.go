@@ -71,17 +71,19 @@ func (t *tree) usesSlice(service, slice string) bool {
 }
 
 // dockerClient covers a script or a form of the command that outsideCommand does not know. A unit that only waits for Docker counts if
-// its script starts a container, or if it needs no process of its own to stay active.
+// its script starts a container, or if it needs no process of its own to stay active, unless it is a script without the word docker.
 func (t *tree) dockerClient(service string) string {
 	options := t.options(service)
 	waits := slices.Contains(unitsIn(options, "After"), "docker.service")
-	isClient := slices.Contains(unitsIn(options, startOptions()...), "docker.service") ||
-		waits && isTrue(settingsIn(options, "Service")["RemainAfterExit"])
+	isClient := slices.Contains(unitsIn(options, startOptions()...), "docker.service")
+	needsNoProcess := waits && isTrue(settingsIn(options, "Service")["RemainAfterExit"])
 	for _, option := range lists.Filter(options, func(option *unit.UnitOption) bool { return strings.HasPrefix(option.Name, "ExecStart") }) {
 		lines := []string{option.Value}
 		if waits {
 			lines = append(lines, slices.Concat(lists.Map(anyPath.FindAllString(option.Value, -1), t.scriptLines)...)...)
 		}
+		mayCall := len(lines) == 1 || strings.Contains(strings.ToLower(strings.Join(lines, "")), "docker")
+		isClient = isClient || needsNoProcess && mayCall
 		if slices.ContainsFunc(lines, composeCommand.MatchString) {
 			return "docker compose"
 		}
@@ -98,7 +100,7 @@ func (t *tree) scriptLines(path string) []string {
 		return nil
 	}
 
-	return strings.Split(comment.ReplaceAllString(text, ""), "\n")
+	return strings.Split(strings.ReplaceAll(comment.ReplaceAllString(text, ""), "\\\n", " "), "\n")
 }
 
 // sliceAdvice says how to start the processes of a command in a slice of the role.

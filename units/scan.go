@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/coreos/go-systemd/v22/unit"
 
@@ -417,14 +416,14 @@ func (t *tree) readText(path string) []byte {
 			path = filepath.Join(filepath.Dir(path), link)
 		}
 	}
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO would block
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a FIFO would block, and that of a device may start it
+		return nil
+	}
+	file, err := os.Open(path)
 	if err != nil {
 		return nil
 	}
 	defer func() { _ = file.Close() }()
-	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil
-	}
 	text, _ := io.ReadAll(io.LimitReader(file, maxUnitFileSize))
 
 	return text

@@ -228,13 +228,16 @@ func TestUnitAfterDockerIsJudgedByItsScript(t *testing.T) {
 		"ExecStart=/opt/compose":                           "cgroup_parent: db.slice",
 		"ExecStart=/bin/sh /opt/run.sh":                    "--cgroup-parent=db.slice",
 		"ExecStart=/usr/bin/make up\nRemainAfterExit=true": "--cgroup-parent=db.slice",
+		"ExecStart=/opt/lines":                             "cgroup_parent: db.slice",
+		"ExecStart=/opt/rules\nRemainAfterExit=yes":        "",
 		"ExecStart=/opt/app":                               "",
 		"ExecStart=/opt/binary":                            "",
 	} {
 		got := findingsOf(t, "maybe-outside", findingsPair+findingsDB, map[string]string{
 			"db.service":           "[Unit]\nAfter=network.target docker.service\n[Service]\n" + service + "\n",
 			"../../../opt/compose": "#!/bin/sh\ncd /opt\nexec docker compose up\n", "../../../opt/run.sh": "docker container run db\n",
-			"../../../opt/app":    "#!/bin/sh\n# not with docker run any more\ndocker ps\nexec app start\n",
+			"../../../opt/app":   "#!/bin/sh\n# not with docker run any more\ndocker ps\nexec app start\n",
+			"../../../opt/lines": "#!/bin/sh\ndocker compose \\\n  -f shop.yml \\\n  up\n", "../../../opt/rules": "#!/bin/sh\nnft -f rules\n",
 			"../../../opt/binary": "\x7fELF\x00 docker run ",
 		})
 		if (got == "") != (want == "") || !strings.Contains(got, want) {

@@ -99,11 +99,11 @@ func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { ret
 
 func (idleUnits) SetCompat(levels.Compat) {}
 
-func (idleUnits) Restart(context.Context, string) error                     { return nil }
-func (idleUnits) ShareServers(serviceunit.Servers) serviceunit.Servers      { return nil }
-func (idleUnits) Unanswered() []serviceunit.Unanswered                      { return nil }
-func (idleUnits) ReloadUnit(context.Context, string) (string, error)        { return "", nil }
-func (idleUnits) Probe(context.Context, string, bool) (bool, string, error) { return false, "", nil }
+func (idleUnits) Restart(context.Context, string) error                          { return nil }
+func (idleUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
+func (idleUnits) Unanswered() []serviceunit.Unanswered                           { return nil }
+func (idleUnits) ReloadUnit(context.Context, string) (string, error)             { return "", nil }
+func (idleUnits) Probe(context.Context, string, bool) (bool, string, error)      { return false, "", nil }
 
 func (idleUnits) StartedResources(context.Context, []string) ([]string, error) { return nil, nil }
 

@@ -75,7 +75,7 @@ func extension[Extension any](given any, fallback Extension) Extension {
 type oldUnits struct{ Units }
 
 func (oldUnits) Unanswered() []serviceunit.Unanswered                            { return nil }
-func (oldUnits) ShareServers(serviceunit.Servers) serviceunit.Servers            { return nil }
+func (oldUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server  { return nil }
 func (oldUnits) SetCompat(levels.Compat)                                         {}
 func (oldUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
 func (oldUnits) ReloadUnit(context.Context, string) (string, error)              { return "", nil }

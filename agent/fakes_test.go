@@ -157,7 +157,7 @@ func (*fakeUnits) SetCompat(levels.Compat) {}
 
 func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsupported }
 
-func (*fakeUnits) ShareServers(serviceunit.Servers) serviceunit.Servers { return nil }
+func (*fakeUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 
 func (f *fakeUnits) Unanswered() []serviceunit.Unanswered {
 	f.mu.Lock()

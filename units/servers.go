@@ -1,16 +1,14 @@
 package units
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"maps"
 	"net/netip"
-	"os"
-	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -114,20 +112,11 @@ func (w *serverWatch) readCommands(ctx context.Context, s *session, unit string)
 
 // commandDigest covers the words of the commands, and the scripts that they name. Other programs differ between the releases of the nodes.
 func commandDigest(commands [][]any) string {
-	const maxScriptSize = 1 << 20
 	digest := sha256.New()
 	for _, command := range commands {
 		words, _ := command[1].([]string)
-		for _, word := range words {
-			var text []byte
-			if info, err := os.Stat(word); err == nil && path.IsAbs(word) && info.Mode().IsRegular() && info.Size() < maxScriptSize {
-				text, _ = os.ReadFile(word)
-			}
-			if !bytes.HasPrefix(text, []byte("#!")) && path.Ext(word) != ".sh" {
-				text = nil
-			}
-			digest.Write(fmt.Appendf(nil, "%q%q", word, text))
-		}
+		scripts := lists.Map(anyPath.FindAllString(strings.Join(words, " "), -1), (&tree{}).scriptLines)
+		digest.Write(fmt.Appendf(nil, "%q%q", words, scripts))
 	}
 
 	return hex.EncodeToString(digest.Sum(nil)[:8])
@@ -161,14 +150,14 @@ func (w *serverWatch) look(now time.Duration) (hasChanged bool) {
 	}
 	all, err := sockets.Listening()
 	for i := 0; i < len(known) && err == nil; i++ {
-		s := known[i]
-		end, stalled, hasServed := s.End(0, 0), s.stalled, s.HasServed(0)
-		s.look(now, all)
-		hasChanged = hasChanged || end != s.End(0, 0) || stalled != s.stalled || !s.hasMain && (s.isStarting || hasServed != s.HasServed(0))
+		hasChanged = known[i].look(now, all) || hasChanged
 	}
 
 	return hasChanged
 }
+
+// hasServed reports whether it has been a server since startedAt.
+func (s *server) hasServed() bool { return s.HasServed(s.startedAt.since(0)) }
 
 func (s *server) readProcesses() (isKnown bool) {
 	pids, err := s.group.Processes()
@@ -179,7 +168,8 @@ func (s *server) readProcesses() (isKnown bool) {
 	return err == nil
 }
 
-func (s *server) look(now time.Duration, all []sockets.Socket) {
+func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool) {
+	end, stalled, hasServed := s.End(0, 0), s.stalled, s.hasServed()
 	own := lists.Filter(all, func(socket sockets.Socket) bool { return s.group[socket.Group] != "" })
 	s.lookAtQueues(own)
 	switch {
@@ -194,6 +184,8 @@ func (s *server) look(now time.Duration, all []sockets.Socket) {
 	case len(s.addresses) > 0 && s.readProcesses():
 		s.Closed(s.processes)
 	}
+
+	return end != s.End(0, 0) || stalled != s.stalled || !s.hasMain && (s.isStarting || hasServed != s.hasServed())
 }
 
 func (s *server) lookAtQueues(own []sockets.Socket) {
@@ -233,13 +225,13 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	suspects := lists.Filter(units, func(unit string) bool {
 		found := w.all[unit]
 
-		return w.known[unit].Port != 0 ||
+		return len(w.known[unit]) > 0 ||
 			found != nil && (found.End(0, 0) != listening.None || found.stalled != 0 || found.HasServed(0) && isScript(unit))
 	})
 	known := w.known
 	w.mu.Unlock()
 	// The states come second, so that they show a start or a stop that has come in between.
-	empty := s.withoutProcesses(ctx, lists.Filter(suspects, func(unit string) bool { return known[unit].Port != 0 }))
+	empty := s.withoutProcesses(ctx, lists.Filter(suspects, func(unit string) bool { return len(known[unit]) > 0 }))
 	states, err := s.readAll(ctx, suspects)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
@@ -260,9 +252,9 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 
 // judge needs the lock. The unit is the member or one of its subunits.
 func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *state, isEmpty bool) []levels.Member {
-	found, port, age := w.server(unit), w.known[unit].Port, monotonicNow().since(st.activeEnter)
-	isKnown := port != 0 && found.startedAt == st.activeEnter && found.commands == w.known[unit].Commands
-	isUnproven := isKnown && !found.HasServed(st.activeEnter.since(0))
+	found, age := w.server(unit), monotonicNow().since(st.activeEnter)
+	port := w.known.Port(unit, found.commands)
+	isUnproven := port != 0 && found.startedAt == st.activeEnter && !found.hasServed()
 	found.isStarting = isUnproven && age < maxScriptTime // later, it has probably been set up to need no port
 	i := slices.IndexFunc(ended, func(m levels.Member) bool { return m.Unit == member })
 	switch end := found.End(st.activeEnter.since(0), st.changedAt.since(0)); {
@@ -311,14 +303,14 @@ func isClosed(port uint16) bool {
 
 // ShareServers takes the services that have been servers on any node, for Ended, and returns those of this node. It covers
 // only services without a main process, because systemd cannot tell their failed start from a script that has done its work.
-func (d *Driver) ShareServers(known serviceunit.Servers) serviceunit.Servers {
+func (d *Driver) ShareServers(known serviceunit.Servers) map[string]serviceunit.Server {
 	d.servers.mu.Lock()
 	defer d.servers.mu.Unlock()
 	d.servers.known = known
-	own := serviceunit.Servers{}
+	own := map[string]serviceunit.Server{}
 	for unit, s := range d.servers.all {
-		mayBeEdited := s.startedAt < d.servers.createdAt && known[unit].Port != 0 // since its start, before this agent could read it
-		if !s.hasMain && !mayBeEdited && len(s.processes.All) > 0 && s.HasServed(s.startedAt.since(0)) {
+		mayBeEdited := s.startedAt < d.servers.createdAt && len(known[unit]) > 0 // since its start, before this agent could read it
+		if !s.hasMain && !mayBeEdited && len(s.processes.All) > 0 && s.hasServed() {
 			own[unit] = serviceunit.Server{Port: slices.Min(lists.Map(s.addresses, netip.AddrPort.Port)), Commands: s.commands}
 		}
 	}

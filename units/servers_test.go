@@ -1,6 +1,7 @@
 package units
 
 import (
+	"fmt"
 	"net/netip"
 	"testing"
 	"time"
@@ -91,9 +92,9 @@ func TestKnownPortHoldsForTheSameCommands(t *testing.T) {
 		writeBelow(t, folder, "start", "#!/bin/sh\n"+script)
 		writeBelow(t, folder, "settings", settings)
 
-		return commandDigest([][]any{{folder + "/start", append([]string{folder + "/start", folder + "/settings"}, more...)}})
+		return commandDigest([][]any{{"/bin/sh", append([]string{"sh", "-c", fmt.Sprintf("%s/start -c %[1]s/settings", folder)}, more...)}})
 	}
-	known := serviceunit.Servers{"a.service": {Port: 1, Commands: start("daemon &", "good")}}
+	known := serviceunit.Servers{"a.service": {{Port: 1, Commands: start("daemon &", "good")}, {Port: 1, Commands: "of another node"}}}
 	for _, c := range []struct {
 		name      string
 		server    server
@@ -117,12 +118,28 @@ func TestServerOfAnEarlierAgentKeepsItsEntry(t *testing.T) {
 	s := &server{startedAt: 5, commands: "edited", processes: listening.Processes{All: []int{2}}, addresses: make([]netip.AddrPort, 1)}
 	s.Listens(time.Second, s.processes)
 	s.Listens(time.Minute, s.processes)
-	d, known := &Driver{servers: serverWatch{all: map[string]*server{"a.service": s}}}, serviceunit.Servers{"a.service": {Port: 1}}
+	d, known := &Driver{servers: serverWatch{all: map[string]*server{"a.service": s}}}, serviceunit.Servers{"a.service": {{Port: 1}}}
 	if own := d.ShareServers(known); len(own) != 1 {
 		t.Errorf("a start that this agent has seen: got %v", own)
 	}
 	d.servers.createdAt = 6
 	if replaced, added := d.ShareServers(known), d.ShareServers(nil); len(replaced) != 0 || len(added) != 1 {
 		t.Errorf("an earlier start: got %v with an entry, and %v without", replaced, added)
+	}
+}
+
+func TestServerIsKnownAgainAfterAQuickRestart(t *testing.T) {
+	t.Parallel()
+	s, changes := &server{group: process.Group{7: t.TempDir()}}, 0
+	for second := 1; second < 120; second++ {
+		if second == 60 {
+			s.startedAt = 60e6
+		}
+		if s.look(time.Duration(second)*time.Second, []sockets.Socket{{Group: 7}}) {
+			changes++
+		}
+	}
+	if changes != 2 {
+		t.Errorf("%d looks have reported a change, want one for each start", changes)
 	}
 }

@@ -240,8 +240,8 @@ _unit-unanswered_.
 
 The cluster remembers a port of each _[[service]]_ that has been a server without a main process. After any later start, on any node, that
 unit has failed if it has no process and nothing listens on the port. While it has processes but no port, the status reports
-_unit-unanswered_, from 3 s to 90 s after the start. That memory holds only for the same *ExecStart=* and the same text of the scripts that
-it names, because a changed unit may need no daemon. Removing the service ends it.
+_unit-unanswered_, from 3 s to 90 s after the start. That memory holds only for an *ExecStart=*, with the scripts that it names, that has
+been a server on some node, because a changed unit may need no daemon. Removing the service ends it.
 
 The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s. It may only be busy, so
 that moves and restarts nothing. It does not apply to a unit with an HTTP or command check.
@@ -376,7 +376,7 @@ WantedBy=cssc-master-1.target
 :  --slice=shop.slice
 
 *cssc verify* reports a service of a role that uses such a command or requires Docker, unless it names such a slice or has its name.
-*After=docker.service* counts with *RemainAfterExit=yes*, or if the unit's own script starts a container. A container
+*After=docker.service* counts if the unit's own script starts a container, or may do so with *RemainAfterExit=yes*. A container
 that the Docker daemon restarts by itself needs the restart policy _no_.
 
 # LOAD BALANCING

@@ -23,7 +23,7 @@ type Units interface {
 	Active(ctx context.Context, units []string) (map[string]bool, error)
 	Ended(ctx context.Context, units []string) ([]levels.Member, error)
 	Unanswered() []serviceunit.Unanswered
-	ShareServers(known serviceunit.Servers) serviceunit.Servers
+	ShareServers(known serviceunit.Servers) map[string]serviceunit.Server
 	StatusTexts(ctx context.Context, services []string) (map[string]string, error)
 	InspectServices(ctx context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error)
 	Reload(ctx context.Context) error

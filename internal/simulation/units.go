@@ -255,7 +255,7 @@ func (f unitsPort) Restart(ctx context.Context, name string) error {
 // Unanswered finds nothing, because the simulated units have no sockets.
 func (unitsPort) Unanswered() []serviceunit.Unanswered { return nil }
 
-func (unitsPort) ShareServers(serviceunit.Servers) serviceunit.Servers { return nil }
+func (unitsPort) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 
 // ReloadUnit gives a shared unit its new list.
 func (f unitsPort) ReloadUnit(ctx context.Context, name string) (string, error) {

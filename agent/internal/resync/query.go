@@ -40,7 +40,8 @@ type Query struct {
 	// Unanswered are those that are active, but leave their clients without an answer.
 	Unanswered []serviceunit.Unanswered
 	// KnownServers is the argument of ShareServers, and OwnServers its result.
-	KnownServers, OwnServers serviceunit.Servers
+	KnownServers serviceunit.Servers
+	OwnServers   map[string]serviceunit.Server
 	// Clients are units with callbacks whose state the levels need, also during a run.
 	Clients levels.ClientUnitsObserved
 	// Suspects are units that should not be active, and Active is the result of agent.Units.Active for them.

@@ -34,12 +34,14 @@ func (s *State) ChangeNewServices(added, removed []string) error {
 }
 
 // ChangeServers adds or replaces entries of Servers, and removes others.
-func (s *State) ChangeServers(added serviceunit.Servers, removed []string) error {
+func (s *State) ChangeServers(added map[string]serviceunit.Server, removed []string) error {
 	next := serviceunit.Servers{}
 	maps.Copy(next, s.Servers)
-	maps.Copy(next, added)
-	maps.DeleteFunc(next, func(unit string, _ serviceunit.Server) bool { return slices.Contains(removed, unit) })
-	if maps.Equal(next, s.Servers) {
+	for unit, server := range added {
+		next[unit] = next.With(unit, server)
+	}
+	maps.DeleteFunc(next, func(unit string, _ []serviceunit.Server) bool { return slices.Contains(removed, unit) })
+	if maps.EqualFunc(next, s.Servers, slices.Equal) {
 		return ErrUnchanged
 	}
 	s.Servers = next

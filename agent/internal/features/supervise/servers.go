@@ -18,8 +18,9 @@ type serverPart struct {
 	*feature
 
 	// known are those of the cluster state after the last batch, and own those of this node.
-	known, own serviceunit.Servers
-	writer     *register.Keeper
+	known  serviceunit.Servers
+	own    map[string]serviceunit.Server
+	writer *register.Keeper
 }
 
 func (p *serverPart) joinResync(query *resync.Query) host.Resync {
@@ -29,14 +30,17 @@ func (p *serverPart) joinResync(query *resync.Query) host.Resync {
 }
 
 // changes replaces and removes only on the master, since a standby may have another port, or an older configuration.
-func (p *serverPart) changes() (added serviceunit.Servers, removed []string) {
+func (p *serverPart) changes() (added map[string]serviceunit.Server, removed []string) {
 	stored := p.Register.Stored().Servers
 	if len(stored)+len(p.own) == 0 { // as after nearly every batch
 		return nil, nil
 	}
 	added = maps.Clone(p.own)
 	maps.DeleteFunc(added, func(unit string, own serviceunit.Server) bool {
-		return stored[unit] == own || stored[unit].Port != 0 && p.View.Role != levels.RoleMaster || !hasService(p.Config(), unit)
+		port := stored.Port(unit, own.Commands)
+		replaces := port != 0 || len(stored[unit]) >= serviceunit.MaxServers
+
+		return port == own.Port || replaces && p.View.Role != levels.RoleMaster || !hasService(p.Config(), unit)
 	})
 
 	return added, lists.Filter(slices.Sorted(maps.Keys(stored)), func(unit string) bool {

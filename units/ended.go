@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -305,6 +306,9 @@ const (
 // classifyEnd returns the outcome of a started unit that is no longer active. It is done after a stop job or an announced exit, and if
 // nothing shows the cause. It is waiting if the unit has finished its task, or will be started when it is needed. Otherwise it is failed.
 func classifyEnd(unit string, s *state, properties map[string]dbus.Variant, cause endCause) (levels.Outcome, string) {
+	if s.activeState == "failed" && addressunit.Is(unit) && value[string](properties, "Type") == "oneshot" {
+		cause = endUnasked // the holder stops the unit of an address that it has lost, and the stop command then fails with the reason
+	}
 	if s.activeState == "failed" {
 		return classifyFailed(s, properties, cause)
 	}

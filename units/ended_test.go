@@ -60,21 +60,25 @@ func TestClassifyEnd(t *testing.T) {
 		{"reset after a failed start", down(11, 13), "forking", "success", 0, stopped, hidden, ""},
 		{"reset after a failed script", down(11, 13), "oneshot remains", "success", 12, stopped, hidden, ""},
 		{"reset after a failed mount", down(11, 13), "mount", "success", 0, stopped, hidden, ""},
+		{"lost address", failed, "oneshot address", "exit-code", 2, "failed one of its commands exited with an error", "", ""},
+		{"stopped address", inactive, "oneshot address", "success", 2, stopped, "", ""},
 		{"finished", inactive, "oneshot", "success", byItself, "waiting", "", ""},
 		{"idle behind a socket", triggered, "simple", "success", byItself, stopped, "waiting", ""},
 		{"unmounted", inactive, "mount", "success", 0, stopped, "", ""},
 	} {
 		kind, more, _ := strings.Cut(c.kind, " ")
+		remains := more == "remains" || more == "address"
 		code, status := map[bool]int32{false: codeKilled}[c.exit == 0], int32(9)
 		if more == "clean" {
 			code, status = codeExited, 0
 		}
 		properties := map[string]dbus.Variant{
-			"Type": dbus.MakeVariant(kind), "Result": dbus.MakeVariant(c.result), "RemainAfterExit": dbus.MakeVariant(more == "remains"),
+			"Type": dbus.MakeVariant(kind), "Result": dbus.MakeVariant(c.result), "RemainAfterExit": dbus.MakeVariant(remains),
 			"RuntimeMaxUSec": dbus.MakeVariant(map[string]uint64{"limited": 8}[more]), "ExecMainExitTimestampMonotonic": dbus.MakeVariant(c.exit),
 			"NotifyAccess": dbus.MakeVariant("main"), "ExecMainCode": dbus.MakeVariant(code), "ExecMainStatus": dbus.MakeVariant(status),
 		}
-		unit := cmp.Or(map[string]string{"mount": "a.mount"}[kind], "a.service")
+		unit := cmp.Or(map[string]string{"mount": "a.mount"}[kind], map[string]string{"address": "cssc-address@192.0.2.9.service"}[more],
+			"a.service")
 		for cause, want := range map[endCause]string{
 			endAsked: c.asked, endUnasked: cmp.Or(c.unasked, c.asked), endUnseen: cmp.Or(c.unseen, c.unasked, c.asked),
 		} {

@@ -268,7 +268,11 @@ func (m *Machine) noteLasted(fault *localFault) {
 		failures += restart.Attempts
 	}
 	failures += lists.Count(m.peers(), func(peer PeerState) bool { return peer.Standing.Failed&fault.bits() == fault.bits() })
-	lasted := fault.since.Sub(max(restart.At, m.state.Recovery.MasterSince))
+	failedAt := fault.since
+	if m.isNew(fault.unit) { // its failure is not remembered as a fault of the node
+		failedAt = m.now
+	}
+	lasted := failedAt.Sub(max(restart.At, m.state.Recovery.MasterSince))
 	hasWorked := lasted > 0 && !restart.HasFailed && !fault.check.SinceStart && fault.Kind != FaultStopped
 	if fault.unit != "" && hasWorked && failures >= vainRestarts && lasted < repairedTime {
 		entry := m.ensureRestart(fault.unit)

@@ -70,12 +70,19 @@ func TestDelaysOfAnEarlierReleaseEnd(t *testing.T) {
 
 func TestUnitKeepsFailingFromItsThirdRestart(t *testing.T) {
 	t.Parallel()
-	const unit, lasts = "a.service", 10 * time.Second
+	requireKeepsFailing(t, nil)
+	requireKeepsFailing(t, []string{"a.service"})
+}
+
+func requireKeepsFailing(t *testing.T, newServices []string) {
+	t.Helper()
+	const unit, lasts = "a.service", 6 * time.Second
 	running := []Member{{Unit: unit, Outcome: OutcomeDone}}
 	config := DefaultConfig("n1")
 	config.OnMemberFailure = map[Role]FailureAction{RoleMaster: FailureRestart}
 	machine := machineAfter(t, Configured{Config: config}, MembersObserved{Members: map[Target][]string{ReadyTarget(): {unit}}},
-		RoleChanged{Role: RoleMaster, Term: 1, Master: "n1"}, TaskFinished{Task: 1, Members: running}, PeersObserved{})
+		RoleChanged{Role: RoleMaster, Term: 1, Master: "n1"}, TaskFinished{Task: 1, Members: running}, PeersObserved{},
+		NewServicesObserved{Units: newServices})
 	now := Instant(time.Second)
 	for restarts := 1; restarts <= vainRestarts; restarts++ {
 		now = now.Add(lasts)

@@ -37,7 +37,7 @@ func TestTrialLargeApply(t *testing.T) {
 	run := func(command string, running *lab.Node, parts ...string) {
 		t.Helper()
 		begin := time.Now()
-		const briefly = " >/srv/out 2>&1; status=$?; grep -v '^ *job@' /srv/out | tail -n 12 | cut -c -300; exit $status"
+		const briefly = " >/srv/out 2>&1; status=$?; grep -Ev '^ *(warning: )?job@' /srv/out | tail -n 12 | cut -c -300; exit $status"
 		s.Require(roles.Vice, command+briefly, 0, parts...)
 		t.Logf("%s took %s", command, time.Since(begin).Round(time.Second))
 		for _, node := range s.Members() {

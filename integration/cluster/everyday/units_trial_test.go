@@ -102,6 +102,7 @@ func TestTrialDaemonInASubunit(t *testing.T) {
 	c.Require(c.vice, "cssc service start postfix", 0)
 	c.awaitMail(c.master)
 	c.awaitHealthy()
+	harness.AwaitSuccess(t, c.master, "test $(ps -o etimes= -C master) -gt 15") // a service that has never lasted for 10 s moves no role
 
 	t.Log("without a standby, a killed daemon is restarted in place")
 	c.Require(c.vice, "cssc lock --yes", 0)

@@ -41,6 +41,7 @@ func TestTrialBusyResource(t *testing.T) {
 	f.SleepLeases(15) // the time limit of a release
 	requireSoleMount(f, master)
 	leave()
+	harness.AwaitSuccess(t, master, "cssc status --check") // until then, the role may be about to move
 	f.WaitRoles().Master.Run(t, "findmnt", "/srv/data")
 }
 

@@ -200,6 +200,8 @@ type PeerState struct {
 type UnitRestart struct {
 	Unit     string `json:"unit"`
 	Attempts int    `json:"attempts"`
+	// Untried counts those that a stopped dependency has prevented. They delay the next one, but are no failures once the unit runs.
+	Untried int `json:"untried,omitempty"`
 	// WarmUps counts the attempts for a failing check since it last passed. Other attempts do not show that the unit is slow.
 	WarmUps int `json:"warm_ups,omitempty"`
 	// At is when the last attempt ended, or when the one in progress began.

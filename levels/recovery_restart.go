@@ -230,7 +230,10 @@ func (m *Machine) noteStart(target Target, member Member) {
 	restart.IsInterrupted = false
 	if restart.At, restart.HasFailed = m.now, !succeeded(member.Outcome); !restart.HasFailed {
 		restart.StopReason, restart.IsUnstarted = "", false
+		restart.Attempts, restart.Untried = max(restart.Attempts-restart.Untried, min(restart.Attempts, 1)), 0
 		m.forgetEnded(func(ended MemberView) bool { return ended.Unit == member.Unit })
+	} else if member.StoppedNeed != "" {
+		restart.Untried++
 	}
 }
 

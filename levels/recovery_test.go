@@ -100,6 +100,30 @@ func requireKeepsFailing(t *testing.T, newServices []string) {
 	}
 }
 
+func TestStartsThatAStopHasPreventedAreNoFailures(t *testing.T) {
+	t.Parallel()
+	const unit = "a.service"
+	for need, want := range map[string]string{"db.service": "", "": unit} {
+		running := []Member{{Unit: unit, Outcome: OutcomeDone}}
+		config := DefaultConfig("n1")
+		config.OnMemberFailure = map[Role]FailureAction{RoleMaster: FailureRestart}
+		machine := machineAfter(t, Configured{Config: config}, MembersObserved{Members: map[Target][]string{ReadyTarget(): {unit}}},
+			RoleChanged{Role: RoleMaster, Term: 1, Master: "n1"}, TaskFinished{Task: 1, Members: running}, PeersObserved{})
+		now, failed := Instant(time.Second), []Member{{Unit: unit, Outcome: OutcomeFailed, StoppedNeed: need}}
+		for _, result := range [][]Member{failed, failed, failed, running, running} {
+			now = now.Add(20 * time.Second)
+			for _, action := range machine.Step(now, MembersEnded{Members: []Member{{Unit: unit, Outcome: OutcomeFailed}}}).Actions {
+				if start, isStart := action.(StartUnits); isStart {
+					machine.Step(now, TaskFinished{Task: start.Task, Members: result})
+				}
+			}
+		}
+		if got, _ := machine.KeepsFailing(now); got != want {
+			t.Errorf("with the stopped need %q: got %q\n%s", need, got, machine.Describe())
+		}
+	}
+}
+
 func TestManualHasTheTableOfTheRecovery(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../contrib/man/cssc-recovery.7.scd")

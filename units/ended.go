@@ -250,6 +250,9 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 // endedMember describes a unit that has ended, with the outcome of classifyEnd.
 func (s *session) endedMember(ctx context.Context, unit string, st *state) levels.Member {
 	properties, cause := s.endProperties(ctx, unit, st), s.ends.causeOf(st)
+	if cause == endAsked && st.hasExitedWhileActive(properties) && s.isBoundBy(ctx, unit) {
+		cause = endUnasked // its exit stops a bound unit, and systemd passes that job back if it requires that one
+	}
 	outcome, reason := classifyEnd(unit, st, properties, cause)
 	ifSeen, _ := classifyEnd(unit, st, properties, endUnasked)
 	member := levels.Member{
@@ -268,6 +271,14 @@ func (s *session) endedMember(ctx context.Context, unit string, st *state) level
 	}
 
 	return member
+}
+
+// isBoundBy reports whether a unit that it needs has BindsTo= on it.
+func (s *session) isBoundBy(ctx context.Context, unit string) bool {
+	found, _ := s.unitProperties(ctx, unit, "Unit.BoundBy", "Unit.Requires", "Unit.BindsTo") // without them, the job counts
+	needs := slices.Concat(value[[]string](found, "Requires"), value[[]string](found, "BindsTo"))
+
+	return slices.ContainsFunc(value[[]string](found, "BoundBy"), func(bound string) bool { return slices.Contains(needs, bound) })
 }
 
 func hasExitedAtOnce(st *state, properties map[string]dbus.Variant) bool {

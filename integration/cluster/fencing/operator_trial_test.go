@@ -44,7 +44,7 @@ func (s *site) awaitWithOperator(what string, check func() error) {
 func (s *site) operate() {
 	for _, i := range s.Random.Perm(s.size) {
 		if m := s.machines[i]; !m.isRemoved {
-			if text, _ := m.run("cssc status; cssc explain"); s.giveUp(m, text) || s.follow(m, text, map[string]bool{}) {
+			if text, _ := m.run("cssc status; cssc explain"); s.giveUp(m, text) || s.follow(m, text, map[string]bool{}) || s.startMissing(m, text) {
 				return
 			}
 		}
@@ -58,6 +58,19 @@ func (s *site) giveUp(m *machine, text string) bool {
 	}
 	s.silence("the operator cuts the power of %s", m.Name)
 	m.cutPower()
+	s.commands++
+
+	return true
+}
+
+// startMissing switches the other node of a pair on for one that has lost its vote. A voter reset would be true only if it stayed off.
+func (s *site) startMissing(reader *machine, text string) bool {
+	off := s.where(func(m *machine) bool { return !m.Running() && m.declaredBy == nil && !m.isRemoved })
+	if s.size != 2 || !reader.isWiped || len(off) == 0 || !strings.Contains(text, "start the missing nodes") {
+		return false
+	}
+	s.fault("the operator switches %s on", off[0].Name)
+	off[0].switchOn()
 	s.commands++
 
 	return true

@@ -38,11 +38,14 @@ func TestFailedMemberMovesTheRole(t *testing.T) {
 
 		time.Sleep(time.Minute)
 		c.failMember("n2")
-		next := c.nodes[before.Vice]
-		c.waitRole(before.Vice, levels.RoleMaster)
+		c.waitRole("n3", levels.RoleMaster) // n1 is the vice, but the unit has failed there
+		time.Sleep(time.Minute)
+		c.failMember("n3")
+		next := c.nodes["n1"]
+		c.waitRole("n1", levels.RoleMaster)
 		time.Sleep(time.Minute)
 		next.set(func() { next.failing["lead.service"] = 1000 })
-		c.failMember(before.Vice)
+		c.failMember("n1")
 		next.waitStatus("the damping", func(s *levels.Status) bool {
 			return slices.ContainsFunc(s.Problems, func(text string) bool { return strings.Contains(text, "keeps the master role until ") })
 		})
@@ -50,7 +53,7 @@ func TestFailedMemberMovesTheRole(t *testing.T) {
 		c.requireSingleMaster(time.Minute)
 	}, func(c *cluster) {
 		for _, w := range c.nodes {
-			w.config.Levels.Recovery = levels.RecoveryConfig{MoveLimit: 1, MoveWindow: 3 * time.Minute}
+			w.config.Levels.Recovery = levels.RecoveryConfig{MoveLimit: 1, MoveWindow: 4 * time.Minute}
 		}
 	})
 }

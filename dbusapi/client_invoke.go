@@ -158,7 +158,7 @@ func newInvocation(row invocationRow, entry func(key string) (text string, numbe
 // queueInvocation queues an invocation for its handler, once for each tag. The caller must hold the
 // lock.
 func (c *Client) queueInvocation(link *clientLink, call Invocation) {
-	key := registrationKey{call.Component, levels.Position{Sequence: call.Sequence, Level: call.Level}}
+	key := call.key()
 	r := c.registrations[key]
 	if r == nil || c.closedTags.tags[call.Tag] {
 		return

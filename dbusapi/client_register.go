@@ -60,6 +60,10 @@ type Invocation struct {
 	Info levels.Info
 }
 
+func (i *Invocation) key() registrationKey {
+	return registrationKey{i.Component, levels.Position{Sequence: i.Sequence, Level: i.Level}}
+}
+
 // Handler receives the invocations one after another. It should start the work and return; the work
 // may call Done from any goroutine. ctx ends when the invocation is canceled or replaced, or the
 // client is closed. Work in another goroutine must have ended before the component answers its next
@@ -74,14 +78,16 @@ type registrationKey struct {
 	position  levels.Position
 }
 
-// desiredRegistration is a registration that the client keeps. registrationLock guards link and
-// path.
+// desiredRegistration is a registration that the client keeps. registrationLock guards link,
+// owner and path.
 type desiredRegistration struct {
 	registration Registration
 	handler      Handler
 	// link is the connection on which the agent has confirmed the registration, or nil.
 	link *clientLink
-	path dbus.ObjectPath
+	// owner is the unique name of that agent.
+	owner string
+	path  dbus.ObjectPath
 }
 
 func (d *desiredRegistration) key() registrationKey {
@@ -282,7 +288,9 @@ func (c *Client) ensureRegistered(ctx context.Context, link *clientLink, r *desi
 		err = nil
 	}
 	if err == nil {
-		r.link, r.path = link, path
+		c.mu.Lock()
+		r.link, r.owner, r.path = link, link.owner, path
+		c.mu.Unlock()
 	}
 
 	return err
@@ -394,6 +402,10 @@ func (c *Client) resyncPending(ctx context.Context, link *clientLink, owner stri
 	for _, row := range rows {
 		if call, valid := newInvocation(row, row.entry); valid {
 			listed[call.Tag] = true
+			// The list marks each call as repeated, also a first one whose signal is still on its way.
+			if r := c.registrations[call.key()]; r != nil && r.owner == owner {
+				call.Resume = false
+			}
 			c.queueInvocation(link, call)
 		}
 	}

@@ -74,6 +74,29 @@ func TestLostReplyToDoneIsSuccess(t *testing.T) {
 	}
 }
 
+// TestFirstInvocationIsNoRepetition lets the list of open invocations overtake the signal, as it can right after Connect.
+func TestFirstInvocationIsNoRepetition(t *testing.T) {
+	bus, server := start(t)
+	client := bus.client(t)
+	calls := make(chan receivedCall, 4)
+	register(t, client, calls)
+	r := server.agent.now().Registrations[0]
+	server.agent.update(func(s *Status) { s.Pending = []levels.InvocationView{{Tag: 77, Registration: r, Position: r.Position}} })
+	link, err := client.current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	client.mu.Lock()
+	owner := link.owner
+	client.mu.Unlock()
+	if err := client.resync(testContext(t), link, owner); err != nil {
+		t.Fatal(err)
+	}
+	if got := receive(t, "the invocation", calls).call; got.Tag != 77 || got.Resume {
+		t.Fatalf("invocation is %+v", got)
+	}
+}
+
 // TestMissedInvocationIsFound checks that a missed Callback signal is found in the list of open
 // invocations, once.
 func TestMissedInvocationIsFound(t *testing.T) {

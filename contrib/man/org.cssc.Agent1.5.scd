@@ -119,7 +119,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Replaces the checkpoint of a component by up to 8 KiB; empty data delete it. Returns when a quorum has saved it. Refused unless this node is the master of the term, and with two\_node = "available". After TryAgain or Timeout it may have been saved, and the call may be repeated.
 
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
-	Lists the open invocations of the calling connection, with the arguments of the Callback signal. After a restart of the agent, invocations that are not listed were canceled, and unknown ones were missed.
+	Lists the open invocations of the calling connection, with the arguments of the Callback signal, and always with resume. After a restart of the agent, invocations that are not listed were canceled, and unknown ones were missed.
 
 *SubscribeCancellation(t flags)*
 	Subscribes to the SequenceCanceled signal. If polkit denies it, the call succeeds and takes effect with the first registration of the connection.

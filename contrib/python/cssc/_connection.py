@@ -294,7 +294,10 @@ class ConnectionManager(Dispatcher):
             listed = set()
             for tag, component, _, sequence, level, flags, info in rows:
                 listed.add(tag)
-                self._take(link, (tag, component, sequence, level, flags, info))
+                # The list marks each call as repeated, also a first one whose signal is still on its way.
+                called = self._registrations.get((component, sequence, level))
+                resume = called is not None and called.owner != owner
+                self._take(link, (tag, component, sequence, level, flags, {**info, "resume": resume}))
             for tag, opened in list(self._open.items()):
                 if tag not in listed and not opened.answering and opened.link is link and opened.owner != owner:
                     self._discard(tag)
@@ -333,7 +336,7 @@ class ConnectionManager(Dispatcher):
             _end(registered.acknowledged, error)
             return
         with self._changed:
-            registered.link, registered.path = link, path
+            registered.link, registered.owner, registered.path = link, link.owner, path
         _end(registered.acknowledged, None)
 
     def _register_now(self, link: Link, registered: DesiredRegistration) -> str:

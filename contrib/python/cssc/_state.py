@@ -49,6 +49,8 @@ class DesiredRegistration:
     options: dict[str, Any]
     # The connection on which the agent has acknowledged it, or None.
     link: Link | None = None
+    # The owner that has acknowledged it.
+    owner: str = ""
     path: str = ""
     leaving: bool = False
     # The owner that rejects this registration, which an earlier one had accepted.

@@ -232,13 +232,21 @@ class Restarts(ClientCase):
         self.assertEqual(agent("answer"), f"{call.tag} true ")
         self.until_registered()
 
+    def test_a_first_invocation_in_the_list_is_no_repetition(self) -> None:
+        self.register()
+        agent("miss", 77)  # the list overtakes the signal, as it can right after connecting
+        connection = self.client._connection
+        connection._resync(connection._link, connection._link.owner)
+        call = self.call()
+        self.assertEqual((call.tag, call.resume), (77, False))
+
     def test_a_missed_invocation_is_found_once(self) -> None:
         self.register()
         agent("stop")
         agent("miss", 77)
         agent("serve")
         call = self.call()
-        self.assertEqual((call.tag, call.noboot, call.failover), (77, True, True))
+        self.assertEqual((call.tag, call.noboot, call.failover, call.resume), (77, True, True, True))
         call.done().result(SECONDS)
         agent("answer")
         agent("stop")

@@ -55,9 +55,10 @@ func (s *server) isShortOfSpace(ctx context.Context) (bool, error) {
 	return len(rows) > 0, err
 }
 
-// freeLog ends with a checkpoint, because only that removes log files.
+// freeLog ends with a checkpoint, because only that removes log files. The sender of a lost standby has a full socket, and so needs a
+// second signal, as in terminate.
 func (s *server) freeLog(ctx context.Context) error {
-	_, err := s.execute(ctx, "select pg_terminate_backend(active_pid, 1000)"+costlySlots+
+	_, err := s.execute(ctx, "select pg_terminate_backend(active_pid, 20) or pg_terminate_backend(active_pid, 1000)"+costlySlots+
 		"; select pg_drop_replication_slot(slot_name)"+costlySlots)
 	if err == nil {
 		_, err = s.execute(ctx, "checkpoint")

@@ -128,6 +128,9 @@ func loseStandbyOnSmallDisk(t *testing.T, d *database.Database, master, _ *lab.N
 	if now := d.Query(master, startTime); now != started {
 		t.Errorf("the primary has restarted at %s", now)
 	}
+	if strings.Contains(master.Journal(t, "-u", database.Unit), "is active for PID") {
+		t.Error("the sender of the lost standby has kept its slot from being dropped")
+	}
 	vice.Boot(t)
 }
 

@@ -231,10 +231,10 @@ func TestTrialClonesComeFromPacemaker(t *testing.T) {
 			harness.AwaitSuccess(t, asked, "cssc status | tee /run/status; grep -q '"+other+" is unhealthy' /run/status && ! grep 'not survive' /run/status")
 		}
 	}
-	for _, node := range []*lab.Node{n1, n2} {
+	for _, node := range []*lab.Node{n2, n1} { // the master first, or the role would move if the standby's restart came earlier
 		harness.Shell(t, node, "rm /etc/broken")
+		requireClones(t, true, node)
 	}
-	requireClones(t, true, n1, n2)
 	requireServer(t, l, n2, n1)
 
 	reader.TypeRest()

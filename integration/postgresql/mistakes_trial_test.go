@@ -137,15 +137,15 @@ func leaveRecoveryTarget(t *testing.T, d *database.Database, master, vice *lab.N
 	remove()
 }
 
-// failFirstStart makes the unit fail once during init, which then holds.
+// failFirstStart makes the unit fail once during init, which must go on without an operator.
 func failFirstStart(t *testing.T, d *database.Database, _, vice *lab.Node) {
 	const dropIn = "/etc/systemd/system/" + database.Unit + ".d/fail.conf"
 	vice.WriteFile(t, dropIn, "[Service]\nExecStartPre=/bin/sh -c '! mkdir /run/has-failed'\n")
 	vice.PowerCut(t)
 	vice.Boot(t)
 	d.Settle("after the boot")
-	if !strings.Contains(vice.Journal(t, "-u", "cssc-agent.service"), "sequence is held") {
-		t.Error("the failure has not held the init")
+	if !strings.Contains(vice.Journal(t, "-b", "-u", database.Unit), "Failed with result 'exit-code'") {
+		t.Error("the first start has not failed")
 	}
 	vice.Run(t, "sh", "-ec", "rm "+dropIn+"; systemctl daemon-reload")
 }

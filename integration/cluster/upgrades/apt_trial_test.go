@@ -22,7 +22,7 @@ func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
 }
 
 func TestTrialUpgradeFromFifthReleaseByApt(t *testing.T) {
-	upgradeAndReturnByApt(t, lab.FifthRelease, "hold_shutdowns, separate_groups, spare_callback_services")
+	upgradeAndReturnByApt(t, lab.FifthRelease, "hold_shutdowns, ignore_listeners, separate_groups, spare_callback_services")
 }
 
 func TestTrialUpgradeFromFourthReleaseByApt(t *testing.T) {

@@ -27,12 +27,21 @@ func MasterVerdict(status *levels.Status) Verdict {
 	case verdict.Failure != "":
 	case status.Role != levels.RoleMaster:
 		return Verdict{Failure: strings.TrimSuffix(fmt.Sprintf("%s has given up the master role again: %s", status.Node,
-			cmp.Or(levels.DescribeFaults(status.Faults), status.Outage)), ": ")}
+			cmp.Or(levels.DescribeFaults(status.Faults), status.Outage, lastHandover(status))), ": ")}
 	case !status.MasterReady:
 		verdict.Pending = cmp.Or(verdict.Pending, "the services on "+string(status.Node))
 	}
 
 	return verdict
+}
+
+// lastHandover names the cause of the node's last operation, if that was a fault. The faults of a master vanish with its role.
+func lastHandover(status *levels.Status) string {
+	if all := status.Operations; len(all) > 0 && all[len(all)-1].By == levels.ByFailedMember {
+		return "it last handed over because " + all[len(all)-1].Reason
+	}
+
+	return ""
 }
 
 // isOnlyReported reports whether recover_roles_only excuses a failed service, because it is none of the master role.

@@ -57,3 +57,15 @@ func TestVerdictWaitsForAComponentThatCatchesUp(t *testing.T) {
 		t.Errorf("got %+v, want a wait", got)
 	}
 }
+
+func TestFormerMasterNamesTheFaultThatVanishedWithItsRole(t *testing.T) {
+	t.Parallel()
+	const failure = "n2 has given up the master role again"
+	for by, want := range map[string]string{levels.ByFailedMember: failure + ": it last handed over because check web fails", "uid 0": failure} {
+		status := &levels.Status{View: levels.View{Node: "n2", Role: levels.RoleVice}}
+		status.Operations = []levels.OperationView{{Kind: levels.OperationSwitchover, By: by, Reason: "check web fails"}}
+		if got := MasterVerdict(status).Failure; got != want {
+			t.Errorf("after a switchover by %s: got %q, want %q", by, got, want)
+		}
+	}
+}

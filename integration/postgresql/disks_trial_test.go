@@ -5,6 +5,7 @@ package postgresql_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -42,11 +43,12 @@ func TestTrialPostgreSQLOnBadDisks(t *testing.T) {
 }
 
 // awaitBadStatus waits until the check fails, and the status has the text.
-func awaitBadStatus(t *testing.T, node *lab.Node, text string) {
+func awaitBadStatus(t *testing.T, node *lab.Node, texts ...string) {
 	t.Helper()
-	lab.Eventually(t, harness.SettleLimit, fmt.Sprintf("%q in the status of %s", text, node.Name), func() error {
+	lab.Eventually(t, harness.SettleLimit, fmt.Sprintf("one of %q in the status of %s", texts, node.Name), func() error {
 		status, _, _ := node.Exec("cssc", "status")
-		if _, code, err := node.Exec("cssc", "status", "--check"); code == 0 || !strings.Contains(strings.Join(strings.Fields(status), " "), text) {
+		isShown := func(text string) bool { return strings.Contains(strings.Join(strings.Fields(status), " "), text) }
+		if _, code, err := node.Exec("cssc", "status", "--check"); code == 0 || !slices.ContainsFunc(texts, isShown) {
 			return errors.Join(fmt.Errorf("exit status %d:\n%s", code, status), err)
 		}
 		t.Log(status)
@@ -76,7 +78,8 @@ func stallPrimary(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	since := time.Now()
 	master.StallVolume()
 	requireTakeover(t, d, vice, since)
-	awaitBadStatus(t, master, "still wait for the disk")
+	// On its way to vice the node is a spare. If that unit has the time to touch the disk, it cannot stop.
+	awaitBadStatus(t, master, "still wait for the disk", "waits for cssc-postgresql-spare.service to stop")
 }
 
 // recoverSlowly kills a backend, as the kernel does when memory is short. The recovery then syncs more than a thousand files.

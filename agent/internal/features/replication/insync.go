@@ -291,13 +291,21 @@ func (p *inSyncPart) hold() (hold mastership.Hold) {
 
 // describeStall reports a master that has a lease, and cannot change the sets. Its services then acknowledge nothing.
 func (p *inSyncPart) describeStall(report *host.Report) {
-	isStalled := p.isWaiting() && errors.Is(p.delay, election.ErrPending) && p.Clock().Sub(p.pendingSince) >= register.Timeout
-	report.Found.PutIf(isStalled && p.pendingSince != 0, "in-sync sets", problems.Of(advice.SetStalled))
-	if _, awaitsSuccessor := errors.AsType[*election.SuccessorError](p.delay); awaitsSuccessor && p.isWaiting() && p.pendingSince != 0 {
-		text := string(report.Node) + ": writes may wait for up to a minute, because the other node is unreachable and may still take over"
-		report.Wait = levels.Outage{Kind: levels.OutageFailure, Node: report.Node, Text: text, IsWait: true}
-		report.WaitElsewhere = report.Wait
+	if !p.isWaiting() || p.pendingSince == 0 {
+		return
 	}
+	text := string(report.Node) + ": writes may wait"
+	switch _, awaitsSuccessor := errors.AsType[*election.SuccessorError](p.delay); {
+	case errors.Is(p.delay, election.ErrPending) && p.Clock().Sub(p.pendingSince) >= register.Timeout:
+		report.Found.Put("in-sync sets", problems.Of(advice.SetStalled))
+		text += ", because no majority saves the in-sync sets"
+	case awaitsSuccessor:
+		text += " for up to a minute, because the other node is unreachable and may still take over"
+	default:
+		return
+	}
+	report.Wait = levels.Outage{Kind: levels.OutageFailure, Node: report.Node, Text: text, IsWait: true}
+	report.WaitElsewhere = report.Wait
 }
 
 // markNodes sets NodeView.OutOfSync. The master shows an addition only when it is committed, because its loss could undo it.

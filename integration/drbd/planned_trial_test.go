@@ -187,10 +187,13 @@ func (s *story) awaitIdle() {
 }
 
 // rebootWithoutLogind leaves the stop of the services to systemd.
+// rebootWithoutLogind accepts either server. With a mount the takeover waits for restart_grace, and a fast machine is back before that.
 func (s *story) rebootWithoutLogind() {
 	sum := s.dirty(2, hindrances()...)
+	boot := strings.TrimSpace(s.master.Run(s.t, "cat /proc/sys/kernel/random/boot_id"))
 	s.master.Run(s.t, "systemctl --no-block --job-mode=replace-irreversibly start reboot.target")
-	s.requireKept(sum, "after the reboot", s.standby)
+	s.master.Await(s.t, "! grep "+boot+" /proc/sys/kernel/random/boot_id")
+	s.requireKept(sum, "after the reboot", nil)
 }
 
 // upgrade does what the scripts of the packages do, with the given adapter.

@@ -190,7 +190,7 @@ func (s *story) awaitIdle() {
 // rebootWithoutLogind accepts either server. With a mount the takeover waits for restart_grace, and a fast machine is back before that.
 func (s *story) rebootWithoutLogind() {
 	sum := s.dirty(2, hindrances()...)
-	boot := strings.TrimSpace(s.master.Run(s.t, "cat /proc/sys/kernel/random/boot_id"))
+	boot := strings.TrimSpace(s.master.BootID(s.t))
 	s.master.Run(s.t, "systemctl --no-block --job-mode=replace-irreversibly start reboot.target")
 	s.master.Await(s.t, "! grep "+boot+" /proc/sys/kernel/random/boot_id")
 	s.requireKept(sum, "after the reboot", nil)

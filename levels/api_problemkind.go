@@ -21,6 +21,7 @@ const (
 	ProblemUnlistedVoter  ProblemKind = "unlisted-voter"  // the node has a vote but is not in the configuration
 	ProblemOtherCluster   ProblemKind = "other-cluster"   // the node belongs to another cluster
 	ProblemOldRelease     ProblemKind = "old-release"     // a node runs a release without the record of voters
+	ProblemNodeTooOld     ProblemKind = "node-too-old"    // the node runs a release before 0.7, and must be upgraded to 0.7 first
 	ProblemConfigDiffers  ProblemKind = "config-differs"  // the configurations of two nodes differ
 	ProblemServiceDown    ProblemKind = "service-down"    // a service of the master does not run, or a check of the master fails
 	ProblemNoFailover     ProblemKind = "no-failover"     // the cluster would not survive the loss of its master, although it should
@@ -139,7 +140,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
-		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed, ProblemPortRefused,
+		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed, ProblemPortRefused, ProblemNodeTooOld,
 	}, k) {
 		return SeverityError
 	}

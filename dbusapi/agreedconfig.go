@@ -65,7 +65,7 @@ func (s *Server) prepareRollout(c *call) (preparedCall, error) {
 
 // ApplyConfiguration replaces the configuration of the cluster, or with DryRun only returns the plan. It returns when a
 // quorum has saved the text; Rollout tells when the nodes have loaded it. After ErrTimeout or ErrNoBus the outcome is
-// unknown. An agent of version 0.2 returns ErrUnknownCall and has only Apply. The field By of the request is not sent.
+// unknown. The field By of the request is not sent.
 func (c *Client) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
 	var applied levels.ApplyResult
 	arguments, err := applyArguments(request)

@@ -51,6 +51,45 @@ type Backend interface {
 	NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error)
 	// ConfigValue returns a configuration value, or levels.ErrInvalid for an unknown key.
 	ConfigValue(key string) (any, error)
+	// ApplyConfiguration is Apply with the generations. It returns when a quorum has saved the text.
+	ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error)
+	// ConfigHistory returns the agreed text and the earlier ones.
+	ConfigHistory(ctx context.Context) (levels.ConfigHistory, error)
+	// Rollout returns how far each node is with a generation.
+	Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error)
+	// PlanConfiguration is a dry run of ApplyConfiguration.
+	PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error)
+	// Checkpoint returns the checkpoint of a component as the master confirms it.
+	Checkpoint(ctx context.Context, component string) (levels.Checkpoint, error)
+	// SetCheckpoint replaces or deletes it as the master of the term, and returns its version.
+	SetCheckpoint(ctx context.Context, component string, term levels.Term, data []byte) (uint64, error)
+	// Fence begins the request. It returns the ID of its attempt in FenceHistory, or 0 for a check or a dry run.
+	Fence(ctx context.Context, request levels.FenceRequest) (uint64, error)
+	// FenceHistory returns the newest attempts that a node has made first, as JSON documents of levels.FenceAttempt. An empty
+	// name means this node, and a limit of 0 all that fit into one response.
+	FenceHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error)
+	// InSync returns the members of a set as the master confirms them, or none if there is no set.
+	InSync(ctx context.Context, component string) ([]levels.NodeID, error)
+	// ChangeInSync returns the members after the change, when no node outside them can be promoted any more.
+	ChangeInSync(ctx context.Context, change levels.InSyncChange) ([]levels.NodeID, error)
+	// ReportReplicas replaces what the service on this node has reported about a component.
+	ReportReplicas(ctx context.Context, component string, reports []levels.ReplicaReport) error
+	// NodeLog is [Client.NodeLog].
+	NodeLog(ctx context.Context, node levels.NodeID, limit int) ([]string, error)
+	// MergeNode makes a node of another cluster join that of this node. It returns when the node has begun to stop its services.
+	MergeNode(ctx context.Context, request levels.MergeRequest) error
+	// Migrate performs a step on a node, and returns the state of that node. Both are JSON documents. by names the caller.
+	Migrate(ctx context.Context, node levels.NodeID, request, by string) (string, error)
+	// Pause returns when a quorum has stored the pause.
+	Pause(ctx context.Context, request levels.PauseRequest) (levels.PauseResult, error)
+	// Resume ends the pause, and reports whether there was one. by names the caller.
+	Resume(ctx context.Context, by string) (bool, error)
+	// StartService returns when the status of the node shows the result.
+	StartService(ctx context.Context, request levels.ServiceRequest) error
+	// ReportStandby replaces a service's verdict on the copy of this node.
+	ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error
+	// ReportSetAside replaces what the service on this node has reported about data that it has set aside.
+	ReportSetAside(ctx context.Context, component string, list []levels.SetAside) error
 }
 
 // Status is the content of all properties and lists.

@@ -17,7 +17,6 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 )
 
 // testTimeout bounds every wait in a test.
@@ -119,7 +118,7 @@ func (b *testBus) serve(tb testing.TB, agent *fakeAgent) *runningServer {
 
 func (b *testBus) serveGroup(tb testing.TB, agent *fakeAgent, group string) *runningServer {
 	tb.Helper()
-	server := New(Options{Backend: busport.Backend(agent), Logger: testLogger(tb), Address: b.address, Group: group})
+	server := New(Options{Backend: agent, Logger: testLogger(tb), Address: b.address, Group: group})
 	agent.mu.Lock()
 	agent.server = server
 	agent.publish(nil)

@@ -159,7 +159,7 @@ func (m *method) definedFlags() uint64 {
 // methodTimeout returns the time that the agent has for a call.
 func methodTimeout(name string) time.Duration {
 	switch name {
-	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService", "Migrate", "EndCompat", "Failover":
+	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService", "Migrate", "Failover":
 		return applyTimeout
 	case "Reload":
 		return levels.ReloadTimeout

@@ -10,8 +10,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// TestUnidentifiedCallerOfRelease decodes the reply of version 0.1, so that the marker cannot be reworded.
-func TestUnidentifiedCallerOfRelease(t *testing.T) {
+// TestUnidentifiedCaller decodes a literal reply, so that the marker cannot be reworded.
+func TestUnidentifiedCaller(t *testing.T) {
 	err := decodeError(dbus.Error{Name: "org.freedesktop.DBus.Error.AccessDenied", Body: []any{"identify the caller: access denied: EOF"}})
 	if !errors.Is(err, errUnidentified) || !errors.Is(err, ErrAccessDenied) {
 		t.Errorf("got %#v, want errUnidentified, which is an ErrAccessDenied", err)

@@ -36,17 +36,11 @@ func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) e
 	options := givenOptions(map[string]any{
 		"reason": request.Reason, optionAcceptLoss: request.AcceptsDataLoss, optionForce: request.Force, optionLastResort: request.IsLastResort,
 	})
-	err := c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
-	if request.Force && isUnknownOption(err, optionForce) {
-		request.Force = false // an agent of version 0.3 asks no fence device
 
-		return c.Failover(ctx, request)
-	}
-
-	return err
+	return c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
 }
 
-// givenOptions returns the a{sv} of a request. It omits zero values, because an earlier agent refuses the keys that it does not know.
+// givenOptions returns the a{sv} of a request. It omits zero values, because an agent refuses the keys that it does not know.
 func givenOptions(values map[string]any) map[string]dbus.Variant {
 	options := map[string]dbus.Variant{}
 	for key, value := range values {

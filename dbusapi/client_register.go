@@ -268,7 +268,7 @@ func (c *Client) ensureRegistered(ctx context.Context, link *clientLink, r *desi
 	if r.registration.OnFailure != levels.PolicyInherit {
 		options["on-failure"] = dbus.MakeVariant(r.registration.OnFailure.String())
 	}
-	if r.registration.CatchUp { // an agent before 0.7 refuses the option
+	if r.registration.CatchUp {
 		options["catch-up"] = dbus.MakeVariant(true)
 	}
 	var path dbus.ObjectPath

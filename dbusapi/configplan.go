@@ -27,8 +27,8 @@ func (s *Server) preparePlanConfiguration(c *call) (preparedCall, error) {
 	})
 }
 
-// PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line. An agent before version 0.4 returns
-// ErrUnknownCall. The fields By and DryRun of the request are not sent.
+// PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line.
+// The fields By and DryRun of the request are not sent.
 func (c *Client) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
 	var (
 		rows []configStepRow

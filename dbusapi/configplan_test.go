@@ -33,15 +33,11 @@ func TestPlanConfigurationIsAlwaysADryRun(t *testing.T) {
 	}
 }
 
-func (a *fakeAgent) EndCompat(_ context.Context, _ string, isDryRun bool) ([]string, error) {
-	return []string{fmt.Sprint(isDryRun)}, a.recordCall("EndCompat", nil)
-}
-
-func TestEndCompatCrossesTheBus(t *testing.T) {
+func TestEndCompatHasAnEmptyPlan(t *testing.T) {
 	bus, _ := start(t)
 	client, ctx := bus.client(t), testContext(t)
 	for _, isDry := range []bool{false, true} {
-		if got, err := client.EndCompat(ctx, isDry); err != nil || len(got) != 1 || got[0] != fmt.Sprint(isDry) {
+		if got, err := client.EndCompat(ctx, isDry); err != nil || len(got) != 0 {
 			t.Errorf("EndCompat(%t) = %q, %v", isDry, got, err)
 		}
 	}

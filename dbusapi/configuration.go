@@ -17,7 +17,7 @@ import (
 const (
 	// MaxFile bounds the decompressed file of Apply, in bytes.
 	MaxFile = 400 << 10
-	// FlagDryRun makes Apply, ApplyConfiguration, Join and EndCompat only check the request and return the planned steps.
+	// FlagDryRun makes Apply, ApplyConfiguration and Join only check the request and return the planned steps.
 	FlagDryRun = uint64(1)
 	// DefaultKeyring is the file with the keys if Join names none.
 	DefaultKeyring = names.Keyring

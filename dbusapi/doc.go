@@ -7,6 +7,11 @@
 // calls [Client.MasterReady] and [Client.Events]. The examples of this package are complete services;
 // docs/levels.md explains how to write one.
 //
+// # Stability
+//
+// Only [Client] is stable, with [Connect] and with all that they take and return, including those types and errors of package levels.
+// [Server], [Options] and [Backend] exist for cssc-agent, and may change in any release.
+//
 // # Model
 //
 //	bus ─▶ reader ─▶ call queue (one for each connection) ─▶ workers ─▶ Backend

@@ -11,7 +11,6 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -60,7 +59,7 @@ func FuzzArguments(f *testing.F) {
 	f.Add(encoded(f, RootPath, propertiesInterface, "Set", ManagerInterface, "Role", dbus.MakeVariant([]any{"x"})))
 	f.Add(encoded(f, "/org/cssc/Agent1/node/n1", introspectInterface, "Introspect"))
 	f.Add(encoded(f, RootPath, ManagerInterface, "GetConfig", strings.Repeat("x", MaxCall)))
-	server := New(Options{Backend: busport.Backend(newFakeAgent())})
+	server := New(Options{Backend: newFakeAgent()})
 	server.Publish(&newFakeAgent().status, nil)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		in := reader(data)

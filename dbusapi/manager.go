@@ -72,7 +72,7 @@ func (s *Server) managerMethods() []method {
 		{m, "Apply", "ayta{sv}", "as", needs(actionApply), s.prepareApply},
 		{m, "ApplyConfiguration", "ayta{sv}", "astt", needs(actionApply), s.prepareApplyConfiguration},
 		{m, "PlanConfiguration", "ayta{sv}", "a(sass)t", needs(actionApply), s.preparePlanConfiguration},
-		{m, "EndCompat", "t", "as", needs(actionApply), s.prepareEndCompat},
+		{m, "EndCompat", "t", "as", needs(actionApply), prepareEndCompat},
 		{m, "ConfigHistory", "t", "a(ttsssas)b", needs(actionApply), s.prepareConfigHistory}, // the texts may contain passwords
 		{m, "Rollout", "tt", "a(ssts)", read, s.prepareRollout},
 		{m, "Join", "sta{sv}", "as", logged(actionApply), s.prepareJoin},

@@ -14,7 +14,6 @@ import (
 
 	"github.com/cssc-ha/cssc/contrib/dist/dbus-1/interfaces"
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,7 +25,7 @@ func TestDescriptionTablesAndManPageAgree(t *testing.T) {
 		t.Fatal(err)
 	}
 	explained := membersOfManual(string(page))
-	server := New(Options{Backend: busport.Backend(newFakeAgent())})
+	server := New(Options{Backend: newFakeAgent()})
 	tables := map[string][]string{
 		ManagerInterface:      propertyLines(managerProperties()),
 		NodeInterface:         propertyLines(nodeProperties()),

@@ -14,7 +14,6 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -119,7 +118,7 @@ func reading() map[string][]any {
 }
 
 func TestEveryMethodHasASampleCall(t *testing.T) {
-	served := New(Options{Backend: busport.Backend(newFakeAgent())}).objects.methods
+	served := New(Options{Backend: newFakeAgent()}).objects.methods
 	samples := reading()
 	policy, err := os.ReadFile("../contrib/dist/polkit-1/actions/org.cssc.agent1.policy")
 	if err != nil {
@@ -183,7 +182,7 @@ func TestMethodWithoutPermissionIsDeniedToRoot(t *testing.T) {
 
 // TestOtherObjectsOnlyShow checks that no property is writable, and that only the Manager has methods.
 func TestOtherObjectsOnlyShow(t *testing.T) {
-	for name, text := range New(Options{Backend: busport.Backend(newFakeAgent())}).objects.texts {
+	for name, text := range New(Options{Backend: newFakeAgent()}).objects.texts {
 		var described struct {
 			Methods    []struct{} `xml:"method"`
 			Properties []struct {

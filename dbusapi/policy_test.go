@@ -13,7 +13,6 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -132,7 +131,7 @@ func TestPolicyReservesTheBusName(t *testing.T) {
 func TestPolicyLetsUsersReadButNotEavesdrop(t *testing.T) {
 	bus := startSystemBus(t)
 	if os.Geteuid() != 0 {
-		server := New(Options{Backend: busport.Backend(newFakeAgent()), Address: bus.address})
+		server := New(Options{Backend: newFakeAgent(), Address: bus.address})
 		if _, err := server.serve(testContext(t)); err == nil || !strings.Contains(err.Error(), "not allowed to own") {
 			t.Fatalf("serving without being root gave %v", err)
 		}

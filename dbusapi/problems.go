@@ -47,16 +47,10 @@ func (s *Server) prepareObstacles(c *call) (preparedCall, error) {
 	return prepared, nil
 }
 
-// ListObstacles returns why the agent would refuse an operation, or nothing if it would start. It changes nothing. With an agent
-// of an earlier release, the result is the text of the refusal as one obstacle.
+// ListObstacles returns why the agent would refuse an operation, or nothing if it would start. It changes nothing.
 func (c *Client) ListObstacles(ctx context.Context, request OperationRequest) ([]levels.Problem, error) {
 	var rows []problemRow
 	err := c.manager(ctx, "ListObstacles", request.arguments(), &rows)
-	if errors.Is(err, ErrUnknownCall) {
-		if _, err = c.PlanOperation(ctx, request); errors.Is(err, levels.ErrRefused) {
-			return levels.ObstaclesOf(err), nil
-		}
-	}
 	var obstacles []levels.Problem
 	for _, row := range rows {
 		obstacles = append(obstacles, levels.Problem{

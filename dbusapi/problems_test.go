@@ -12,32 +12,24 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// TestListObstacles plans an operation that is allowed, refused or impossible, also on an agent without the method.
+// TestListObstacles plans an operation that is allowed, refused or impossible.
 func TestListObstacles(t *testing.T) {
 	typed := levels.NewProblem(levels.ProblemUnitDetached, "any words", "cssc attach db.service").WithNode("n2").WithUnit("db.service")
 	typed.Forceable = true
 	for _, c := range []struct {
-		name       string
-		planned    error
-		isReleased bool
-		want       []levels.Problem
-		wantErr    error
+		name    string
+		planned error
+		want    []levels.Problem
+		wantErr error
 	}{
 		{name: "allowed"},
 		{name: "refused", planned: fmt.Errorf("switchover: %w", levels.Refuse(typed)), want: []levels.Problem{typed}},
 		{name: "another operation", planned: levels.ErrOperationInProgress, wantErr: levels.ErrOperationInProgress},
-		{name: "allowed by a release", isReleased: true},
-		{
-			name: "refused by a release", isReleased: true, planned: fmt.Errorf("%w: n2 cannot take over: it is down", levels.ErrRefused),
-			want: []levels.Problem{levels.NewProblem(levels.ProblemOther, "it is down").WithNode("n2")},
-		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bus, agent := startBus(t, privatebus.Open), newFakeAgent()
 			agent.fail["Operation"] = c.planned
-			if server := bus.serve(t, agent); c.isReleased {
-				delete(server.objects.methods, ManagerInterface+".ListObstacles")
-			}
+			bus.serve(t, agent)
 			got, err := bus.client(t).ListObstacles(testContext(t), OperationRequest{Kind: levels.OperationSwitchover})
 			if !reflect.DeepEqual(got, c.want) || !errors.Is(err, c.wantErr) {
 				t.Errorf("got %+v, %v; want %+v, %v", got, err, c.want, c.wantErr)

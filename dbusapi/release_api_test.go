@@ -9,8 +9,6 @@ import (
 )
 
 // usesTheWholeAPI names everything that a program can reach from a Client, with its type.
-//
-//nolint:staticcheck // released programs use deprecated names
 func usesTheWholeAPI() {
 	_ = dbusapi.BusName
 	_ = new(dbusapi.Client)
@@ -43,10 +41,8 @@ func usesTheWholeAPI() {
 	is[error](dbusapi.ErrClosed)
 	is[error](dbusapi.ErrInteractionNeeded)
 	is[error](dbusapi.ErrLimit)
-	is[error](dbusapi.ErrNameTaken)
 	is[error](dbusapi.ErrNoAgent)
 	is[error](dbusapi.ErrNoBus)
-	is[error](dbusapi.ErrNotConnected)
 	is[error](dbusapi.ErrTimeout)
 	is[error](dbusapi.ErrUnknownCall)
 	_ = new(dbusapi.Event)
@@ -68,18 +64,13 @@ func usesTheWholeAPI() {
 	is[levels.Sequence](new(dbusapi.Invocation).Sequence)
 	is[levels.Tag](new(dbusapi.Invocation).Tag)
 	_ = dbusapi.ManagerInterface
-	_ = dbusapi.MaxAuthorizing
-	_ = dbusapi.MaxAuthorizingAll
 	_ = dbusapi.MaxCall
 	_ = dbusapi.MaxComponentName
 	_ = dbusapi.MaxConfigKey
 	_ = dbusapi.MaxMessage
 	_ = dbusapi.MaxNodeName
 	_ = dbusapi.MaxOptions
-	_ = dbusapi.MaxQueued
-	_ = dbusapi.MaxQueuedPerClient
 	is[uint64](dbusapi.MaxTimeoutUSec)
-	_ = dbusapi.MinQueuedPerClient
 	_ = dbusapi.NodeInterface
 	_ = dbusapi.OperationInterface
 	_ = new(dbusapi.OperationRequest)
@@ -116,12 +107,12 @@ func usesTheWholeAPI() {
 	is[string](new(dbusapi.Status).Why)
 	is[int32](dbusapi.StatusDone)
 	is[int32](dbusapi.StatusError)
-	_ = new(levels.Bar)
-	is[bool](new(levels.Bar).Active)
-	is[int](new(levels.Bar).Failures)
-	is[string](new(levels.Bar).Reason)
-	is[levels.Role](new(levels.Bar).Role)
-	is[levels.Instant](new(levels.Bar).Until)
+	_ = new(levels.PromoteBackoff)
+	is[bool](new(levels.PromoteBackoff).Active)
+	is[int](new(levels.PromoteBackoff).Failures)
+	is[string](new(levels.PromoteBackoff).Reason)
+	is[levels.Role](new(levels.PromoteBackoff).Role)
+	is[levels.Instant](new(levels.PromoteBackoff).Until)
 	_ = new(levels.ClientID)
 	_ = new(levels.ClockView)
 	is[int64](new(levels.ClockView).CalendarUSec)
@@ -314,7 +305,6 @@ func usesTheWholeAPI() {
 	is[levels.Phase](levels.PhaseStopping)
 	is[levels.Phase](levels.PhaseUnknown)
 	is[levels.Phase](levels.PhaseWaiting)
-	is[func(group string) levels.Target](levels.PlainTarget)
 	_ = new(levels.Policy)
 	is[func(levels.Policy) ([]byte, error)](levels.Policy.MarshalText)
 	is[func(levels.Policy) string](levels.Policy.String)
@@ -330,7 +320,6 @@ func usesTheWholeAPI() {
 	is[func(levels.Position) string](levels.Position.String)
 	is[levels.Sequence](levels.Promote)
 	is[levels.Sequence](levels.Qualify)
-	is[func() levels.Target](levels.ReadyTarget)
 	_ = new(levels.Registration)
 	is[levels.ClientID](new(levels.Registration).Client)
 	is[string](new(levels.Registration).Component)
@@ -354,7 +343,6 @@ func usesTheWholeAPI() {
 	is[levels.Role](levels.RoleNone)
 	is[levels.Role](levels.RoleOffline)
 	is[levels.Role](levels.RoleSpare)
-	is[func(r levels.Role, l levels.Level) levels.Target](levels.RoleTarget)
 	is[levels.Role](levels.RoleUnknown)
 	is[levels.Role](levels.RoleVice)
 	_ = new(levels.RunNumber)
@@ -374,7 +362,6 @@ func usesTheWholeAPI() {
 	is[func(levels.Sequence, levels.Sequence) bool](levels.Sequence.Outranks)
 	is[func(levels.Sequence) string](levels.Sequence.String)
 	is[func(*levels.Sequence, []byte) error]((*levels.Sequence).UnmarshalText)
-	is[func(p levels.Position) levels.Target](levels.SequenceTarget)
 	is[levels.Sequence](levels.SequenceUnknown)
 	is[levels.Sequence](levels.Shut)
 	is[levels.NodeState](levels.StateDown)
@@ -394,7 +381,7 @@ func usesTheWholeAPI() {
 	is[func(*levels.Target, []byte) error]((*levels.Target).UnmarshalText)
 	_ = new(levels.Term)
 	_ = new(levels.View)
-	is[*levels.Bar](new(levels.View).Barred)
+	is[*levels.PromoteBackoff](new(levels.View).Barred)
 	is[string](new(levels.View).Cluster)
 	is[[]levels.Target](new(levels.View).LostTargets)
 	is[levels.NodeID](new(levels.View).Master)

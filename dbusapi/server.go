@@ -12,7 +12,6 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -32,7 +31,7 @@ type Options struct {
 // concurrent use. Publish, Invoke and NotifyCanceled never block; signals keep the order of their
 // calls.
 type Server struct {
-	backend busport.Backend
+	backend Backend
 	log     *slog.Logger
 	address string
 	busName string
@@ -61,9 +60,8 @@ type Server struct {
 // New returns a server that does nothing before Run. It panics if the embedded interface files are
 // not valid; a test prevents that.
 func New(options Options) *Server {
-	backend, lacks := completeBackend(options.Backend)
 	s := &Server{
-		backend:        backend,
+		backend:        options.Backend,
 		log:            cmp.Or(options.Logger, slog.New(slog.DiscardHandler)),
 		address:        options.Address,
 		busName:        names.BusOf(options.Group),
@@ -73,7 +71,7 @@ func New(options Options) *Server {
 		watchedClients: map[levels.ClientID]bool{},
 		qualified:      map[levels.NodeID]bool{},
 	}
-	tree, err := newObjectTree(s, refuseLacking(s.managerMethods(), lacks))
+	tree, err := newObjectTree(s, s.managerMethods())
 	if err != nil {
 		panic("dbusapi: " + err.Error())
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -21,7 +20,7 @@ import (
 // affected.
 func TestTakenBusNameIsAnError(t *testing.T) {
 	bus, _ := start(t)
-	second := New(Options{Backend: busport.Backend(newFakeAgent()), Address: bus.address})
+	second := New(Options{Backend: newFakeAgent(), Address: bus.address})
 	if err := second.Run(testContext(t)); !errors.Is(err, ErrNameTaken) || !strings.Contains(err.Error(), "stop it first") {
 		t.Fatalf("the second server ended with %v", err)
 	}
@@ -34,7 +33,7 @@ func TestTakenBusNameIsAnError(t *testing.T) {
 // ended.
 func TestCallsBeforeFirstPublishReturnTryAgain(t *testing.T) {
 	bus := startBus(t, privatebus.Open)
-	server := New(Options{Backend: busport.Backend(newFakeAgent()), Address: bus.address})
+	server := New(Options{Backend: newFakeAgent(), Address: bus.address})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- server.Run(ctx) }()

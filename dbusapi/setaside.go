@@ -43,7 +43,7 @@ func (s *Server) prepareReportSetAside(component string, c *call) (preparedCall,
 }
 
 // ReportSetAside replaces the list of the data that a component has set aside on this node, for the status on all nodes. It sends the
-// first levels.MaxSetAside entries, the old ones last. A report expires after 30 seconds. Version 0.6 returns ErrUnknownCall.
+// first levels.MaxSetAside entries, the old ones last. A report expires after 30 seconds.
 func (c *Client) ReportSetAside(ctx context.Context, component string, list ...levels.SetAside) error {
 	var recent, old []setAsideRow
 	for _, data := range list {

@@ -23,7 +23,6 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -134,7 +133,7 @@ func (s *scriptEnv) stopBus() {
 }
 
 func (s *scriptEnv) startAgent(address string) error {
-	server := dbusapi.New(dbusapi.Options{Backend: busport.Backend(s.agent), Address: address, Group: s.agent.status.Group})
+	server := dbusapi.New(dbusapi.Options{Backend: s.agent, Address: address, Group: s.agent.status.Group})
 	s.agent.mu.Lock()
 	s.agent.server = server
 	s.agent.mu.Unlock()

@@ -442,9 +442,7 @@
       <arg name="steps" type="a(sass)" direction="out"/>
       <arg name="base" type="t" direction="out"/>
     </method>
-    <!-- Removes the files in which an upgrade has kept the behavior of earlier releases from every
-         node, and returns the steps when the reachable nodes have reloaded. Flag 1 only checks.
-         Action: apply. -->
+    <!-- Changes nothing, and returns an empty plan. Flag 1 is accepted. Action: apply. -->
     <method name="EndCompat">
       <arg name="flags" type="t" direction="in"/>
       <arg name="plan" type="as" direction="out"/>

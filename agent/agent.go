@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -22,19 +23,19 @@ type Notifier interface {
 
 // Ports are the interfaces of the agent to its surroundings.
 type Ports struct {
-	Units     Units
-	RoleFiles RoleFiles
-	System    System
+	Units     port.Units
+	RoleFiles port.RoleFiles
+	System    port.System
 	// NewPeers is called once, if the configuration lists more than one node. The agent calls Run of the result.
-	NewPeers func(c config.Config) (Peers, error)
+	NewPeers func(c config.Config) (port.Peers, error)
 	// Lease, ViceLease and FenceRight can be nil in a cluster of one.
 	Lease, ViceLease, FenceRight LeaseRecord
 	Bus                          Bus
-	Store                        Store
+	Store                        port.Store
 	// Pause receives the end of a pause as a lease, for cssc-address. It can be nil.
 	Pause LeaseRecord
 	// Files can be nil. Then no file can be applied.
-	Files ConfigFiles
+	Files port.ConfigFiles
 	// AskAt sends a request to the node at an address, encrypted with the keys of a keyring file. This node need not be
 	// in the node table there. If that node has other keys, AskAt returns its notice with the error. AskAt is nil in tests without a network.
 	AskAt func(ctx context.Context, keyring, address string, from levels.NodeID, request []byte) ([]byte, error)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -47,7 +46,7 @@ func TestEmptyPlainTargetsKeepTheirOrder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				units := slowStart{seen: make(chan string, 3)}
-				l := New(Options{Ports: Ports{Units: port.Units(units)}}).loop
+				l := New(Options{Ports: Ports{Units: units}}).loop
 				l.Units.Members = map[levels.Target][]string{levels.ReadyTarget(): c.members}
 				l.Shared.Config.Store(&config.Config{})
 				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
@@ -86,7 +85,7 @@ func (silentSystem) PreparingForShutdown(context.Context) (bool, error) { return
 func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := slowStart{seen: make(chan string, 2)}
-		l := New(Options{Ports: Ports{Units: port.Units(units), System: port.System(silentSystem{})}}).loop
+		l := New(Options{Ports: Ports{Units: units, System: silentSystem{}}}).loop
 		l.Startup.AcceptsRequests, l.View = true, &levels.View{}
 		l.Shared.Config.Store(&config.Config{})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
@@ -104,7 +103,7 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := &recordedOrders{}
-		l := New(Options{Ports: Ports{Units: port.Units(units)}}).loop
+		l := New(Options{Ports: Ports{Units: units}}).loop
 		l.Levels = levels.New(levels.Options{})
 		l.Shared.Config.Store(&config.Config{})
 		began := time.Now()

@@ -97,8 +97,6 @@ func (idleUnits) StatusTexts(context.Context, []string) (map[string]string, erro
 
 func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { return nil, nil }
 
-func (idleUnits) SetCompat(levels.Compat) {}
-
 func (idleUnits) Restart(context.Context, string) error                          { return nil }
 func (idleUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 func (idleUnits) Unanswered() []serviceunit.Unanswered                           { return nil }
@@ -152,8 +150,8 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 	start := time.Now()
 	bus.agent = New(Options{
 		Ports: Ports{
-			Units: port.Units(idleUnits{make(chan struct{})}), RoleFiles: port.RoleFiles(noRoleFiles{}),
-			System: port.System(idleSystem{silence: make(chan levels.Mode)}), Bus: bus, Store: port.Store(counted),
+			Units: idleUnits{make(chan struct{})}, RoleFiles: noRoleFiles{},
+			System: idleSystem{silence: make(chan levels.Mode)}, Bus: bus, Store: counted,
 			Clock:      func() levels.Instant { return levels.Instant(time.Since(start)) + 1 },
 			LeaseClock: func() election.Instant { return election.Instant(time.Since(start)) + 1 },
 		},

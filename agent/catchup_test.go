@@ -94,7 +94,7 @@ func (p *losingPeers) Call(ctx context.Context, node levels.NodeID, data []byte)
 // on makes p the connection of a node.
 func (p *losingPeers) on(node election.NodeID) func(*cluster) {
 	return func(c *cluster) {
-		c.network.wrap = func(peers *fakePeers) port.Connection[PeerRequest] {
+		c.network.wrap = func(peers *fakePeers) port.Peers {
 			if peers.self != node {
 				return peers
 			}

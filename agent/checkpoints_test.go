@@ -72,7 +72,7 @@ func (p distantPeers) Call(ctx context.Context, node levels.NodeID, data []byte)
 }
 
 func withDistantN3(c *cluster) {
-	c.network.wrap = func(p *fakePeers) port.Connection[PeerRequest] {
+	c.network.wrap = func(p *fakePeers) port.Peers {
 		if p.self == "n3" {
 			return distantPeers{p}
 		}

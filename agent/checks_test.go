@@ -162,71 +162,60 @@ func TestChecksOutlastARestart(t *testing.T) {
 	})
 }
 
-// TestStandbyMayAnswerOnACheckedPortAsInVersion03 lets a process outside of all units, such as a maintenance page, answer the check of
+// TestStandbyMustNotAnswerOnACheckedPort lets a process outside of all units, such as a maintenance page, answer the check of
 // the master's service on the standbys.
-func TestStandbyMayAnswerOnACheckedPortAsInVersion03(t *testing.T) {
-	for _, compat := range []levels.Compat{nil, {levels.CompatSkipClientProbes}} {
-		runClusterTest(t, func(c *cluster) {
-			c.waitPermits()
-			time.Sleep(time.Minute)
-			isReported := slices.ContainsFunc(c.nodes["n2"].agent.Status().Problems, func(text string) bool {
-				return strings.Contains(text, "outside its unit")
-			})
-			_, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true})
-			if isCurrent := compat == nil; isReported != isCurrent || errors.Is(err, levels.ErrRefused) != isCurrent {
-				t.Errorf("with the keys %v: the process is reported: %t; the switchover: %v", compat, isReported, err)
-			}
-		}, func(c *cluster) {
-			for _, w := range c.nodes {
-				w.config.Levels.Compat = compat
-				w.config.Checks = []config.HealthCheck{{Name: "page", Kind: config.CheckTCP, Target: "127.0.0.1:80", Unit: "lead.service"}}
-				w.dialChecker = func(ctx context.Context) (net.Conn, error) {
-					checker := &fakeChecker{state: levels.CheckPassing}
-					c.t.Cleanup(checker.tasks.Wait)
-
-					return checker.dial(ctx)
-				}
-			}
+func TestStandbyMustNotAnswerOnACheckedPort(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		time.Sleep(time.Minute)
+		isReported := slices.ContainsFunc(c.nodes["n2"].agent.Status().Problems, func(text string) bool {
+			return strings.Contains(text, "outside its unit")
 		})
-	}
+		_, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true})
+		if !isReported || !errors.Is(err, levels.ErrRefused) {
+			t.Errorf("the process is reported: %t; the switchover: %v", isReported, err)
+		}
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.config.Checks = []config.HealthCheck{{Name: "page", Kind: config.CheckTCP, Target: "127.0.0.1:80", Unit: "lead.service"}}
+			w.dialChecker = func(ctx context.Context) (net.Conn, error) {
+				checker := &fakeChecker{state: levels.CheckPassing}
+				c.t.Cleanup(checker.tasks.Wait)
+
+				return checker.dial(ctx)
+			}
+		}
+	})
 }
 
-// TestStartPeriodIsShortAsInVersion03 reads the time that the checker is told to give a unit after its start.
-func TestStartPeriodIsShortAsInVersion03(t *testing.T) {
-	for want, compat := range map[time.Duration]levels.Compat{90 * time.Second: nil, 0: {levels.CompatDelayMoves}} {
-		runTest(t, func(w *testEnv) {
-			w.config.Levels.Compat = compat
-			checker, process := startWithChecks(w)
-			defer process.end()
-			checker.set(func() {
-				if got := checker.orders[1]; got.Check.Unit != "lead.service" || got.StartTimeout != want {
-					t.Errorf("with the keys %v: got %v for %q, want %v", compat, got.StartTimeout, got.Check.Unit, want)
-				}
-			})
+// TestStartPeriodIsTheStartTimeout reads the time that the checker is told to give a unit after its start.
+func TestStartPeriodIsTheStartTimeout(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		checker, process := startWithChecks(w)
+		defer process.end()
+		checker.set(func() {
+			if got, want := checker.orders[1], 90*time.Second; got.Check.Unit != "lead.service" || got.StartTimeout != want {
+				t.Errorf("got %v for %q, want %v", got.StartTimeout, got.Check.Unit, want)
+			}
 		})
-	}
+	})
 }
 
 // TestStandbyWithoutAVerdictPromisesNoFailover keeps a check of both standbys unknown, as in a start period.
 func TestStandbyWithoutAVerdictPromisesNoFailover(t *testing.T) {
 	for name, want := range map[string]struct {
-		compat                           levels.Compat
-		isOfOneNode, canFailOver, passes bool
+		isOfOneNode, canFailOver bool
 	}{
 		"default":  {},
-		"one_node": {isOfOneNode: true, canFailOver: true, passes: true},
-		"lenient":  {compat: levels.Compat{levels.CompatLenientStatusCheck}, passes: true},
+		"one_node": {isOfOneNode: true, canFailOver: true},
 	} {
 		var standby *fakeChecker
 		runClusterTest(t, func(c *cluster) {
 			c.waitPermits()
 			time.Sleep(time.Minute)
 			for node, w := range c.nodes {
-				status, passes := w.agent.Status(), diagnose.IsHealthy
-				if want.compat != nil {
-					passes = diagnose.PassesLenientCheck
-				}
-				if diagnose.SurvivesMasterLoss(status) != want.canFailOver || passes(status) != want.passes {
+				status := w.agent.Status()
+				if diagnose.SurvivesMasterLoss(status) != want.canFailOver || diagnose.IsHealthy(status) != want.canFailOver {
 					t.Errorf("%s, on %s: got %v", name, node, diagnose.Attention(status))
 				}
 			}
@@ -245,7 +234,7 @@ func TestStandbyWithoutAVerdictPromisesNoFailover(t *testing.T) {
 					standby = checker
 				}
 				c.t.Cleanup(checker.tasks.Wait)
-				w.config.Levels.Compat, w.dialChecker = want.compat, checker.dial
+				w.dialChecker = checker.dial
 				w.config.Checks = []config.HealthCheck{{Name: "db", Kind: config.CheckCommand, Weight: levels.CheckMajor}}
 				w.config.Levels.Recovery.Checks = map[string]levels.CheckTiming{"db": {PassesOnOne: want.isOfOneNode}}
 			}

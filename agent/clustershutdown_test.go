@@ -68,7 +68,7 @@ func (p olderVice) Call(ctx context.Context, node levels.NodeID, data []byte) ([
 
 func TestClusterShutdownKeepsTheReplicaOfAnEarlierRelease(t *testing.T) {
 	runClusterTest(t, func(c *cluster) { c.requireClientsFirst("n3") }, withFiles, withShipper, func(c *cluster) {
-		c.network.wrap = func(p *fakePeers) port.Connection[PeerRequest] { return olderVice{p} }
+		c.network.wrap = func(p *fakePeers) port.Peers { return olderVice{p} }
 	})
 }
 

@@ -58,11 +58,8 @@ func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyReque
 	return a.cluster.loop.features.applying.PlanConfiguration(ctx, request)
 }
 
-// EndCompat removes the files that keep the behavior of earlier releases from every node, and returns the steps. It returns when the
-// reachable nodes have reloaded; the others follow when they return. by is the requester.
-func (a *Agent) EndCompat(ctx context.Context, by string, isDryRun bool) ([]string, error) {
-	return a.cluster.loop.features.configuring.EndCompat(ctx, by, isDryRun)
-}
+// EndCompat returns an empty plan.
+func (*Agent) EndCompat(context.Context, string, bool) ([]string, error) { return nil, nil }
 
 // Rollout asks each listed node how far it is with a generation of the configuration.
 func (a *Agent) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {

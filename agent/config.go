@@ -15,7 +15,6 @@ func (l *loop) setConfig(next *config.Config) {
 	if l.ports.Endpoints != nil {
 		l.ports.Endpoints.Listen(next.Endpoints.Listen)
 	}
-	l.ports.Units.SetCompat(next.Levels.Compat)
 }
 
 // applyConfig makes a configuration the active one of a running agent.

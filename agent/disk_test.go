@@ -479,7 +479,7 @@ func FuzzReplay(f *testing.F) {
 		if err != nil {
 			return
 		}
-		l := New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: port.Store(saved)}}).loop
+		l := New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: saved}}).loop
 		if _, err := l.Disk.Replay(boot, levels.DefaultConfig("n1")); err != nil {
 			t.Log(err) // restoreMachine then starts with a new machine
 		}

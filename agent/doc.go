@@ -5,7 +5,7 @@
 //
 // docs/internals/architecture.md has the picture. Read in this order:
 //
-//   - ports.go: what the agent needs from systemd, logind, the bus, the other nodes and the disk; compat.go completes them
+//   - ports.go and internal/port of the module: what the agent needs from systemd, logind, the bus, the other nodes and the disk
 //   - agent.go, requests.go, commands.go: the methods that clients call
 //   - parts.go, features.go: how the agent is put together
 //   - loop.go, batch.go, timers.go: one pass of the loop, and the order of its effects

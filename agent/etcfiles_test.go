@@ -12,7 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/port"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -114,13 +113,6 @@ func (f etcFiles) Replace(text string) error {
 	return err
 }
 
-// WriteCompat, CompatMark and SetCompatMark let the cluster agree on the compat files.
-func (f etcFiles) WriteCompat(texts compatfiles.Texts) error {
-	return compatfiles.Write(f.w.etc, texts)
-}
-func (f etcFiles) CompatMark() string            { return compatfiles.Mark(f.w.etc) }
-func (f etcFiles) SetCompatMark(id string) error { return compatfiles.SetMark(f.w.etc, id) }
-
 func (etcFiles) RemovedNodes() string         { return "" }
 func (etcFiles) SetRemovedNodes(string) error { return nil }
 
@@ -137,7 +129,7 @@ func (t *testEnv) askAt(ctx context.Context, _, address string, from levels.Node
 		return nil, levels.ErrUnreachable
 	}
 	answers := make(chan []byte, 1)
-	box <- PeerRequest{From: from, Outside: true, Data: data, Respond: func(answer []byte) error {
+	box <- port.PeerRequest{From: from, Outside: true, Data: data, Respond: func(answer []byte) error {
 		answers <- answer
 
 		return nil

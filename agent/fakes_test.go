@@ -153,8 +153,6 @@ func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list 
 	return list, err
 }
 
-func (*fakeUnits) SetCompat(levels.Compat) {}
-
 func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsupported }
 
 func (*fakeUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }

@@ -48,7 +48,7 @@ type features struct {
 }
 
 // addFeatures is the list of the features. The loop calls their hooks in this order, so each sees the host.Facts of those above it.
-func addFeatures(h *host.Host, ports *completePorts, options *Options) (f features) {
+func addFeatures(h *host.Host, ports *Ports, options *Options) (f features) {
 	f.pausing = pausing.New(h, ports.Pause) // first, so that the levels learn of a pause before a sync is requested
 	f.configuring = configuring.New(h, configuring.Ports{
 		Files: ports.Files, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,

@@ -37,18 +37,12 @@ func (l *loop) connect(c config.Config, vote *election.State) error {
 		return err
 	}
 	l.gossip.peers = peers
-	l.Shared.Network.Store(new(port.Peers(peers)))
+	l.Shared.Network.Store(&peers)
 	l.Tasks.Go(func(ctx context.Context) {
 		err := peers.Run(ctx)
 		l.Tasks.Send(ctx, func() { l.Problems.Check("peers", levels.ProblemTaskFailed, err) })
 	})
-	l.Tasks.Go(func(ctx context.Context) {
-		l.Peers.Serve(ctx, func(ctx context.Context) (port.PeerRequest, error) {
-			request, err := peers.Requests(ctx)
-
-			return port.PeerRequest(request), err
-		})
-	})
+	l.Tasks.Go(func(ctx context.Context) { l.Peers.Serve(ctx, peers.Requests) })
 
 	return nil
 }

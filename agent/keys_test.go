@@ -24,9 +24,8 @@ type fakeKeyrings struct {
 	rings map[levels.NodeID][]string
 	keys  int
 	// fails reports whether the write of a keyring fails. It can be nil.
-	fails   func(node levels.NodeID, next []string) bool
-	refuses map[levels.NodeID]bool
-	random  *rand.Rand
+	fails  func(node levels.NodeID, next []string) bool
+	random *rand.Rand
 }
 
 // keyringPeers adds a keyring to fakePeers.
@@ -47,10 +46,6 @@ func (p keyringPeers) NewKey() (secret, fingerprint string) {
 	fingerprint = fmt.Sprint("k", p.files.keys)
 
 	return secretPrefix + fingerprint, fingerprint
-}
-
-func (p keyringPeers) RefuseKeyCommands(refuses bool) {
-	p.files.set(func() { p.files.refuses[levels.NodeID(p.self)] = refuses })
 }
 
 func (p keyringPeers) ChangeKeyring(secret string, plan func([]string, string) []string) (next []string, err error) {
@@ -92,14 +87,14 @@ type keyCluster struct {
 
 func runKeyTest(t *testing.T, first []string, scenario func(c keyCluster), prepare ...func(*cluster)) {
 	t.Helper()
-	files := &fakeKeyrings{rings: map[levels.NodeID][]string{}, refuses: map[levels.NodeID]bool{}, random: rand.New(rand.NewPCG(1, 0))}
+	files := &fakeKeyrings{rings: map[levels.NodeID][]string{}, random: rand.New(rand.NewPCG(1, 0))}
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		time.Sleep(3 * time.Second)
 		scenario(keyCluster{c, files})
 	}, func(c *cluster) {
 		files.t = c.t
-		c.network.wrap = func(peers *fakePeers) port.Connection[PeerRequest] { return keyringPeers{peers, files} }
+		c.network.wrap = func(peers *fakePeers) port.Peers { return keyringPeers{peers, files} }
 		for id := range c.nodes {
 			files.rings[id] = first
 		}
@@ -265,11 +260,6 @@ func TestStateLearnsReplacedKeyrings(t *testing.T) {
 				c.t.Errorf("keys remove = %v, want only a left", err)
 			}
 		}
-		c.files.set(func() {
-			if !c.files.refuses["n3"] {
-				c.t.Error("n3 takes the key commands of earlier releases although the state exists")
-			}
-		})
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
-	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -19,7 +18,7 @@ import (
 func TestFullQueueReturnsBusy(t *testing.T) {
 	runTest(t, func(w *testEnv) {
 		t := w.t
-		a := New(Options{Ports: Ports{Store: port.Store(w.newStore()), Units: port.Units((*fakeUnits)(w))}})
+		a := New(Options{Ports: Ports{Store: w.newStore(), Units: (*fakeUnits)(w)}})
 		for range core.InboxSize {
 			a.loop.Inbox <- core.Request{Event: levels.Ticked{}}
 		}

@@ -31,7 +31,7 @@ type network struct {
 	// stuck holds gossip states that replace the present ones.
 	stuck map[levels.NodeID]levels.GossipState
 	// wrap changes the connection of a node. It can be nil.
-	wrap func(*fakePeers) port.Connection[PeerRequest]
+	wrap func(*fakePeers) port.Peers
 	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
 	// For a datagram, the address of the receiver suffices.
 	tables       map[election.NodeID]map[election.NodeID]string
@@ -60,7 +60,7 @@ type fakePeers struct {
 	box  chan election.Message
 }
 
-func (t *testEnv) newPeers(c config.Config) (Peers, error) {
+func (t *testEnv) newPeers(c config.Config) (port.Peers, error) {
 	self := election.NodeID(c.Levels.Node)
 	t.network.mu.Lock()
 	defer t.network.mu.Unlock()
@@ -74,10 +74,10 @@ func (t *testEnv) newPeers(c config.Config) (Peers, error) {
 	t.network.setTable(c)
 	peers := &fakePeers{network: t.network, self: self, box: t.network.boxes[self]}
 	if t.network.wrap != nil {
-		return port.Connection[PeerRequest](t.network.wrap(peers)), nil //nolint:unconvert // see TestOwnPortsAreComplete
+		return t.network.wrap(peers), nil
 	}
 
-	return port.Connection[PeerRequest](peers), nil
+	return peers, nil
 }
 
 // setTable records the addresses of a node's configuration. The caller holds the lock.
@@ -195,7 +195,6 @@ func (*fakePeers) HasAccepted() bool                                            
 func (*fakePeers) Keyring() port.Keyring { return nil }
 
 func (*fakePeers) TypedProblems() []levels.Problem { return nil }
-func (p *fakePeers) Problems() []string            { return nil }
 func (p *fakePeers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
 	return nil, nil
 }
@@ -229,7 +228,7 @@ type questions struct {
 	released bool
 	// withoutJobs names a node that ignores the job of a request, like version 0.3.
 	withoutJobs levels.NodeID
-	asked       map[election.NodeID]chan PeerRequest
+	asked       map[election.NodeID]chan port.PeerRequest
 	left        map[election.NodeID]bool
 	// lose is the number of responses about operations that get lost.
 	lose int
@@ -240,9 +239,9 @@ type questions struct {
 // listen starts to receive the requests to a new process of an agent. The caller holds the lock.
 func (n *network) listen(self election.NodeID) {
 	if n.asked == nil {
-		n.asked, n.left = map[election.NodeID]chan PeerRequest{}, map[election.NodeID]bool{}
+		n.asked, n.left = map[election.NodeID]chan port.PeerRequest{}, map[election.NodeID]bool{}
 	}
-	n.asked[self] = make(chan PeerRequest, 64)
+	n.asked[self] = make(chan port.PeerRequest, 64)
 	delete(n.left, self)
 }
 
@@ -275,7 +274,7 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 		return peer.EncodeResponse(nil, fmt.Errorf("%w: its cssc-agent does not know the question", levels.ErrRefused)), nil
 	}
 	answers := make(chan []byte, 1)
-	request := PeerRequest{From: levels.NodeID(p.self), Data: data, Respond: func(answer []byte) error {
+	request := port.PeerRequest{From: levels.NodeID(p.self), Data: data, Respond: func(answer []byte) error {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.lose > 0 && (strings.Contains(string(data), `"ask":"operation"`) || strings.Contains(string(data), `"ask":"takeover"`)) {
@@ -299,7 +298,7 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 	}
 }
 
-func (p *fakePeers) Requests(ctx context.Context) (PeerRequest, error) {
+func (p *fakePeers) Requests(ctx context.Context) (port.PeerRequest, error) {
 	p.mu.Lock()
 	box := p.asked[p.self]
 	p.mu.Unlock()
@@ -313,7 +312,7 @@ func (p *fakePeers) Requests(ctx context.Context) (PeerRequest, error) {
 			p.asked[p.self] = nil
 		}
 
-		return PeerRequest{}, context.Cause(ctx)
+		return port.PeerRequest{}, context.Cause(ctx)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/disk"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -33,7 +32,7 @@ type loop struct {
 
 	features features
 	options  Options
-	ports    completePorts
+	ports    Ports
 	timers   *timers.Table
 	gossip   gossipLink
 	// wake is the time of the next step of the levels.
@@ -49,9 +48,8 @@ type loop struct {
 
 // newLoop connects the parts, each of which uses only those before it.
 func newLoop(options Options, group string, family *host.Family) *loop {
-	l := &loop{Host: &host.Host{Group: group, Family: family, Woken: make(chan struct{}, 1)}, options: options}
+	l := &loop{Host: &host.Host{Group: group, Family: family, Woken: make(chan struct{}, 1)}, options: options, ports: options.Ports}
 	log := journal.Writer{Handler: cmp.Or(options.Journal, slog.DiscardHandler), Notes: &journal.Notes{}}
-	l.ports = complete(options.Ports, log, func() *config.Config { return l.Config() })
 	l.Core = l.newCore(log)
 	ports := &l.ports
 	l.Election = voting.New(l.Core, voting.Records{Master: ports.Lease, Vice: ports.ViceLease, FenceRight: ports.FenceRight}, l.stepElection)

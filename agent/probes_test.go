@@ -117,30 +117,6 @@ func TestStartWaitsForAStrayResource(t *testing.T) {
 	}
 }
 
-// TestSkipProbesLeavesResourcesAlone checks that an agent which reports "running" on every node neither stops nor delays anything.
-func TestSkipProbesLeavesResourcesAlone(t *testing.T) {
-	t.Parallel()
-	runClusterTest(t, func(c *cluster) {
-		c.waitFormed()
-		time.Sleep(2 * resync.IdleInterval)
-		for id, w := range c.nodes {
-			w.withStrays(func(s *strayResources) {
-				if s.probes > 0 {
-					c.t.Errorf("%s: %d probes", id, s.probes)
-				}
-			})
-		}
-		if serving := c.servingNodes(); len(serving) != 1 {
-			c.t.Errorf("%v serve, want one node", serving)
-		}
-	}, withProbedResources, func(c *cluster) {
-		for _, w := range c.nodes {
-			w.config.Levels.Compat = levels.Compat{levels.CompatSkipProbes}
-			w.withStrays(func(s *strayResources) { s.running, s.isStuck = []string{"disk"}, true })
-		}
-	})
-}
-
 // TestResourceOfAllNodesIsNoStray checks that no node stops its instance, or waits for another node's.
 func TestResourceOfAllNodesIsNoStray(t *testing.T) {
 	t.Parallel()

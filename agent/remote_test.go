@@ -409,7 +409,7 @@ func FuzzPeerRequest(f *testing.F) {
 	} {
 		f.Add([]byte(text))
 	}
-	l := New(Options{Incarnation: "boot-1", Version: "test", Ports: Ports{Store: port.Store(noHistory{}), Clock: BootClock, LeaseClock: NewLeaseClock()}}).loop
+	l := New(Options{Incarnation: "boot-1", Version: "test", Ports: Ports{Store: noHistory{}, Clock: BootClock, LeaseClock: NewLeaseClock()}}).loop
 	l.Shared.Config.Store(&config.Config{})
 	l.Shared.Status.Store(&levels.Status{})
 	f.Fuzz(func(t *testing.T, data []byte) {

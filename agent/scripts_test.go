@@ -26,18 +26,3 @@ func TestScriptMustFinishWithinItsTimeLimit(t *testing.T) {
 		}
 	})
 }
-
-func TestCleanExitFailsWithCompat(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitFormed()
-		err := c.nodes["n1"].agent.inLoop(c.t.Context(), func(l *loop) {
-			ended := levels.Member{Unit: "lead.service", Outcome: levels.OutcomeFailed, ScriptTime: time.Second}
-			if got := l.Units.WithoutScripts([]levels.Member{ended}); len(got) != 1 {
-				t.Errorf("got %+v, want the failed unit", got)
-			}
-		})
-		if err != nil {
-			t.Error(err)
-		}
-	}, func(c *cluster) { c.nodes["n1"].config.Levels.Compat = levels.Compat{levels.CompatFailCleanExits} })
-}

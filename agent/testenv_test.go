@@ -98,8 +98,6 @@ type testEnv struct {
 	witness    witness.Link
 	// dialChecker is nil in tests without checks.
 	dialChecker func(context.Context) (net.Conn, error)
-	// wrapPorts, unless nil, returns the ports that the agent gets.
-	wrapPorts func(Ports) Ports
 	// wrapStore, unless nil, returns the store that the agent gets.
 	wrapStore func(*faultyStore) port.Store
 	// etc is the directory of the configuration files. If it is empty, config is used.
@@ -325,15 +323,15 @@ func (t *testEnv) startAgent() *agentProcess {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &agentProcess{w: t, stop: stop, result: make(chan error, 1), ready: make(chan struct{})}
 	disk := t.newStore()
-	saved := port.Store(disk)
+	var saved port.Store = disk
 	if t.wrapStore != nil {
 		saved = t.wrapStore(disk)
 	}
 	options := Options{
 		Ports: Ports{
-			Units: port.Units((*fakeUnits)(t)), RoleFiles: port.RoleFiles((*fakeRoleFiles)(t)), System: port.System((*fakeSystem)(t)),
-			Bus: (*fakeBus)(t), Store: port.Store(saved), //nolint:unconvert // see TestOwnPortsAreComplete
-			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: port.ConfigFiles(t.files()), AskAt: t.askAt, //nolint:unconvert // the same
+			Units: (*fakeUnits)(t), RoleFiles: (*fakeRoleFiles)(t), System: (*fakeSystem)(t),
+			Bus: (*fakeBus)(t), Store: saved,
+			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: t.files(), AskAt: t.askAt, //nolint:unconvert // the same
 			Notify: (*fakeNotify)(t), Clock: t.clock, LeaseClock: t.leaseClock, DialChecker: t.dialChecker,
 			Watchdog: t.watchdog, Fence: t.fence, FenceRight: t.fenceRight, Witness: t.witness,
 		},
@@ -359,9 +357,6 @@ func (t *testEnv) startAgent() *agentProcess {
 			return t.digest
 		},
 		FirstTag: 1000, BusReady: r.ready, WatchdogInterval: 9 * time.Second,
-	}
-	if t.wrapPorts != nil {
-		options.Ports = t.wrapPorts(options.Ports)
 	}
 	r.agent = New(options)
 	t.mu.Lock()

@@ -37,12 +37,7 @@ func (e Entry) IsSingle() bool {
 	return length == bits
 }
 
-// Find returns the entries of an address on all interfaces of this node.
-//
-// Deprecated: Use [FindAll].
-func Find(ip netip.Addr) ([]Entry, error) { return FindAll([]netip.Addr{ip}) }
-
-// FindAll is Find for many addresses.
+// FindAll returns the entries of the addresses on all interfaces of this node.
 func FindAll(ips []netip.Addr) ([]Entry, error) {
 	family := netlink.FAMILY_ALL
 	if len(ips) == 1 {

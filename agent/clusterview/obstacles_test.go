@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -22,18 +23,6 @@ func TestTruncate(t *testing.T) {
 	} {
 		if got := truncate(text, 10); got != want || len(got) > 10 {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
-		}
-	}
-	for reason, want := range map[string]string{
-		"callback naming failed at init:3: no disk: full":  "naming failed: no disk: full",
-		"member a.service failed at promote:last: exit 1":  "a.service failed: exit 1",
-		"aborted by an operator":                           "aborted by an operator",
-		"the network failed at noon":                       "the network failed at noon",
-		"member a failed at init:0: exit 1 (and 2 more)":   "a failed: exit 1 (and 2 more)",
-		"callback two words failed at init:0: no such one": "two words failed: no such one",
-	} {
-		if got := ShortReason(reason); got != want {
-			t.Errorf("%q becomes %q, want %q", reason, got, want)
 		}
 	}
 }
@@ -73,7 +62,8 @@ func TestObstaclesAreCurrent(t *testing.T) {
 		"the vice believes a card of its lock": {locked, peer(election.RoleVice, up, true), "it is locked"},
 		"not in the view":                      {early, &election.View{Role: election.RoleMaster}, "wait until it is up"},
 	} {
-		got := Obstacles(c.node, c.seen)
+		obstacles := takeover.Cluster{}.Obstacles(*c.node, takeover.Evidence{Election: c.seen})
+		got := levels.ProblemTexts(obstacles.For(takeover.Forced).Problems())
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
 			t.Errorf("%s: obstacles %q, want %q", name, got, c.want)
 		}

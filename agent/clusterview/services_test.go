@@ -17,7 +17,7 @@ import (
 func TestOutageLastsUntilAMasterServes(t *testing.T) {
 	const want = "n1: check web fails"
 	failing := []levels.CheckView{{Name: "web", State: levels.CheckFailing, Output: "changes with each attempt"}}
-	outage := ""
+	var outage levels.Outage
 	for _, step := range []struct {
 		name string
 		view levels.View
@@ -31,15 +31,15 @@ func TestOutageLastsUntilAMasterServes(t *testing.T) {
 		{"n2 serves", levels.View{Role: levels.RoleSpare, Master: "n2", MasterReady: true, Checks: failing}, ""},
 	} {
 		step.view.Node, step.view.State = "n1", levels.StateUp
-		if outage = Outage(&levels.Status{View: step.view}, outage, "", step.view.Master == "n2"); outage != step.want {
-			t.Errorf("%s: got %q, want %q", step.name, outage, step.want)
+		if outage = NextOutage(&levels.Status{View: step.view}, outage, levels.Outage{}, step.view.Master == "n2"); outage.Text != step.want {
+			t.Errorf("%s: got %q, want %q", step.name, outage.Text, step.want)
 		}
 	}
 	old := &levels.Status{
 		View:  levels.View{Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true},
 		Nodes: []levels.NodeView{{Node: "n2", Faults: []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service"}}}},
 	}
-	if got := Outage(old, "", "", false); got != "n2: db.service has failed" {
+	if got := NextOutage(old, levels.Outage{}, levels.Outage{}, false).Text; got != "n2: db.service has failed" {
 		t.Errorf("with a master of an earlier release: got %q", got)
 	}
 }
@@ -104,13 +104,13 @@ func TestOutageSaysWhatStillHolds(t *testing.T) {
 	const cause = "n2: web.service was stopped, but not by the agent"
 	stopped := []levels.MemberView{{Unit: "web.service", Outcome: levels.OutcomeDone, Ended: true}}
 	master := levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", EndedMembers: stopped}
-	outage := Outage(&levels.Status{View: master}, "", "", false)
-	if outage != cause {
-		t.Errorf("got %q, want %q", outage, cause)
+	outage := NextOutage(&levels.Status{View: master}, levels.Outage{}, levels.Outage{}, false)
+	if outage.Text != cause {
+		t.Errorf("got %q, want %q", outage.Text, cause)
 	}
 	for isAlive, want := range map[bool]string{true: cause, false: "no master has served since the loss of n2"} {
 		other := &levels.Status{View: levels.View{Node: "n1", State: levels.StateUp}, Nodes: []levels.NodeView{{Node: "n2", Alive: isAlive}}}
-		if got := Outage(other, outage, "", false); got != want {
+		if got := NextOutage(other, outage, levels.Outage{}, false).Text; got != want {
 			t.Errorf("n2 alive %t: got %q, want %q", isAlive, got, want)
 		}
 	}
@@ -130,7 +130,8 @@ func TestWaitEndsWithItsReport(t *testing.T) {
 func TestOutageNamesWhatBlocksTheNextMaster(t *testing.T) {
 	faults := []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service", Text: "exit status 1"}}
 	held := &levels.Status{View: levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", Faults: faults}}
-	if got, want := Outage(held, "n1: check link:eth0 fails", "", false), "n2: db.service has failed: exit status 1"; got != want {
+	before := levels.Outage{Node: "n1", Text: "n1: check link:eth0 fails"}
+	if got, want := NextOutage(held, before, levels.Outage{}, false).Text, "n2: db.service has failed: exit status 1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -2,7 +2,6 @@ package endpoints
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
@@ -29,30 +28,16 @@ func check(path string, s *levels.Status, leased bool) checkResult {
 	case path == pathReplica:
 		return checkReplica(s)
 	case path == pathReady:
-		return whileServing(s, checkNode(s, judged(s, levels.Init.String())))
+		return whileServing(s, checkNode(s))
 	default:
-		return checkNode(s, &s.View)
+		return checkNode(s)
 	}
-}
-
-// judged returns the view whose members decide the check for a group of targets. With local_endpoints, only the failed members of
-// that group count.
-func judged(s *levels.Status, group string) *levels.View {
-	if !s.Compat.Has(levels.CompatLocalEndpoints) {
-		return &s.View
-	}
-	view := s.View
-	view.EndedMembers = slices.DeleteFunc(slices.Clone(s.EndedMembers), func(member levels.MemberView) bool {
-		return member.Target.Group != group || member.Outcome != levels.OutcomeFailed
-	})
-
-	return &view
 }
 
 // whileServing turns a good result into a bad one unless the services of the master can be used.
 func whileServing(s *levels.Status, result checkResult) checkResult {
 	switch {
-	case !result.good, s.IsServing(), s.Compat.Has(levels.CompatLocalEndpoints):
+	case !result.good, s.IsServing():
 		return result
 	case s.Outage != "":
 		return checkResult{why: fmt.Sprintf("%s is %s, and %s", s.Node, s.Role, diagnose.OutageText(s))}
@@ -66,7 +51,7 @@ func whileServing(s *levels.Status, result checkResult) checkResult {
 // checkMaster requires the lease, the role and ready services. During promote and demote the
 // master's services are not ready.
 func checkMaster(s *levels.Status, leased bool) checkResult {
-	switch failed := judged(s, levels.RoleMaster.String()).Impairment(); {
+	switch failed := s.Impairment(); {
 	case s.Role != levels.RoleMaster:
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
 	case !leased:
@@ -82,7 +67,7 @@ func checkMaster(s *levels.Status, leased bool) checkResult {
 
 // checkVice requires the role, a known master and ready services.
 func checkVice(s *levels.Status) checkResult {
-	switch failed := judged(s, levels.RoleVice.String()).Impairment(); {
+	switch failed := s.Impairment(); {
 	case s.Role != levels.RoleVice:
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
 	case s.Master == "":
@@ -91,7 +76,7 @@ func checkVice(s *levels.Status) checkResult {
 		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, runningText(s))}
 	case failed != "":
 		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, failed)}
-	case len(s.OwnCopies(levels.FreshnessStale)) > 0 && !s.Compat.Has(levels.CompatKeepStaleVice):
+	case len(s.OwnCopies(levels.FreshnessStale)) > 0:
 		return checkReplica(s)
 	default:
 		return checkResult{good: true, why: fmt.Sprintf("%s is vice: %s", s.Node, masterText(s))}
@@ -113,12 +98,12 @@ func checkReplica(s *levels.Status) checkResult {
 }
 
 // checkNode requires a complete init whose members run, and no shutdown. The roles and their services do not matter.
-func checkNode(s *levels.Status, members *levels.View) checkResult {
+func checkNode(s *levels.Status) checkResult {
 	if !s.Ready || s.State != levels.StateUp {
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.State, runningText(s))}
 	}
 
-	if failed := members.ImpairmentOf(isOfEveryNode); failed != "" {
+	if failed := s.ImpairmentOf(isOfEveryNode); failed != "" {
 		return checkResult{why: fmt.Sprintf("%s is not ready for service: %s", s.Node, failed)}
 	}
 

@@ -1,7 +1,6 @@
 package endpoints
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -135,33 +134,6 @@ func TestChecks(t *testing.T) {
 	for _, path := range []string{pathMaster, pathVice, pathReady, pathNode} {
 		if got := check(path, nil, true); got.good || got.why == "" {
 			t.Errorf("%s without a snapshot: %+v", path, got)
-		}
-	}
-}
-
-// TestLocalEndpoints checks that each path of version 0.2 depends only on its own failed units, and that /node and checks still count.
-func TestLocalEndpoints(t *testing.T) {
-	for name, c := range map[string]struct {
-		role    levels.Role
-		group   string
-		outcome levels.Outcome
-		checks  []levels.CheckView
-		want    []string
-	}{
-		"failed unit of init":       {levels.RoleMaster, "init", levels.OutcomeFailed, nil, []string{pathMaster}},
-		"failed unit of the master": {levels.RoleMaster, "master", levels.OutcomeFailed, nil, []string{pathReady, pathNode}},
-		"stopped unit":              {levels.RoleMaster, "init", levels.OutcomeDone, nil, []string{pathMaster, pathReady}},
-		"vice of a failed master":   {levels.RoleVice, "vice", levels.OutcomeDone, nil, []string{pathVice, pathReady, pathNode}},
-		"failing check":             {levels.RoleMaster, "init", levels.OutcomeDone, []levels.CheckView{{State: levels.CheckFailing}}, nil},
-	} {
-		s := &levels.Status{Outage: "n1: db.service has failed", View: levels.View{
-			State: levels.StateUp, Role: c.role, Master: "n1", Ready: true, MasterReady: true, Checks: c.checks,
-			EndedMembers: []levels.MemberView{{Unit: "a.service", Target: levels.Target{Group: c.group}, Outcome: c.outcome, Ended: true}},
-			Compat:       levels.Compat{levels.CompatLocalEndpoints},
-		}}
-		got := slices.DeleteFunc([]string{pathMaster, pathVice, pathReady, pathNode}, func(path string) bool { return !check(path, s, true).good })
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: %v answer 200, want %v", name, got, c.want)
 		}
 	}
 }

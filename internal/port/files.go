@@ -7,12 +7,11 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// Store is implemented by store.Store, which documents the methods.
+// Store keeps the state that must outlive the process. It is implemented by store.Store, which documents the methods.
 type Store interface {
 	LoadBoot() (*store.BootState, error)
 	Append(events []store.LoggedEvent) error
@@ -45,13 +44,21 @@ type Store interface {
 	SetReserve(isHeld bool)
 }
 
-// ConfigFiles are the configuration files of a node. agent.ConfigFiles and agent.EditableFiles document the first methods.
+// ConfigFiles are the configuration files of a node.
 type ConfigFiles interface {
+	// Check returns the configuration that results from a new text of cssc.toml. It returns an error if the agent could
+	// not start with it.
 	Check(ctx context.Context, text string) (config.Config, error)
+	// Replace replaces cssc.toml atomically.
 	Replace(text string) error
+	// HasNewKeys reports whether a keyring file has other keys than the agent uses. It returns an error if the agent could
+	// not start with the file.
 	HasNewKeys(path string) (bool, error)
+	// Read returns the text of cssc.toml.
 	Read() (string, error)
+	// CheckReplace returns an error if Replace would fail or must not be called. It changes nothing.
 	CheckReplace(text string) error
+	// KeepEdit saves a text beside cssc.toml, synced, and returns its path. KeptEdits returns those that still exist.
 	KeepEdit(text string) (string, error)
 	KeptEdits() []string
 	// KeepLost is KeepEdit for a change that the cluster has acknowledged and then lost. KeptEdits also returns those copies, whose
@@ -68,10 +75,6 @@ type ConfigFiles interface {
 	Findings(ctx context.Context, c *config.Config, group string) []serviceunit.Finding
 	// ValidateResources lets the resource agents check this node. changed names the resources that differ from the active ones.
 	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
-	// WriteCompat, CompatMark and SetCompatMark are those of package compatfiles.
-	WriteCompat(texts compatfiles.Texts) error
-	CompatMark() string
-	SetCompatMark(id string) error
 	// RemovedNodes returns the text that SetRemovedNodes has saved beside cssc.toml, or "".
 	RemovedNodes() string
 	SetRemovedNodes(text string) error

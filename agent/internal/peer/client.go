@@ -22,7 +22,7 @@ type Options struct {
 	Version string
 	// Config returns the active configuration, or nil before the start.
 	Config func() *config.Config
-	// Call is agent.Peers.Call, and CallAt is agent.Ports.AskAt, which can be nil.
+	// Call is port.Peers.Call, and CallAt is agent.Ports.AskAt, which can be nil.
 	Call   func(ctx context.Context, node levels.NodeID, request []byte) ([]byte, error)
 	CallAt func(ctx context.Context, keyring, address string, from levels.NodeID, request []byte) ([]byte, error)
 	// CheckPresence returns levels.ErrUnreachable for a node that is known not to answer.

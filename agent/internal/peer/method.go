@@ -59,7 +59,7 @@ func Register[Q, A any](c *Client, spec Spec, handle Handler[Q, A]) Method[Q, A]
 	return Method[Q, A]{spec: spec, client: c, handle: handle}
 }
 
-// Call returns the response of a node. Errors are those of the node and of agent.Peers.Call. On this node it runs the handler, without
+// Call returns the response of a node. Errors are those of the node and of port.Peers.Call. On this node it runs the handler, without
 // the limits and the permission.
 func (m Method[Q, A]) Call(ctx context.Context, node levels.NodeID, request Q) (none A, _ error) {
 	options := &m.client.options

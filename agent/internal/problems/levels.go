@@ -68,7 +68,7 @@ func (r *Registry) ApplyCallbacks(view *levels.View) {
 		r.Put("primary "+stray.Component, Of(advice.StrayPrimary, stray.Component, where).WithUnit(stray.Unit))
 	}
 	for _, missed := range view.MissedCallbacks[:min(len(view.MissedCallbacks), maxNamedUnits)] { // the unreachable ones come first
-		if missed.IsUnreachable && !view.Compat.Has(levels.CompatAllowUnreachedCallbacks) {
+		if missed.IsUnreachable {
 			problem := Of(advice.CallbackUnreached, missed.Component, missed.Position, missed.Reason)
 			r.Put(fmt.Sprint("callback ", missed.Component, " ", missed.Position), problem.WithUnit(missed.Unit))
 		}

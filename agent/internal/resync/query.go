@@ -44,7 +44,7 @@ type Query struct {
 	OwnServers   map[string]serviceunit.Server
 	// Clients are units with callbacks whose state the levels need, also during a run.
 	Clients levels.ClientUnitsObserved
-	// Suspects are units that should not be active, and Active is the result of agent.Units.Active for them.
+	// Suspects are units that should not be active, and Active is the result of port.Units.Active for them.
 	Suspects []string
 	Active   map[string]bool
 	// Reporters are units that report problems by their status text, and Reported are those texts.

@@ -12,7 +12,7 @@ import (
 func (r *Role) updateNonlocalBind() {
 	role, c := r.Levels.StartingRole(), r.Config()
 	for _, family := range []string{"ipv4", "ipv6"} {
-		isWanted := role.Leads() && c.AllowsNonlocalBind() && slices.ContainsFunc(c.Addresses, func(a config.Address) bool {
+		isWanted := role.Leads() && slices.ContainsFunc(c.Addresses, func(a config.Address) bool {
 			_, isOfRole := a.TargetOf(role)
 
 			return isOfRole && a.Family() == family

@@ -17,7 +17,6 @@ type State struct {
 	// Configuration is the agreed cssc.toml. History holds the earlier ones, the newest first.
 	Configuration Configuration   `json:"configuration,omitzero"`
 	History       []Configuration `json:"history,omitempty"`
-	Compat        Compat          `json:"compat,omitzero"`
 	// Removed are the nodes that an applied configuration no longer lists, until they have lost their votes.
 	Removed []levels.NodeID `json:"removed,omitempty"`
 	// Former are the nodes that were removed and not added again, the newest first. They may not know it.
@@ -66,6 +65,6 @@ type State struct {
 	// Writes are the IDs of the newest writes, the newest first.
 	Writes []string `json:"writes,omitempty"`
 
-	// unknown holds the sections of a later release, which a write keeps.
+	// unknown holds the sections that only other releases know, which a write keeps.
 	unknown map[string]json.RawMessage
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -180,7 +180,7 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 		answer = peerwire.FileResponse{Generation: f.files.generation(), Cluster: store.HexID(f.Election.Machine.Summary().Cluster), Hash: c.Hash}
 		switch text, isKnown := f.files.installedText(); {
 		case request.Joining:
-			answer.Compat = compatfiles.Complete(c.CompatFiles)
+			answer.Compat = compatTexts(c)
 			if answer.File = []byte(configchange.SharedFile(c)); f.files.installed.Digest != f.files.loadedDigest() {
 				answer.Generation = 0
 			}
@@ -204,6 +204,17 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	}
 
 	return answer, nil
+}
+
+// compatTexts has an entry for each compat file, which is empty if this node lacks the file. A joining node of 0.7 would write a default
+// text for a missing entry, and switch on the behavior of earlier releases.
+func compatTexts(c *config.Config) map[string]string {
+	texts := map[string]string{}
+	for _, name := range []string{names.CompatName, names.Compat04Name, names.Compat05Name, names.Compat06Name} {
+		texts[name] = c.CompatFiles[name]
+	}
+
+	return texts
 }
 
 func checkJoiner(status *levels.Status, joiner levels.NodeID) error {

@@ -1,7 +1,6 @@
 // Package configuring gets the configuration of the cluster state, which package applying writes, to every node. Each node installs the
 // committed text (files.go, install.go) by a reload (reload.go), and makes the units of systemd follow (activation.go, membersync.go). The
-// other files cover texts that were loaded by hand, and nodes that are new or were away. oldbehavior.go does the same for the files in
-// which an upgrade keeps the behavior of earlier releases.
+// other files cover texts that were loaded by hand, and nodes that are new or were away.
 package configuring
 
 import (
@@ -46,22 +45,20 @@ type Feature struct {
 	// awaited are the services that the running reload has yet to start.
 	awaited []levels.MemberView
 
-	files       filePart
-	activation  activationPart
-	memberSync  memberSyncPart
-	adoption    adoptionPart
-	catchUp     catchUpPart
-	oldBehavior oldBehaviorPart
-	rollout     rolloutPart
-	released    releasePart
-	calls       calls
+	files      filePart
+	activation activationPart
+	memberSync memberSyncPart
+	adoption   adoptionPart
+	catchUp    catchUpPart
+	rollout    rolloutPart
+	released   releasePart
+	calls      calls
 }
 
 type calls struct {
 	rollout  peer.Method[rolloutRequest, rolloutResponse]
 	file     peer.Method[peerwire.FileRequest, peerwire.FileResponse]
 	announce peer.Method[announceRequest, struct{}]
-	compat   peer.Method[struct{}, compatResponse]
 }
 
 // New adds the feature.
@@ -70,14 +67,12 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.files.Feature, f.activation.Feature, f.memberSync.Feature, f.released.Feature = f, f, f, f
 	f.catchUp.Feature, f.rollout.Feature = f, f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
-	f.oldBehavior = oldBehaviorPart{Feature: f, keeper: h.Register.NewKeeper(topicCompat, compatInterval)}
 	f.registerMethods()
 	h.Add(host.Hooks{
 		Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip,
 	})
 	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync, Describe: f.describeAwaited})
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
-	h.Add(host.Hooks{Follow: f.oldBehavior.follow, Deadline: f.oldBehavior.deadline, Describe: f.oldBehavior.describe})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
@@ -102,7 +97,6 @@ func (f *Feature) registerMethods() {
 	f.calls = calls{
 		rollout:  peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
 		file:     peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
-		compat:   peer.Register(f.Peers, peer.Spec{Name: "compat-files", Access: peer.Members(), Timeout: fileTimeout}, f.handleCompat),
 		announce: peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
 	}
 }
@@ -118,7 +112,7 @@ func (f *Feature) Load(vote *election.State, installed store.AppliedState, canRe
 	if rejection == nil && err == nil && canResume && f.Group == "" {
 		rejection = refuseMoveAtRestart(&before, &c, vote)
 	}
-	f.files.restore(installed, rejection == nil)
+	f.files.installed = installed
 	if rejection != nil {
 		f.Journal.Log(journal.ConfigRefused, "error", rejection.Error())
 		if err != nil || !canResume {

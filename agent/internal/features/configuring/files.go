@@ -75,13 +75,6 @@ type filePart struct {
 	cluster  election.ClusterID
 }
 
-// restore sets the saved state. isLoaded reports that the agent has loaded the files at its start.
-func (p *filePart) restore(saved store.AppliedState, isLoaded bool) {
-	if isLoaded || !saved.Pending {
-		p.installed = store.AppliedState{Generation: saved.Generation, Cluster: saved.Cluster, Digest: saved.Digest}
-	}
-}
-
 // loadedDigest identifies the text of the active configuration. It is empty if the agent has no files.
 func (p *filePart) loadedDigest() string {
 	if c := p.Config(); c != p.digestOf && p.ports.Files != nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/shell"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -139,9 +138,6 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	// The agent restarts next. With its old vote, it would lead a second cluster with the services of this one.
 	if err := cmp.Or(f.Election.WaitSaved(ctx), f.Family.Forget(ctx, request.By)); err != nil {
 		return nil, err
-	}
-	if err := f.ports.Files.WriteCompat(compatfiles.OfMember(answer.Compat)); err != nil {
-		return nil, fmt.Errorf("%w: the compat files of that cluster cannot be written: %s", levels.ErrRefused, err.Error())
 	}
 
 	return steps, f.installJoined(ctx, answer)

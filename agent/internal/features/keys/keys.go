@@ -29,7 +29,7 @@ const (
 	topicKeys    = "change of keys"
 )
 
-// keyring returns nil in a cluster of one, and if the network changes the keys itself.
+// keyring returns nil in a cluster of one, and in a named group.
 func (f *Feature) keyring() port.Keyring {
 	if network := f.Network(); network != nil {
 		return network.Keyring()
@@ -62,8 +62,7 @@ func New(h *host.Host) *Feature {
 	return f
 }
 
-// needs lets the master compare the keyrings, which it does without a requester. Version 0.3 names no requester either, so its
-// rotation is refused when the new key arrives.
+// needs lets the master compare the keyrings, which it does without a requester.
 func needs(request confirmKeysRequest, by string) []string {
 	if request.Secret == "" && by == "" {
 		return nil
@@ -124,9 +123,6 @@ func (f *Feature) deadline() levels.Instant {
 }
 
 func (f *Feature) follow(now levels.Instant) {
-	if keyring := f.keyring(); keyring != nil {
-		keyring.RefuseKeyCommands(f.Register.Exists() || !f.Config().Security.Allows(config.RemoteKeys))
-	}
 	f.waiting = slices.DeleteFunc(f.waiting, func(w waitingConfirmation) bool { return tasks.IsClosed(w.canceled) })
 	if !f.isActive() || f.Register.Committed().Keys.Version != f.seen {
 		f.Problems.Clear(topicKeyring)

@@ -38,8 +38,6 @@ func (u *unsavedPart) follow(now levels.Instant) {
 	switch {
 	case u.Disk.CanSaveVote() || u.View.Role != levels.RoleMaster || u.Election.Machine.IsPaused(), u.hasTakenOverUnsaved():
 		u.moveAt, u.refusal = 0, nil
-	case u.Config().Levels.Compat.Has(levels.CompatKeepBrokenMaster) && u.Election.EndedPause() == 0: // only it can free the voters
-		u.moveAt, u.refusal = 0, nil
 	case u.moveAt == 0:
 		u.moveAt = now.Add(unsavedDelay)
 	case now >= u.moveAt:

@@ -96,7 +96,7 @@ func (p *standbyPart) deadline() levels.Instant {
 
 func (p *standbyPart) hold() (hold mastership.Hold) {
 	for _, v := range p.verdicts {
-		if v.freshness == levels.FreshnessStale && !p.Config().Levels.Compat.Has(levels.CompatKeepStaleVice) {
+		if v.freshness == levels.FreshnessStale {
 			hold.Blocks = mastership.Read
 		}
 	}

@@ -139,7 +139,7 @@ func (p *checkPart) updateOrder(check *trackedCheck) {
 		p.lastID++
 		check.order.ID, check.order.IsMember, check.order.IsCompared = p.lastID, isMember, isCompared
 		check.order.StartTimeout = 0
-		if !hasStartPeriod && !settings.Compat.Has(levels.CompatDelayMoves) {
+		if !hasStartPeriod {
 			check.order.StartTimeout = p.Levels.StartTimeout(unit)
 		}
 		if check.result.State == levels.CheckIdle || check.result.State == "" {

@@ -67,7 +67,7 @@ func (p *clientPart) add(f *feature) {
 
 // clientPorts returns the ports to probe with a configuration.
 func clientPorts(c *config.Config) (ports []clientPort) {
-	if c.ClusterOfOne() || c.Levels.Compat.Has(levels.CompatSkipClientProbes) {
+	if c.ClusterOfOne() {
 		return nil
 	}
 	for _, address := range c.Addresses {

@@ -33,7 +33,7 @@ func (p *listenerPart) add(f *feature) {
 
 func (p *listenerPart) isWanted() bool {
 	return p.dial != nil && p.Config().Levels.Eligible && len(p.Config().Checks) > 0 && p.View.Role != levels.RoleMaster &&
-		checker.IsInService(p.Units) && !p.Config().Levels.Compat.Has(levels.CompatSkipClientProbes)
+		checker.IsInService(p.Units)
 }
 
 func (p *listenerPart) deadline() levels.Instant {

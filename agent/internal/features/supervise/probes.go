@@ -65,9 +65,6 @@ func (p *probePart) strayNames() []string {
 // schedule begins a round if one is due, or else makes sure that a resync calls it again in time.
 func (p *probePart) schedule() {
 	resources := p.roleResources()
-	if p.Config().Levels.Compat.Has(levels.CompatSkipProbes) {
-		resources = nil
-	}
 	if p.begun > p.ended {
 		return
 	}

@@ -46,65 +46,45 @@ SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @raw-io 
 var processKey = regexp.MustCompile(`^(Type|Restart|RemainAfterExit|Watchdog.*|RuntimeMaxSec|Nice|CPU.*|IO.*|NUMA.*|Allowed.*|` +
 	`Memory(Min|Low|High|Max|Limit|SwapMax)|OOM.*|Limit.*|Slice|TimerSlackNSec|NetworkNamespacePath)$`)
 
-// addressForm is what the administrator's files require of the unit of an address.
-type addressForm int
-
-const (
-	anyForm addressForm = iota
-	// processForm is a service with a main process.
-	processForm
-	// writtenForm must stay as it is written: the files need a oneshot service, or replace the whole unit.
-	writtenForm
-)
-
-// GenerateAddressProcesses renders the drop-ins that give addresses a process of their own: those whose drop-ins expect one, and
-// all after "cssc-address --detach". The keys are paths as in [Generated]. masks are the units that are not needed any more.
-func (i *Installed) GenerateAddressProcesses(addresses []Address) (files map[string]string, masks []string) {
-	files = map[string]string{}
-	isDetached := exists(filepath.Join(i.tree.root, addressunit.DetachMarker))
-	needsHolder := !isDetached || len(addressunit.Requested(filepath.Join(i.tree.root, addressunit.RunDir))) > 0
+// GenerateAddressProcesses renders the drop-ins that give an address a process of its own, if the administrator's drop-ins expect one.
+// The keys are paths as in [Generated].
+func (i *Installed) GenerateAddressProcesses(addresses []Address) map[string]string {
+	files := map[string]string{}
 	for _, a := range addresses {
-		switch form := i.tree.addressForm(a.Unit); {
-		case form == writtenForm, addressunit.IsShared(a.Unit):
-			needsHolder = true
-		case isDetached:
-			files[a.Unit+".d/"+processDropIn] = processSettings + detachSettings
-		case form == processForm:
+		if !addressunit.IsShared(a.Unit) && i.tree.needsAddressProcess(a.Unit) {
 			files[a.Unit+".d/"+processDropIn] = processSettings
 		}
 	}
-	if !needsHolder { // a drop-in cannot remove Upholds=
-		masks = []string{addressunit.Holder}
-	}
 
-	return files, masks
+	return files
 }
 
-func (t *tree) addressForm(name string) addressForm {
+// needsAddressProcess reports whether the drop-ins of an address expect a main process. The unit stays as it is written if they also
+// need a oneshot service, or if the administrator has replaced the whole unit.
+func (t *tree) needsAddressProcess(name string) bool {
 	if path, ok := t.path(name); !ok || !strings.HasSuffix(filepath.Dir(path), "/lib/systemd/system") {
-		return writtenForm
+		return false
 	}
-	form, commands := anyForm, []string{""} // that of the template
+	isExpected := false
+	commands := []string{""} // that of the template
 	for _, path := range t.unitPaths(name)[1:] {
 		for _, option := range t.read(path) {
 			switch {
 			case option.Section != "Service":
 			case option.Name == "Type" && option.Value == "oneshot":
-				return writtenForm
+				return false
 			case option.Name == "ExecStart" && option.Value == "":
 				commands = nil
 			case option.Name == "ExecStart":
-				form, commands = processForm, append(commands, option.Value)
+				isExpected = true
+				commands = append(commands, option.Value)
 			case expectsProcess(option):
-				form = processForm
+				isExpected = true
 			}
 		}
 	}
-	if len(commands) > 1 || slices.ContainsFunc(commands, t.requestsAddress) {
-		return writtenForm
-	}
 
-	return form
+	return isExpected && len(commands) <= 1 && !slices.ContainsFunc(commands, t.requestsAddress)
 }
 
 func expectsProcess(option *unit.UnitOption) bool {

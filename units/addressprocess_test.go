@@ -1,11 +1,9 @@
 package units
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,13 +17,11 @@ func addressRoot(t *testing.T) string {
 	return root
 }
 
-func generateProcess(root string) (text string, masks []string) {
-	files, masks := Scan(root).GenerateAddressProcesses([]Address{{Unit: testAddressUnit}})
-
-	return files[testAddressUnit+".d/"+processDropIn], masks
+func generateProcess(root string) string {
+	return Listed{}.Scan(root).GenerateAddressProcesses([]Address{{Unit: testAddressUnit}})[testAddressUnit+".d/"+processDropIn]
 }
 
-// TestDropInsChooseTheFormOfAnAddress has drop-ins for versions 0.2 and 0.3, of the template and of the instance.
+// TestDropInsChooseTheFormOfAnAddress has drop-ins of the template and of the instance.
 func TestDropInsChooseTheFormOfAnAddress(t *testing.T) {
 	t.Parallel()
 	for lines, wantsProcess := range map[string]bool{
@@ -51,8 +47,8 @@ func TestDropInsChooseTheFormOfAnAddress(t *testing.T) {
 			writeBelow(t, root, "opt/keeps", "exec cssc-address $ADDRESS\n")
 			writeBelow(t, root, "opt/requests", "cssc-address --start $ADDRESS\n")
 			writeBelow(t, root, "etc/systemd/system/"+name+".d/override.conf", "[Service]\n"+lines+"\n")
-			if text, masks := generateProcess(root); (text != "") != wantsProcess || len(masks) > 0 {
-				t.Errorf("%q for %s: want a process: %v, got the masks %v and:\n%s", lines, name, wantsProcess, masks, text)
+			if text := generateProcess(root); (text != "") != wantsProcess {
+				t.Errorf("%q for %s: want a process: %v, got:\n%s", lines, name, wantsProcess, text)
 			}
 		}
 	}
@@ -64,22 +60,8 @@ func TestCopyOfTheAddressUnitStays(t *testing.T) {
 	root := addressRoot(t)
 	writeBelow(t, root, "etc/systemd/system/cssc-address@.service", "[Service]\nType=notify\nExecStart=/usr/sbin/cssc-address ${ADDRESS}\n")
 	writeBelow(t, root, "etc/systemd/system/cssc-address@.service.d/a.conf", "[Service]\nRestart=always\n")
-	if text, _ := generateProcess(root); text != "" {
+	if text := generateProcess(root); text != "" {
 		t.Errorf("got:\n%s", text)
-	}
-}
-
-// TestHolderIsMaskedAfterItsLastAddress checks both steps of "cssc-address --detach".
-func TestHolderIsMaskedAfterItsLastAddress(t *testing.T) {
-	t.Parallel()
-	root := addressRoot(t)
-	writeBelow(t, root, addressunit.DetachMarker, "")
-	if text, masks := generateProcess(root); !strings.Contains(text, "--detach") || !slices.Equal(masks, []string{addressunit.Holder}) {
-		t.Errorf("without a request: got the masks %v and:\n%s", masks, text)
-	}
-	writeBelow(t, root, addressunit.RunDir+"/192.0.2.100/request", "{}")
-	if text, masks := generateProcess(root); !strings.Contains(text, "--detach") || len(masks) > 0 {
-		t.Errorf("with a request: got the masks %v and:\n%s", masks, text)
 	}
 }
 

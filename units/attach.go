@@ -23,18 +23,6 @@ const (
 	attachTimeout = 30*time.Second + levels.ReloadTimeout
 )
 
-// Attach makes a unit of this system a member of the targets. See [Attacher.Attach].
-//
-// Deprecated: Use [Attacher.Attach].
-func Attach(ctx context.Context, name string, targets []levels.Target) ([]string, error) {
-	return Attacher{}.Attach(ctx, name, targets)
-}
-
-// Detach removes a unit of this system from all level targets. See [Attacher.Detach].
-//
-// Deprecated: Use [Attacher.Detach].
-func Detach(ctx context.Context, name string) error { return Attacher{}.Detach(ctx, name) }
-
 // Attacher attaches existing units to levels and detaches them. The zero value works on this
 // system. Each call opens its own bus connection.
 type Attacher struct {

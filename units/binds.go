@@ -36,13 +36,6 @@ var (
 // CheckBinds returns advice for each member below root that would bind one of the addresses while the node lacks it. It finds the
 // address on lines with "bind", "listen" or "inet_interfaces": in the unit's files, and for NAME.service in
 // /etc/NAME, /etc/NAME.conf and /etc/NAME.d.
-//
-// Deprecated: Use [Listed.CheckBinds].
-func CheckBinds(root string, addresses []Address) []string {
-	return activeListed(root, "").CheckBinds(root, addresses)
-}
-
-// CheckBinds is [CheckBinds] with the listed units in place of the active ones.
 func (l Listed) CheckBinds(root string, addresses []Address) []string {
 	if len(addresses) == 0 {
 		return nil

@@ -41,7 +41,7 @@ func TestCheckBinds(t *testing.T) {
 		if c.setting != "" {
 			writeBelow(t, root, "proc/sys/net/ipv4/ip_nonlocal_bind", c.setting+"\n")
 		}
-		got := strings.Join(CheckBinds(root, []Address{{IP: netip.MustParsePrefix("192.0.2.100/24"), Target: levels.PlainTarget("master")}}), "\n")
+		got := strings.Join(Listed{}.CheckBinds(root, []Address{{IP: netip.MustParsePrefix("192.0.2.100/24"), Target: levels.PlainTarget("master")}}), "\n")
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

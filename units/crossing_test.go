@@ -90,7 +90,7 @@ func TestDropInOfATargetCountsLikeALink(t *testing.T) {
 	if ofDB.UnlistedConditions()["own.service.d/"+unlistedDropIn] != "" {
 		t.Error("a dependency cannot start for other units")
 	}
-	if got := RoleConditions(root, ofDB)["web.service.d/"+roleDropIn]; got != "" {
+	if got := RoleConditions(ofDB)["web.service.d/"+roleDropIn]; got != "" {
 		t.Errorf("web gets a condition of db: %s", got)
 	}
 }

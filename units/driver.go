@@ -58,8 +58,6 @@ type Driver struct {
 	guardActive atomic.Value
 	// isHolderOverdue reports that the holder of the addresses did not run at the last reading.
 	isHolderOverdue atomic.Bool
-	// compat is nil until SetCompat is called.
-	compat atomic.Pointer[levels.Compat]
 	// changed has capacity 1, because several changes need one new reading. It is never closed.
 	changed chan struct{}
 	// reloads has capacity 1 and holds the newest state. It is never closed.

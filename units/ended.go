@@ -194,11 +194,6 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 		return nil, fmt.Errorf("read members: %w", err)
 	}
 
-	for i := range ended {
-		if ended[i].Reason == conditionUnmet && d.keeps(levels.CompatKeepStoppedUnits) { // a script may keep it stopped in that way
-			ended[i].Outcome, ended[i].Reason = levels.OutcomeDone, stoppedOnRequest
-		}
-	}
 	ended = append(ended, lost...)
 	ended = slices.DeleteFunc(ended, func(member levels.Member) bool { // the history of its restarts says more
 		return member.Outcome == levels.OutcomeWaiting &&

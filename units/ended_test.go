@@ -150,18 +150,29 @@ func TestDriverWatchesUnits(t *testing.T) {
 	}
 }
 
-func TestSkippedRestartIsAStopWhereStopsAreKept(t *testing.T) {
+func TestSkippedRestartIsAFailure(t *testing.T) {
 	t.Parallel()
-	for key, want := range map[levels.CompatKey]levels.Outcome{"": levels.OutcomeFailed, levels.CompatKeepStoppedUnits: levels.OutcomeDone} {
-		f := newFake(t)
-		f.target("cssc-init-0.target", map[string]*fakeUnit{
-			"a.service": {state: state{activeState: "inactive", inactiveExit: 1, activeExit: 10}, unitResult: "exec-condition"},
-		})
-		d := newDriver(t, f)
-		d.SetCompat(levels.Compat{key})
-		if members, err := d.Ended(limited(t), []string{"a.service"}); err != nil || len(members) != 1 || members[0].Outcome != want {
-			t.Errorf("with %q: got %+v, %v; want %v", key, members, err, want)
-		}
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{
+		"a.service": {state: state{activeState: "inactive", inactiveExit: 1, activeExit: 10}, unitResult: "exec-condition"},
+	})
+	members, err := newDriver(t, f).Ended(limited(t), []string{"a.service"})
+	if err != nil || len(members) != 1 || members[0].Outcome != levels.OutcomeFailed {
+		t.Errorf("got %+v, %v; want a failure", members, err)
+	}
+}
+
+func TestRestartLoopIsAFailure(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {state: state{activeState: "activating", subState: "auto-restart"}}})
+	d := newDriver(t, f)
+	d.restarts.mu.Lock()
+	d.restarts.histories[busPath("a.service")] = &restartHistory{exits: loopExits}
+	d.restarts.mu.Unlock()
+	members, err := d.Ended(limited(t), []string{"a.service"})
+	if err != nil || len(members) != 1 || members[0].Outcome != levels.OutcomeFailed {
+		t.Errorf("got %+v, %v; want a failure", members, err)
 	}
 }
 

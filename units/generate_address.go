@@ -113,29 +113,15 @@ func GenerateAddresses(addresses []Address) map[string]string {
 	return out
 }
 
-// GenerateAddressSettings renders the variables of all addresses. They belong to the templates, because the stop of an address that
-// has left the configuration needs them, too. arpRate is 0 for no limit.
-func GenerateAddressSettings(arpRate int, keepsConnections bool) map[string]string {
-	variables := ""
-	if arpRate != addressunit.DefaultARPRate {
-		variables += fmt.Sprintf("Environment=%s=%d\n", addressunit.RateVariable, arpRate)
-	}
-	if keepsConnections {
-		variables += "Environment=" + addressunit.ConnectionsVariable + "=keep\n"
-	}
-	if variables == "" {
+// GenerateAddressSettings renders the ARP rate of all addresses. It belongs to the templates, because the stop of an address that
+// has left the configuration needs it, too. arpRate is 0 for no limit.
+func GenerateAddressSettings(arpRate int) map[string]string {
+	if arpRate == addressunit.DefaultARPRate {
 		return nil
 	}
 
 	const path = ".service.d/50-cssc-settings.conf"
-	text := "# Made by cssc-generator from " + names.ConfigFile + ".\n[Service]\n" + variables
+	text := fmt.Sprintf("# Made by cssc-generator from %s.\n[Service]\nEnvironment=%s=%d\n", names.ConfigFile, addressunit.RateVariable, arpRate)
 
 	return map[string]string{names.AddressPrefix + path: text, names.SharedPrefix + path: text}
-}
-
-// GenerateEarly renders what makes cssc-address-early.service active with the agent. That unit does nothing, but others may name it.
-func GenerateEarly() map[string]string {
-	return map[string]string{
-		names.AgentUnit + ".d/50-cssc-address-early.conf": "# Made by cssc-generator.\n[Unit]\nWants=" + names.EarlyAddressUnit + "\n",
-	}
 }

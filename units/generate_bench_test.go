@@ -45,7 +45,7 @@ func BenchmarkGenerator(b *testing.B) {
 	var whole, bare time.Duration
 	for b.Loop() {
 		began := time.Now()
-		files := Generate(defaultLevelRanges(), Scan(root)).Files
+		files := Generate(defaultLevelRanges(), Listed{}.Scan(root)).Files
 		writeAll(b, folder, files)
 		whole += time.Since(began)
 		began = time.Now()

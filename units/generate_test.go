@@ -95,7 +95,7 @@ func TestTargetWantsWhatItUpholds(t *testing.T) {
 		"a.service": "", "b.service": "",
 		"/etc/systemd/system/cssc-master.target.d/x.conf": "[Unit]\nUpholds=a.service\nRequires=b.service\n",
 	})
-	text := Generate(defaultLevelRanges(), Scan(root)).Files["cssc-master.target"]
+	text := Generate(defaultLevelRanges(), Listed{}.Scan(root)).Files["cssc-master.target"]
 	if got := strings.Join(namesIn(text, "Wants"), " "); got != "a.service" {
 		t.Errorf("Wants=%s, want a.service", got)
 	}
@@ -122,7 +122,7 @@ func TestGenerateOrdersTargetsBeforeHigherMembers(t *testing.T) {
 		etc + "cssc-init-7.target.wants/a.service": "-> ../a.service",
 		etc + "cssc-init-1.target.wants/m.service": "-> ../m.service",
 	})
-	got := Generate(defaultLevelRanges(), Scan(root))
+	got := Generate(defaultLevelRanges(), Listed{}.Scan(root))
 	for unit, want := range map[string]string{
 		"cssc-init-0.target":   "m.service a.service b.service real.service i@x.service r.service k.service",
 		"cssc-init-1.target":   "a.service b.service real.service i@x.service r.service k.service",
@@ -153,7 +153,7 @@ func TestSocketIsNotOrderedAfterLowerLevels(t *testing.T) {
 		"a.socket": "", "late.socket": "[Unit]\nDefaultDependencies=no\n",
 		"cssc-init-5.target.wants/a.socket": "-> ../a.socket", "cssc-init-5.target.wants/late.socket": "-> ../late.socket",
 	})
-	text := Generate(defaultLevelRanges(), Scan(root)).Files["cssc-init-4.target"]
+	text := Generate(defaultLevelRanges(), Listed{}.Scan(root)).Files["cssc-init-4.target"]
 	if got := namesIn(text, "Before"); !slices.Equal(got, []string{"late.socket"}) {
 		t.Errorf("Before=%v", got)
 	}
@@ -211,7 +211,7 @@ func TestCheckGraphReportsEachKind(t *testing.T) {
 	if len(findings) != 10 {
 		t.Errorf("got %d findings, want 10: %v", len(findings), findings)
 	}
-	text := Generate(defaultLevelRanges(), Scan(root)).Files["cssc-init-2.target"]
+	text := Generate(defaultLevelRanges(), Listed{}.Scan(root)).Files["cssc-init-2.target"]
 	if !strings.Contains(text, "# WARNING: Before=five.service is left out") || slices.Contains(namesIn(text, "Before"), "five.service") {
 		t.Errorf("cssc-init-2.target:\n%s", text)
 	}
@@ -231,7 +231,7 @@ func TestManyUnitsAreCheckedOrCounted(t *testing.T) {
 		name := fmt.Sprintf("many-%04d.service", i)
 		files[name], files[wants+name] = "", "-> ../"+name
 	}
-	findings := Generate(defaultLevelRanges(), Scan(writeTree(t, files))).Findings
+	findings := Generate(defaultLevelRanges(), Listed{}.Scan(writeTree(t, files))).Findings
 	if len(findings) != 2 || findings[0].Kind != FindingLimit || !strings.Contains(findings[0].Text, "the order of 104 units is not checked") ||
 		findings[1].String() != "missing: zz-gone.service: a level wants it, but it has no unit file; install it, or run: cssc detach zz-gone.service" {
 		t.Errorf("got %v, want the limit and the missing unit", findings)
@@ -368,7 +368,7 @@ func FuzzScan(f *testing.F) {
 			"a.service": one, "b.service": other, "cssc-init-2.target.d/x.conf": other,
 			"cssc-init-2.target.wants/a.service": "-> ../a.service", "cssc-init-5.target.wants/b.service": "-> ../b.service",
 		})
-		if got := Generate(defaultLevelRanges(), Scan(root)); len(got.Files) != 104 {
+		if got := Generate(defaultLevelRanges(), Listed{}.Scan(root)); len(got.Files) != 104 {
 			t.Fatalf("%d files", len(got.Files))
 		}
 	})

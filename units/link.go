@@ -41,8 +41,6 @@ type Options struct {
 	Logger *slog.Logger
 	// Group is the [[group]] whose level targets are meant, or empty.
 	Group string
-	// Deprecated: AddressSocket is ignored.
-	AddressSocket string
 }
 
 func (o Options) address() string { return busconn.Address(o.Address) }

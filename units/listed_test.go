@@ -63,7 +63,7 @@ func TestListedUnitsAreAttached(t *testing.T) {
 	if !slices.Equal(masks, want) {
 		t.Errorf("masks %q, want %q", masks, want)
 	}
-	conditions := RoleConditions(root, listed.Scan(root))
+	conditions := RoleConditions(listed.Scan(root))
 	for _, unit := range append(members, "job.service", "api.service") {
 		if conditions[unit+".d/"+roleDropIn] == "" {
 			t.Errorf("%s has no condition on the role", unit)

@@ -156,9 +156,6 @@ func (w *restartWatch) classify(states map[string]*state, reasons map[string]str
 
 // restartingMembers returns the units that are in a restart loop or that systemd is restarting. It reads only units with a history.
 func (d *Driver) restartingMembers(ctx context.Context, s *session, units []string) ([]levels.Member, error) {
-	if d.keeps(levels.CompatIgnoreRestartLoops) {
-		units = nil
-	}
 	states, err := s.readAll(ctx, d.restarts.retain(units))
 	if err != nil {
 		return nil, err

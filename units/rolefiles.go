@@ -41,8 +41,7 @@ func (r RoleFiles) folder() string {
 	return filepath.Join(r.dir(), roleFolder)
 }
 
-// Create creates the directory of the files. It reports whether the directory is new: the generator
-// may then have left out the conditions, see [RoleConditions].
+// Create creates the directory of the files. It reports whether the directory is new.
 func (r RoleFiles) Create() (isNew bool, err error) {
 	err = os.Mkdir(r.folder(), 0o755)
 	if errors.Is(err, fs.ErrExist) {
@@ -89,16 +88,8 @@ func setEmptyFile(path string, exists bool) error {
 
 // RoleConditions renders a drop-in for each unit that only the targets of the master or the vice
 // start. The keys are paths as in [Generated].
-//
-// It returns nothing while an agent runs below root that does not create the files yet, because it
-// is older. Else an upgrade would prevent the restart of a service on the master. The next agent
-// creates the directory and reloads systemd.
-func RoleConditions(root string, installed *Installed) map[string]string {
-	run, dir := filepath.Join(root, names.RunDir), names.DirOf(installed.group, names.RunDir)
-	_, notCreated := os.Stat(filepath.Join(run, roleFolder))
-	if _, err := os.Stat(filepath.Join(run, "config.json")); err == nil && notCreated != nil && installed.group == "" {
-		return nil
-	}
+func RoleConditions(installed *Installed) map[string]string {
+	dir := names.DirOf(installed.group, names.RunDir)
 	out := map[string]string{}
 	bound, free := installed.roleUnits()
 	for unit := range free {
@@ -199,19 +190,25 @@ func (i *Installed) withStarted(members []string) []string {
 	all := slices.Clone(members)
 	for _, member := range members {
 		all = append(all, i.tree.stoppedWithTarget(member)...)
-		own := []string{member}
-		if !i.ignoresSubunits {
-			own = append(own, slices.DeleteFunc(i.tree.subunitsOf(member), i.isMember)...)
-		}
-		for _, unit := range own {
+		subunits := slices.DeleteFunc(i.tree.subunitsOf(member), i.isMember)
+		for _, unit := range append([]string{member}, subunits...) {
 			if started, ok := i.tree.activates(unit); ok {
 				all = append(all, started)
 			}
 		}
-		all = append(all, own[1:]...)
+		all = append(all, subunits...)
 	}
 
 	return all
+}
+
+// stoppedWithTarget returns the units that a member target starts and that stop with it.
+func (t *tree) stoppedWithTarget(member string) []string {
+	if unitType(member) != "target" {
+		return nil
+	}
+
+	return slices.DeleteFunc(t.wanted(member), func(unit string) bool { return !slices.Contains(t.partOf(unit), member) })
 }
 
 func (i *Installed) isMember(unit string) bool {

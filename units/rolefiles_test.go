@@ -35,7 +35,7 @@ func TestRoleConditions(t *testing.T) {
 	}
 	root := writeTree(t, files)
 	got := map[string]string{}
-	for path, text := range RoleConditions(root, Scan(root)) {
+	for path, text := range RoleConditions(Listed{}.Scan(root)) {
 		unit, ok := strings.CutSuffix(path, ".d/zz-cssc-role.conf")
 		_, condition, found := strings.Cut(text, "\n[Unit]\nCondition")
 		if !ok || !found {
@@ -75,7 +75,7 @@ func TestStopConditions(t *testing.T) {
 		"web.service":   "web.service",
 	} {
 		var got []string
-		for path, text := range StopConditions(Scan(root), strings.Fields(stopped)) {
+		for path, text := range StopConditions(Listed{}.Scan(root), strings.Fields(stopped)) {
 			got = append(got, strings.TrimSuffix(path, ".d/50-cssc-stopped.conf"))
 			if !strings.HasSuffix(text, "\n[Unit]\nConditionPathExists=/run/cssc/cssc-service-start\n") {
 				t.Errorf("%s: %s", path, text)
@@ -106,17 +106,17 @@ func TestMembersOfOtherGenerators(t *testing.T) {
 		}
 	}
 	ranges := LevelRangesOf(levels.DefaultConfig("n1"))
-	if target := Generate(ranges, Scan(root)).Files["cssc-master-1.target"]; strings.Contains(target, "box.service") {
+	if target := Generate(ranges, Listed{}.Scan(root)).Files["cssc-master-1.target"]; strings.Contains(target, "box.service") {
 		t.Errorf("cssc-generator has read the output of another generator:\n%s", target)
 	}
 	record(true)
 	record(false)
-	installed := Scan(root)
+	installed := Listed{}.Scan(root)
 	generated := Generate(ranges, installed)
 	if target := generated.Files["cssc-master-1.target"]; !strings.Contains(target, "Before=box.service") || len(generated.Findings) > 0 {
 		t.Errorf("findings %v, target:\n%s\nwant Before=box.service", generated.Findings, target)
 	}
-	if condition := RoleConditions(root, installed)["box.service.d/"+roleDropIn]; !strings.Contains(condition, "role/master") {
+	if condition := RoleConditions(installed)["box.service.d/"+roleDropIn]; !strings.Contains(condition, "role/master") {
 		t.Errorf("condition %q, want that of the master", condition)
 	}
 	if members := installed.Wanted["cssc-master.target"]; len(members) > 0 {
@@ -126,35 +126,9 @@ func TestMembersOfOtherGenerators(t *testing.T) {
 		t.Fatal(err)
 	}
 	record(false)
-	if members := Scan(root).Wanted["cssc-master-2.target"]; len(members) > 0 {
+	if members := (Listed{}).Scan(root).Wanted["cssc-master-2.target"]; len(members) > 0 {
 		t.Errorf("members %v after the unit was removed, want none", members)
 	}
-}
-
-// TestNoConditionsWithoutFiles checks that the conditions are left out while an agent runs that creates no files.
-func TestNoConditionsWithoutFiles(t *testing.T) {
-	t.Parallel()
-	root := writeTree(t, map[string]string{"db.service": "", "cssc-master-3.target.wants/db.service": "-> ../db.service"})
-	count := func(when string, want int) {
-		t.Helper()
-		if got := len(RoleConditions(root, Scan(root))); got != want {
-			t.Errorf("%s: %d conditions, want %d", when, got, want)
-		}
-	}
-	run := filepath.Join(root, "run/cssc")
-	count("at boot", 1)
-	if err := os.MkdirAll(run, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	count("before the first start of an agent", 1)
-	if err := os.WriteFile(filepath.Join(run, "config.json"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	count("with an older agent", 0)
-	if isNew, err := (RoleFiles{RunDir: run}).Create(); err != nil || !isNew {
-		t.Errorf("Create = %v, %v; want a new folder", isNew, err)
-	}
-	count("with this agent", 1)
 }
 
 // TestRoleFiles checks that both methods can be repeated, and that a missing folder is an error only for a new file.

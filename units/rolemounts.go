@@ -7,11 +7,6 @@ type RoleMount struct{ Unit, What, Type, Options string }
 
 // RoleMounts returns the mount units of the roles that are installed below root, or on this system if root is empty. It
 // includes those of /etc/fstab and those behind an automount unit.
-//
-// Deprecated: Use [Listed.RoleMounts].
-func RoleMounts(root string) []RoleMount { return activeListed(root, "").RoleMounts(root) }
-
-// RoleMounts is [RoleMounts] with the listed units in place of the active ones.
 func (l Listed) RoleMounts(root string) []RoleMount {
 	installed := &Installed{tree: l.open(root, loadPath())}
 	names := map[string]bool{}

@@ -42,8 +42,7 @@ type Installed struct {
 	// generated are the members that other generators have added.
 	generated map[string]bool
 	// early are the sockets and paths that systemd orders before every ordinary service.
-	early           []string
-	ignoresSubunits bool
+	early []string
 }
 
 // GeneratedMember is a unit that cssc-generator makes a member of a target.
@@ -55,13 +54,6 @@ type GeneratedMember struct {
 // Scan reads the unit search path below root, or that of this system if root is empty or "/". It
 // finds the members of the level targets and the order between them and other units. Files that
 // cannot be read are left out. The members that cssc-generator itself adds are passed to it.
-//
-// Deprecated: Use [Listed.Scan].
-func Scan(root string, generated ...GeneratedMember) *Installed {
-	return Listed{}.Scan(root, generated...)
-}
-
-// Scan is [Scan] with the listed units.
 func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 	t := l.open(root, searchPath())
 	found := &Installed{Wanted: t.levelMembers(), Before: map[string][]string{}, tree: t, group: l.Group, generated: map[string]bool{}}

@@ -59,9 +59,6 @@ type server struct {
 // watchServers runs until ctx ends.
 func (d *Driver) watchServers(ctx context.Context) {
 	for async.Sleep(ctx, listening.Interval) {
-		if d.keeps(levels.CompatIgnoreListeners) {
-			continue
-		}
 		if hasStarted := d.findGroups(ctx); d.servers.look(monotonicNow().since(0)) || hasStarted {
 			d.notifyChanged()
 		}
@@ -215,7 +212,7 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 ) ([]levels.Member, error) {
 	w, units := &d.servers, slices.Concat(members, allUnits(subunits))
 	units = lists.Filter(units, func(unit string) bool {
-		return unitType(unit) == "service" && mayHaveSubunits(unit) && !d.keeps(levels.CompatIgnoreListeners)
+		return unitType(unit) == "service" && mayHaveSubunits(unit)
 	})
 	isScript := func(unit string) bool {
 		return slices.ContainsFunc(ended, func(m levels.Member) bool { return m.Unit == unit && m.ScriptTime > 0 })

@@ -37,19 +37,16 @@ func TestActiveUnitWithoutItsDaemon(t *testing.T) {
 		name      string
 		state     state
 		successor uint64
-		compat    levels.Compat
 		hasFailed bool
 	}{
 		{name: "crashed", state: state{activeState: "active"}, hasFailed: true},
 		{name: "reloading", state: state{activeState: "reloading"}},
 		{name: "restarted", state: state{activeState: "active", activeEnter: 70e6}},
 		{name: "started by hand", state: state{activeState: "active"}, successor: 8},
-		{name: "upgraded", state: state{activeState: "active"}, compat: levels.Compat{levels.CompatIgnoreListeners}},
 	} {
 		f := newFake(t)
 		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {state: c.state}})
 		d := newDriver(t, f)
-		d.SetCompat(c.compat)
 		d.servers.mu.Lock()
 		d.servers.all["a.service"] = formerServer(t, c.successor)
 		d.servers.mu.Unlock()

@@ -185,9 +185,6 @@ func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *
 func (w *stopping) countsProcesses(unit string, st *state) bool {
 	isOfMaster := isMasterTarget(w.target) || slices.Contains(w.primaries, unit) ||
 		w.target == "" && slices.Contains(w.driver.memberCache.groupsOf(unit), levels.RoleMaster.String())
-	if w.driver.keeps(levels.CompatLeaveProcesses) && !slices.Contains(w.notKept, unit) { // restart_on_demote promises an empty control group
-		isOfMaster = false
-	}
 
 	return st.activeState == "failed" || st.inactive() && (w.kill || isOfMaster && unitType(unit) == "service" && !isGeneratedMember(unit))
 }
@@ -260,7 +257,7 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 		return
 	}
 	outcome, reason := classifyStop(st, result, why)
-	mustUndo := !w.kill && isMasterTarget(w.target) && !w.driver.keeps(levels.CompatIgnoreFailedStops)
+	mustUndo := !w.kill && isMasterTarget(w.target)
 	if st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit) {
 		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+
 			shell.Quote(p.unit)

@@ -29,9 +29,6 @@ func mayHaveSubunits(unit string) bool {
 // readSubunits asks systemd each time, because it knows only the units that it has loaded.
 func (d *Driver) readSubunits(ctx context.Context, s *session, members []string) (subunitMap, error) {
 	found := subunitMap{}
-	if d.keeps(levels.CompatIgnoreSubunits) {
-		return found, nil
-	}
 	type step struct{ member, unit string }
 	next := lists.Map(members, func(member string) step { return step{member, member} })
 	for range maxNesting {

@@ -52,10 +52,6 @@ func TestSubunitEndsItsMember(t *testing.T) {
 		if got := outcomes(ended); err != nil || got[mailUnit] != c.want || got[mailDaemon] != "" {
 			t.Errorf("%s: got %v, %v; want %q", name, got, err, c.want)
 		}
-		d.SetCompat(levels.Compat{levels.CompatIgnoreSubunits})
-		if ended, err = d.Ended(limited(t), []string{mailUnit}); err != nil || len(ended) > 0 {
-			t.Errorf("%s, ignored: got %v, %v", name, ended, err)
-		}
 	}
 }
 
@@ -107,7 +103,7 @@ func TestSubunitsShareTheRole(t *testing.T) {
 	}
 	listed := listedForMaster("web.service", "db@a.service")
 	installed := listed.Scan(root)
-	conditions := RoleConditions(root, installed)
+	conditions := RoleConditions(installed)
 	for unit, isBound := range map[string]bool{
 		"worker@.service": true, "log@a.service": true, "job.timer": true, "job.service": true, "side.service": true, "worker@free.service": false,
 	} {
@@ -118,10 +114,6 @@ func TestSubunitsShareTheRole(t *testing.T) {
 	if got := installed.tree.unstartedSubunits("web.service"); len(got) != 1 || !strings.Contains(got[0], "cssc service add worker@boot.service") {
 		t.Errorf("got %q, want advice for the enabled instance", got)
 	}
-	installed.SetCompat(levels.Compat{levels.CompatIgnoreSubunits})
-	if got := sortedUnits(RoleConditions(root, installed)); len(got) != 2 {
-		t.Errorf("ignored: got %q, want only the members", got)
-	}
 }
 
 func TestGeneratedServiceIsListed(t *testing.T) {
@@ -130,7 +122,7 @@ func TestGeneratedServiceIsListed(t *testing.T) {
 	listed := listedForMaster("box.service")
 	for _, listed.IsWitness = range []bool{false, true} {
 		_, masks := listed.Generate(root)
-		if !slices.Contains(masks, "default.target.wants/box.service") || RoleConditions(root, listed.Scan(root))["box.service.d/"+roleDropIn] == "" {
+		if !slices.Contains(masks, "default.target.wants/box.service") || RoleConditions(listed.Scan(root))["box.service.d/"+roleDropIn] == "" {
 			t.Errorf("witness %t: it has no condition, or its link is not in %q", listed.IsWitness, masks)
 		}
 		if got := listed.CheckGraph(root, LevelRangesOf(levels.DefaultConfig(""))); len(got) > 0 {

@@ -5,7 +5,6 @@
 //	cssc-address --stop IP                     withdraw the request and remove the address
 //	cssc-address --list=NAME --start|--reload|--stop [ADDRESS...]   the same for all addresses of cssc-addresses@NAME.service
 //	cssc-address [OPTIONS] IP/LENGTH           keep one address without the holder, until SIGTERM
-//	cssc-address --detach [IP]                 move all addresses, or that of the calling unit, from the holder to such a process
 //
 // An address has a lifetime of one second in the kernel, which the holder renews four times a second
 // while the lease lasts. If the holder does not run, the kernel removes the address before the lease

@@ -27,7 +27,7 @@ const (
 type form struct {
 	// entry has the prefix length of the kernel's entry.
 	entry netip.Prefix
-	// needsRoute marks an address without a prefix whose network the interface lacks. An IPv6 prefix cannot change while it is in use.
+	// needsRoute marks an IPv6 address whose network the interface lacks. An IPv6 prefix cannot change while it is in use.
 	needsRoute bool
 	// isDeprecated keeps an IPv6 address from becoming the source of the node's own connections.
 	isDeprecated bool

@@ -256,9 +256,6 @@ func (s *systemHost) formOn(device int) form {
 		return f
 	}
 	primary := r.primary
-	if isDowngrading() {
-		return form{entry: single(ip.Addr()), needsRoute: !primary.IsValid()}
-	}
 	awaitsPrimary := primary.IsValid() && s.now() < s.absentAt+int64(primaryTimeout) && lacksNetwork(ip, device, s.entries)
 	if s.now() < s.singleUntil || awaitsPrimary || precedes(ip, primary, device, s.entries) {
 		f.entry = single(ip.Addr())
@@ -286,9 +283,6 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	}
 	if err := s.recordPrefix(len(others) > 0 || !f.entry.IsSingleIP()); err != nil {
 		return err
-	}
-	if len(others) > 0 && isNew && !f.entry.IsSingleIP() {
-		s.kernel.removeOldRoute(f.entry, device)
 	}
 	err := s.renew(f, device, lifetime)
 	if err != nil {

@@ -251,28 +251,18 @@ func isGone(err error) bool {
 	return err == nil || errors.Is(err, unix.EADDRNOTAVAIL) || errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ENXIO)
 }
 
-// route adds or renews the route to the network of an address. The kernel removes an IPv4 route with its source address, and an
-// IPv6 route when it expires.
+// route adds or renews the route to the network of an IPv6 address. The kernel removes the route when it expires.
 func (k *kernel) route(ip netip.Prefix, link int) error {
-	err := k.change(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_APPEND, routeMessage(ip, link)...)
+	message := nl.NewRtMsg()
+	message.Family, message.Dst_len, message.Protocol = unix.AF_INET6, uint8(ip.Bits()), unix.RTPROT_KERNEL
+	err := k.change(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_APPEND, message,
+		nl.NewRtAttr(unix.RTA_DST, ip.Masked().Addr().AsSlice()), numberAttribute(unix.RTA_OIF, link),
+		numberAttribute(unix.RTA_PRIORITY, routeMetric), numberAttribute(unix.RTA_EXPIRES, int(2*lifetime/time.Second)))
 	if err == nil || errors.Is(err, unix.EEXIST) {
 		return nil
 	}
 
 	return fmt.Errorf("add the route to %s: %w", ip.Masked(), err)
-}
-
-func routeMessage(ip netip.Prefix, link int) []nl.NetlinkRequestData {
-	message, end := nl.NewRtMsg(), numberAttribute(unix.RTA_EXPIRES, int(2*lifetime/time.Second))
-	message.Family, message.Dst_len, message.Protocol = family(ip.Addr()), uint8(ip.Bits()), unix.RTPROT_KERNEL
-	if ip.Addr().Is4() {
-		message.Scope, end = unix.RT_SCOPE_LINK, nl.NewRtAttr(unix.RTA_PREFSRC, ip.Addr().AsSlice())
-	}
-
-	return []nl.NetlinkRequestData{
-		message, nl.NewRtAttr(unix.RTA_DST, ip.Masked().Addr().AsSlice()), numberAttribute(unix.RTA_OIF, link),
-		numberAttribute(unix.RTA_PRIORITY, routeMetric), end,
-	}
 }
 
 func addressMessage(entry netip.Prefix, link int) *nl.IfAddrmsg {

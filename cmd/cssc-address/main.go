@@ -38,8 +38,8 @@ type command struct {
 	list    string
 	members []addressunit.Member
 
-	serve, start, reload, stop, probe, detach, dropPrefixes, early bool
-	readyFD                                                        int
+	serve, start, reload, stop, probe bool
+	readyFD                           int
 }
 
 // run executes one command line and returns the exit status.
@@ -59,10 +59,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.BoolVar(&c.start, "start", false, "request the address from cssc-address.service and wait until it is added")
 	flags.BoolVar(&c.stop, "stop", false, "withdraw the request and remove the address")
 	flags.BoolVar(&c.probe, "probe", false, "find out whether the address is in use, and change nothing")
-	flags.BoolVar(&c.detach, "detach", false, "give each address a process of its own, before a downgrade to version 0.2")
-	flags.BoolVar(&c.dropPrefixes, "drop-prefixes", false, "give all IPv4 addresses the length 32, before a downgrade")
 	flags.IntVar(&c.readyFD, "ready-fd", 0, "file descriptor that receives a line when the address is added")
-	flags.BoolVar(&c.early, "early", false, "deprecated: wait for SIGTERM")
 	if status, isDone := program.Parse(flags, args, out, errOut); isDone {
 		return status
 	}
@@ -74,7 +71,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	if !c.serve && !c.stop && isMoveOpen() {
 		notify(fmt.Sprint("EXTEND_TIMEOUT_USEC=", (migration.HandoverTimeout + startLimit).Microseconds()))
 	}
-	if err := c.execute(ctx, out); err != nil {
+	if err := c.execute(ctx); err != nil {
 		if c.IP.IsValid() {
 			err = fmt.Errorf("%s: %w", c.IP.Addr(), err)
 		}
@@ -107,13 +104,11 @@ func (c *command) check(args []string) error {
 	if group := names.OwnGroup(); group != "" && c.Record == "" {
 		c.Record = filepath.Join(names.DirOf(group, names.RunDir), filepath.Base(recordOf(c.Role)))
 	}
-	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.reload, c.stop, c.probe, c.detach, c.dropPrefixes},
-		func(isSet bool) bool { return !isSet })
+	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.reload, c.stop, c.probe}, func(isSet bool) bool { return !isSet })
 	switch {
-	case len(modes) > 1, (c.serve || c.dropPrefixes) && len(args) > 0:
-		return errors.New("want only one of --serve, --start, --reload, --stop, --probe, --detach and --drop-prefixes, " +
-			"and no address with the first or the last")
-	case c.serve, c.early, c.dropPrefixes, c.detach && len(args) == 0:
+	case len(modes) > 1, c.serve && len(args) > 0:
+		return errors.New("want only one of --serve, --start, --reload, --stop and --probe, and no address with --serve")
+	case c.serve:
 		return nil
 	case c.Rate != 0 && (c.Rate < addressunit.MinARPRate || c.Rate > addressunit.MaxARPRate):
 		return fmt.Errorf("want a rate of %d to %d, or 0 for no limit, got %d", addressunit.MinARPRate, addressunit.MaxARPRate, c.Rate)
@@ -145,7 +140,7 @@ func (c *command) readList(args []string) error {
 
 func (c *command) readAddress(args []string) error {
 	switch {
-	case c.stop, c.detach: // only the name of the unit remains after the address has left the configuration
+	case c.stop: // only the name of the unit remains after the address has left the configuration
 		ip, err := netip.ParseAddr(strings.Join(args, " "))
 		if c.IP = netip.PrefixFrom(ip, ip.BitLen()); err != nil {
 			return fmt.Errorf("want one address, like 192.0.2.100, got %q", args)
@@ -160,19 +155,12 @@ func (c *command) readAddress(args []string) error {
 	return nil
 }
 
-func (c *command) execute(ctx context.Context, out io.Writer) error {
+func (c *command) execute(ctx context.Context) error {
 	instance := cmp.Or(c.list, c.IP.Addr().String())
-	switch {
-	case c.start:
+	if c.start {
 		link := invocationPrefix + addressunit.OfInstance(instance)
 
 		return start(ctx, addressunit.RunDir, instance, unitRequest{request: c.request, Members: c.members, InvocationLink: link})
-	case c.detach && c.IP.IsValid():
-		return detach(ctx, addressunit.RunDir, c.IP.Addr(), spawnMain)
-	case c.detach:
-		return detachAll(ctx)
-	case c.dropPrefixes:
-		return dropPrefixes(out)
 	}
 	k, err := openKernel()
 	if err != nil {
@@ -198,11 +186,6 @@ func (c *command) execute(ctx context.Context, out io.Writer) error {
 	}
 	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
 	defer cancel()
-	if c.early {
-		<-ctx.Done()
-
-		return nil
-	}
 	go keepAlive(k, func() string { return "" })
 
 	return k.hold(ctx, c.request, unitPort{onReady: c.reportReady, onReport: func(problem string) { notify("STATUS=" + problem) }})

@@ -64,8 +64,6 @@ type unitRequest struct {
 	// Invocation identifies the start of the unit, and InvocationLink is where systemd shows the current one. A unit that is
 	// masked while it is active loses its stop command and its RuntimeDirectory=, so its request stays behind.
 	Invocation, InvocationLink string `json:",omitempty"`
-	// IsDetached reports that a process of the unit keeps the address now.
-	IsDetached bool `json:",omitempty"`
 	// Failure says why the holder has given the unit up.
 	Failure string `json:",omitempty"`
 }

@@ -242,32 +242,12 @@ func TestWrongCommandLines(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{
 		"", "192.0.2.100", "--role spare 192.0.2.100/24", "--start", "--start --stop 192.0.2.100/24", "--serve 192.0.2.100/24", "--stop", "--stop db",
-		"--arp-rate=1 192.0.2.100/24", "--arp-rate=1001 192.0.2.100/24", "--detach --stop 192.0.2.100", "--mac=1 192.0.2.100/24",
+		"--arp-rate=1 192.0.2.100/24", "--arp-rate=1001 192.0.2.100/24", "--probe --stop 192.0.2.100", "--mac=1 192.0.2.100/24",
 		"--reload 192.0.2.100/24", "--list=a 192.0.2.100/24", "--start --list=a", "--stop --list=../a",
 		"--start --list=a 192.0.2.100/24,,,1",
 	} {
 		if code := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); code != 2 {
 			t.Errorf("%q: exit status %d, want 2", line, code)
 		}
-	}
-}
-
-// TestDetachLeavesTheAddress checks that the holder ends its work without a removal, and only after the new process has started.
-func TestDetachLeavesTheAddress(t *testing.T) {
-	t.Parallel()
-	s := newTestServer(t)
-	s.run()
-	held := s.startAndAdd()
-	if err := detach(t.Context(), s.dir, s.ip(), func(request) error { return io.EOF }); err == nil || !held.file.lock() {
-		t.Errorf("without a process: got %v, want an error and the request", err)
-	}
-	if err := detach(t.Context(), s.dir, s.ip(), func(request) error { return nil }); err != nil {
-		t.Fatal(err)
-	}
-	if cause := <-held.ended; !errors.Is(cause, errReplaced) {
-		t.Errorf("the task has ended with %v", cause)
-	}
-	if link, err := s.stop(); link != 0 || err != nil {
-		t.Errorf("the stop command: interface %d, %v", link, err)
 	}
 }

@@ -64,7 +64,7 @@ func (t *task) work(ctx context.Context) {
 	defer func() { _ = t.file.Close() }()
 	t.request, err = t.file.read()
 	first := t.request
-	if first.hasOutlivedUnit() || first.IsDetached {
+	if first.hasOutlivedUnit() {
 		return
 	}
 	if err == nil {

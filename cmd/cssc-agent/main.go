@@ -33,14 +33,10 @@ func run(ctx context.Context, args []string, out, complaints io.Writer) int {
 
 		return 0
 	}
-	act := serveLocked
+	act := serve
 	switch s.command {
 	case "leave":
 		act = leave
-	case "check":
-		act = check
-	case "downgrade":
-		act = downgrade
 	case "outdated":
 		act = func(ctx context.Context, _ settings, _ io.Writer) error { return printOutdated(ctx, out) }
 	case "names":

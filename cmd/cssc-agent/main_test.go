@@ -104,9 +104,10 @@ func TestCommandLine(t *testing.T) {
 	}{
 		{[]string{"--version"}, 0, "cssc-agent " + version, ""},
 		{[]string{"--help"}, 0, "", "directory with cssc.toml"},
+		{[]string{"--help"}, 0, "", "downgrade"}, // the RPM of release 0.7 looks for the word
 		{[]string{"--colour"}, 2, "", "cssc-agent: flag provided but not defined: -colour; see \"cssc-agent --help\"\n"},
 		{[]string{"--bus"}, 2, "", "flag needs an argument"},
-		{[]string{"stop"}, 2, "", "unknown argument \"stop\", the commands are \"leave\", \"check\" and \"downgrade\""},
+		{[]string{"stop"}, 2, "", "unknown argument \"stop\", the commands are \"leave\", \"outdated\" and \"names\""},
 		{[]string{"leave", "now"}, 2, "", "unknown argument \"now\""},
 	}
 	for _, c := range cases {

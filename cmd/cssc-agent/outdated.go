@@ -58,7 +58,7 @@ func scanInUnit(ctx context.Context, system *units.System) (found []outdated.Ser
 // watchPrograms returns the port of the agent. Only the agent of the system has the installed programs.
 func watchPrograms(s settings, system *units.System) *outdated.Watch {
 	return &outdated.Watch{Patterns: outdated.Programs(), Scan: func(ctx context.Context) ([]outdated.Service, error) {
-		if !isSystemAgent(s) {
+		if s.runDir != names.RunDir {
 			return nil, nil
 		}
 

@@ -8,17 +8,26 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
-	older "github.com/cssc-ha/cssc/internal/upgrade/downgrade"
 )
+
+// usageText must contain "downgrade". Without that word, the RPM of release 0.7 warns during an upgrade that the vote is unreadable.
+const usageText = `Usage: cssc-agent [flags]           run the sequences of this node
+       cssc-agent [flags] leave     call the shutdown callbacks while systemd stops the node
+       cssc-agent [flags] outdated  tell the agent which services run a replaced program
+       cssc-agent [flags] names     tell the agent which names of a configuration are missing here
+
+A downgrade to the previous release needs no command: install its packages.
+
+Flags:
+`
 
 // settings holds the command-line flags.
 type settings struct {
 	configDir, stateDir, runDir, bus string
 
 	version bool
-	// command is empty for the agent itself. release is the argument of check and downgrade.
+	// command is empty for the agent itself.
 	command string
-	release older.Release
 }
 
 // parse reads the command line. For --help it also prints the usage; the caller prints errors.
@@ -33,12 +42,7 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
-		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]                      run the sequences of this node\n"+
-			"       cssc-agent [flags] leave                call the shutdown callbacks while systemd stops the node\n"+
-			"       cssc-agent [flags] outdated             tell the agent which services run a replaced program\n"+
-			"       cssc-agent [flags] names                tell the agent which names of a configuration are missing here\n"+
-			"       cssc-agent [flags] check RELEASE        name what an earlier release, such as 0.3, cannot run here\n"+
-			"       cssc-agent [flags] downgrade [RELEASE]  check, and prepare this node for that release (0.2)\n\nFlags:\n")
+		_, _ = fmt.Fprint(usage, usageText)
 		flags.SetOutput(usage)
 		flags.PrintDefaults()
 	}
@@ -47,15 +51,10 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	}
 	switch rest := flags.Args(); {
 	case len(rest) == 0:
-	case len(rest) == 1 && slices.Contains([]string{"leave", "outdated", "names", "downgrade"}, rest[0]):
-		s.command, s.release = rest[0], older.V02
-	case len(rest) == 2 && (rest[0] == "check" || rest[0] == "downgrade"):
+	case len(rest) == 1 && slices.Contains([]string{"leave", "outdated", "names"}, rest[0]):
 		s.command = rest[0]
-		s.release, err = older.ParseRelease(rest[1])
-	case len(rest) == 1 && rest[0] == "check":
-		err = errors.New("check needs a release, such as 0.3")
 	default:
-		err = fmt.Errorf("unknown argument %q, the commands are \"leave\", \"check\" and \"downgrade\"", rest[len(rest)-1])
+		err = fmt.Errorf(`unknown argument %q, the commands are "leave", "outdated" and "names"`, rest[len(rest)-1])
 	}
 
 	return s, err

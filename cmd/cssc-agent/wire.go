@@ -56,6 +56,7 @@ const (
 func serve(ctx context.Context, s settings, complaints io.Writer) error {
 	debug.SetGCPercent(gcPercent)
 	lease.LockProgram()
+	_ = os.MkdirAll(s.stateDir, 0o711) // the agent reports a directory that it cannot use
 	level := new(slog.LevelVar)
 	if !isJournal() {
 		return serveNode(ctx, s, slog.NewTextHandler(complaints, &slog.HandlerOptions{Level: level}), level)

@@ -96,32 +96,30 @@ func groupFiles(
 	listed := units.Listed(activeconfig.Services(loaded))
 	listed.Foreign = foreign
 	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
-	installed.SetCompat(loaded.Levels.Compat)
 	generated := units.Generate(ranges, installed)
 	for _, finding := range generated.Findings {
 		_, _ = fmt.Fprintf(warn, "cssc-generator: %s\n", finding)
 	}
 	files, masks = listed.Generate(root)
 	maps.Copy(files, generated.Files)
-	maps.Copy(files, units.RoleConditions(root, installed))
+	maps.Copy(files, units.RoleConditions(installed))
 	maps.Copy(files, units.StopConditions(installed, listed.Stopped))
 	maps.Copy(files, installed.UnlistedConditions())
 	maps.Copy(files, installed.GenerateGroupVariable())
 	maps.Copy(files, units.GenerateAddresses(addresses))
-	processes, unneeded := installed.GenerateAddressProcesses(addresses)
-	maps.Copy(files, processes)
+	maps.Copy(files, installed.GenerateAddressProcesses(addresses))
 	maps.Copy(files, units.GenerateResources(resources))
 	if activeconfig.NeedsGuard(loaded) {
 		maps.Copy(files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
 	}
 
-	return files, installed.Replacements(), slices.Concat(masks, unneeded, installed.IgnoredLinks())
+	return files, installed.Replacements(), slices.Concat(masks, installed.IgnoredLinks())
 }
 
 // machineFiles returns what a node has once for all groups.
 func machineFiles(root string, loaded *config.Config) (files, late map[string]string) {
 	files = units.GenerateWaits(awaitedChecks(*loaded))
-	maps.Copy(files, units.GenerateAddressSettings(loaded.ARPRate(), loaded.Levels.Compat.Has(levels.CompatKeepConnections)))
+	maps.Copy(files, units.GenerateAddressSettings(loaded.ARPRate()))
 	if _, err := os.Stat(filepath.Join(root, names.StateDir, names.MigrationName)); err == nil || loaded.HasStandIn() {
 		maps.Copy(files, units.GenerateKeptServices(oldunits.OfKeepalived(root)))
 	}
@@ -130,9 +128,6 @@ func machineFiles(root string, loaded *config.Config) (files, late map[string]st
 		var standIn map[string]string
 		standIn, late = units.GenerateStandIn(root, oldunits.OfKeepalived(root))
 		maps.Copy(files, standIn)
-	}
-	if len(loaded.Addresses) > 0 && activeconfig.NeedsGuard(loaded) {
-		maps.Copy(files, units.GenerateEarly())
 	}
 	if usesWatchdog(root, loaded) {
 		files[units.GuardDeviceDropIn] = units.GenerateGuardDevice()

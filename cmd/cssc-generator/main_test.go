@@ -204,15 +204,12 @@ func TestKernelMessagesAreWarnings(t *testing.T) {
 	}
 }
 
-// TestAddressSettings checks the variables that [limits] and [compat] give the units of addresses.
+// TestAddressSettings checks the variable that [limits] gives the units of addresses.
 func TestAddressSettings(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                                    "",
-		"[limits]\narp_rate = 50\n":           "Environment=CSSC_ARP_RATE=50\n",
-		"[compat]\nunlimited_arp = true\n":    "Environment=CSSC_ARP_RATE=0\n",
-		"[compat]\nkeep_connections = true\n": "Environment=CSSC_CONNECTIONS=keep\n",
-		"[compat]\nunlimited_arp = true\n[limits]\narp_rate = 12\n": "",
+		"":                          "",
+		"[limits]\narp_rate = 50\n": "Environment=CSSC_ARP_RATE=50\n",
 	} {
 		root, out := t.TempDir(), t.TempDir()
 		if err := write(filepath.Join(root, "etc/cssc/cssc.toml"), text); err != nil {

@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/resource"
-	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
-	"github.com/cssc-ha/cssc/levels"
 )
 
 // Exit statuses of the OCF resource agent API.
@@ -147,8 +145,7 @@ func (c *control) saveFinding(found finding, why error) error {
 // stopUnmanaged stops a resource that runs before its start. The agent would report a successful start and leave its
 // daemons outside the unit, where they outlive a lost lease.
 func (c *control) stopUnmanaged(ctx context.Context, i *instance) error {
-	loaded, _ := activeconfig.Load(c.runDir, c.configDir) // the start has just read it
-	if loaded.Levels.Compat.Has(levels.CompatSkipProbes) || hasNoDaemon(i.Resource.Agent) || c.hasTwin(ctx, i) {
+	if hasNoDaemon(i.Resource.Agent) || c.hasTwin(ctx, i) {
 		return nil
 	}
 	found, _ := classifyProbe(i.probe(ctx))

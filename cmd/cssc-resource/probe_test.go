@@ -76,10 +76,3 @@ func TestFailedStopNeedsProof(t *testing.T) {
 		}
 	}
 }
-
-func TestSkipProbesAdoptsARunningResource(t *testing.T) {
-	n := newNode(t)
-	n.write("compat.toml", "[compat]\nskip_probes = true\n", 0o600)
-	n.write("calls.running", "", 0o600)
-	n.check("start", n.start(t.Context()), "", "start")
-}

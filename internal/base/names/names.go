@@ -60,17 +60,16 @@ const (
 	// UnitPrefix begins the name of every unit of cssc.
 	UnitPrefix = "cssc-"
 
-	AgentUnit        = UnitPrefix + "agent.service"
-	GuardUnit        = UnitPrefix + "guard.service"
-	LeaveUnit        = UnitPrefix + "leave.service"
-	StandaloneUnit   = UnitPrefix + "standalone.service"
-	CheckUnit        = UnitPrefix + "check.service"
-	HooksUnit        = UnitPrefix + "hooks.service"
-	IPVSUnit         = UnitPrefix + "ipvs.service"
-	RoutesUnit       = UnitPrefix + "routes.service"
-	AddressHolder    = UnitPrefix + "address.service"
-	EarlyAddressUnit = UnitPrefix + "address-early.service"
-	ReadyTarget      = UnitPrefix + "ready.target"
+	AgentUnit      = UnitPrefix + "agent.service"
+	GuardUnit      = UnitPrefix + "guard.service"
+	LeaveUnit      = UnitPrefix + "leave.service"
+	StandaloneUnit = UnitPrefix + "standalone.service"
+	CheckUnit      = UnitPrefix + "check.service"
+	HooksUnit      = UnitPrefix + "hooks.service"
+	IPVSUnit       = UnitPrefix + "ipvs.service"
+	RoutesUnit     = UnitPrefix + "routes.service"
+	AddressHolder  = UnitPrefix + "address.service"
+	ReadyTarget    = UnitPrefix + "ready.target"
 )
 
 // The beginnings of the units that belong to an entry of the configuration, or to a single job.

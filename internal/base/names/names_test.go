@@ -12,7 +12,7 @@ func TestInstalledFilesHaveTheseNames(t *testing.T) {
 	t.Parallel()
 	for dir, files := range map[string][]string{
 		"systemd/system": {
-			names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit, names.CheckUnit, names.AddressHolder, names.EarlyAddressUnit,
+			names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit, names.CheckUnit, names.AddressHolder,
 			names.AddressPrefix + ".service", names.ResourcePrefix + ".service", names.MonitorPrefix + ".service",
 			names.ProbePrefix + ".service", names.EvictPrefix + ".service",
 		},

@@ -4,7 +4,6 @@ package addressunit
 import (
 	"maps"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,10 +18,6 @@ const (
 
 	// RunDir contains the holder's socket, and the RuntimeDirectory= of each unit with its request.
 	RunDir = names.AddressRunDir
-	// DetachMarker makes cssc-generator give every address a process of its own. The agent removes it when it starts.
-	DetachMarker = RunDir + "/detached"
-	// NoPrefixMarker makes cssc-address give no address its prefix while it is recent, for a downgrade. The agent removes it when it starts.
-	NoPrefixMarker = RunDir + "/no-prefix"
 	// ConnectionsVariable is "reset" or "keep": what the stop of a unit does to the TCP connections to its address.
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
@@ -93,21 +88,6 @@ func OfInstance(instance string) string {
 
 // RequestPath returns the file below dir with which an active unit requests its addresses.
 func RequestPath(dir, instance string) string { return filepath.Join(dir, instance, "request") }
-
-// Requested returns the addresses that have a request of their own below dir.
-func Requested(dir string) []netip.Addr {
-	var all []netip.Addr
-	entries, _ := os.ReadDir(dir) // no directory, no request
-	for _, entry := range entries {
-		if ip, err := netip.ParseAddr(entry.Name()); err == nil {
-			if _, err := os.Stat(RequestPath(dir, ip.String())); err == nil {
-				all = append(all, ip)
-			}
-		}
-	}
-
-	return all
-}
 
 // Subject is an address of a unit.
 type Subject struct {

@@ -29,14 +29,14 @@ type ProbedAddress struct {
 type ProbeResult struct {
 	// User is the hardware address of another machine that has one of the addresses.
 	User string `json:"user,omitempty"`
-	// IsConflict reports that User would keep a unit like those of this node from adding the address. Version 0.4 does not set it.
+	// IsConflict reports that User would keep a unit like those of this node from adding the address.
 	IsConflict bool `json:"conflict,omitempty"`
 	// Doubt says why the lack of such a machine proves nothing.
 	Doubt string `json:"doubt,omitempty"`
 	// HasLink reports that an interface of the addresses has a carrier, IsHeld that this node has one of them.
 	HasLink bool `json:"has_link"`
 	IsHeld  bool `json:"held"`
-	// Received changes when an ARP or IP packet has arrived on those interfaces. It is valid with IsCounted, which 0.4 does not set.
+	// Received changes when an ARP or IP packet has arrived on those interfaces. It is valid with IsCounted.
 	Received  uint64 `json:"received,omitempty"`
 	IsCounted bool   `json:"counted,omitempty"`
 }

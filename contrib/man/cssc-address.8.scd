@@ -20,10 +20,6 @@ cssc-address.service
 
 *cssc-address* *--list* _NAME_ *--start*|*--reload*|*--stop* [_ADDRESS_...]
 
-*cssc-address* *--detach* [_IP_]
-
-*cssc-address* *--drop-prefixes*
-
 *cssc-address* *--probe* [*--interface* _NAME_] _IP/LENGTH_
 
 # DESCRIPTION
@@ -167,26 +163,13 @@ ntpd must then synchronize again before clients accept its time, so give its ser
 The unit stays a oneshot service if a drop-in sets Type=oneshot, adds a second ExecStart=, or runs *--start*, also by a script.
 A full copy of the unit file stays as it is.
 
-cssc-address-early.service is deprecated, and does nothing.
-
 # OPTIONS
 
-Without *--serve*, *--start*, *--reload*, *--stop*, *--probe*, *--detach* or *--drop-prefixes*, the program keeps one address itself until SIGTERM.
+Without *--serve*, *--start*, *--reload*, *--stop* or *--probe*, the program keeps one address itself until SIGTERM.
 
 *--arp-rate* _NUMBER_
 	The packets per second on the interface, for all addresses together, or 0 for no limit. Default: _arp_rate_ in a unit, otherwise that key's
 	default.
-
-*--detach*
-	Give each address a process of its own, without an interruption, and stop cssc-address.service. *cssc-agent downgrade* runs this, and
-	each unit with its _IP_.
-
-*--drop-prefixes*
-	Give all IPv4 addresses the prefix length 32 of versions before 0.5, without an interruption. *cssc-agent downgrade* runs this, and so
-	does apt before it installs such a version.
-
-*--early*
-	Deprecated. Do nothing until SIGTERM.
 
 *--force*
 	Add the address after 2 s even if another machine answers for it, as some networks do for one that is gone. The lease still keeps the

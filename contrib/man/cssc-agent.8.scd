@@ -15,10 +15,6 @@ the services of a cluster
 
 *cssc-agent* *names*
 
-*cssc-agent* *check* _RELEASE_
-
-*cssc-agent* *downgrade* [_RELEASE_]
-
 cssc-agent.service
 
 # DESCRIPTION
@@ -230,14 +226,6 @@ quota, which the agent shares.
 
 *names*
 	For the agent, which runs it during *cssc apply* to find the names that this node lacks. The format of the input is internal.
-
-*check* _RELEASE_
-	Name everything that an earlier release, such as 0.3, cannot run on this node, and exit with 1 if there is anything: settings,
-	drop-ins, callbacks, a pause and in-sync sets. It changes nothing. apt runs it before it installs an older version.
-
-*downgrade* [_RELEASE_]
-	Run *check*, and prepare this node for the release, by default 0.2. Run it right before you install the older version, on the master first;
-	_upgrade.md_ says what it changes.
 
 # EXIT STATUS
 

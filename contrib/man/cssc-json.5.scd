@@ -34,9 +34,8 @@ steps that a rule forbids (_withheld_), and the last ones that were taken (_take
 
 _guarantee.kind_ says what a takeover needs now: a _majority_, a power-off (_fence_), a vacant address (_available_), proof that the
 last master has stopped (_require-stopped_), or an operator (_hold_). There is no takeover with _single_ and _paused_, and _none_ means that the
-nodes form several clusters. Later versions may add kinds. The field is missing on an agent of an earlier release, on a node outside the
-cluster, and on a node without a vote beside two voters. _succession.probe_ is _untested_, _works_ or _blind_; the kind is _available_ only
-with _works_.
+nodes form several clusters. Later versions may add kinds. The field is missing on a node outside the cluster, and on a node without a
+vote beside two voters. _succession.probe_ is _untested_, _works_ or _blind_; the kind is _available_ only with _works_.
 
 ; schema: status
 ```
@@ -167,7 +166,6 @@ faults[].kind                                  string
 faults[].name                                  string
 faults[].text                                  string, optional
 faults[].expected                              boolean, optional
-compat[]                                       string, optional
 version                                        string
 quorate                                        boolean
 lease_remaining_usec                           number
@@ -233,7 +231,6 @@ voters_heard                                   number
 votes                                          number, optional
 config_generation                              number, optional
 message_version                                number, optional
-old_nodes[]                                    string, optional
 port_unconfirmed                               boolean, optional
 clusters[]                                     object, optional
 clusters[].nodes[]                             string

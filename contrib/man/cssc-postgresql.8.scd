@@ -102,7 +102,7 @@ Without a command, *--help* lists the commands and *--version* prints the versio
 # CONFIGURATION
 
 *init* and *join* write /etc/cssc-postgresql/config.toml. Keep all keys but the paths, *excluded* and *max_read_lag* the same on all nodes.
-A change takes effect when the unit restarts. Version 0.3 does not start with *max_read_lag*, *excluded* or the TLS keys.
+A change takes effect when the unit restarts.
 
 *mode*
 	_synchronous_ (default): commits wait for all standbys in the set, and continue alone without them. _strict_: no commit is

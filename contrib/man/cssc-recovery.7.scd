@@ -90,7 +90,6 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 - *operation*: a sequence or an operation is in progress, and must end first.
 - *transition*: the unit is being stopped or started, which is a fault only if it fails.
 - *no verdict*: after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone.
-- *roles only*: recover_roles_only keeps the recovery of version 0.2, which does not restart this unit.
 - *no lease*: without a master that has its lease, no role is handed over and no unit of a role starts.
 - *failed start*: promote has failed before anything was served, so another node may as well try.
 - *back-off*: after a failed promote the node takes no role for a while, so that another node gets its attempt.
@@ -147,7 +146,6 @@ forbid what a situation allows. If several rules delay a step, the one with the 
 - *stopped*: what somebody has stopped stays stopped, because they may be restoring its files.
 - *upgrade*: a package manager has stopped the unit, so it is started when that has finished.
 - *side effect*: the unit has stopped along with one that it requires, so it is started when that is back.
-- *stop window*: with keep_stopped_units = false, a stopped unit is started again after 20 s.
 
 # STEPPING DOWN
 

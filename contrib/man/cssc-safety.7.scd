@@ -121,8 +121,7 @@ Every value is safe. A shorter lease speeds up a takeover, but a network outage 
 role. A master that was paused itself keeps its role through a pause of 0.65 leases, or half a lease with _floor_: 1.3 s by default. _floor_
 is meant for dedicated machines, and _wide_ for networks with long pauses.
 
-The settings can change while the cluster runs; a longer lease that was already granted runs out first. With nodes of 0.1 or 0.2, shortening
-the lease can produce two masters.
+The settings can change while the cluster runs; a longer lease that was already granted runs out first.
 
 ## Restarts and pauses
 
@@ -199,7 +198,7 @@ After a boot, a node asks the listed nodes whether it was retired or removed, be
 explain* shows.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and steps down if an
-answer arrives within 35 s, unless its agent has restarted. That takes version 0.5 at the removal and on both nodes.
+answer arrives within 35 s, unless its agent has restarted. It does not ask a node that cssc 0.4 or earlier has removed.
 
 # CHANGES OF THE CLUSTER
 
@@ -328,8 +327,7 @@ the guard must do so. An address of the vice is on at most one node, too.
 *A retired node that can ask no other.* Nodes that were declared off still elect a master if they return with a majority of their old
 record and get no answer: the link is dead, or all other nodes that they list are off. A sole voter does so after 35 s. That master
 resigns when a listed node answers with a later term. Beside a removed node that answers too late, both stay master.
-Nodes of 0.4 do not wait for a node with other keys, and nodes
-of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works, or empty their /var/lib/cssc.
+_Do:_ keep them off until the link works, or empty their /var/lib/cssc.
 
 *The newest state after a manual failover.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A
 fenced node that returns reports the lost change, and keeps a copy of its cssc.toml. A node whose state is from before a service's first
@@ -345,8 +343,8 @@ that a hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
 
 *A service that does not stop.* A process that waits in the kernel for a disk survives SIGKILL, and may later finish its write.
 By default, another node takes over once that node has been unreachable for a lease, and keeps the role when contact returns. A node that
-shuts down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. Nodes of 0.1 and 0.2 do not wait after a lost lease, and no
-node waits for units of the vice. _Do:_ set require_stopped = true, or let the storage check the term.
+shuts down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. No node waits for units of the vice.
+_Do:_ set require_stopped = true, or let the storage check the term.
 
 *A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin late and never
 finish. If the node is unreachable, the next master may mount the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
@@ -375,10 +373,9 @@ lease under 1.8 s, a frozen node keeps it for 1.25 s after the last renewal. The
 machine that resumes may misdirect clients by old ARP answers, until the master's next announcement. Under a lease without an end, as in
 a pair without a witness, a frozen node keeps the address for up to 5.25 s, even if the lease has got an end in the 250 ms before.
 
-*A primary that cssc does not end.* A program with callbacks is not ended in a login session, or with *spare_callback_services* in
-_[compat]_. If its demote has not succeeded, the status fails and says that it may still be primary. An optional component, and one without a
-_demote_ callback, is neither ended nor reported. _Do:_ run the primary in the system service that registers its _demote_ callback, and run
-*cssc config end-compat* after an upgrade.
+*A primary that cssc does not end.* A program with callbacks is not ended in a login session. If its demote has not succeeded, the status
+fails and says that it may still be primary. An optional component, and one without a _demote_ callback, is neither ended nor reported.
+_Do:_ run the primary in the system service that registers its _demote_ callback.
 
 *Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes
 a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
@@ -388,10 +385,10 @@ _Do:_ put everything that must end with the role into its targets or its slice, 
 
 *A restore that no node notices.* A node that is restored from a backup or a snapshot, or whose disk loses confirmed writes, has forgotten
 promises and data. It discards its vote, and so leaves the in-sync sets, when it reaches a node that remembers a later save. Until then it
-can become master with its old data, even beside another master. It then reports the loss when such a node returns. A witness and nodes up
-to 0.5 remember nothing, and nodes that are not master exchange this information only in elections. Nobody notices a snapshot from the last
-two leases before the last such exchange (four if the other node has booted too), a backup from before the upgrade from 0.5, a restore of
-all nodes, or one of a service's data alone. _Do:_ follow "Restore a node" in _operations.md_.
+can become master with its old data, even beside another master. It then reports the loss when such a node returns. A witness remembers
+nothing, and nodes that are not master exchange this information only in elections. Nobody notices a snapshot from the last two leases
+before the last such exchange (four if the other node has booted too), a backup that was taken with cssc 0.5 or earlier, a restore of all
+nodes, or one of a service's data alone. _Do:_ follow "Restore a node" in _operations.md_.
 
 *A clone beside its original.* A machine with the same name, key, state file and machine ID can give a second promise, or release the term
 of its original. Either can produce two masters. A node that can reach both reports _peer-rejected_. _Do:_ test backups on a separate
@@ -409,6 +406,9 @@ on any node, eligible or not, and with *insecure = true* every host.
 address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never been in
 contact with that node. A node of an unrelated cluster with other keys counts as unreachable, unless it runs 0.5 or earlier.
 _Do:_ run the *cssc failover* that the status suggests.
+
+*A node before version 0.7.* This page does not hold while such a node is a member. The status reports it as _node-too-old_.
+_Do:_ upgrade that node to 0.7; see _upgrade.md_.
 
 *A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
 
@@ -445,8 +445,7 @@ _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover -
 
 ## Disks
 
-A sync of a voter's disk must take at most half of _demote after_: 600 ms by default, or half of that beside nodes of 0.1 or 0.2. Above
-_demote after_ no election succeeds.
+A sync of a voter's disk must take at most half of _demote after_: 600 ms by default. Above _demote after_ no election succeeds.
 
 A voter whose disk is read-only or hangs gives no vote, and gets no new role unless _two_node_ is _available_. A full disk has that effect
 only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute.

@@ -318,8 +318,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	first.
 
 *cssc config end-compat*
-	End the behavior of earlier releases that an upgrade has kept: remove the compat files in /etc/cssc from every node, and reload. An
-	absent node follows when it returns. It needs a master, and accepts *--dry-run* and *--yes*. A rollback does not undo it.
+	Change nothing, and name each file /etc/cssc/compat\*.toml of this node that still has a setting with an effect; see _upgrade.md_. It
+	accepts *--dry-run* and *--yes*.
 
 *cssc verify* [_FILE_|_DIR_]
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
@@ -428,8 +428,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	  always shown
 	- *versions*: systemd, cssc, and the agents of all nodes
 	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; this node has what they name;
-	  the keys of _[compat]_ in force, as a pass
-	  that is always shown; the keyring's permissions
+	  the ignored keys of _[compat]_, as a pass that is always shown; the keyring's permissions
 	- *nodes*, *voters*, *quorum*: unreachable nodes; the number of voters; the effect of losing each node now
 	- *fitness*: services that are down; unhealthy nodes, and what their recovery does next
 	- *clock*: the system clocks, and the rates of the lease clocks
@@ -899,7 +898,7 @@ the exit status is 6.
 
 keepalived must be the main process of one unit, whose file is not linked. If that unit is not named keepalived.service, it must be running
 on every eligible node, and cannot have a virtual_server. For any other set-up, the command prints the steps of a move by hand. A node that
-is off or runs 0.4 cannot supply its keepalived.conf, so give *cssc import* a copy of each node's file.
+is off cannot supply its keepalived.conf, so give *cssc import* a copy of each node's file.
 
 If the move adds *one_node* to a check, add the key to your own copy of the file too. With such a check, a replica takes the address from a
 lost master before the database has promoted it.

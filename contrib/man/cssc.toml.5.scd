@@ -6,10 +6,6 @@ cssc.toml - configuration of the cluster's agents
 
 # SYNOPSIS
 
-/etc/cssc/compat-0.6.toml++
-/etc/cssc/compat-0.5.toml++
-/etc/cssc/compat-0.4.toml++
-/etc/cssc/compat.toml++
 /etc/cssc/cssc.toml++
 /etc/cssc/conf.d/\*.toml
 
@@ -516,7 +512,7 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 	the lease, or "0s" for none. Default: "10s", or the lease when that is longer.
 
 *formation_timeout*
-	No effect, but nodes still compare it; accepted for older files.
+	No effect, but the nodes compare it.
 
 *flap_limit*
 	How often a node hands over the master role for a fault within flap_window; 0 to 16, 0 for no limit. See *cssc-recovery*(7). The election
@@ -707,124 +703,12 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 
 # [compat]
 
-Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in the compat files, with
-the former defaults of other tables. The cluster agrees on these files, and *cssc config end-compat* removes them; see _upgrade.md_.
-
-While compat-0.4.toml exists, an explicit *on_failure* also has its meaning of 0.4: _continue_ for a whole sequence makes its units optional,
-and a master whose promote is held or retried keeps the role. While compat-0.5.toml exists, a boot ends the mark of a node on which a
-service did not start.
-
-*spare_callback_services*
-	Neither the agent nor the guard ends a service whose demote callback has not succeeded, so it can be primary beside the service of the next
-	master. The status reports that it may still be primary. Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
-
-*callbacks_replicate*
-	In a shutdown of all nodes with an in-sync set or a group, each program with callbacks counts as a replica. On a standby it then stops
-	after the master's services, and so do the levels below its callbacks. In other clusters nothing counts as a replica. Set after 0.1, 0.2,
-	0.3, 0.4, 0.5 and 0.6.
-
-*allow_unreached_callbacks*
-	A callback whose unit does not run at its level is not a problem of the status. *cssc registrations* still shows it as missed.
-	Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
-
-*ignore_listeners*
-	The agent does not watch the ports of services, so only a check notices that the daemon of an active unit has died, or accepts no
-	connections. See *SERVERS* in *cssc-units*(7). Set after 0.1, 0.2, 0.3, 0.4, 0.5 and 0.6.
-
-*allow_skipped_services*
-	A _[[service]]_ that systemd skips because of a condition has not failed, unless it was running and is being restarted. The status
-	does not notice that its clients get nothing. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
-
-*hold_shutdowns*
-	A held run has no time limit in a shutdown of all nodes. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
-
-*separate_groups*
-	An entry without *group* counts only for the default group, even if it runs on all nodes. Without *--group*, *cssc checkpoint list*
-	and *cssc insync list* show only that group. Set after 0.1, 0.2, 0.3, 0.4 and 0.5.
-
-*keep_stopped_units*
-	If true, a service that a package script has stopped stays stopped too, and a stopped service moves no address. If it is set to
-	false, a service that was stopped with systemctl is started again after 20 s; without the key it stays stopped.
-	Set after 0.1, 0.2, 0.3 and 0.4.
-
-*recover_roles_only*
-	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
-	of a standby prevents only an automatic handover to it, and does not fail *cssc switchover*. A master
-	whose _init_ or _promote_ is held by a unit keeps its role. Set after 0.1 and 0.2.
-
-*ignore_restart_loops*
-	A unit that systemd keeps restarting has not failed. Set after 0.1 and 0.2.
-
-*fail_clean_exits*
-	A service without Type= that exits with status 0 has failed, however early. Set after 0.2.
-
-*ignore_links*
-	Neither the link nor the port of the interface of an address is checked. Set after 0.1 and 0.2.
-
-*ignore_failed_stops*
-	A oneshot service of the master counts as stopped although its ExecStop= has failed. The next master may then mount a file system
-	that is still mounted. Ignored with *require_stopped*. Set after 0.1 and 0.2.
-
-*leave_processes*
-	A demote leaves the processes that remain in the control group of a stopped service. Ignored with *require_stopped* and
-	*restart_on_demote*. Set after 0.1 and 0.2.
-
-*skip_probes*
-	A resource that runs outside its unit is neither found nor stopped. Ignored with *require_stopped*. Set after 0.1 and 0.2.
-
-*local_endpoints*
-	/vice and /ready do not depend on the master. Of the units, only failed ones count: those of the role for /master and /vice, and
-	those of init for /ready. Set after 0.1 and 0.2.
-
-*lenient_status_check*
-	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, closed or unanswered ports,
-	lagging cluster states, and that no node could take over. Set after 0.1 and 0.2.
-
-*allow_unlisted_requests*
-	A *remote_operations* that is not empty, and names none of pause, keys, fence and failover, allows all four. Set after 0.1, 0.2 and 0.3.
-
-*keep_fence_timeouts*
-	Fence agents keep their own time limits of 3 to 20 s. Set after 0.3.
-
-*delay_moves*
-	The master waits 0.2 s before it hands over for a fault that a standby can have too, such as a lost carrier. The default
-	*start_period* is "10s" for every check. Set after 0.3.
-
-*keep_forced_master*
-	After *cssc switchover --force*, the role stays on the new master although clients are not served there. Set after 0.3.
-
-*refuse_repeated_join*
-	*cssc join* on a node of the cluster exits with status 4. Set after 0.2.
-
-*keep_connections*
-	The stop of an address's unit does not reset the TCP connections to it. Set after 0.2.
-
-*no_nonlocal_bind*
-	The agent does not enable ip_nonlocal_bind while the units of a role start. Set after 0.2.
-
-*keep_broken_master*
-	A master that cannot write its state file keeps its role while its services work. A stop that fails leads to a power-off only with
-	*two_node = "fence"* or *require_stopped*. Set after 0.2 and 0.3.
-
-*keep_stale_vice*
-	A vice whose replica is too old for readers keeps its addresses, and _/vice_ answers 200. Set after 0.3.
-
-*ignore_subunits*
-	Units with *PartOf=* a service are not watched or waited for, and may start on every node. Set after 0.2 and 0.3.
-
-*unlimited_arp*
-	Without *limits.arp_rate*, there is no limit. Set after 0.2 and 0.3.
-
-*skip_client_probes*
-	This node neither requests nor makes connections to the checked ports on the master's addresses, so a closed port is not reported and
-	moves no role. Nor does a standby look for a process outside the unit that answers a check, such as a maintenance page. Set after 0.3.
+Any key is accepted in this table, and all but one are ignored. The journal and *cssc doctor* name the ignored keys, and _upgrade.md_ says
+what they did in version 0.7.
 
 *convert_numbers*
-	A resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488. Set after 0.2.
-
-*hash_line_ends*
-	Windows line ends inside a string count when nodes compare their settings, so that nodes of both releases agree. The value has
-	"\\n" all the same. With such a string, all nodes need the same value of this key. Set after 0.2 and 0.3.
+	If true, a resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488.
+	Default: false.
 
 # [local]
 
@@ -876,6 +760,9 @@ these keeps an agent from loading a file.
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
 	Every user can read them, unless you set mode 0600, which *cssc apply* and *cssc join* keep. So keep passwords out of commands and
 	options. A package can install a file in conf.d.
+
+/etc/cssc/compat-0.6.toml, compat-0.5.toml, compat-0.4.toml, compat.toml
+	Left by upgrades to earlier releases. They are read in this order, before cssc.toml, which overrides them.
 
 /etc/cssc/keyring
 	The default keyring file.

@@ -30,7 +30,7 @@ Only the service on the master changes the set. _term_ is that in which it was p
 	The component name is missing or invalid, or the node is unknown or not eligible.
 
 *CSSC_ENOTSUP*
-	This node is not the master of the term, or a node runs an earlier release.
+	This node is not the master of the term.
 
 # SEE ALSO
 

@@ -30,7 +30,7 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 	The component name is missing or invalid, or the node is the master.
 
 *CSSC_ENOTSUP*
-	This node is not the master of the term, or a node runs an earlier release.
+	This node is not the master of the term.
 
 # SEE ALSO
 

@@ -20,7 +20,7 @@ Use it for all callbacks of a component. Register *CSSC_DEMOTE* and *CSSC_SHUT* 
 
 # RETURN VALUE
 
-As for *cssc_register*(3). With an agent before version 0.7, it returns *CSSC_EINVAL*.
+As for *cssc_register*(3).
 
 # SEE ALSO
 

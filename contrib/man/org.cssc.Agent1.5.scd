@@ -54,7 +54,7 @@ The component's calls of the running sequence wait for the catch-up. If the prog
 
 A failed catch-up call makes the component unhealthy, so a master fails over. In this way a program that has lost its data can refuse to be primary. The agent repeats the call at growing intervals, and with the node's next role.
 
-Demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others. An agent before version 0.7 refuses the option with _InvalidArgs_.
+Demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others.
 
 Without the option, nothing is replayed and the node stays healthy. *cssc registrations*, *cssc log* and *cssc doctor* show the missed calls.
 
@@ -240,7 +240,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a check was tried, and fails on these nodes; _trial:GROUP_ for a failure in a named group) and others.
 
 *EndCompat(t flags, out as plan)*
-	Ends the behavior of earlier releases on every node, as *cssc config end-compat* does. Flag 1 only checks. The plan is empty if nothing changes.
+	Changes nothing, and returns an empty plan. Flag 1 is accepted.
 
 *ConfigHistory(t flags, out a(ttsssas) entries, out b confirmed)*
 	The agreed cssc.toml and the earlier ones that the cluster keeps, the newest first: generation, time in microseconds since 1970, requester, reason, text without [local], and the changes against the entry before. Confirmed is false if no master with a quorum answered; the entries are then this node's copy and may be outdated.
@@ -567,7 +567,7 @@ node that becomes master in init must assume the same. Without the flag, that la
 
 # STATUS DOCUMENT
 
-_GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. _reached_ is the highest init level, and valid only if _reached\_any_ is true. _syncing_ means that missing participants of reached levels are being started. _nodes[].problem_ is the problem that _why_ describes; an earlier release has no _diagnosis_. _notifications_ has the lists _registrations_ and _pending_ for reconnect and node-change, if there are any; *cssc status --json* merges them.
+_GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. _reached_ is the highest init level, and valid only if _reached\_any_ is true. _syncing_ means that missing participants of reached levels are being started. _nodes[].problem_ is the problem that _why_ describes. _notifications_ has the lists _registrations_ and _pending_ for reconnect and node-change, if there are any; *cssc status --json* merges them.
 
 # PROBLEMS
 

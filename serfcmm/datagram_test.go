@@ -2,7 +2,6 @@ package serfcmm
 
 import (
 	"bytes"
-	"encoding/json"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
-	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
 
@@ -138,29 +136,6 @@ func FuzzParseEvent(f *testing.F) {
 		if again := sender.wrapEvent(sealed.data); !bytes.Equal(again, payload) {
 			t.Errorf("parseEvent(%x) = %+v, sealed again %x", payload, sealed, again)
 		}
-		_, _, _ = n.unwrapEvent(true, payload)
-	})
-}
-
-// FuzzKeyCommand: no key command panics or leads to a keyring that cannot be read again.
-func FuzzKeyCommand(f *testing.F) {
-	f.Add([]byte(`{"verb":"install","key":"` + keyring.NewKey().Text() + `"}`))
-	f.Add([]byte(`{"verb":"use","key":"000000000000"}`))
-	f.Add([]byte(`{"verb":"remove","key":""}`))
-	f.Add([]byte(`{"verb":7}`))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		ring := keyring.Ring{keyring.NewKey(), keyring.NewKey()}
-		var command keyCommand
-		err := json.Unmarshal(data, &command)
-		if err != nil {
-			return
-		}
-		next, err := changed(ring, command)
-		if err != nil {
-			return
-		}
-		if again, err := keyring.Parse(next.Text()); err != nil || again.Text() != next.Text() {
-			t.Errorf("order %q makes the keyring %v, which is read as %v, %v", data, next, again, err)
-		}
+		_, _, _ = n.unwrapEvent(payload)
 	})
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // A firewall may drop the streams to a node and pass its datagrams. The sender of a request or response then asks that node to dial back,
-// and uses the stream as if it had opened it. Earlier releases ignore the datagram.
+// and uses the stream as if it had opened it.
 //
 //	datagram, encrypted by memberlist:  dialBackMark  ticket  name of the sender
 //	first bytes of the stream:          dialBackMark  ticket

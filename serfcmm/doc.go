@@ -11,7 +11,7 @@
 //	   ▲  │ retry, see Problems           │ own address changed    │
 //	   └──┴───────────────────────────────┴────────── Join ────────┘
 //
-// Gossip carries the gossip state of each node (Serf tags), events and key commands. It may be late or lose
+// Gossip carries the gossip state of each node (Serf tags), and queries for the keys. It may be late or lose
 // them.
 //
 // Election messages (package wire) use Serf's UDP port and keys, but not Serf. They go directly to the
@@ -22,13 +22,13 @@
 // A node may have addresses on several networks. It sends each datagram on all of them, and opens a stream on any that
 // works. Its gossip state names the paths on which nothing arrives.
 //
-// Package keyring defines the keyring file, and [Node.Keys] lists the keys of all nodes. [Node.ChangeKeyring]
+// Package keyring defines the keyring file, and [Node.ListKeys] lists the keys of all nodes. [Node.ChangeKeyring]
 // changes those of one node, for a caller that orders concurrent changes, as the agent does.
 //
 // # Guarantees
 //
-//   - Only nodes with a name and address of the node table are in [Node.GossipStates]. Messages, events, requests
-//     and key commands of other nodes are dropped.
+//   - Only nodes with a name and address of the node table are in [Node.GossipStates]. Messages, requests
+//     and queries of other nodes are dropped.
 //   - A name belongs to one machine at a time. The machine at the address of the table comes first, then the one
 //     that used the name first. Another machine gets the name after 30 s of silence.
 //   - A node has left only if its gossip state says so, too. Serf may deliver the leave of an earlier session.
@@ -38,19 +38,18 @@
 //   - All queues are bounded. A full queue drops the oldest entry and counts it, but a request is rejected.
 //   - A request is delivered at most once. Its session and number make a recorded request invalid.
 //   - All addresses come from the node table. No program is run.
-//   - A single key rotation excludes no node of the table, at whichever step it stops.
 //
 // # What is not guaranteed
 //
-//   - Messages, events and gossip states may be lost or arrive in another order.
-//   - Recorded packets may be replayed. Election messages tolerate that. Serf drops repeated events only for a while.
+//   - Messages, queries and gossip states may be lost or arrive in another order.
+//   - Recorded packets may be replayed. Election messages tolerate that. Serf drops repeated queries only for a while.
 //   - A holder of a key can pretend to be any node, and can flood the others.
 //   - A node that was removed from the table stays in Serf's own member list until it stops.
 //   - Two nodes that are each configured as a cluster of one do not find each other.
 //
 // # Concurrency
 //
-// All methods are safe for concurrent use. Only Run, Join, Leave, Call, Request.Respond, Keys and ChangeKeyring block.
+// All methods are safe for concurrent use. Only Run, Join, Leave, Call, Request.Respond, ListKeys and ChangeKeyring block.
 // Channels are never closed.
 //
 // # Errors

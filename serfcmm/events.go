@@ -2,7 +2,6 @@ package serfcmm
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -16,21 +15,11 @@ import (
 )
 
 const (
-	// MaxEvent is the maximum size of an event in bytes. Serf accepts larger ones but never delivers them.
-	MaxEvent = 700
-
-	eventName   = "cssc-event"
 	keysName    = "cssc-keys"
 	gossipLimit = 1024
 )
 
-// Event is a message that another node has sent to all nodes.
-type Event struct {
-	From levels.NodeID
-	Data []byte
-}
-
-// wrapEvent adds the sender, which Serf does not deliver with an event.
+// wrapEvent adds the sender, so that the receiver of a query can check its machine.
 func (n *Node) wrapEvent(data []byte) []byte {
 	return slices.Concat(n.options.Origin[:], []byte{byte(len(n.options.Self))}, []byte(n.options.Self), data)
 }
@@ -58,29 +47,6 @@ func parseEvent(sealed []byte) (eventEnvelope, bool) {
 	}, true
 }
 
-// Broadcast sends an event to all nodes. It arrives within about a second, at most once, or not at all.
-// Broadcast returns ErrTooLarge for more than MaxEvent bytes and ErrAway without a network.
-//
-// Deprecated: The agent sends no events. Use [Node.Call], which tells whether the data has arrived.
-func (n *Node) Broadcast(data []byte) error {
-	s := n.session.Load()
-	switch {
-	case len(data) > MaxEvent:
-		return fmt.Errorf("event of %d bytes, limit %d: %w", len(data), MaxEvent, ErrTooLarge)
-	case s == nil:
-		return ErrAway
-	}
-
-	defer s.notifyNews()
-
-	return s.serf.UserEvent(eventName, n.wrapEvent(data), false)
-}
-
-// Events returns the events of other nodes. If the channel is full, the oldest event is dropped.
-//
-// Deprecated: The agent sends no events, see [Node.Broadcast].
-func (n *Node) Events() <-chan Event { return n.events }
-
 // drainEvents reads Serf's events without delay, because Serf silently drops them if its channel is full.
 func (n *Node) drainEvents(ctx context.Context, s *session) {
 	receiveUntil(ctx.Done(), s.events, func(event serf.Event) { n.handleEvent(s, event) })
@@ -103,15 +69,13 @@ func (n *Node) handleEvent(s *session, event serf.Event) {
 		}
 		s.notifyMembersChanged()
 		n.notifyChanged()
-	case serf.UserEvent:
-		from, data, ok := n.unwrapEvent(event.Name == eventName, event.Payload)
-		if ok && from != n.options.Self {
-			push(n.events, Event{From: from, Data: append([]byte(nil), data...)}, &n.counters.eventsDropped)
-		}
 	case *serf.Query:
-		from, data, ok := n.unwrapEvent(event.Name == keysName, event.Payload)
-		if ok && string(from) == event.SourceNode() {
-			push(s.keyQueries, keyQuery{query: event, data: data}, &n.counters.eventsDropped)
+		if event.Name != keysName {
+			return
+		}
+		from, data, ok := n.unwrapEvent(event.Payload)
+		if ok && string(from) == event.SourceNode() && string(data) == listQuery {
+			push(s.keyQueries, event, &n.counters.eventsDropped)
 		}
 	}
 }
@@ -136,10 +100,7 @@ func (n *Node) recordOwners(members []serf.Member) {
 }
 
 // unwrapEvent checks the sender, because nodes outside the table may also have the key.
-func (n *Node) unwrapEvent(ours bool, payload []byte) (levels.NodeID, []byte, bool) {
-	if !ours {
-		return "", nil, false
-	}
+func (n *Node) unwrapEvent(payload []byte) (levels.NodeID, []byte, bool) {
 	sealed, ok := parseEvent(payload)
 	if !ok {
 		n.counters.malformed.Add(1)

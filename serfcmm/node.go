@@ -19,8 +19,7 @@ import (
 const (
 	// messageQueue plus one for each node is the size of the message queues. After an election all nodes
 	// answer at once, and the voters' promises must not be dropped.
-	messageQueue    = 256
-	maxQueuedEvents = 64
+	messageQueue = 256
 	// cleanupInterval separates the removals of expired problems, resolveEvery the lookups of host names.
 	cleanupInterval = 5 * time.Second
 	resolveEvery    = time.Minute
@@ -55,17 +54,15 @@ type Node struct {
 	// keyed is the last session that has read the keyring, which may not be open yet. keyringMutex protects it.
 	keyed *session
 	// keyringMutex orders the reads and writes of the keyring file.
-	keyringMutex       sync.Mutex
-	refusesKeyCommands atomic.Bool
+	keyringMutex sync.Mutex
 	// attempts counts the failed attempts to open the network. Run owns it.
 	attempts int
 	// last contains the addresses of the state file. Only Run and the session's join use it.
 	last map[levels.NodeID]netip.AddrPort
 
-	// received, events and asked are bounded queues of received messages. A full queue drops and counts its
+	// received and asked are bounded queues of received messages. A full queue drops and counts its
 	// oldest entry, but asked rejects the newest request.
 	received chan election.Message
-	events   chan Event
 	asked    chan *Request
 	// refusals limits the rejections that are sent at the same time.
 	refusals chan struct{}
@@ -116,7 +113,7 @@ func New(options Options) (*Node, error) {
 	n := &Node{
 		options:  options,
 		received: make(chan election.Message, room), outgoing: make(chan election.Message, room),
-		events: make(chan Event, maxQueuedEvents), asked: make(chan *Request, maxIncomingRequests), refusals: make(chan struct{}, maxRefusals),
+		asked: make(chan *Request, maxIncomingRequests), refusals: make(chan struct{}, maxRefusals),
 		changed: make(chan struct{}, 1), stateChanged: make(chan struct{}, 1), tableChanged: make(chan struct{}, 1),
 		commands: make(chan nodeCommand), addressesChanged: make(chan struct{}, 1), listenMissing: listenFreely,
 	}

@@ -174,8 +174,8 @@ func TestLeaveJoinCrash(t *testing.T) {
 		if c.reaches("n1", "n3") || c.reaches("n3", "n1") {
 			t.Error("n3 has left and still talks")
 		}
-		if err := c.members["n3"].Broadcast([]byte("x")); err == nil {
-			t.Error("Broadcast while away = nil")
+		if _, err := c.members["n3"].ListKeys(t.Context()); err == nil {
+			t.Error("ListKeys while away = nil")
 		}
 		time.Sleep(time.Hour)
 		c.must(c.members["n3"].Join(t.Context()))
@@ -283,39 +283,6 @@ func TestGossipStatesReachOtherNodes(t *testing.T) {
 		time.Sleep(time.Minute)
 		if got := c.members["n1"].GossipStates()[3]; got != want {
 			t.Errorf("n1 sees %+v after an invalid state, want %+v", got, want)
-		}
-	})
-}
-
-// Goal: an event reaches every other node once. Events of an unlisted node or over the size limit reach none.
-// Method: events of n1 and of an unlisted node with the key.
-func TestEventsReachEveryNodeOnce(t *testing.T) {
-	t.Parallel()
-	bubble(t, 5, func(t *testing.T, c *cluster) {
-		t.Helper()
-		c.startFormed()
-		unlisted := c.startUnlisted()
-		time.Sleep(10 * time.Second)
-		c.must(unlisted.Broadcast([]byte("lies")))
-		largest := bytes.Repeat([]byte("e"), serfcmm.MaxEvent)
-		c.must(c.members["n1"].Broadcast([]byte("news")))
-		c.must(c.members["n1"].Broadcast(largest))
-		if err := c.members["n1"].Broadcast(append(largest, 'e')); err == nil {
-			t.Error("an event over the limit is taken")
-		}
-		time.Sleep(30 * time.Second)
-		for _, name := range c.names()[1:] {
-			var got []string
-			for len(c.members[name].Events()) > 0 {
-				event := <-c.members[name].Events()
-				got = append(got, string(event.From)+" "+string(event.Data[:4]))
-			}
-			if len(got) != 2 || !strings.Contains(strings.Join(got, ","), "n1 news") || !strings.Contains(strings.Join(got, ","), "n1 eeee") {
-				t.Errorf("%s received %q, want both events of n1 and nothing else", name, got)
-			}
-		}
-		if len(c.members["n1"].Events()) > 0 {
-			t.Error("n1 hears itself")
 		}
 	})
 }

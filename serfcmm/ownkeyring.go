@@ -14,9 +14,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
-// RefuseKeyCommands sets whether this node refuses the changes that [Node.Keys] sends. It still lists its keys.
-func (n *Node) RefuseKeyCommands(refuses bool) { n.refusesKeyCommands.Store(refuses) }
-
 // ChangeKeyring changes the keys of this node alone, first on disk and then in use. plan gets their fingerprints, the encrypting key
 // first, and that of offered, which may be nil. It returns the fingerprints of the next keyring, and so does ChangeKeyring. Without
 // encryption there are none.

@@ -115,8 +115,8 @@ type session struct {
 	file keyring.Ring
 	// events receives Serf's events. It is never closed.
 	events chan serf.Event
-	// keyQueries are handled by serveKeyCommands, because they write a file. A full queue drops the oldest one.
-	keyQueries chan keyQuery
+	// keyQueries are handled by serveKeyQueries, because they may wait for a write of the keyring. A full queue drops the oldest one.
+	keyQueries chan *serf.Query
 	// membersChanged has capacity 1 and signals that missing nodes may have changed.
 	membersChanged chan struct{}
 	// pushed is how often pushNews sends each message at least. It is 0 in a large cluster, where pushNews does not run.
@@ -139,7 +139,7 @@ func (n *Node) open(ctx context.Context) (*session, error) {
 	}
 	s := &session{
 		address: address, events: make(chan serf.Event, eventQueue),
-		keyQueries: make(chan keyQuery, keyQueue), membersChanged: make(chan struct{}, 1),
+		keyQueries: make(chan *serf.Query, keyQueue), membersChanged: make(chan struct{}, 1),
 		news: make(chan struct{}, 1), learned: make(chan struct{}, 1), opened: make([]byte, 0, wire.MaxSize),
 	}
 	if err := n.loadKeyring(s); err != nil {
@@ -292,7 +292,7 @@ func (n *Node) serveSession(ctx context.Context, s *session) {
 	work.Go(func() { n.join(ctx, s) })
 	work.Go(func() { n.watchNetworks(ctx, s) })
 	work.Go(func() { n.sendBeacons(ctx, s) })
-	work.Go(func() { n.serveKeyCommands(ctx, s) })
+	work.Go(func() { n.serveKeyQueries(ctx, s) })
 	work.Wait()
 }
 

@@ -73,8 +73,8 @@ func TestNodeWaitsForNetwork(t *testing.T) {
 		c.startAll()
 		c.wantProblem("n1", "cannot listen on 192.0.2.1:7946: address already in use; check that this machine is n1")
 		c.wantProblem("n2", "others may read or change it (mode 0644); chmod 0600")
-		if err := c.members["n1"].Broadcast(nil); !errors.Is(err, serfcmm.ErrAway) {
-			t.Errorf("Broadcast = %v, want ErrAway", err)
+		if _, err := c.members["n1"].ListKeys(t.Context()); !errors.Is(err, serfcmm.ErrAway) {
+			t.Errorf("ListKeys = %v, want ErrAway", err)
 		}
 		c.must(c.members["n1"].Leave(t.Context()))
 		c.must(c.members["n1"].Join(t.Context()))
@@ -106,8 +106,8 @@ func TestInsecureClusters(t *testing.T) {
 		if c.reaches("n4", "n1") || c.reaches("n1", "n4") {
 			t.Error("a node with a key mixes with those without")
 		}
-		if _, err := c.members["n1"].Keys(t.Context(), serfcmm.KeysRotate, ""); !errors.Is(err, keyring.ErrKeyring) {
-			t.Errorf("rotate without encryption = %v", err)
+		if _, err := c.members["n1"].ListKeys(t.Context()); !errors.Is(err, keyring.ErrKeyring) {
+			t.Errorf("list without encryption = %v", err)
 		}
 	})
 }

@@ -21,7 +21,7 @@ type Stats struct {
 	Undecryptable uint64
 	// GossipLost counts gossip packets that were dropped because memberlist was too slow.
 	GossipLost uint64
-	// EventsDropped counts events and key commands that were dropped from a full queue.
+	// EventsDropped counts queries for the keys that were dropped from a full queue.
 	EventsDropped uint64
 	// RequestsRejected counts requests of other nodes that were rejected because too many were open.
 	RequestsRejected uint64

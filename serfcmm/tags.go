@@ -27,20 +27,20 @@ const (
 	tagVersion     = "v"
 	tagIncarnation = "i"
 	tagFingerprint = "f" // of the configuration
-	tagFile        = "c" // digest of the loaded cssc.toml; missing in earlier releases
+	tagFile        = "c" // digest of the loaded cssc.toml
 	tagOperation   = "p" // kind, number and step; missing without an operation
 	tagOrigin      = "o" // the machine, in hexadecimal
 	tagDoing       = "a" // the running level; missing without a run
 	tagProblem     = "w" // missing without a problem
-	tagProblemKind = "k" // missing without a problem, and in earlier releases
+	tagProblemKind = "k" // missing without a problem
 	tagBackoff     = "b"
 	tagServing     = "u" // units of an ended mastership could not be stopped
 	tagStanding    = "g" // doubts and flags; missing if there are none
-	tagMembership  = "m" // cluster and flags; missing without a cluster, and in earlier releases
-	tagFaults      = "x" // gets the room that the other tags leave; missing in earlier releases
+	tagMembership  = "m" // cluster and flags; missing without a cluster
+	tagFaults      = "x" // gets the room that the other tags leave
 	tagSilent      = "z" // silent paths; missing without any
 	tagFindings    = "d" // closed ports and lagging states; missing without any
-	tagFinal       = "e" // the session ends with a leave; missing in earlier releases
+	tagFinal       = "e" // the session ends with a leave
 	tagWire        = "n" // newest version of the election messages that the node reads; missing in release 1
 
 	// maxTagLength limits one value, so that all tags fit.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -9,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
@@ -22,11 +22,6 @@ const (
 	// maxSharedAddresses keeps the addresses of a unit within the 128 KiB of an environment variable.
 	maxSharedAddresses = 1000
 )
-
-// AddressSocket was the socket of cssc-address-early.service.
-//
-// Deprecated: Nothing listens there.
-const AddressSocket = names.AddressSocket
 
 // Address is the ip of an [[address]] entry, or one of its ips: an address that only the master or only the vice has.
 type Address struct {
@@ -98,17 +93,11 @@ func (c Config) HasFallbackAddress() bool {
 	return slices.ContainsFunc(c.Addresses, func(a Address) bool { return a.Fallback })
 }
 
-// ARPRate returns the number of ARP packets, and that of NDP packets, per second and interface, or 0 for no limit.
-func (c Config) ARPRate() int {
-	if c.Limits.ARPRate == 0 && !c.Levels.Compat.Has(levels.CompatUnlimitedARP) {
-		return addressunit.DefaultARPRate
-	}
-
-	return c.Limits.ARPRate
-}
+// ARPRate returns the number of ARP packets, and that of NDP packets, per second and interface.
+func (c Config) ARPRate() int { return cmp.Or(c.Limits.ARPRate, addressunit.DefaultARPRate) }
 
 // AllowsNonlocalBind reports whether the agent may enable ip_nonlocal_bind while the units of a role start.
-func (c Config) AllowsNonlocalBind() bool { return !c.Levels.Compat.Has(levels.CompatNoNonlocalBind) }
+func (c Config) AllowsNonlocalBind() bool { return true }
 
 // allViceAddressesFallBack reports whether a vice can run without its lease. Any other address would fail there, and keep it unfit.
 func (c Config) allViceAddressesFallBack() bool {
@@ -409,18 +398,4 @@ func (a Address) InterfaceOf(all []Interface) (string, error) {
 	default:
 		return "", fmt.Errorf("this node has no interface %q, only %s", a.Interface, strings.Join(listed, ", "))
 	}
-}
-
-// VerifyAddresses returns a problem for each address that a node with these interfaces cannot take.
-//
-// Deprecated: cssc verify no longer uses it. Call [Address.InterfaceOf].
-func VerifyAddresses(c Config, all []Interface) []Problem {
-	var problems []Problem
-	for _, a := range c.Addresses {
-		if _, err := a.InterfaceOf(all); err != nil && c.Levels.Eligible {
-			problems = append(problems, Problem{Key: "address", Text: fmt.Sprintf("this node cannot take %s: %v", a.IP.Addr(), err)})
-		}
-	}
-
-	return problems
 }

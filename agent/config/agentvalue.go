@@ -25,16 +25,13 @@ func (t *table) agentTable(key, example string, read func(*table)) {
 }
 
 // agentValue returns the value of a key as text for a resource agent or a fence agent. A number keeps its spelling. converted
-// is the text that older versions pass instead, such as "1.1" for 1.10.
+// is its shortest decimal form, such as "1.1" for 1.10.
 func (t *table) agentValue(key string) (text, converted string, isValid bool) {
 	converted = fmt.Sprint(t.values[key])
 	switch value := t.values[key].(type) {
 	case string, bool:
 	case int64, float64:
 		if written := numberText(t.source.literal(tomltext.KeyPath(t.path, key))); written != "" && written != converted {
-			t.warn(key, "the agent gets this number as written (octal with a leading 0), but older versions of cssc convert it; "+
-				"put the text that the agent expects in quotes")
-
 			return written, converted, true
 		}
 	default:

@@ -85,7 +85,7 @@ func resourceSettings(c *Config) string {
 }
 
 // nodeSettings returns one key of all [[node]] entries in their order. The witness counts as one, so that a fingerprint keeps
-// the length that version 0.3 compares.
+// its length, which nodes compare.
 func nodeSettings(c *Config, key func(Node) any) string {
 	var text strings.Builder
 	for _, node := range c.NodesAndWitness() {

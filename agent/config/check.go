@@ -21,8 +21,6 @@ func (r *reader) check() {
 	r.checkMastership()
 	r.checkFences()
 	r.checkRequireStopped()
-	r.checkCompat()
-	r.keepUnlistedRequests()
 	r.checkTimes()
 	r.checkEndpoints()
 	r.checkAddresses()

@@ -56,6 +56,10 @@ type Config struct {
 	Settings map[string]string `json:",omitempty"`
 	// CompatFiles holds the texts of the files compat*.toml by their names, unless they are missing or empty.
 	CompatFiles map[string]string `json:",omitempty"`
+	// CompatSettings are the paths of those compat files that have a setting with an effect.
+	CompatSettings []string `json:",omitempty"`
+	// IgnoredKeys are the keys of [compat] that have no effect, sorted.
+	IgnoredKeys []string `json:",omitempty"`
 	// Warnings are allowed settings with unexpected effects.
 	Warnings []Problem
 	// Files are the names of the files in the order in which they were read.
@@ -132,8 +136,7 @@ type Mastership struct {
 	// RestartGrace is the length of the promise that the agent requests before a planned restart,
 	// or 0 for none. The default is 10 s, or the lease if that is longer.
 	RestartGrace time.Duration
-	// FormationTimeout has no effect. It is kept because nodes of older versions include it in the
-	// hash.
+	// FormationTimeout has no effect. It is a part of the hash, which must not change in an upgrade.
 	FormationTimeout time.Duration
 	// FlapLimit is the number of unplanned changes of the master that are allowed within
 	// FlapWindow. The next one is delayed. The default is 3; 0 means no limit.

@@ -178,7 +178,7 @@ func readFenceOptions(t *table, entry *Fence) {
 			t.problem(name, "%v", err)
 		case isPasswordName(name) || name == "community" || name == "hexadecimal_kg":
 			t.problem(name, secret)
-		case isSecretName(name): // 0.3 accepts these spellings
+		case isSecretName(name): // a stored file may have these spellings
 			t.warn(name, secret)
 		}
 	}
@@ -212,8 +212,6 @@ func (r *reader) checkFences() {
 	if c.Mastership.TwoNode == TwoNodeFence {
 		r.checkTwoNodeFences()
 		r.checkFenceWindow(slowest)
-	} else if len(c.Fences) > 0 && !c.Mastership.RequireStopped && c.Levels.Compat.Has(levels.CompatKeepBrokenMaster) {
-		r.warnAt(r.fences[0], `no node is ever fenced; set two_node = "fence" or require_stopped = true in [mastership]`)
 	}
 }
 
@@ -275,7 +273,7 @@ func fenceSettings(c *Config) string {
 	fmt.Fprintln(&text, c.Fencing.Window, c.Fencing.PowerOn)
 	for _, f := range c.Fences {
 		options := maps.Clone(f.Options)
-		maps.Copy(options, f.Decimals) // as 0.3 hashes them
+		maps.Copy(options, f.Decimals) // the hash must stay the same in all releases
 		fmt.Fprintf(&text, "%q %q %q %q %d %s\n", f.Node, f.Agent, options, f.Secrets, f.Method, f.Timeout)
 	}
 

@@ -89,9 +89,8 @@ func TestInvalidFences(t *testing.T) {
 func TestFenceWarnings(t *testing.T) {
 	const board = "options = { ip = \"b\" }\n"
 	for text, want := range map[string]string{
-		twoNodes + fenceN1 + "[compat]\nkeep_broken_master = true\n": "no node is ever fenced",
-		fenced + fenceN1 + board + fenceN2 + board:                   "both would switch one machine",
-		fenced + fenceN1 + fenceN2 + "[fencing]\nwindow = \"20s\"":   "20s may end before every method was tried; set it to 43s",
+		fenced + fenceN1 + board + fenceN2 + board:                 "both would switch one machine",
+		fenced + fenceN1 + fenceN2 + "[fencing]\nwindow = \"20s\"": "20s may end before every method was tried; set it to 43s",
 	} {
 		if got := fmt.Sprint(loaded(t, text).Warnings); !strings.Contains(got, want) {
 			t.Errorf("warnings %s, want %q", got, want)
@@ -112,13 +111,13 @@ func TestReportOmitsFenceOptions(t *testing.T) {
 	}
 }
 
-// TestFenceOptionsKeepTheirTextAndTheirHash compares with the text that 0.3 makes of the same numbers.
+// TestFenceOptionsKeepTheirTextAndTheirHash compares with the shortest form of the same numbers, which all releases hash.
 func TestFenceOptionsKeepTheirTextAndTheirHash(t *testing.T) {
 	both := fenced + fenceN1 + fenceN2
 	c := loaded(t, both+"options = { plug = 1.10, power_wait = 2.0, ipport = 6_23, ssl = false }\n")
 	old := loaded(t, both+`options = { plug = "1.1", power_wait = "2", ipport = "623", ssl = "0" }`)
-	if got := fmt.Sprint(c.Fences[1].Options); got != "map[ipport:623 plug:1.10 power_wait:2.0 ssl:0]" || len(c.Warnings) != 2 {
-		t.Errorf("got %s with the warnings %v, want the numbers as written and two warnings", got, c.Warnings)
+	if got := fmt.Sprint(c.Fences[1].Options); got != "map[ipport:623 plug:1.10 power_wait:2.0 ssl:0]" || len(c.Warnings) > 0 {
+		t.Errorf("got %s with the warnings %v, want the numbers as written and no warning", got, c.Warnings)
 	}
 	if c.Hash != old.Hash || len(Changes(old, c)) != 1 {
 		t.Errorf("the hashes are %s and %s, the changes %q; want one hash and one change", c.Hash, old.Hash, Changes(old, c))

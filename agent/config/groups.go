@@ -108,10 +108,6 @@ func (n *NodeEntries) add(services []Service, resources []Resource, checks []Hea
 
 // nodeEntries returns Config.OfNode. The check of a service belongs where that service does.
 func (r *reader) nodeEntries() NodeEntries {
-	if r.config.Levels.Compat.Has(levels.CompatSeparateGroups) {
-		return NodeEntries{}
-	}
-
 	return NodeEntries{Units: r.ofNode.Units, Checks: lists.Filter(r.ofNode.Checks, func(check HealthCheck) bool {
 		return check.Unit == "" || slices.Contains(r.ofNode.Units, check.Unit)
 	})}
@@ -206,7 +202,12 @@ func (r *reader) readGroups(paths, texts []string) {
 		}
 		c := own.config
 		r.config.Warnings = lists.AppendNew(r.config.Warnings, lists.Filter(c.Warnings, func(w Problem) bool { return w.Key != "node" })...)
-		c.Main, c.Settings, c.CompatFiles, c.Warnings, c.Levels.Node = "", nil, nil, nil, c.Local.Node
+		c.Main = ""
+		c.Settings = nil
+		c.CompatFiles = nil
+		c.CompatSettings = nil
+		c.Warnings = nil
+		c.Levels.Node = c.Local.Node
 		c.Hash, c.Fingerprint = agreementHash(&c)
 		encoded, _ := json.Marshal(c) // the agent saves it in this form
 		c.Digest = digest([]string{c.Group}, []string{string(encoded)})

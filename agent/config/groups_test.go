@@ -143,10 +143,6 @@ group = "default"
 		t.Errorf("got %v, want %s", got, want)
 	}
 	if c.Groups[0].Hash != loadGroups(t, groupDB).Groups[0].Hash {
-		t.Error("the entries of the node change the hash of a group, which version 0.5 compares")
-	}
-	old := loadGroups(t, groupDB+entries+"[compat]\nseparate_groups = true\n")
-	if len(old.OfNode.Units)+len(old.Groups[0].OfNode.Checks) > 0 {
-		t.Errorf("with separate_groups, %v count for every group", old.OfNode)
+		t.Error("the entries of the node change the hash of a group, which nodes of 0.7 compare")
 	}
 }

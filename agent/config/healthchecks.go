@@ -136,7 +136,7 @@ func (c Config) NodeChecks() []HealthCheck {
 	for i := range checks {
 		checks[i].NeedsStandIn = checks[i].Keepalived && c.HasStandIn()
 	}
-	if !c.Levels.Eligible || c.Levels.Compat.Has(levels.CompatIgnoreLinks) {
+	if !c.Levels.Eligible {
 		return checks
 	}
 	for _, address := range c.Addresses {

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/shell"
@@ -57,33 +56,4 @@ func (c HealthCheck) Account() (*user.User, error) {
 	}
 
 	return nil, fmt.Errorf("user %s is not in /etc/passwd; create it on this node, or correct the key user", c.User)
-}
-
-// VerifyChecks returns a problem for each check that cannot pass on this node, which has these interfaces. It runs no check.
-//
-// Deprecated: cssc verify checks the names of all entries in another way. Call [HealthCheck.Program] and [HealthCheck.Account].
-func VerifyChecks(c Config, all []Interface) []Problem {
-	var problems []Problem
-	add := func(check HealthCheck, err error) {
-		if err != nil && !errors.Is(err, fs.ErrPermission) { // the checker is root
-			problems = append(problems, Problem{Key: "check", Text: fmt.Sprintf("%s cannot pass on this node: %v", check.Name, err)})
-		}
-	}
-	for _, check := range c.Checks {
-		switch {
-		case !c.Levels.Eligible:
-		case check.Kind == CheckCommand:
-			_, err := check.Program()
-			add(check, err)
-			_, err = check.Account()
-			add(check, err)
-		case check.Kind == CheckLink && !slices.ContainsFunc(all, func(one Interface) bool { return one.Name == check.Target }):
-			add(check, fmt.Errorf("interface %s does not exist", check.Target))
-		case check.CAFile != "":
-			_, err := os.Stat(check.CAFile)
-			add(check, err)
-		}
-	}
-
-	return problems
 }

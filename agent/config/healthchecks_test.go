@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -194,24 +195,23 @@ func TestSecretsOfChecksAreLeftOut(t *testing.T) {
 	}
 }
 
-func TestVerifyChecks(t *testing.T) {
+func TestProgramAndAccountOfACheck(t *testing.T) {
 	t.Parallel()
 	plain := filepath.Join(t.TempDir(), "plain")
 	if err := os.WriteFile(plain, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for lines, want := range map[string]string{
-		"command = ['true']":                        "",
-		"link = 'eth0'":                             "",
-		"link = 'eth1'":                             "interface eth1 does not exist",
-		"command = ['no-such-program']":             "is not found in",
-		"command = ['/no/such']":                    "/no/such does not exist",
-		"command = ['" + plain + "']":               "is not executable",
-		"command = 'true'\nuser = 'no-such'":        "user no-such is not in /etc/passwd",
-		"http = 'https://a/'\nca_file = '/no/such'": "/no/such: no such file",
+		"command = ['true']":                 "",
+		"command = ['no-such-program']":      "is not found in",
+		"command = ['/no/such']":             "/no/such does not exist",
+		"command = ['" + plain + "']":        "is not executable",
+		"command = 'true'\nuser = 'no-such'": "user no-such is not in /etc/passwd",
 	} {
-		got := config.VerifyChecks(parseChecks(t, "[[check]]\nname = 'c'\n"+lines+"\n"), []config.Interface{{Name: "eth0"}})
-		if (len(got) == 0) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
+		check := parseChecks(t, "[[check]]\nname = 'c'\n"+lines+"\n").Checks[0]
+		_, noProgram := check.Program()
+		_, noAccount := check.Account()
+		if got := errors.Join(noProgram, noAccount); (got == nil) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%q: got %v, want %q", lines, got, want)
 		}
 	}

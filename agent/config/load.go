@@ -10,14 +10,16 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -78,7 +80,7 @@ func newReader(problems []Problem, host levels.NodeID) *reader {
 
 func (r *reader) parse(paths, texts []string) (Config, error) {
 	r.read(paths, texts)
-	if len(r.problems) == 0 && r.config.Levels.Compat.Has(levels.CompatConvertNumbers) { // the key may follow the resources
+	if len(r.problems) == 0 && r.compat.ConvertsNumbers { // the key may follow the resources
 		r = r.again()
 		r.convertsNumbers = true
 		r.read(paths, texts)
@@ -91,7 +93,8 @@ func (r *reader) parse(paths, texts []string) (Config, error) {
 	}
 	r.config.Levels.Node = r.config.Local.Node
 	r.config.Files = paths
-	r.config.Hash, r.config.Fingerprint = agreementHash(r.hashed(paths, texts))
+	r.config.IgnoredKeys = r.compat.Ignored
+	r.config.Hash, r.config.Fingerprint = agreementHash(&r.config)
 	r.config.Digest = digest(paths, texts)
 
 	return r.config, nil
@@ -101,7 +104,6 @@ func (r *reader) parse(paths, texts []string) (Config, error) {
 func (r *reader) read(paths, texts []string) {
 	for i, name := range paths {
 		r.file(name, texts[i])
-		r.noteCompatFile(name, texts[i])
 		if filepath.Base(name) == mainFile && filepath.Base(filepath.Dir(name)) != names.DropInName {
 			r.config.Main = texts[i]
 		}
@@ -154,7 +156,8 @@ func readFiles(dir string, main *string) (paths, texts []string, problems []Prob
 		problems = append(problems, Problem{File: filepath.Join(dir, names.DropInName), Text: text})
 		candidates = candidates[:1]
 	}
-	for _, name := range append(compatPaths(dir), candidates...) {
+	compat := lists.Map(upgrade.CompatFiles(), func(name string) string { return filepath.Join(dir, name) })
+	for _, name := range append(compat, candidates...) {
 		if name == candidates[0] && main != nil {
 			paths, texts = append(paths, name), append(texts, *main)
 
@@ -183,9 +186,8 @@ func readFile(name string) (string, error) {
 	if err == nil && len(data) > maxFileSize {
 		err = fmt.Errorf("larger than %d bytes", maxFileSize)
 	}
-	text, _ := textfile.Editable(data) // reader.file reports the encoding, and SalvageServices needs the text in spite of it
 
-	return text, err
+	return textfile.Decode(data), err
 }
 
 // causeText returns the error without operation and path, which the problem already names.
@@ -202,15 +204,7 @@ func causeText(err error) string {
 
 // file reads one file. Every text passes here, whether it comes from the disk, from a command or from another node.
 func (r *reader) file(name, saved string) {
-	text, err := textfile.Text([]byte(saved))
-	if r.keepsCRLF {
-		text = saved
-	}
-	if err != nil {
-		r.report(encodingProblem(&source{name: name, text: text}, err))
-
-		return
-	}
+	text := textfile.Normalize([]byte(saved))
 	var tables map[string]any
 	if offset, deep := tomltext.FindDeepKey(text); deep {
 		problem := Problem{File: name}
@@ -231,16 +225,25 @@ func (r *reader) file(name, saved string) {
 		}
 	}
 	flatten(r.config.Settings, "", tables)
+	r.noteCompatFile(name, saved, tables)
+	r.compat, tables = r.compat.With(tables)
 	source := &source{name: name, text: text, places: tomltext.Scan(text).Places}
 	r.root(&table{source: source, values: tables, reader: r})
 }
 
-// encodingProblem places an error of the encoding at the first byte that is no text.
-func encodingProblem(file *source, err error) Problem {
-	problem := Problem{File: file.name, Text: err.Error()}
-	problem.Line, problem.Column = file.place(strings.IndexFunc(file.text, func(r rune) bool { return r == 0 || r == utf8.RuneError }))
-
-	return problem
+// noteCompatFile records a file if it is a compat file.
+func (r *reader) noteCompatFile(path, text string, tables map[string]any) {
+	name := filepath.Base(path)
+	if text == "" || !slices.Contains(upgrade.CompatFiles(), name) || filepath.Base(filepath.Dir(path)) == names.DropInName {
+		return
+	}
+	if r.config.CompatFiles == nil {
+		r.config.CompatFiles = map[string]string{}
+	}
+	r.config.CompatFiles[name] = text
+	if upgrade.HasEffect(tables) {
+		r.config.CompatSettings = append(r.config.CompatSettings, path)
+	}
 }
 
 // syntaxProblem converts an error of the TOML parser. It computes line and column from the offset,

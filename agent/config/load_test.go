@@ -231,7 +231,7 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"unknown table", "[clustre]\nname = \"x\"\n",
-			`DIR/cssc.toml:1:1: clustre: unknown key; did you mean "cluster"? valid choices: address, alert, check, cluster, compat, component, endpoints, fence, fencing, group, hook, limits, local, mastership, node, resource, role, routing, security, sequence, service, shutdown, witness`,
+			`DIR/cssc.toml:1:1: clustre: unknown key; did you mean "cluster"? valid choices: address, alert, check, cluster, component, endpoints, fence, fencing, group, hook, limits, local, mastership, node, resource, role, routing, security, sequence, service, shutdown, witness`,
 		},
 		{
 			"unknown quoted key", "[cluster]\n\"na me\" = 1\n",

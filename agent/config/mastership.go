@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -125,8 +124,8 @@ func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
 	recovery.HasStopTimeout, recovery.HasShutdownTimeout = r.isSet("sequence.demote.timeout"), r.isSet("shutdown.timeout")
 	recovery.ShutdownTimeout = c.Shutdown.Timeout
-	recovery.KeepsPolicies, recovery.Listed, recovery.Stopped = c.CompatFiles[names.Compat04Name] != "", nil, nil
-	recovery.ForgetsFailedStarts = c.CompatFiles[names.Compat05Name] != "" // 0.6 has written that file too, and would refuse a new key in it
+	recovery.Listed = nil
+	recovery.Stopped = nil
 	recovery.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".timeout")
 	})
@@ -194,10 +193,8 @@ func (c Config) Election() election.Config {
 	if m.TwoNode == TwoNodeFence {
 		result.FenceWindow = c.Fencing.Window
 	}
-	if m.TwoNode == TwoNodeFence || m.RequireStopped || !c.Levels.Compat.Has(levels.CompatKeepBrokenMaster) {
-		for _, fence := range c.Fences {
-			result.Fenceable = append(result.Fenceable, election.NodeID(fence.Node))
-		}
+	for _, fence := range c.Fences {
+		result.Fenceable = append(result.Fenceable, election.NodeID(fence.Node))
 	}
 	if len(result.Nodes) == 0 {
 		result.Nodes = []election.Node{{ID: result.Self, Vote: true, Eligible: true}}

@@ -25,14 +25,3 @@ func TestRecoveryFollowsTheSettings(t *testing.T) {
 		t.Errorf("got the hash %s, want %s as without a failback", c.Hash, without.Hash)
 	}
 }
-
-func TestOnlyAnExplicitFalseKeepsTheTimerOfStoppedUnits(t *testing.T) {
-	for text, want := range map[string][2]bool{
-		"": {true, false}, "[compat]\nkeep_stopped_units = true\n": {true, true}, "[compat]\nkeep_stopped_units = false\n": {false, false},
-	} {
-		c := loaded(t, three+text).Levels
-		if got := [2]bool{c.Recovery.KeepsStops, c.Compat.Has(levels.CompatKeepStoppedUnits)}; got != want {
-			t.Errorf("%q: got %v for KeepsStops and the key, want %v", text, got, want)
-		}
-	}
-}

@@ -39,7 +39,7 @@ func TestNumbersKeepTheirDigits(t *testing.T) {
 	for written, want := range numbers {
 		for _, form := range []string{"parameters = { v = %s }", "parameters.'v' = %s # note\n", "[resource.parameters]\r\nv = %s\r\n"} {
 			c := mustLoadText(t, "[[resource]]\nname = 'z'\nagent = 'ocf:x:y'\nparameters.v = 9\n"+dummyResource+fmt.Sprintf(form, written))
-			if got := c.Resources[1].Parameters["v"]; got != want || len(c.Warnings) != 1 {
+			if got := c.Resources[1].Parameters["v"]; got != want || len(c.Warnings) > 0 {
 				t.Errorf("%q with %s: got %s, want %s; warnings %v", form, written, got, want, c.Warnings)
 			}
 		}

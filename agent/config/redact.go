@@ -44,7 +44,8 @@ func secretPattern() *regexp.Regexp {
 // where that may be a secret.
 func syntaxText(err toml.ParseError) string {
 	if secretPattern().MatchString(err.LastKey) {
-		return `not valid TOML; check that text is in quotes (single ones if it has a backslash), brackets are closed and no key is repeated`
+		return "not valid TOML; check that text is in quotes (single ones if it has a backslash), brackets are closed, no key is repeated " +
+			"and the file is saved as UTF-8"
 	}
 
 	return "not valid TOML: " + err.Message

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -146,13 +147,8 @@ func (r *reader) resourceName(t *table, into *string) bool {
 // parameters reads the parameters of an agent. All values become text, as an agent receives them.
 func (r *reader) parameters(t *table, entry *Resource) {
 	entry.Parameters = map[string]string{}
-	for name, value := range t.values {
-		switch value.(type) {
-		case int64, float64:
-			if r.convertsNumbers {
-				t.values[name] = fmt.Sprint(value)
-			}
-		}
+	if r.convertsNumbers {
+		t.values = upgrade.ConvertNumbers(t.values)
 	}
 	for _, name := range t.known {
 		text, converted, isValid := t.agentValue(name)

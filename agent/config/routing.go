@@ -20,7 +20,7 @@ type Routing struct {
 // IsEmpty reports whether there is neither a route nor a rule.
 func (r Routing) IsEmpty() bool { return len(r.Routes)+len(r.Rules) == 0 }
 
-// hashed returns the part of the hash of the services. A fingerprint cannot grow, because version 0.3 compares its length.
+// hashed returns the part of the hash of the services. A fingerprint cannot grow, because nodes compare its length.
 func (r Routing) hashed() string {
 	if r.IsEmpty() {
 		return ""

@@ -52,7 +52,7 @@ func TestUnusableSecretsFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"Hunter2\n": "line 1 is not valid", "\nauth=Hunter2\n": "line 2 is not valid", "auth = “Hunter2”": "straight quotes",
 		"\n\npin = 1234": "line 3 is not valid", "[db]\nauth = 'Hunter2'": "line 1 is not valid", "": "it has 0 parameters",
-		"user = 'Hunter2'": "user is also set", "auth = 'Hunter\xfc'": "line 1 is not UTF-8", `auth = "Hunter\u0000"`: "NUL character",
+		"user = 'Hunter2'": "user is also set", "auth = 'Hunter\xfc'": "line 1 is not valid; want name = 'value' in UTF-8", `auth = "Hunter\u0000"`: "NUL character",
 	} {
 		refused(resourceWithFile(t, text), want)
 	}

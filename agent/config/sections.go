@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -51,8 +52,10 @@ type reader struct {
 	early bool
 	// host is the default name of this node.
 	host levels.NodeID
-	// convertsNumbers and keepsCRLF make it read values as earlier releases did.
-	convertsNumbers, keepsCRLF bool
+	// compat is what the files so far say in [compat].
+	compat upgrade.Compat
+	// convertsNumbers is the last word of compat, from an earlier reading of all files.
+	convertsNumbers bool
 }
 
 // maxProblems bounds the reported problems; the last one notes that there are more.
@@ -94,7 +97,6 @@ func (r *reader) root(t *table) {
 	t.sub("shutdown", r.shutdown)
 	t.sub("limits", r.limits)
 	t.sub("endpoints", r.endpoints)
-	t.sub("compat", r.compat)
 	t.reportUnknownKeys()
 }
 

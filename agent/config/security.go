@@ -17,7 +17,7 @@ const (
 	RemoteFailover = "failover"
 )
 
-// remoteRequests returns the values that versions 0.2 and 0.3 do not know. Those versions allow these requests always.
+// remoteRequests returns the values that Security.RemoteRequests holds.
 func remoteRequests() []string { return []string{RemotePause, RemoteKeys, RemoteFence, RemoteFailover} }
 
 // Allows reports whether other nodes may request something, given as a value of remote_operations.

@@ -31,10 +31,7 @@ func Decode(data []byte) (string, error) {
 
 // Normalize decodes a file that is written on every node, and converts its line ends to "\n".
 func Normalize(data []byte) (string, error) {
-	text, err := textfile.Text(data)
-	if err != nil {
-		return "", err
-	}
+	text := textfile.Normalize(data)
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}

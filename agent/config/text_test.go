@@ -42,10 +42,14 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 		}
 	}
 	for saved, want := range map[string]string{
-		"a\nb \xfc\n": "line 2 is not UTF-8 (byte 0xfc)", utf16Text(text, false)[2:]: "UTF-16 without a byte-order mark", strings.Repeat("x", MaxSize+1): "limit",
+		"[cluster]\n# \xfc\n": "2:2: cluster: not valid TOML: invalid UTF-8 byte: 0xfc", utf16Text(text, false)[2:]: "UTF-16", strings.Repeat("x", MaxSize+1): "limit",
 	} {
-		if _, err := Normalize([]byte(saved)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Normalize(%.20q) = %v, want %q", saved, err, want)
+		normal, err := Normalize([]byte(saved))
+		if err == nil {
+			_, err = Check(t.TempDir(), normal)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.20q is refused with %v, want %q", saved, err, want)
 		}
 	}
 }

@@ -3,56 +3,29 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
 // mount is a line of mountinfo.
-type mount struct {
-	id, parent    string
-	device        string
-	root, target  string
-	isOfNamespace bool
-}
+type mount = *mountinfo.Info
 
-var octalPattern = regexp.MustCompile(`\\[0-3][0-7]{2}`)
-
-func parseMounts(text string) (mounts []mount) {
-	unescape := func(code string) string {
-		value, _ := strconv.ParseUint(code[1:], 8, 8) // the pattern has checked it
-
-		return string([]byte{byte(value)})
-	}
-	for line := range strings.Lines(text) {
-		if f := strings.Split(line, " "); len(f) > 4 {
-			mounts = append(mounts, mount{
-				id: f[0], parent: f[1], device: f[2], root: f[3], target: octalPattern.ReplaceAllStringFunc(f[4], unescape),
-				isOfNamespace: strings.HasPrefix(f[3], "mnt:["),
-			})
-		}
-	}
-
-	return mounts
-}
-
-func (m *mount) isOf(minor int) bool { return m.device == fmt.Sprintf("%d:%d", drbdMajor, minor) }
+func isOf(m mount, minor int) bool { return m.Major == drbdMajor && m.Minor == minor }
 
 // mountsOn returns the mounts of the device and all that are mounted on those, each before its parent.
 func mountsOn(all []mount, minor int) []mount {
 	var found []mount
 	var visit func(m mount, isBelow bool)
 	visit = func(m mount, isBelow bool) {
-		isBelow = isBelow || m.isOf(minor)
+		isBelow = isBelow || isOf(m, minor)
 		for _, child := range slices.Backward(all) { // a later mount may hide an earlier one
-			if child.parent == m.id && child.id != m.id {
+			if child.Parent == m.ID && child.ID != m.ID {
 				visit(child, isBelow)
 			}
 		}
@@ -61,7 +34,7 @@ func mountsOn(all []mount, minor int) []mount {
 		}
 	}
 	for _, m := range all {
-		if m.parent == m.id || !slices.ContainsFunc(all, func(other mount) bool { return other.id == m.parent }) {
+		if m.Parent == m.ID || !slices.ContainsFunc(all, func(other mount) bool { return other.ID == m.Parent }) {
 			visit(m, false)
 		}
 	}
@@ -89,11 +62,10 @@ func findNamespaces(minor int) (own namespace, others []namespace) {
 			byName[name].processes = append(byName[name].processes, pid)
 		}
 	}
-	text, _ := os.ReadFile(ownProcess + "/mountinfo") // the kernel refuses the demotion if a mount is overlooked
-	all := parseMounts(string(text))
+	all, _ := mountinfo.GetMounts(nil) // the kernel refuses the demotion if a mount is overlooked
 	for _, m := range all {
-		if m.isOfNamespace && byName[m.root] == nil {
-			byName[m.root] = &namespace{path: m.target}
+		if strings.HasPrefix(m.Root, "mnt:[") && byName[m.Root] == nil {
+			byName[m.Root] = &namespace{path: m.Mountpoint}
 		}
 	}
 	ownName, _ := os.Readlink(ownPath)
@@ -121,8 +93,7 @@ func (n *namespace) readMounts() (mounts []mount) {
 		}
 		file := os.NewFile(uintptr(descriptor), "mountinfo")
 		defer func() { _ = file.Close() }()
-		text, err := io.ReadAll(file)
-		mounts = parseMounts(string(text))
+		mounts, err = mountinfo.GetMountsFromReader(file, nil)
 
 		return err
 	})
@@ -158,7 +129,7 @@ func (n *namespace) enter(work func() error) error {
 func (n *namespace) unmount(minor int, isWhole bool, flags int) error {
 	mounts := n.mounts
 	if !isWhole {
-		mounts = slices.DeleteFunc(withoutCovers(mounts, minor), func(m mount) bool { return m.isOf(minor) })
+		mounts = slices.DeleteFunc(withoutCovers(mounts, minor), func(m mount) bool { return isOf(m, minor) })
 	}
 	if len(mounts) == 0 {
 		return nil
@@ -167,16 +138,16 @@ func (n *namespace) unmount(minor int, isWhole bool, flags int) error {
 	return n.enter(func() (err error) {
 		// An unmount below a recursive bind mount, such as of /dev in a chroot, would propagate to the original.
 		for _, m := range mounts {
-			if !m.isOf(minor) && m.isVisible() {
-				_ = unix.Mount("", m.target, "", unix.MS_REC|unix.MS_PRIVATE, "") // it has gone meanwhile
+			if !isOf(m, minor) && isVisible(m) {
+				_ = unix.Mount("", m.Mountpoint, "", unix.MS_REC|unix.MS_PRIVATE, "") // it has gone meanwhile
 			}
 		}
 		for _, m := range mounts {
-			if !m.isVisible() { // gone with another one, or hidden until a later attempt
+			if !isVisible(m) { // gone with another one, or hidden until a later attempt
 				continue
 			}
-			if failure := unix.Unmount(m.target, unix.UMOUNT_NOFOLLOW|flags); failure != nil && err == nil {
-				err = fmt.Errorf("unmount %s: %w", m.target, failure)
+			if failure := unix.Unmount(m.Mountpoint, unix.UMOUNT_NOFOLLOW|flags); failure != nil && err == nil {
+				err = fmt.Errorf("unmount %s: %w", m.Mountpoint, failure)
 			}
 		}
 
@@ -187,13 +158,15 @@ func (n *namespace) unmount(minor int, isWhole bool, flags int) error {
 // withoutCovers omits the mounts that hide a whole mount of the device, and those on them. A sandbox must keep them, as for
 // ProtectHome=, and the kernel removes the device's mount from beneath them.
 func withoutCovers(mounts []mount, minor int) (rest []mount) {
-	byID, isCover := map[string]mount{}, map[string]bool{}
+	byID, isCover := map[int]mount{}, map[int]bool{}
 	for _, m := range slices.Backward(mounts) {
-		parent := byID[m.parent]
-		byID[m.id], isCover[m.id] = m, !m.isOf(minor) && (isCover[m.parent] || parent.isOf(minor) && parent.target == m.target)
+		parent := byID[m.Parent]
+		hidesParent := parent != nil && isOf(parent, minor) && parent.Mountpoint == m.Mountpoint
+		byID[m.ID] = m
+		isCover[m.ID] = !isOf(m, minor) && (isCover[m.Parent] || hidesParent)
 	}
 
-	return slices.DeleteFunc(slices.Clone(mounts), func(m mount) bool { return isCover[m.id] })
+	return slices.DeleteFunc(slices.Clone(mounts), func(m mount) bool { return isCover[m.ID] })
 }
 
 // writeBack syncs the file system through any namespace that has it, and reports whether there was one.
@@ -201,7 +174,7 @@ func writeBack(minor int) (isFound bool) {
 	own, others := findNamespaces(minor)
 	for _, n := range append([]namespace{own}, others...) {
 		_ = n.enter(func() error { // it may have ended
-			isFound = slices.ContainsFunc(n.mounts, func(m mount) bool { return m.isOf(minor) && syncAt(m.target, minor) })
+			isFound = slices.ContainsFunc(n.mounts, func(m mount) bool { return isOf(m, minor) && syncAt(m.Mountpoint, minor) })
 
 			return nil
 		})
@@ -223,12 +196,12 @@ func syncAt(path string, minor int) bool {
 	return isOnDevice(directory, "", minor) && unix.Syncfs(directory) == nil
 }
 
-// isVisible reports whether the target leads to this mount. It does so too if the file system has failed, and cannot tell.
-func (m *mount) isVisible() bool {
-	file, err := statFile(unix.AT_FDCWD, filepath.Clean(m.target))
+// isVisible reports whether its mount point leads to the mount. It does so too if the file system has failed, and cannot tell.
+func isVisible(m mount) bool {
+	file, err := statFile(unix.AT_FDCWD, filepath.Clean(m.Mountpoint))
 	if err != nil {
 		return !os.IsNotExist(err)
 	}
 
-	return strconv.FormatUint(file.Mnt_id, 10) == m.id
+	return file.Mnt_id == uint64(m.ID)
 }

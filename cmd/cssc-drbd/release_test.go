@@ -1,15 +1,29 @@
 package main
 
 import (
+	"fmt"
 	"net/netip"
 	"os"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/moby/sys/mountinfo"
+
 	"github.com/cssc-ha/cssc/levels"
 )
+
+func mountTable(t *testing.T, text string) []mount {
+	t.Helper()
+	mounts, err := mountinfo.GetMountsFromReader(strings.NewReader(text), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return mounts
+}
 
 func TestEveryMountOnTheDeviceGoesBeforeItsParent(t *testing.T) {
 	t.Parallel()
@@ -23,8 +37,8 @@ func TestEveryMountOnTheDeviceGoesBeforeItsParent(t *testing.T) {
 35 20 147:10 / /srv/other rw - ext4 /dev/drbd10 rw
 `
 	var got []string
-	for _, m := range mountsOn(parseMounts(text), 1) {
-		got = append(got, m.id+" "+m.target)
+	for _, m := range mountsOn(mountTable(t, text), 1) {
+		got = append(got, fmt.Sprint(m.ID, " ", m.Mountpoint))
 	}
 	want := []string{"32 /var/my www", "34 /srv/data", "33 /srv/data/jail/dev/pts", "31 /srv/data/jail/dev", "30 /srv/data"}
 	if !slices.Equal(got, want) {
@@ -41,8 +55,8 @@ func TestASandboxKeepsWhatHidesTheDisk(t *testing.T) {
 33 32 8:1 /opt /srv/data/shown rw - ext4 /dev/sda1 rw
 `
 	var got []string
-	for _, m := range withoutCovers(mountsOn(parseMounts(text), 1), 1) {
-		got = append(got, m.id)
+	for _, m := range withoutCovers(mountsOn(mountTable(t, text), 1), 1) {
+		got = append(got, strconv.Itoa(m.ID))
 	}
 	if want := []string{"31", "30"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

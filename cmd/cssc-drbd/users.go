@@ -55,9 +55,8 @@ func belongsTo(file *unix.Statx_t, minor int) bool {
 func findUsers(minor int, mounts []mount) []int {
 	isUsed := func(path string) bool {
 		file, err := statFile(unix.AT_FDCWD, path)
-		id := strconv.FormatUint(file.Mnt_id, 10)
 
-		return err == nil && (belongsTo(&file, minor) || slices.ContainsFunc(mounts, func(m mount) bool { return m.id == id }))
+		return err == nil && (belongsTo(&file, minor) || slices.ContainsFunc(mounts, func(m mount) bool { return uint64(m.ID) == file.Mnt_id }))
 	}
 
 	return slices.DeleteFunc(processes(), func(pid int) bool {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/BurntSushi/toml"
+	"github.com/prometheus/procfs"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/replicated"
@@ -202,12 +203,21 @@ func TestFailedRehearsalNamesItsCause(t *testing.T) {
 
 func TestSharedMemoryMustFitTheMachine(t *testing.T) {
 	t.Parallel()
-	const meminfo = "MemTotal:  2048 kB\nMemFree: 1 kB\nSwapTotal:  1024 kB\nHugetlb:  1024 kB\n"
+	machine := &procfs.Meminfo{MemTotal: new(uint64(2048)), SwapTotal: new(uint64(1024)), Hugetlb: new(uint64(1024))}
 	for _, c := range []struct {
-		size, hugePages, meminfo string
-		fits                     bool
-	}{{"3", "try", meminfo, true}, {"4", "off", meminfo, false}, {"1", "on", meminfo, true}, {"2", "on", meminfo, false}, {"9", "on", "", true}} {
-		if got := lackOfMemory(c.size, c.hugePages, c.meminfo); (got == "") != c.fits {
+		size, hugePages string
+		memory          *procfs.Meminfo
+		fits            bool
+	}{
+		{"3", "try", machine, true},
+		{"4", "off", machine, false},
+		{"1", "on", machine, true},
+		{"2", "on", machine, false},
+		{"9", "on", &procfs.Meminfo{}, true},
+		{"1", "off", readMemory(), true},
+		{"999999999999", "off", readMemory(), false},
+	} {
+		if got := lackOfMemory(c.size, c.hugePages, c.memory); (got == "") != c.fits {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

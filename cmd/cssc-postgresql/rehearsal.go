@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // Only the server knows what prevents its start. So a rehearsal starts it with the user's files on an empty stage, which is a data
@@ -70,8 +72,7 @@ func (i *installation) rehearseOnce(ctx context.Context, port int) error {
 	if err != nil {
 		return verdict(err, messages)
 	}
-	memory, _ := os.ReadFile("/proc/meminfo") // without it, the size is not judged
-	if cause := cmp.Or(lackOfMemory(size, values["huge_pages"], string(memory)), i.lackOfRoom(ctx)); cause != "" {
+	if cause := cmp.Or(lackOfMemory(size, values["huge_pages"], readMemory()), i.lackOfRoom(ctx)); cause != "" {
 		return fmt.Errorf("%w: %s", errNoStart, cause)
 	}
 
@@ -211,19 +212,31 @@ func (i *installation) lackOfRoom(ctx context.Context) string {
 	return ""
 }
 
-// lackOfMemory compares the size that the server has computed with /proc/meminfo. To allocate it would take it from the running one.
-func lackOfMemory(megabytes, hugePages, meminfo string) string {
+// readMemory returns no values if /proc/meminfo cannot be read. The size is not judged then.
+func readMemory() *procfs.Meminfo {
+	var memory procfs.Meminfo
+	if proc, err := procfs.NewDefaultFS(); err == nil {
+		memory, _ = proc.Meminfo()
+	}
+
+	return &memory
+}
+
+// lackOfMemory compares the size that the server has computed with the machine's. To allocate it would take it from the running one.
+func lackOfMemory(megabytes, hugePages string, memory *procfs.Meminfo) string {
 	const kilobytes = 1024
-	fields, kind := "MemTotal|SwapTotal", "memory"
+	sizes, kind := []*uint64{memory.MemTotal, memory.SwapTotal}, "memory"
 	if hugePages == "on" {
-		fields, kind = "Hugetlb", "huge pages"
+		sizes, kind = []*uint64{memory.Hugetlb}, "huge pages"
 	}
-	present, matches := 0, regexp.MustCompile(`(?m)^(?:`+fields+`): *(\d+) kB`).FindAllStringSubmatch(meminfo, -1)
-	for _, match := range matches {
-		size, _ := strconv.Atoi(match[1])
-		present += size / kilobytes
+	var present uint64
+	for _, size := range sizes {
+		if size == nil {
+			return ""
+		}
+		present += *size / kilobytes
 	}
-	if needed, _ := strconv.Atoi(megabytes); len(matches) > 0 && needed > present {
+	if needed, _ := strconv.ParseUint(megabytes, 10, 64); needed > present {
 		return fmt.Sprintf("it needs %d MB of %s, and the machine has %d MB; lower shared_buffers", needed, kind, present)
 	}
 

@@ -16,7 +16,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
@@ -24,7 +23,7 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-// configFiles implements agent.ConfigFiles for the files in the configuration directory.
+// configFiles implements port.ConfigFiles for the files in the configuration directory.
 type configFiles struct {
 	dir string
 	// peerNode returns the connection to the other nodes; nil in a cluster of one.
@@ -155,13 +154,6 @@ func (f configFiles) KeptEdits() []string {
 
 	return append(edits, lost...)
 }
-
-// WriteCompat, CompatMark and SetCompatMark let the cluster agree on the compat files.
-func (f configFiles) WriteCompat(texts compatfiles.Texts) error {
-	return compatfiles.Write(f.dir, texts)
-}
-func (f configFiles) CompatMark() string            { return compatfiles.Mark(f.dir) }
-func (f configFiles) SetCompatMark(id string) error { return compatfiles.SetMark(f.dir, id) }
 
 func (f configFiles) removedPath() string { return filepath.Join(f.dir, ".removed-nodes") }
 

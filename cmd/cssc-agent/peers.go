@@ -20,7 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
-// peers implements agent.Peers with a serfcmm.Node.
+// peers implements port.Peers with a serfcmm.Node.
 type peers struct {
 	*serfcmm.Node
 
@@ -49,8 +49,8 @@ func machineName() string {
 }
 
 // newPeers returns the function that connects the agent to the nodes of a configuration.
-func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
-	return func(c config.Config) (agent.Peers, error) {
+func (n *node) newPeers(s settings) func(c config.Config) (port.Peers, error) {
+	return func(c config.Config) (port.Peers, error) {
 		id, err := os.ReadFile("/etc/machine-id")
 		if err != nil {
 			return nil, fmt.Errorf("read the machine ID: %w", err)
@@ -64,12 +64,11 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 			return nil, err
 		}
 
-		made.RefuseKeyCommands(n.group != "")
 		n.peerNode.Store(made)
 		keys := witnessKeys{n.witness, c.Security.Keyring}
 		keys.load(nil)
 
-		return port.Connection[agent.PeerRequest](peers{made, keys, n}), nil
+		return peers{made, keys, n}, nil
 	}
 }
 
@@ -99,12 +98,12 @@ func (p peers) Call(ctx context.Context, node levels.NodeID, request []byte) ([]
 }
 
 // Requests returns the next request of another node.
-func (p peers) Requests(ctx context.Context) (agent.PeerRequest, error) {
+func (p peers) Requests(ctx context.Context) (port.PeerRequest, error) {
 	select {
 	case request := <-p.Node.Requests():
-		return agent.PeerRequest{From: request.From, Outside: request.Outside, Data: request.Data, Respond: request.Respond}, nil
+		return port.PeerRequest{From: request.From, Outside: request.Outside, Data: request.Data, Respond: request.Respond}, nil
 	case <-ctx.Done():
-		return agent.PeerRequest{}, context.Cause(ctx)
+		return port.PeerRequest{}, context.Cause(ctx)
 	}
 }
 
@@ -134,8 +133,13 @@ func (p peers) ChangeKeyring(secret string, plan func(keys []string, offered str
 	return keys, err
 }
 
-// Keys lists the keys, even if some nodes do not answer. The agent changes them through ChangeKeyring.
+// Keys is ListKeys.
 func (p peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView, error) {
+	return p.ListKeys(ctx)
+}
+
+// ListKeys lists the keys, even if some nodes do not answer.
+func (p peers) ListKeys(ctx context.Context) ([]levels.KeyView, error) {
 	report, err := p.Node.Keys(ctx, serfcmm.KeysList, "")
 	if err != nil && !errors.Is(err, serfcmm.ErrIncomplete) {
 		return nil, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())

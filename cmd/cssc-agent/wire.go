@@ -33,8 +33,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
-	"github.com/cssc-ha/cssc/internal/port"
-	"github.com/cssc-ha/cssc/internal/port/busport"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/internal/witness/link"
 	"github.com/cssc-ha/cssc/levels"
@@ -197,7 +195,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.backend.MigratingAddresses() }, n.system, s.runDir}
 	p, foreign := &options.Ports, units.Foreign{System: n.system}
 	p.Bus, p.Endpoints, p.Groups = &busAdapter{n.server, n.endpointServer}, n.endpointServer, groupPorts{n, s, &options}
-	p.Files, p.AskAt, p.Programs = port.ConfigFiles(files), askAt, watchPrograms(s, n.system)
+	p.Files, p.AskAt, p.Programs = files, askAt, watchPrograms(s, n.system)
 	p.Notify = notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET")), n.machine}
 	p.Fence, p.Watchdog = fenceUnits{n.system, s.runDir}, watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()}
 	p.OldTools, p.OldProcesses, p.Balanced, p.Migration = foreign, foreign, foreign.VirtualServices, state
@@ -246,12 +244,11 @@ func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (ag
 		return agent.Options{}, nil, err
 	}
 	n.witness = link.New(filepath.Join(s.stateDir, names.WitnessKeysName), n.log)
-	n.server = dbusapi.New(dbusapi.Options{Backend: busport.Backend(&n.backend), Logger: n.log, Address: s.bus, Group: n.group})
+	n.server = dbusapi.New(dbusapi.Options{Backend: &n.backend, Logger: n.log, Address: s.bus, Group: n.group})
 
 	return agent.Options{
 		Ports: agent.Ports{
-			Units: port.Units(driver{n.driver, n.machine}), RoleFiles: port.RoleFiles(files),
-			System: port.System(n.system), Store: port.Store(state),
+			Units: driver{n.driver, n.machine}, RoleFiles: files, System: n.system, Store: state,
 			NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, FenceRight: fenceRight, Pause: pause, Bus: n.server,
 			DialChecker: dialChecker, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
 			Alerts: alerts, Addresses: addressProber{n.system}, Witness: n.witness, OwnAddresses: nodecheck.OwnAddresses,

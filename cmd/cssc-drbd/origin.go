@@ -26,8 +26,8 @@ func loadOrigin(path string) (origin, error) {
 	return origin{path: path, boot: string(boot), saved: string(saved)}, err
 }
 
-// isRestored trusts the first voter that it sees, because releases up to 0.5 have neither shown nor saved one. A restored master keeps its
-// voter, so a second line names the boot in which it has learned of the restore.
+// isRestored trusts the first voter that it sees if none is saved. A restored master keeps its voter,
+// so a second line names the boot in which it has learned of the restore.
 func (o *origin) isRestored(view *levels.ReplicationView) bool {
 	if view == nil || view.Voter == "" {
 		return false

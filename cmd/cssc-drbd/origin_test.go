@@ -15,10 +15,10 @@ func TestOnlyARestoreChangesTheOrigin(t *testing.T) {
 		name, voter, boot   string
 		hasLed, want, saves bool
 	}{
-		{name: "an agent of 0.5"},
-		{name: "an upgrade", voter: "a"},
+		{name: "no voter yet"},
+		{name: "the first voter", voter: "a"},
 		{name: "a reboot or an accepted loss", voter: "a", boot: "1"},
-		{name: "a downgrade"},
+		{name: "a status without a voter"},
 		{name: "a restore", voter: "b", want: true},
 		{name: "a kill before the save", voter: "b", want: true, saves: true},
 		{name: "a kill after it", voter: "b"},

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -57,7 +56,7 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 		return fmt.Errorf("adopt takes the data of the master, which %s is not; restore them on the master, in a pause", self)
 	}
 	old, err := loadInstallation()
-	if err = cmp.Or(err, s.checkStandbyVersions()); err != nil {
+	if err != nil {
 		return err
 	}
 	i, err := old.successor(ctx, where, isMoved)
@@ -93,21 +92,6 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 	s.say("On each standby, run:\n  cssc-postgresql join --token %s", text)
 
 	return err
-}
-
-// checkStandbyVersions refuses a standby of version 0.3, which gives no verdict. It would rewind its data instead of keeping them.
-func (s *setup) checkStandbyVersions() error {
-	set := s.status.ReplicationOf(component)
-	if set == nil {
-		return nil
-	}
-	for _, r := range set.Replicas {
-		if r.Node != s.status.Node && r.IsReported() && r.Freshness == "" && r.State != "not connected" {
-			return fmt.Errorf("%s runs version 0.3, which would discard its old data; upgrade and restart it, or pause and stop its unit", r.Node)
-		}
-	}
-
-	return nil
 }
 
 func (s *setup) members() []levels.NodeID {

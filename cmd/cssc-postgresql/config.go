@@ -52,7 +52,7 @@ type shared struct {
 	Group replicated.Group `json:"g,omitempty" toml:"group,omitempty"`
 }
 
-// standbyOptions hold for one node. The file omits their defaults, so that version 0.3 reads it.
+// standbyOptions hold for one node. The file omits their defaults.
 type standbyOptions struct {
 	IsExcluded bool          `toml:"excluded,omitempty"`
 	MaxReadLag time.Duration `toml:"max_read_lag,omitzero"`

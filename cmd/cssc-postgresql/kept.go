@@ -30,7 +30,7 @@ type keptDirectory struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-// loadKept returns the listed directories that still exist. Those of a damaged list are found like those of an earlier version.
+// loadKept returns the listed directories that still exist. findUnlisted finds those of a damaged list.
 func loadKept() (list []keptDirectory) {
 	if text, err := os.ReadFile(keptListPath); err != nil || json.Unmarshal(text, &list) != nil {
 		return nil
@@ -97,7 +97,7 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// findUnlisted returns the data directories that an earlier version has kept, other than empty databases.
+// findUnlisted returns the kept data directories that the list lacks, other than empty databases.
 func (k *keeper) findUnlisted() []levels.SetAside {
 	parent := filepath.Dir(k.DataDirectory)
 	entries, _ := listData(parent) // the server reports that fault

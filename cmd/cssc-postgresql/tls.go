@@ -14,8 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
-// transport says how the connections between the servers are protected. The keys are those of libpq. They are saved only if set,
-// because version 0.3 refuses a file that has them.
+// transport says how the connections between the servers are protected. The keys are those of libpq.
 type transport struct {
 	SSLMode     string `json:"tm,omitempty" toml:"sslmode,omitempty"`
 	SSLRootCert string `json:"tr,omitempty" toml:"sslrootcert,omitempty"`

@@ -44,7 +44,7 @@ func (g Group) Target(level string) string {
 }
 
 // Line returns the key for an entry of the agent's configuration, which also keeps the group from being removed. The default group
-// needs none, so version 0.4 reads its files.
+// needs none.
 func (g Group) Line() string {
 	if g == "" {
 		return ""

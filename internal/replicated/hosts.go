@@ -65,7 +65,7 @@ func (a *Agent) HostOf(node string) Host {
 	return hosts[node]
 }
 
-// resolve looks up the names for which the agent shows no address, as one of version 0.4 never does.
+// resolve looks up the names for which the agent shows no address, as in a cluster of one.
 func (a *Agent) resolve(ctx context.Context) {
 	for async.Sleep(ctx, refreshInterval) {
 		status := a.status.Load()

@@ -226,7 +226,7 @@ func TestOnlyWhatCannotResumeIsSwitchedOn(t *testing.T) {
 	}{
 		{"virsh", "virsh:switched-off", "virsh", false},
 		{"virsh", "virsh:off-or-suspended", "", true},
-		{"virsh", "virsh:", "", true}, // an earlier release has run the agent
+		{"virsh", "virsh:", "", true}, // the effect is unknown
 		{"own", "own:off-or-suspended", "", true},
 		{"ipmilan apc", "ipmilan:was-off", "ipmilan apc", false},
 		{"ipmilan apc", "ipmilan: apc:switched-off", "ipmilan apc", false},

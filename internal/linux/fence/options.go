@@ -31,7 +31,7 @@ func (m metadata) options(device config.Fence, secrets map[string]string) map[st
 		return m.isOffByDefault(name) && isFalse(value) || m.isStandard() && name == "quiet"
 	})
 	ownLimits := []string{"disable_timeout", "login_timeout", "power_timeout", "shell_timeout"}
-	needsLimits := device.KeepsAgentLimits || takesZeroAsTimeout(device.Agent) || m.retries(options)
+	needsLimits := takesZeroAsTimeout(device.Agent) || m.retries(options)
 	if m.isStandard() && !needsLimits && !slices.ContainsFunc(ownLimits, isGiven) {
 		options["disable_timeout"] = "1"
 	}

@@ -19,9 +19,8 @@ func TestAgentKeepsItsOwnLimits(t *testing.T) {
 		device config.Fence
 		want   string
 	}{
-		"plain":         {config.Fence{}, "1"},
-		"with retries":  {config.Fence{Options: map[string]string{"retry_on": "3"}}, ""},
-		"as before 0.4": {config.Fence{KeepsAgentLimits: true}, ""},
+		"plain":        {config.Fence{}, "1"},
+		"with retries": {config.Fence{Options: map[string]string{"retry_on": "3"}}, ""},
 	} {
 		if got := agent.options(c.device, nil)["disable_timeout"]; got != c.want {
 			t.Errorf("%s: disable_timeout is %q, want %q", name, got, c.want)

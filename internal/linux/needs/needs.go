@@ -65,8 +65,7 @@ func (n Need) Subject() string {
 	return n.Key + " " + n.Entry
 }
 
-// IsRequired reports whether a node refuses to install a file while it lacks the name. It runs with any other, and a file that an
-// earlier release has accepted must stay usable.
+// IsRequired reports whether a node refuses to install a file while it lacks the name. It can run without any other name.
 func (n Need) IsRequired() bool { return n.Kind == Network }
 
 // Missing is a need that a node does not meet.

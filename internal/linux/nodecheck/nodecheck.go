@@ -91,8 +91,8 @@ func bindWarnings(c config.Config) []config.Problem {
 	return lists.Map(findings, func(text string) config.Problem { return config.Problem{Key: "address", Text: text} })
 }
 
-// fenceShare divides the time of a caller with a deadline, to give that for the metadata of fence agents. A node of version 0.3
-// waits only 3 s for a request that has 8 s.
+// fenceShare divides the time of a caller with a deadline, to give that for the metadata of fence agents. A slow agent must not make
+// the caller give up.
 const fenceShare = 5
 
 // checkResources refuses a resource that this node cannot start and a fence device that it cannot use, and adds the warnings to c.

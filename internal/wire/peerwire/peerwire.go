@@ -25,7 +25,7 @@ type Request struct {
 	Body    json.RawMessage `json:"body,omitempty"`
 	// Job names work that may outlast this request.
 	Job string `json:"job,omitempty"`
-	// By is the user of the sender who has caused the request. Earlier releases neither send nor read it.
+	// By is the user of the sender who has caused the request.
 	By string `json:"by,omitempty"`
 }
 
@@ -40,7 +40,7 @@ type Response struct {
 type Refusal struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`
-	// Obstacles are those of a levels.RefusalError. Earlier releases neither send nor read them.
+	// Obstacles are those of a levels.RefusalError.
 	Obstacles []levels.Problem `json:"obstacles,omitempty"`
 }
 
@@ -59,7 +59,7 @@ type FileResponse struct {
 	// File is empty if the sender has it already.
 	File []byte `json:"file,omitempty"`
 	Hash string `json:"hash,omitempty"`
-	// Mode has the permissions of cssc.toml. Earlier releases do not send it.
+	// Mode has the permissions of cssc.toml.
 	Mode fs.FileMode `json:"mode,omitempty"`
 	// Compat has an entry for each compat file if the sender is joining. Releases before 0.5 do not send it.
 	Compat map[string]string `json:"compat,omitempty"`

@@ -242,10 +242,8 @@ func (j *judge) couldClaim(m *machine) bool {
 
 // mustLetGo reports whether the agent of a master knows that it serves no client, so that it must not be in the way of an unheard node.
 func (j *judge) mustLetGo(m *machine) bool {
-	seesNoCarrier := m.lacksCarrier() && m.settings()["compat"] != "ignore_links"
-
 	return m.agent() != nil && j.countServices(func(service string) bool {
-		return !seesNoCarrier && !m.hasFor(faultBroken, service) || m.serves(service)
+		return !m.lacksCarrier() && !m.hasFor(faultBroken, service) || m.serves(service)
 	}) == 0
 }
 

@@ -97,7 +97,7 @@ func TestOnlyTheGuardsEndOfARestartIsUndone(t *testing.T) {
 	)
 	for _, settings := range []string{
 		"cache_has=catch-up,simple nodes=n1,n2,n3", "cache_has=catch-up,restart nodes=n1,n2,n3", "nodes=n1,n2,n3 group=web",
-		"cache_has=catch-up nodes=n1,n2 cssc_witness=1 keyring=yes", "cache_has=catch-up,simple nodes=n1,n2,n3 upgraded=yes",
+		"cache_has=catch-up nodes=n1,n2 cssc_witness=1 keyring=yes",
 	} {
 		for steps, returns := range map[string]bool{
 			restart + stop:                              true,

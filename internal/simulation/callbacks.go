@@ -14,8 +14,6 @@ import (
 // ownStatusTime is how long the status of a node may be wrong about a program on that node.
 const ownStatusTime = 2 * time.Second
 
-const spareKey = string(levels.CompatSpareCallbackServices)
-
 // callRecord is what the judge remembers about all processes of a program's unit.
 type callRecord struct {
 	calls []*call
@@ -37,7 +35,7 @@ func (u *unit) mustBePrimary() bool { return u.isMandatoryTier() && u.hasTrait(h
 
 // isExclusivePrimary reports whether the program is primary, and cssc must end it before another node becomes master.
 func (u *unit) isExclusivePrimary() bool {
-	return u.isPrimary() && u.isMandatoryTier() && !u.system.world.judge.ever["compat="+spareKey]
+	return u.isPrimary() && u.isMandatoryTier()
 }
 
 // hasFailedCall reports whether the last call of the unit has failed, or is overdue.
@@ -146,8 +144,8 @@ func (j *judge) noteProgramStop(u *unit) {
 		if !hasShut && !u.isKilled && !u.hasTrait(history.Optional) && !slices.Contains(s.run.primaries, u.name) && g.isRegistered {
 			j.fail(InvariantInOrder, "skipped-call", s.machine, "stops %s before its shut callback", u.name)
 		}
-	case !u.isMandatoryTier(), s.electedAt == 0, g.hasDemoted(), s.run.settings["compat"] == spareKey && j.initial["compat"] == spareKey:
-		j.fail(InvariantLeftAlone, "needless-kill", s.machine, "ends %s, which is optional, spared or a standby", u.name)
+	case !u.isMandatoryTier(), s.electedAt == 0, g.hasDemoted():
+		j.fail(InvariantLeftAlone, "needless-kill", s.machine, "ends %s, which is optional or a standby", u.name)
 	default:
 		u.returnOwedSince = j.world.now()
 	}

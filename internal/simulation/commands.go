@@ -27,7 +27,7 @@ func commands() map[string]func(shell, context.Context) error {
 		"migrate": shell.migrate, "attach": shell.attach, "detach": shell.detach, "address-add": shell.addAddress,
 		"service-add": shell.addService, "service-remove": shell.removeService,
 		"witness-add": shell.putWitness, "witness-replace": shell.putWitness, "witness-remove": shell.removeWitness,
-		"config-rollback": shell.rollBack, "config-discard": shell.discardEdit, "config-end-compat": shell.endCompat,
+		"config-rollback": shell.rollBack, "config-discard": shell.discardEdit,
 		"insync-delete": shell.deleteSet, "checkpoint-delete": shell.deleteCheckpoint,
 	}
 }

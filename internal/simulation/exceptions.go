@@ -113,8 +113,7 @@ func (j *judge) hasUnseenFault(m *machine, service string) bool {
 
 // hidesPort reports whether clients do not reach the machine, and nothing watches that port, or no third machine can tell whose is dead.
 func (s *system) hidesPort() bool {
-	isWatched := s.run.settings.Has("address") && s.run.settings["compat"] != "ignore_links"
-
+	isWatched := s.run.settings.Has("address")
 	isPinged := s.run.settings.Has("ping") && !s.isOnNetwork(firstPort)
 
 	return !s.reachesClients() && (!isWatched && !isPinged || s.world.has(faultSilentGateway) && (!isWatched || !s.lacksCarrier()))
@@ -125,7 +124,7 @@ func (s *system) hidesPort() bool {
 func (j *judge) isRecoveryForbidden(m *machine) bool {
 	return j.world.hasUnit(func(u *unit) bool {
 		s := u.system.run.settings
-		isReserved := s.Has("on_member_failure") || s["compat"] == "recover_roles_only" || strings.Contains(s.String(), "_failure=hold") ||
+		isReserved := s.Has("on_member_failure") || strings.Contains(s.String(), "_failure=hold") ||
 			u.system.hasSkipped || u.system.machine == m && m.hasLease() && u.has(faultBroken) && strings.Contains(s.String(), "_failure=retry")
 
 		return u.blocksDemote() || isReserved && u.system.isMasterOr(m) && (u.isOutOfOrder() || !u.hasFile())

@@ -16,11 +16,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// The loader looks for further files in configDir, which does not exist, or in upgradedDir, which has the compat file of an upgrade.
-const (
-	configDir   = "/nonexistent/cssc"
-	upgradedDir = "testdata/upgraded"
-)
+// configDir is where the loader looks for further files. It does not exist.
+const configDir = "/nonexistent/cssc"
 
 // etcFiles is /etc/cssc, and the links of systemd.
 type etcFiles struct {
@@ -53,17 +50,12 @@ func (m *machine) writeConfig(text string) {
 
 // parse runs the real loader.
 func (m *machine) parse(text string) (config.Config, error) {
-	dir := configDir
-	if m.world.judge.initial.Has("upgraded") && !m.etc.isCompatRemoved {
-		dir = upgradedDir
-	}
-	key := [2]string{dir, text}
-	if c, known := m.parsed[key]; known {
+	if c, known := m.parsed[text]; known {
 		return c, nil
 	}
-	c, err := config.Check(dir, text)
+	c, err := config.Check(configDir, text)
 	if err == nil {
-		m.parsed[key] = c
+		m.parsed[text] = c
 	}
 
 	return c, err

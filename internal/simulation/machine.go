@@ -31,8 +31,8 @@ type hardware struct {
 	skew time.Duration
 
 	etc etcFiles
-	// parsed caches the loader by directory and text.
-	parsed map[[2]string]config.Config
+	// parsed caches the loader by text.
+	parsed map[string]config.Config
 
 	// causes has the number of the step that has begun each fault. isStruckDown reports a power cut or a freeze by a step.
 	causes       map[fault]int
@@ -124,7 +124,7 @@ func newMachine(w *world, index int) *machine {
 	m := &machine{world: w, faults: map[fault]time.Duration{}}
 	if w.group == "" {
 		m.hardware = &hardware{
-			index: index, name: fmt.Sprintf("n%d", index+1), skew: time.Duration(index*index+index+1) * 1013, parsed: map[[2]string]config.Config{},
+			index: index, name: fmt.Sprintf("n%d", index+1), skew: time.Duration(index*index+index+1) * 1013, parsed: map[string]config.Config{},
 			causes: map[fault]int{},
 		}
 	} else {

@@ -11,8 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// playUnjudged plays a history, and lets look examine the world some time after the last step. A boot with "upgraded" follows a time
-// with release 0.5.
+// playUnjudged plays a history, and lets look examine the world some time after the last step.
 func playUnjudged(t *testing.T, text string, after time.Duration, look func(*testing.T, *world)) {
 	t.Helper()
 	h := parse(t, text)
@@ -24,14 +23,8 @@ func playUnjudged(t *testing.T, text string, after time.Duration, look func(*tes
 		defer w.end()
 		w.install(h.Settings.Installed())
 		for _, step := range h.Steps {
-			if w.pass(step.After + time.Microsecond); !step.Has("upgraded") {
-				w.perform(step)
-
-				continue
-			}
-			m := w.machine(step.Node)
-			m.reset("an upgrade")
-			m.state.vote.Saves, m.state.vote.Seen = 0, nil
+			w.pass(step.After + time.Microsecond)
+			w.perform(step)
 		}
 		w.pass(after)
 		look(t, w)

@@ -14,7 +14,6 @@ func TestClosedWebPort(t *testing.T) {
 		"on the vice":         {"\n+15s close-web vice", 0},
 		"on all nodes":        {"\n+15s close-web all", 1},
 		"without a tester":    {"\n+15s no-carrier vice\n+0s no-carrier spare\n+0s close-web master", 0},
-		"after an upgrade":    {" compat=skip_client_probes\n+15s close-web master", 0},
 		"after a new process": {"\n+15s close-web master\n+0s restart-agent master", 1},
 	} {
 		t.Run(name, func(t *testing.T) {

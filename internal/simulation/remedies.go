@@ -104,18 +104,6 @@ func (s shell) discardEdit(ctx context.Context) error {
 	return err
 }
 
-// endCompat counts only if it has found a file to remove.
-func (s shell) endCompat(ctx context.Context) error {
-	return s.call(func() error {
-		plan, err := s.process.agent.EndCompat(ctx, requester, false)
-		if err == nil && len(plan) == 0 {
-			return levels.ErrInvalid
-		}
-
-		return err
-	})
-}
-
 func (s shell) deleteSet(ctx context.Context) error {
 	change := levels.InSyncChange{Verb: levels.InSyncDelete, Component: database, Term: s.process.run.term, By: requester}
 	err := s.call(func() error {

@@ -273,7 +273,7 @@ func (u *unit) stopByHand(step history.Step) {
 			for _, own := range s.systems {
 				own.systemd.noteChange()
 			}
-			u.isKept = u.isKept && s.world.judge.initial.Has("upgraded")
+			u.isKept = false
 		}
 		isUp := s.system == s && s.isRunning() && !s.isStopping
 		isMember := slices.Contains(slices.Concat(slices.Collect(maps.Values(s.systemd.members))...), u.name)

@@ -51,7 +51,6 @@ func choices() []choice {
 		{"init_failure", 10, "retry|continue"},
 		{"promote_failure", 8, "retry|hold|continue"},
 		{"demote_failure", 8, "retry|hold|fence"},
-		{"compat", 12, "recover_roles_only|ignore_links|ignore_failed_stops|leave_processes|skip_probes|allow_unlisted_requests|delay_moves"},
 	}
 }
 
@@ -154,7 +153,7 @@ func commandKinds() []kind {
 func Remedies() []string {
 	return []string{
 		"attach", "detach", "address-add", "service-add", "service-remove", "witness-add", "witness-replace", "witness-remove",
-		"config-rollback", "config-end-compat", "insync-delete", "checkpoint-delete",
+		"config-rollback", "insync-delete", "checkpoint-delete",
 	}
 }
 
@@ -218,6 +217,9 @@ func (d dice) settings() Settings {
 			s[c.key] = d.pick(c.values)
 		}
 	}
+	if d.chance(12) { // without these two draws, every seed would give another history
+		d.Uint64()
+	}
 	if d.chance(12) { // few of the other settings fit it
 		s = s.With("available=yes", "nodes=n1,n2", "address=yes", "blind="+d.pick("|||||||yes"),
 			"two_node=", "witness=", "no_vote=", "db=", "require_stopped=")
@@ -268,7 +270,7 @@ func (d dice) unit(s Settings) string {
 // each node.
 func (d dice) change() string {
 	all := slices.DeleteFunc(choices(), func(c choice) bool { return c.key == "keyring" || c.key == "db" || c.key == "cold" })
-	all = append(all, choice{key: "available", values: "yes"})
+	all = append(all, choice{key: "alert", values: "yes"}, choice{key: "available", values: "yes"})
 	c := all[d.IntN(len(all))]
 
 	return fmt.Sprintf("%s=%s", c.key, d.pick(c.values+"|"))

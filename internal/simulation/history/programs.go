@@ -103,9 +103,8 @@ func withPrograms(h History, seed uint64) History {
 	h.Settings = h.Settings.With("store="+d.pick("all|all|all|all|master"), "cache="+d.pick("all|"), "front="+d.pick("all|all|master|"),
 		"store_has="+d.traits(), "cache_has="+d.traits(), "front_has="+d.traits())
 	tiers := strings.Join(slices.DeleteFunc(Programs(), func(name string) bool { return !h.Settings.Has(name) }), "|")
-	if h.Settings = h.Settings.With(Flush + "=" + d.pick("all||")); d.chance(8) {
-		h.Settings = h.Settings.With("compat=spare_callback_services")
-	}
+	h.Settings = h.Settings.With(Flush + "=" + d.pick("all||"))
+	d.Uint64() // without this draw, every seed would give another history
 	if d.chance(25) && !h.HasGroup() && !h.Settings.SwitchesPower() && !h.Settings.Has("stand_in") {
 		h.Settings = h.Settings.With("group=web")
 	}

@@ -160,7 +160,6 @@ func (s Settings) TOML() string {
 		d.addSet(sequence+"_failure", `on_failure = "$"`)
 	}
 	d.addSet("on_member_failure", "[role.master]\non_member_failure = \"$\"")
-	d.addSet("compat", "[compat]\n$ = true")
 	d.addSet("alert", "[[alert]]\nname = \"mail\"\ncommand = [\"/bin/true\"]")
 	d.addMastership()
 	d.addNodes()

@@ -63,35 +63,6 @@ type Compat []CompatKey
 // Has reports whether the key is in effect.
 func (c Compat) Has(key CompatKey) bool { return slices.Contains(c, key) }
 
-// orEstimate returns the handicap, or estimates it for a node of version 0.3 or earlier, which publishes only its faults.
-func (h Handicap) orEstimate(faults []Fault, checks []CheckView) Handicap {
-	if h != 0 {
-		return h
-	}
-	for _, fault := range faults {
-		isOfReach := slices.ContainsFunc(checks, func(check CheckView) bool { return check.Name == fault.Name && check.isOfReach() })
-		switch {
-		case fault.Kind == FaultCheck && strings.HasPrefix(fault.Name, checkOfLink+":"):
-			h = h.plus(handicapCarrier)
-		case fault.Kind == FaultCheck && isOfReach:
-			h = h.plus(handicapReach)
-		default:
-			h = h.plus(handicapService)
-		}
-	}
-
-	return h
-}
-
-// orEstimate adds the ranks that version 0.3 does not publish. It assumes the worst about doubts.
-func (s Standing) orEstimate(faults []Fault, checks []CheckView) Standing {
-	if s.Handicap = s.Handicap.orEstimate(faults, checks); s.Doubts > 0 && s.Doubted == 0 {
-		s.Doubted = handicapCarrier
-	}
-
-	return s
-}
-
 // Versions 0.1 and 0.2 send texts without kinds. Only the code below derives a kind from a text. Its phrases are
 // those of the releases: they do not follow a rewording, and a new kind needs none.
 
@@ -162,50 +133,4 @@ func legacyKind(text string) ProblemKind {
 	}
 
 	return ProblemOther
-}
-
-// legacyObstacles returns the text of a refusal as one obstacle.
-func legacyObstacles(text string) []Problem {
-	obstacle := LegacyProblem(text)
-	if front, rest, found := strings.Cut(text, " cannot take over: "); found {
-		obstacle = LegacyProblem(rest).WithNode(NodeID(front[strings.LastIndex(front, " ")+1:]))
-		obstacle.Text = rest
-	}
-	obstacle.Forceable = strings.Contains(text, "--force")
-
-	return []Problem{obstacle}
-}
-
-// ClusterReason returns the reason with which a cluster-wide operation requests an operation of one node. Its first word is
-// part of the protocol: the name of the kind. Versions 0.1 and 0.2 reject a request with a field for it.
-func ClusterReason(kind OperationKind, reason string) string {
-	return strings.TrimSpace(kind.String() + " " + reason)
-}
-
-// ClusterOperation returns the cluster-wide operation that has caused the run, or OperationUnknown. It inverts ClusterReason.
-func (r *RunRecord) ClusterOperation() OperationKind {
-	name, _, _ := strings.Cut(r.OperationReason, " ")
-	if kind, _ := ParseOperationKind(name); kind.OfCluster() {
-		return kind
-	}
-
-	return OperationUnknown
-}
-
-// IsWaiting returns Waiting, which versions 0.1 and 0.2 express only by the text of the step.
-func (o *OperationView) IsWaiting() bool {
-	return o.Waiting || strings.HasPrefix(o.Step, "waiting for ")
-}
-
-// legacyFaults derives the faults of a node of version 0.1 or 0.2 from its problem.
-func (s *GossipState) legacyFaults() (faults []Fault) {
-	if rest, found := strings.CutPrefix(s.Problem, FailedMemberProblem); found {
-		name, text, _ := strings.Cut(rest, ": ")
-		faults = append(faults, Fault{Kind: FaultUnit, Name: name, Text: text})
-	}
-	if s.InBackoff {
-		faults = append(faults, Fault{Kind: FaultPromote})
-	}
-
-	return faults
 }

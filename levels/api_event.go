@@ -36,8 +36,7 @@ type (
 		// Started is false until the master has reached init level 0.
 		Started bool
 		// Reached is the highest init level that the master has reached. It is valid if Started is
-		// set. During promote it is the highest level of that run, or Last if there is none or the master
-		// is of an earlier release.
+		// set. During promote it is the highest level of that run, or Last if there is none.
 		Reached Level
 		// Complete means that init has finished, whatever Reached says. Ready means that promote
 		// has finished as well, so the master's services can be used.
@@ -59,6 +58,8 @@ type RoleHolder struct {
 	RunningLevel Position `json:"doing,omitzero"`
 	// Problem is a short text such as "held: naming failed".
 	Problem string `json:"trouble,omitempty"`
+	// ProblemKind is the kind of Problem.
+	ProblemKind ProblemKind `json:"trouble_kind,omitempty"`
 }
 
 // Events from clients on the bus.
@@ -198,7 +199,7 @@ type (
 		NewOnly bool `json:",omitempty"`
 		// Unit, unless empty, is the only member to start. Such a request also gets ErrBusy during a sync.
 		Unit string `json:",omitempty"`
-		// EvenIfSkipped tries Unit again if its condition was not met. The boot log of version 0.4 lacks it.
+		// EvenIfSkipped tries Unit again if its condition was not met.
 		EvenIfSkipped bool `json:",omitempty"`
 	}
 )

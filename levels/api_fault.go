@@ -77,7 +77,7 @@ func DescribeFaults(faults []Fault) string {
 }
 
 // PackedFaults is a list of faults in the form that gossip carries. It holds their number, then their kinds and names,
-// then their texts, so it may be cut anywhere after the number. It is empty for a node of an earlier release.
+// then their texts, so it may be cut anywhere after the number.
 type PackedFaults string
 
 const (
@@ -130,11 +130,7 @@ func (p PackedFaults) Unpack() []Fault {
 	return faults
 }
 
-// KnownFaults returns the faults that the node has published. Those of an earlier release follow from its problem.
+// KnownFaults returns the faults that the node has published.
 func (s *GossipState) KnownFaults() []Fault {
-	if s.Faults != "" {
-		return s.Faults.Unpack()
-	}
-
-	return s.legacyFaults()
+	return s.Faults.Unpack()
 }

@@ -1,8 +1,5 @@
 package levels
 
-// Nodes of earlier releases recognize a problem in gossip by its beginning. The following texts must therefore stay while
-// such nodes may be in the cluster. This release decides by ProblemKind.
-
 // WithoutRole begins the problem of a node on which units of a role run that the node does not have.
 // Such a node can take over a role.
 const WithoutRole = "units run without their role: "
@@ -17,7 +14,7 @@ const MaxGossipProblem = 64
 const StillRuns = "still runs "
 
 // FailedMemberProblem begins the GossipState.Problem of a node with a member that failed after its
-// start. Such a node can still take over a role.
+// start. Such a node can still take over a role. Release 0.7 decides by this text, so it must stay.
 const FailedMemberProblem = "failed: "
 
 // GossipState is what a node publishes about itself by gossip. It may be outdated, so no
@@ -35,7 +32,7 @@ type GossipState struct {
 	ConfigHash, Version, Incarnation string
 	// Fingerprint lets config.Differences name the settings in which two nodes differ.
 	Fingerprint string
-	// FileDigest is config.SharedDigest of the loaded cssc.toml. Earlier releases do not publish it.
+	// FileDigest is config.SharedDigest of the loaded cssc.toml.
 	FileDigest string
 	// Operation, OperationID and Step describe the operation in progress; Operation is unknown if
 	// there is none. Step has at most MaxGossipStep bytes.
@@ -47,9 +44,9 @@ type GossipState struct {
 	RunningLevel Position
 	// Problem is a short text such as "held: naming failed".
 	Problem string
-	// ProblemKind is the kind of Problem. Earlier releases do not publish it.
+	// ProblemKind is the kind of Problem.
 	ProblemKind ProblemKind
-	// Faults are the reasons why the node is not fit for service; KnownFaults reads them.
+	// Faults are the reasons why the node is not fit for service; Unpack reads them.
 	Faults   PackedFaults
 	Standing Standing
 	// SilentPaths are the networks on which the messages of other nodes do not arrive. Package serfcmm sets it.

@@ -61,22 +61,19 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 
 // ReportedProblem returns Trouble with its kind, or the zero value if the node reports no problem.
 func (n *NodeView) ReportedProblem() Problem {
-	switch {
-	case n.Trouble == "":
+	if n.Trouble == "" {
 		return Problem{}
-	case n.TroubleKind == "":
-		return NewProblem(legacyKind(n.Trouble), n.Trouble).WithNode(n.Node)
-	default:
-		return NewProblem(n.TroubleKind, n.Trouble).WithNode(n.Node)
 	}
+
+	return NewProblem(cmp.Or(n.TroubleKind, ProblemOther), n.Trouble).WithNode(n.Node)
 }
 
-// obstacles returns Details, or derives them from the texts.
+// obstacles returns Details, or else the texts without a kind.
 func (c *TakeoverCandidate) obstacles() []Problem {
 	list := slices.Clone(c.Details)
 	if len(list) == 0 {
 		for _, text := range c.Obstacles {
-			list = append(list, NewProblem(legacyKind(text), text))
+			list = append(list, NewProblem(ProblemOther, text))
 		}
 	}
 	for i := range list {
@@ -90,10 +87,10 @@ func (c *TakeoverCandidate) obstacles() []Problem {
 func (n *NodeView) IsFit() bool { return len(n.Faults) == 0 }
 
 // IsFitterThan reports whether the node would serve better than the other one.
-func (n *NodeView) IsFitterThan(other *NodeView) bool { return n.Rank() < other.Rank() }
+func (n *NodeView) IsFitterThan(other *NodeView) bool { return n.Handicap < other.Handicap }
 
-// Rank returns the handicap of the node, or an estimate if it publishes none.
-func (n *NodeView) Rank() Handicap { return n.Handicap.orEstimate(n.Faults, nil) }
+// Rank returns the handicap of the node.
+func (n *NodeView) Rank() Handicap { return n.Handicap }
 
 // FitnessObstacles returns one obstacle if the node is less fit than the master, and nil otherwise.
 func (n *NodeView) FitnessObstacles(master *NodeView) []Problem {

@@ -2,6 +2,7 @@ package levels
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 )
@@ -88,8 +89,21 @@ func ObstaclesOf(err error) []Problem {
 		return refusal.Obstacles
 	}
 	if errors.Is(err, ErrRefused) {
-		return legacyObstacles(err.Error())
+		return []Problem{plainObstacle(err.Error())}
 	}
 
 	return nil
+}
+
+// plainObstacle describes a refusal that has only a text, with the remedies that the text names.
+func plainObstacle(text string) Problem {
+	obstacle := NewProblem(ProblemOther, text)
+	obstacle.Forceable = strings.Contains(text, "--force")
+	for _, command := range []string{"cssc start", "cssc sync", "cssc reload", "cssc sequence retry promote", "cssc unlock"} {
+		if strings.Contains(text, command) {
+			obstacle.Commands = append(obstacle.Commands, command)
+		}
+	}
+
+	return obstacle
 }

@@ -77,16 +77,15 @@ type Standing struct {
 	Yielded bool `json:"yielded,omitempty"`
 	// Unsteady means that the node has reached its limit of moves, or that promote has failed on it within the same window.
 	Unsteady bool `json:"unsteady,omitempty"`
-	// Unproven means that a check on which clients would depend has no verdict. Versions up to 0.6 do not publish it.
+	// Unproven means that a check on which clients would depend has no verdict.
 	Unproven bool `json:"unproven,omitempty"`
 	// Handicap ranks the faults, and Doubted the doubts. Lacked ranks what the node could not bring to work when it was last master.
-	// Versions up to 0.3 publish none of them.
 	Handicap Handicap `json:"handicap,omitempty"`
 	Doubted  Handicap `json:"doubted,omitempty"`
 	Lacked   Handicap `json:"lacked,omitempty"`
-	// Failed is a Bloom filter of the faults with which the node last gave up the master role. Versions up to 0.4 do not publish it.
+	// Failed is a Bloom filter of the faults with which the node last gave up the master role.
 	Failed uint32 `json:"failed,omitempty"`
-	// Answered has a bit for each check of a port that a machine outside the cluster answers. Versions up to 0.4 do not publish it.
+	// Answered has a bit for each check of a port that a machine outside the cluster answers.
 	Answered uint8 `json:"answered,omitempty"`
 }
 
@@ -129,36 +128,14 @@ type RecoveryState struct {
 	CarriedUpgrades []string `json:"carried_upgrades,omitempty"`
 	// FailedStarts are the units of the master whose last start on this node has failed. A change replaces the slice.
 	FailedStarts []string `json:"failed_starts,omitempty"`
-
-	// Deprecated: only version 0.4 uses it.
-	FaultSince map[string]Instant `json:"fault_since,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	Moves []Instant `json:"moves,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	Request MoveRequest `json:"request,omitzero"`
-	// Deprecated: only version 0.4 uses it.
-	HungUnits []string `json:"hung_units,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	IsUrgent bool `json:"urgent,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	UnsteadyUntil Instant `json:"unsteady_until,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	Lacked Handicap `json:"lacked,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	LackedUntil Instant `json:"lacked_until,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	WorksSince Instant `json:"works_since,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	HasWorked bool `json:"has_worked,omitempty"`
 }
 
-func (r *RecoveryState) clone() *RecoveryState {
-	if r = clone(r); r != nil {
-		r.Peers, r.Restarts, r.Interruption.Units = slices.Clone(r.Peers), slices.Clone(r.Restarts), slices.Clone(r.Interruption.Units)
-		r.CarriedStops, r.CarriedUpgrades = slices.Clone(r.CarriedStops), slices.Clone(r.CarriedUpgrades)
-	}
+func (r *RecoveryState) clone() RecoveryState {
+	c := *r
+	c.Peers, c.Restarts, c.Interruption.Units = slices.Clone(r.Peers), slices.Clone(r.Restarts), slices.Clone(r.Interruption.Units)
+	c.CarriedStops, c.CarriedUpgrades = slices.Clone(r.CarriedStops), slices.Clone(r.CarriedUpgrades)
 
-	return r
+	return c
 }
 
 // Peer is another eligible node, as gossip shows it.
@@ -192,8 +169,6 @@ type PeerState struct {
 	// AbleSince is since when it can take over, and ClaimSince since when it may claim the role, or 0.
 	AbleSince  Instant `json:"able_since,omitempty"`
 	ClaimSince Instant `json:"claim_since,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	RefusedAt Instant `json:"refused_at,omitempty"`
 }
 
 // UnitRestart counts the restarts of a unit in a row.
@@ -219,9 +194,8 @@ type UnitRestart struct {
 	IsEndUnseen bool `json:"end_unseen,omitempty"`
 	// IsStopping means that it was last seen on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
-	// StartAt is when the recovery starts it after such a stop, or 0. WindowEnd is when it last had to.
-	StartAt   Instant `json:"start_at,omitempty"`
-	WindowEnd Instant `json:"window_end,omitempty"`
+	// StartAt is afterCause if the recovery starts it after such a stop.
+	StartAt Instant `json:"start_at,omitempty"`
 	// StopReason is set from the beginning of an attempt until the unit has started. systemd shows a stop like that by an operator.
 	StopReason string `json:"stop_reason,omitempty"`
 	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
@@ -232,13 +206,6 @@ type UnitRestart struct {
 	IsInterrupted bool `json:"interrupted,omitempty"`
 	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
 	IsStuck bool `json:"stuck,omitempty"`
-
-	// Deprecated: only version 0.4 uses it.
-	WasStopped bool `json:"was_stopped,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	HasPassed bool `json:"has_passed,omitempty"`
-	// Deprecated: only version 0.4 uses it.
-	IsShaky bool `json:"shaky,omitempty"`
 }
 
 // RecoveryAction is something that a node does about a fault. Later versions may add actions.

@@ -23,7 +23,6 @@ type Status struct {
 	Problems []string   `json:"problems"`
 	Nodes    []NodeView `json:"nodes"`
 	// Diagnosis is everything that needs an operator: a held run, the problems of the cluster, and Problems with their kinds.
-	// It is nil only in the status of an earlier release.
 	Diagnosis []Problem `json:"diagnosis,omitzero"`
 	// TakenOverBy is a removed node that has continued the cluster while this one was off. This node takes no role then.
 	TakenOverBy NodeID `json:"taken_over_by,omitempty"`
@@ -129,8 +128,8 @@ func (n *NodeView) Votes() int {
 	}
 }
 
-// StatusDocument is the JSON document of GetStatus and NodeStatus. Versions 0.1 and 0.2 refuse a whole document for one
-// unknown sequence, so the entries for Reconnect and NodeChange have their own lists.
+// StatusDocument is the JSON document of GetStatus and NodeStatus. The
+// entries for Reconnect and NodeChange have their own lists.
 type StatusDocument struct {
 	Status
 

@@ -83,7 +83,7 @@ const (
 // Membership is what a node says about the cluster that it belongs to. It reveals listed nodes that have founded separate
 // clusters, and decides which of those the operator is advised to keep.
 type Membership struct {
-	// Cluster is a part of the identity of the cluster. It is 0 if the node has no cluster, and in earlier releases.
+	// Cluster is a part of the identity of the cluster. It is 0 if the node has no cluster.
 	Cluster uint32
 	// IsEligible means that the node may hold a role, HasServices that units or callbacks take part in its levels.
 	IsEligible, HasServices bool

@@ -35,8 +35,6 @@ type View struct {
 	// Barred is set while this node takes no role because promote has failed on it. The status
 	// shows it as a problem.
 	Barred *PromoteBackoff `json:"-"`
-	// GaveUp is set for a minute after this node has given up the master role for a failed service.
-	GaveUp *MemberFailure `json:"-"`
 	// FailedPromote is set from a failed promote until one succeeds, an operator retries it, or flap_window has passed.
 	FailedPromote *PromoteBackoff `json:"-"`
 	// LostTargets are lasting targets that went down although the agent did not stop them.
@@ -218,6 +216,9 @@ type OperationView struct {
 	Unit string `json:"unit,omitempty"`
 }
 
+// IsWaiting returns Waiting.
+func (o *OperationView) IsWaiting() bool { return o.Waiting }
+
 // NodeView describes a node of the cluster as this node sees it: its configuration, and its last
 // known state.
 type NodeView struct {
@@ -266,7 +267,7 @@ type NodeView struct {
 	// the node takes no role for now, because promote has failed on it.
 	Trouble string `json:"-"`
 	Barred  bool   `json:"-"`
-	// TroubleKind is empty for a node of an earlier release; ReportedProblem handles that.
+	// TroubleKind is the kind of Trouble.
 	TroubleKind ProblemKind `json:"-"`
 	// Why says what keeps the node from a role, or else which problem it has.
 	Why string `json:"why,omitempty"`
@@ -274,7 +275,7 @@ type NodeView struct {
 	Problem Problem `json:"problem,omitzero"`
 	// Faults are the reasons why the node is not fit for service.
 	Faults []Fault `json:"faults,omitempty"`
-	// Handicap ranks the faults. It is 0 for a node of an earlier release; Rank handles that.
+	// Handicap ranks the faults.
 	Handicap Handicap `json:"handicap,omitempty"`
 	// Unproven means that a check on which clients would depend has no verdict there, as in its start period.
 	Unproven bool `json:"unproven,omitempty"`
@@ -291,6 +292,6 @@ type NodeView struct {
 type ClockView struct {
 	CalendarUSec int64 `json:"calendar_usec"`
 	Lease        int64 `json:"lease"`
-	// Boot is the present on the clock of the instants in the status. Earlier releases do not set it.
+	// Boot is the present on the clock of the instants in the status.
 	Boot Instant `json:"boot,omitempty"`
 }

@@ -58,10 +58,10 @@ func (s *callbackState) clone() callbackState {
 func (r *Registration) key() registrationKey { return registrationKey{r.Component, r.Position} }
 
 // isTracked excludes the notifications, and the adapters, which keep their primary safe by themselves.
-func (m *Machine) isTracked(r *Registration) bool {
+func (r *Registration) isTracked() bool {
 	isAdapter := r.Unit == names.PostgreSQLUnit || strings.HasPrefix(r.Unit, names.DRBDUnitPrefix) || r.Component == names.GroupsComponent
 
-	return m.state.Config.TracksCallbacks && !r.Position.Sequence.isNotification() && !isAdapter
+	return !r.Position.Sequence.isNotification() && !isAdapter
 }
 
 // isOwnService reports whether a client's unit is a service of its own. Without pam_systemd, a login runs in the unit of its server.
@@ -94,7 +94,7 @@ func (m *Machine) lastingTargets(unit string) (targets []Target) {
 }
 
 func (m *Machine) isOfMember(r *Registration) bool {
-	return m.isTracked(r) && len(m.lastingTargets(r.Unit)) > 0
+	return r.isTracked() && len(m.lastingTargets(r.Unit)) > 0
 }
 
 // activeTarget returns the lowest target for which the unit runs now.
@@ -114,7 +114,7 @@ func (m *Machine) isSwitchedOff(unit string) bool {
 
 // trackRegistration compares a new registration with what is remembered of it. A process that has only lost the bus still has its role.
 func (m *Machine) trackRegistration(r *Registration) {
-	if !m.isTracked(r) {
+	if !r.isTracked() {
 		return
 	}
 	before := m.absent(r.key())

@@ -77,7 +77,7 @@ func (m *Machine) rememberClients(hasEnded func(Registration) bool, hasLostBus, 
 	for _, r := range m.state.Registrations {
 		a := absentCallback{Registration: r, HasLostBus: hasLostBus, WasUnwatched: wasUnwatched, Until: m.now.Add(blockedDelay)}
 		switch {
-		case !hasEnded(r), !m.isTracked(&r):
+		case !hasEnded(r), !r.isTracked():
 		case !a.HasLostBus && !isOwnService(r.Unit), len(m.state.Callbacks.Absent) >= m.state.Config.MaxRegistrations:
 			m.forgetCallback(r.key())
 		default:
@@ -170,7 +170,7 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 
 // noteEndedClient applies the state of a unit that is not active. A restart by the agent looks like a stop for a moment.
 func (m *Machine) noteEndedClient(a *absentCallback, member Member) {
-	interruption := cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption
+	interruption := m.state.Recovery.Interruption
 	isRestarted := m.recovery().isSyncing(a.Unit) || interruption.IsActive && slices.Contains(interruption.Units, a.Unit)
 	isStopped := member.Outcome == OutcomeDone && m.recovery().restartOf(a.Unit).StopReason == "" || m.IsFinishedScript(member)
 	switch {

@@ -79,7 +79,7 @@ func (m *Machine) missPromote() {
 		hasInit[r.Component] = hasInit[r.Component] || r.Position.Sequence == Init
 	}
 	for r := range m.knownCallbacks() {
-		if r.Position.Sequence == Promote && m.state.Role.Leads() && !hasInit[r.Component] && m.isTracked(r) {
+		if r.Position.Sequence == Promote && m.state.Role.Leads() && !hasInit[r.Component] && r.isTracked() {
 			m.miss(r, advice.CallbackWithoutInit)
 		}
 	}
@@ -91,7 +91,7 @@ func (m *Machine) missFailed() {
 	for i := range run.Participants {
 		p := &run.Participants[i]
 		r := &p.Registration
-		if !run.startsServices() || !r.CatchUp || p.Outcome != OutcomePassed || !m.isTracked(r) || m.isOptionalCallback(r) {
+		if !run.startsServices() || !r.CatchUp || p.Outcome != OutcomePassed || !r.isTracked() || m.isOptionalCallback(r) {
 			continue
 		}
 		if m.registrationByKey[r.key()] != 0 || m.absent(r.key()) != nil {

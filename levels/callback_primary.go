@@ -58,7 +58,7 @@ func (m *Machine) mayMakePrimaries() bool {
 
 // notePrimary adds a new registration to the list.
 func (m *Machine) notePrimary(r *Registration, mayBeListed bool) {
-	if r.Position.Sequence == Demote && m.mayMakePrimaries() && m.isTracked(r) {
+	if r.Position.Sequence == Demote && m.mayMakePrimaries() && r.isTracked() {
 		if m.forgetStopped(r.Unit); mayBeListed {
 			m.noteDemoted(r.key())
 		}
@@ -66,7 +66,7 @@ func (m *Machine) notePrimary(r *Registration, mayBeListed bool) {
 	}
 }
 
-// listPrimaries makes the list anew. It follows the start of a run, and a new configuration, which ends the replay of an earlier release.
+// listPrimaries makes the list anew. It follows the start of a run, and a new configuration.
 func (m *Machine) listPrimaries() {
 	if !m.mayMakePrimaries() {
 		return
@@ -78,7 +78,7 @@ func (m *Machine) listPrimaries() {
 }
 
 func (m *Machine) mayEnd(r *Registration) bool {
-	return isOwnService(r.Unit) && !m.state.Config.Compat.Has(CompatSpareCallbackServices) && !m.isOptionalCallback(r)
+	return isOwnService(r.Unit) && !m.isOptionalCallback(r)
 }
 
 // Primaries returns the units that count as the master's because their demote callbacks have not succeeded yet, sorted.

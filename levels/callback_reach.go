@@ -47,7 +47,7 @@ func (m *Machine) callbackLevels(run *RunState) map[string][]int {
 	calledAt := map[string][]int{}
 	for r := range m.knownCallbacks() {
 		index, inside := run.LevelRange.Index(r.Position.Level)
-		if r.Position.Sequence == run.Sequence && inside && m.targetByUnit[r.Unit] > 0 && m.isTracked(r) {
+		if r.Position.Sequence == run.Sequence && inside && m.targetByUnit[r.Unit] > 0 && r.isTracked() {
 			calledAt[r.Unit] = append(calledAt[r.Unit], index)
 		}
 	}
@@ -142,7 +142,7 @@ func (m *Machine) missedCallbacks() (missed []MissedCallback) {
 	}
 	reasons, isUnreachable := map[place]string{}, map[registrationKey]bool{}
 	for r := range m.knownCallbacks() {
-		if m.targetByUnit[r.Unit] == 0 || !m.isTracked(r) {
+		if m.targetByUnit[r.Unit] == 0 || !r.isTracked() {
 			continue
 		}
 		at := place{r.Unit, r.Position, r.CatchUp}

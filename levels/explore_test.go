@@ -278,12 +278,18 @@ func (e *exploredState) canonical() Snapshot {
 	if snapshot.Release != nil {
 		left(&snapshot.Release.Deadline)
 	}
-	if snapshot.Backoff != nil {
-		left(&snapshot.Backoff.Until)
-		left(&snapshot.Backoff.Since)
-		snapshot.Backoff.Reason = ""
+	snapshot.Recovery, snapshot.Failures = RecoveryState{}, nil // TestRecoverySimulation covers them, apart from what the next lines keep
+	if b := e.machine.backoff(); b != nil {
+		left(&b.Until)
+		left(&b.Since)
+		snapshot.Failures = append(snapshot.Failures, failure{
+			Kind: failedPromote, Role: b.Role, Count: b.Failures, At: b.Since, Until: b.Until, IsBarring: b.Active,
+			RecentUntil: map[bool]Instant{true: 1}[b.IsRecent],
+		})
 	}
-	snapshot.Recovery, snapshot.Failures = nil, nil // TestRecoverySimulation covers it
+	if f := e.machine.gaveUp(); f != nil {
+		snapshot.Failures = append(snapshot.Failures, failure{Kind: f.Kind, Fault: f.Fault, Term: f.Term, RecentUntil: f.RecentUntil})
+	}
 	if snapshot.Operation != nil && snapshot.Operation.SuccessorWait != nil {
 		left(&snapshot.Operation.SuccessorWait.Until)
 		left(&snapshot.Operation.SuccessorWait.VacantUntil)

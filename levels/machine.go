@@ -100,9 +100,6 @@ const (
 // configuration afterwards.
 func New(options Options) *Machine {
 	first := max(options.FirstTag, 1)
-	if options.Config.Recovery.ForgetsFailedStarts {
-		options.FailedStarts = nil
-	}
 	machine := &Machine{state: Snapshot{
 		Config:           options.Config,
 		State:            StateJoining,
@@ -113,7 +110,7 @@ func New(options Options) *Machine {
 		NextRegistration: 1,
 		NextOperation:    1,
 		NextTask:         1,
-		Recovery:         &RecoveryState{FailedStarts: slices.Concat(options.FailedStarts)},
+		Recovery:         RecoveryState{FailedStarts: slices.Concat(options.FailedStarts)},
 	}}
 	machine.index()
 
@@ -132,7 +129,6 @@ func Restore(config Config, snapshot Snapshot) (*Machine, error) {
 	}
 	machine := &Machine{state: snapshot}
 	machine.state = machine.Save() // copies the lists
-	machine.importFailures(&snapshot)
 	machine.state.Run = cloneRun(snapshot.Run)
 	machine.state.Members, machine.state.Outcomes = snapshot.Members, snapshot.Outcomes
 	machine.state.ActiveTargets, machine.state.Started, machine.state.Lost = snapshot.ActiveTargets, snapshot.Started, snapshot.Lost
@@ -313,7 +309,7 @@ func (m *Machine) applyObservation(ev Event) {
 			m.handleMemberFinished(ev.Task, ev.Member)
 		}
 	case TaskFinished:
-		m.skipLegacyTask(ev.Task)
+		m.skipUnknownTask(ev.Task)
 		m.finishTask(ev)
 	case TaskProgressed:
 		m.observeProgress(ev)

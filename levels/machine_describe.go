@@ -44,8 +44,12 @@ func (m *Machine) Describe() string {
 		fmt.Fprintf(&text, "  back-off until %v, after failure %d of promote to %v: %s\n",
 			time.Duration(backoff.Until), backoff.Failures, backoff.Role, backoff.Reason)
 	}
-	if view.GaveUp != nil {
-		fmt.Fprintf(&text, "  gave up the master role: %s\n", view.GaveUp.Member().FailureText())
+	if f := m.gaveUp(); f != nil {
+		member := MemberView{Unit: f.Unit, Reason: f.Fault.Text}
+		if f.Fault.Kind == FaultComponent {
+			member.Component = f.Fault.Name
+		}
+		fmt.Fprintf(&text, "  gave up the master role: %s\n", member.FailureText())
 	}
 	if until := view.Recovery.DampedUntil; until != 0 {
 		fmt.Fprintf(&text, "  no move to %s until %v\n", view.Recovery.DampedTarget, time.Duration(until))

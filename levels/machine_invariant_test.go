@@ -92,7 +92,6 @@ func TestRestoreNamesBrokenInvariant(t *testing.T) {
 		{"successor-wait", []Event{shutdown}, func(s *Snapshot) {
 			s.Operation.Released, s.Operation.SuccessorWait = true, &SuccessorWait{Role: RoleMaster}
 		}},
-		{"backoff-ends", nil, func(s *Snapshot) { s.Backoff = &PromoteBackoff{Active: true} }},
 		{"backoff-ends", nil, func(s *Snapshot) { s.Failures = []failure{{Kind: failedPromote, Count: 1, IsBarring: true}} }},
 		{"leave-state", nil, func(s *Snapshot) { s.Leave = &LeaveCluster{Mode: ModeReboot} }},
 		{"leave-state", nil, func(s *Snapshot) { s.State = StateDown }},

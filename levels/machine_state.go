@@ -44,11 +44,9 @@ type Snapshot struct {
 	// MustReleaseRole is set after a failed promote, and when the master lets go. The node then demotes and releases the role.
 	MustReleaseRole bool `json:"undo"`
 	// Failed is a failed run that the machine does not repeat on its own.
-	Failed *FailedRun `json:"failed,omitempty"`
-	// Backoff repeats a part of Failures for version 0.4 and earlier. So does MemberFailure.
-	Backoff *PromoteBackoff `json:"bar,omitempty"`
-	Release *RoleRelease    `json:"release,omitempty"`
-	Leave   *LeaveCluster   `json:"leave,omitempty"`
+	Failed  *FailedRun    `json:"failed,omitempty"`
+	Release *RoleRelease  `json:"release,omitempty"`
+	Leave   *LeaveCluster `json:"leave,omitempty"`
 
 	NextTag          Tag            `json:"next_tag"`
 	FirstTag         Tag            `json:"first_tag"`
@@ -86,11 +84,10 @@ type Snapshot struct {
 	NewServices []string `json:"new_services,omitempty"`
 	// IsPaused is the last PauseObserved.
 	IsPaused bool `json:"paused,omitempty"`
-	// Recovery is nil in the state of an earlier release, until the first PeersObserved.
-	Recovery *RecoveryState `json:"recovery,omitempty"`
+	// Recovery is saved even if it is empty, because release 0.7 recovers nothing without it.
+	Recovery RecoveryState `json:"recovery"`
 	// Failures is the record of what has failed lately.
-	Failures      []failure      `json:"failures,omitempty"`
-	MemberFailure *MemberFailure `json:"member_failure,omitempty"`
+	Failures []failure `json:"failures,omitempty"`
 	// MasterCalls are the open calls that belong to no run. ReadyMaster is the master that those for MasterChange concern.
 	MasterCalls []MasterCall `json:"master_calls,omitempty"`
 	ReadyMaster ReadyMaster  `json:"ready_master,omitzero"`
@@ -311,8 +308,6 @@ type OperationState struct {
 	// OnlyWaits is that of the request. Clients is the first part of the shutdown with AwaitsMaster.
 	OnlyWaits bool       `json:"only_waits,omitempty"`
 	Clients   clientPart `json:"clients,omitzero"`
-	// Deprecated: StoppedClients is not set.
-	StoppedClients bool `json:"stopped_clients,omitempty"`
 	// StartsAgain means that the shutdown was aborted too late, so that a start follows it.
 	StartsAgain bool `json:"starts_again,omitempty"`
 	// IsUrgent means that an operator has forced the shutdown, and not only the operating system.
@@ -371,7 +366,6 @@ func (m *Machine) Save() Snapshot {
 	snapshot.Leave = clone(m.state.Leave)
 	snapshot.Failures = slices.Clone(m.state.Failures)
 	snapshot.Recovery = m.state.Recovery.clone()
-	m.exportFailures(&snapshot)
 	snapshot.Operation = clone(m.state.Operation)
 	if snapshot.Operation != nil {
 		snapshot.Operation.SuccessorWait = clone(snapshot.Operation.SuccessorWait)

@@ -51,10 +51,9 @@ func (m *Machine) ViewSummary() *View {
 		Faults:        m.faults(),
 		Recovery:      m.recoveryView(),
 		NodeHealth:    m.state.NodeHealth,
-		Compat:        m.state.Config.Compat,
 	}
 	view.MissingMembers, view.StrayPrimaries = m.missingNow(), m.strayPrimaries()
-	if view.FailedPromote, view.GaveUp = m.backoff(), m.gaveUp(); view.FailedPromote != nil && view.FailedPromote.Active {
+	if view.FailedPromote = m.backoff(); view.FailedPromote != nil && view.FailedPromote.Active {
 		view.Barred = view.FailedPromote
 	}
 	if op := m.state.Operation; op != nil {

@@ -126,7 +126,7 @@ func (m *Machine) lowestReconnectRank() int {
 }
 
 // masterRank returns the highest level that the current master has reached in its role. Only a ready master has reached
-// Last: the progress also says Last before promote, during demote, and during the promote of an earlier release.
+// Last: the progress also says Last before promote and during demote.
 func (m *Machine) masterRank() int {
 	progress := m.state.MasterProgress
 	if m.state.Master == m.state.Config.Node {

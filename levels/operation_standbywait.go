@@ -47,8 +47,7 @@ func (m *Machine) StandbyWait() (isPlanned, isReached bool) {
 
 // HasReplicas reports whether a service runs in both roles. An in-sync set makes a replica too, but only the owner knows those.
 func (m *Machine) HasReplicas() bool {
-	return !m.state.Config.Compat.Has(CompatCallbacksReplicate) &&
-		m.hasMember(func(_ Target, unit string) bool { return m.runsInBothRoles(unit) })
+	return m.hasMember(func(_ Target, unit string) bool { return m.runsInBothRoles(unit) })
 }
 
 // abortStandbyWait ends the wait for other nodes, and reports whether there was one. A forced shutdown then continues. After any other,
@@ -91,13 +90,11 @@ func (m *Machine) planClientPart(ev OperationRequested) (part clientPart) {
 
 // calledAt reports whom a level calls. The groups wait for the second part, but no unit waits for them.
 func (m *Machine) calledAt(part *clientPart, position Position) (clients, replicas bool) {
-	note := func(isReplica bool) { clients, replicas = clients || !isReplica, replicas || isReplica }
-	if len(m.members[SequenceTarget(position)]) > 0 {
-		note(m.state.Config.Compat.Has(CompatCallbacksReplicate))
-	}
+	clients = len(m.members[SequenceTarget(position)]) > 0
 	for r := range m.knownCallbacks() {
 		if r.Position == position && r.Component != names.GroupsComponent {
-			note(m.isOfReplica(part, r))
+			isReplica := m.isOfReplica(part, r)
+			clients, replicas = clients || !isReplica, replicas || isReplica
 		}
 	}
 
@@ -225,8 +222,7 @@ func (m *Machine) isReplica(part *clientPart, unit string) bool {
 
 // isOfReplica includes the adapters and the groups, which are not tracked.
 func (m *Machine) isOfReplica(part *clientPart, r *Registration) bool {
-	return m.state.Config.Compat.Has(CompatCallbacksReplicate) || !m.isTracked(r) || m.runsInBothRoles(m.unitOfCallback(r)) ||
-		slices.Contains(strings.Fields(part.Replicas), r.Component)
+	return !r.isTracked() || m.runsInBothRoles(m.unitOfCallback(r)) || slices.Contains(strings.Fields(part.Replicas), r.Component)
 }
 
 func (m *Machine) unitOfCallback(r *Registration) string {

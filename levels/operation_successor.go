@@ -161,9 +161,8 @@ func (m *Machine) updateSuccessorWait() bool {
 // isHeldMaster reports whether the promote of the node is held, or stalled above a unit that has failed.
 func (m *Machine) isHeldMaster(node NodeID) bool {
 	master := m.state.RoleHolders.Master
-	kind := legacyKind(master.Problem)
 
-	return master.Node == node && (kind == ProblemHeld || kind == ProblemMemberFailed)
+	return master.Node == node && (master.ProblemKind == ProblemHeld || master.ProblemKind == ProblemMemberFailed)
 }
 
 // successor returns the node that has the role now, and its term. The node is empty if there is

@@ -100,7 +100,7 @@ func (m *Machine) isUnconfirmable(fault *localFault) bool {
 
 // isReportOnly reports whether a setting says that the fault is only shown.
 func (m *Machine) isReportOnly(fault *localFault) bool {
-	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.isStopIgnored(fault.unit)
+	return m.settingFor(fault) == FailureReport
 }
 
 func (m *Machine) isRestartOnly(fault *localFault) bool { return m.settingFor(fault) == FailureRestart }
@@ -189,7 +189,7 @@ func (m *Machine) servesDespite(fault *localFault) bool {
 
 // isAccepted reports whether an operator has made this node master although it had the fault.
 func (m *Machine) isAccepted(fault *localFault) bool {
-	recovery := m.state.Recovery
+	recovery := &m.state.Recovery
 
 	return fault.since <= cmp.Or(recovery.ElectedAt, recovery.MasterSince) &&
 		slices.ContainsFunc(recovery.Peers, func(peer PeerState) bool { return peer.Standing.Yielded && peer.Node == recovery.FormerMaster })
@@ -200,7 +200,7 @@ func (m *Machine) isAccepted(fault *localFault) bool {
 func (m *Machine) forcedMoveTime(fault *localFault) Instant {
 	isOfInterface := fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort
 	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || fault.Kind == FaultStopped || isOfInterface
-	if !isCertain || !fault.handicap.AffectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster) {
+	if !isCertain || !fault.handicap.AffectsClients() {
 		return never
 	}
 
@@ -233,7 +233,7 @@ func (m *Machine) isImminent(move *plannedMove) bool {
 
 // planRecovery returns the move or the restarts that are due, or else the time at which that may change without an event.
 func (m *Machine) planRecovery() (move *plannedMove, restarts []localFault, wake Instant) {
-	if m.state.Recovery == nil || m.suspension() != "" {
+	if m.suspension() != "" {
 		return nil, nil, 0
 	}
 	faults, isIdle := m.faultsToHandle()

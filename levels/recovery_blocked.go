@@ -14,9 +14,6 @@ const blockedDelay = 5 * time.Second
 
 // trackComponents records since when each component is absent that the node needs.
 func (m *Machine) trackComponents() {
-	if m.state.Recovery == nil {
-		return
-	}
 	m.forget(func(f failure) bool { return f.Kind == lacksComponent && !m.isAbsent(f.Fault.Name) })
 	for _, name := range m.neededComponents() {
 		fault := Fault{Kind: FaultComponent, Name: name, Text: "it has not registered; check that its service runs"}
@@ -55,7 +52,7 @@ func (m *Machine) neededComponents() (names []string) {
 
 // blockingFaults returns the absent components, and what holds the run or has aborted init.
 func (m *Machine) blockingFaults() (faults []localFault) {
-	if m.state.Recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {
+	if m.state.State == StateShuttingDown || m.state.State.HasLeft() {
 		return nil
 	}
 	for _, f := range m.state.Failures {
@@ -64,10 +61,7 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 		}
 	}
 	fault := m.heldFault()
-	isExemptByCompat := fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
-	isLeftToPolicy := m.state.Run.isPromoteToMaster() && m.state.Config.Recovery.KeepsPolicies
-	isIgnored := fault.Kind == "" || isExemptByCompat || isLeftToPolicy
-	if isIgnored || slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
+	if fault.Kind == "" || slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
 		return faults
 	}
 	fault.handicap, fault.isBlocking, fault.grace = handicapAllServices, true, blockedDelay
@@ -119,7 +113,7 @@ func (m *Machine) retreatFaults() []localFault {
 }
 
 func (m *Machine) retreat() bool {
-	return m.state.Recovery != nil && len(m.retreatFaults()) > 0 && !m.isStalled() && m.handleFailedMembers()
+	return len(m.retreatFaults()) > 0 && !m.isStalled() && m.handleFailedMembers()
 }
 
 // giveRoleBack ends the mastership without a switchover, as after a failed promote.

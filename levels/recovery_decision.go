@@ -40,7 +40,7 @@ func (m *Machine) Decisions() []Decision { return slices.Concat(m.lastSteps, m.c
 // RecoveryPlan lists what the recovery will do unless something changes.
 func (m *Machine) RecoveryPlan() (plan []RecoveryItem) {
 	decisions := m.backoffDecisions()
-	if m.state.Recovery != nil && m.state.State == StateUp && m.state.Qualified && !m.state.IsPaused {
+	if m.state.State == StateUp && m.state.Qualified && !m.state.IsPaused {
 		faults := m.localFaults()
 		decisions = slices.Concat(decisions, m.moveDecisions(faults), m.restartDecisions(faults))
 	}
@@ -57,7 +57,7 @@ func (m *Machine) RecoveryPlan() (plan []RecoveryItem) {
 // currentDecisions follows planRecovery.
 func (m *Machine) currentDecisions() []Decision {
 	decisions := m.backoffDecisions()
-	if m.state.Recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {
+	if m.state.State == StateShuttingDown || m.state.State.HasLeft() {
 		return decisions
 	}
 	faults, isIdle := m.faultsToHandle()
@@ -213,8 +213,8 @@ func (m *Machine) noteStep(decisions ...Decision) {
 
 func (m *Machine) recoveryView() RecoveryView {
 	faults := m.localFaults()
-	view := RecoveryView{Standing: m.standing(m.published(faults)), LetsGo: m.lettingGo() != nil}
-	if m.state.Recovery == nil || !m.isMaster() {
+	view := RecoveryView{Standing: m.standing(faults), LetsGo: m.lettingGo() != nil}
+	if !m.isMaster() {
 		return view
 	}
 	for _, fault := range faults {

@@ -78,17 +78,11 @@ func (f *localFault) isOfMaster() bool {
 
 // faults returns the faults of this node for the view.
 func (m *Machine) faults() (faults []Fault) {
-	for _, fault := range m.published(m.localFaults()) {
+	for _, fault := range m.localFaults() {
 		faults = append(faults, fault.Fault)
 	}
 
 	return faults
-}
-
-// published returns the faults of which other nodes learn. With recover_roles_only, a failed member of a standby is only a doubt: it
-// prevents a move for a fault, but no switchover by an operator, and the vice keeps its role.
-func (m *Machine) published(faults []localFault) []localFault {
-	return slices.DeleteFunc(slices.Clone(faults), func(fault localFault) bool { return m.recoversRolesOnly(&fault) && !fault.isOfMaster() })
 }
 
 // localFaults decides whether this node is fit. A unit counts once, with its worst fault.
@@ -129,7 +123,7 @@ func (m *Machine) checkFaults() (faults []localFault) {
 // isOutdone reports whether a service of all nodes does not serve on this master, while it does on a standby. That needs no verdict, unless
 // the move would also stop a service of the master alone, whose clients would then suffer for a restart that may be sound.
 func (m *Machine) isOutdone(check *CheckView) bool {
-	if !check.IsNotServing || check.isWeak() || m.state.Recovery == nil || !m.isMaster() || !m.hasAddress() {
+	if !check.IsNotServing || check.isWeak() || !m.isMaster() || !m.hasAddress() {
 		return false
 	}
 	isOfMaster := func(target Target, unit string) bool {
@@ -185,22 +179,20 @@ func (m *Machine) memberFault(member *MemberView) (fault localFault, isIdle bool
 	if member.Component != "" {
 		fault.Kind, fault.unit, fault.handicap = FaultComponent, "", handicapService
 	} else if member.Outcome == OutcomeDone {
-		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && !m.isStopIgnored(member.Unit)
+		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit)
 		fault.Kind, isIdle = FaultStopped, !isOfAllRoles(member.Target) && !isOfBoth
 	}
 	if isIdle && member.Unstarted || member.IsNew && member.Outcome == OutcomeFailed {
 		return fault, true, ""
 	}
-	_, isStated := m.configuredPolicy(startOf(member.Target, member.Unit)) // version 0.4 has left the units of a whole sequence alone
-	if member.Optional && isStated && m.hasCrashed(member) && m.mayRestartUnits() {
+	if member.Optional && m.hasCrashed(member) && m.mayRestartUnits() {
 		fault.isOptional = true
 
 		return fault, true, ""
 	}
 	isLeftToSystemd := !isIdle && member.Outcome == OutcomeWaiting && !m.restartOf(member.Unit).HasFailed // Restart= hides no failed start
 
-	return fault, isIdle, due{}.unless(member.Optional, ruleOptional).unless(m.isOnlyReported(&fault), ruleRolesOnly).
-		unless(isLeftToSystemd, ruleTransition).rule
+	return fault, isIdle, due{}.unless(member.Optional, ruleOptional).unless(isLeftToSystemd, ruleTransition).rule
 }
 
 // hasCrashed reports whether a service has failed after a successful start. One that has never started may be a script with side effects.
@@ -236,9 +228,9 @@ func (m *Machine) notePassed(p *ParticipantState) {
 	}
 }
 
-// doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, a unit
-// of all roles that systemd restarts, and a fault that is not published.
-func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
+// doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, and a
+// unit of all roles that systemd restarts.
+func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
 	subjects := m.nodeDoubts()
 	for _, check := range m.state.Checks {
 		isInDoubt := check.State == CheckUnknown || check.IsNotServing || check.State == CheckPassing && check.Failures > 0
@@ -248,15 +240,12 @@ func (m *Machine) doubts(published []localFault) (count uint8, sum Handicap) {
 	}
 	for _, member := range m.endedMembers() {
 		isInDoubt := member.Outcome != OutcomeFailed && isOfAllRoles(member.Target)
-		if m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
-			isInDoubt = member.Outcome == OutcomeFailed && member.Target.Group != RoleMaster.String()
-		}
 		if isInDoubt && !member.Optional && !member.IsNew {
 			subjects[member.Name()] = m.memberHandicap(ReadyTarget(), member.Name())
 		}
 	}
-	for i := range published {
-		delete(subjects, published[i].unit)
+	for i := range faults {
+		delete(subjects, faults[i].unit)
 	}
 	for _, handicap := range subjects {
 		sum = sum.plus(handicap)
@@ -273,18 +262,6 @@ func (m *Machine) isUnproven(check CheckView) bool {
 	target, counts := m.checkedTarget(check.Unit)
 
 	return counts && m.checkHandicap(&check, target).AffectsClients()
-}
-
-// recoversRolesOnly reports whether the fault is one that version 0.2 knew, and is handled as it was there.
-func (m *Machine) recoversRolesOnly(fault *localFault) bool {
-	isOfMember := fault.Kind == FaultUnit || fault.Kind == FaultComponent || fault.Kind == FaultStopped
-
-	return isOfMember && !fault.isBlocking && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
-}
-
-// isOnlyReported reports whether recover_roles_only excludes the fault from the recovery.
-func (m *Machine) isOnlyReported(fault *localFault) bool {
-	return m.recoversRolesOnly(fault) && (!m.state.Role.Leads() || fault.target.Group != m.state.Role.String())
 }
 
 // MayMoveFor reports whether the settings let a failure of the unit move the master role.

@@ -35,7 +35,7 @@ func (m *Machine) NodeHealth(units, checks []string) (health NodeHealth, views [
 	if len(units)+len(checks) == 0 {
 		return health, nil
 	}
-	faults := m.published(m.localFaults())
+	faults := m.localFaults()
 	units = slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
 		return !m.hasMember(func(target Target, other string) bool { return other == unit && !m.isOptional(target, unit) })
 	})

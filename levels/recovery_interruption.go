@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -30,22 +29,18 @@ type Interruption struct {
 	Units []string `json:"units,omitempty"`
 	// Until is the end of the grace. It is 0 without an interruption.
 	Until Instant `json:"until,omitempty"`
-	// Deprecated: only version 0.5 uses it.
-	Since Instant `json:"since,omitempty"`
 }
 
 // noteInterruption begins an interruption, or its grace anew.
 func (m *Machine) noteInterruption(units ...string) {
-	if recovery := m.state.Recovery; recovery != nil {
-		i := &recovery.Interruption
-		i.Until = m.now.Add(interruptionGrace)
-		i.Units = slices.Compact(slices.Sorted(slices.Values(slices.Concat(i.Units, units))))
-	}
+	i := &m.state.Recovery.Interruption
+	i.Until = m.now.Add(interruptionGrace)
+	i.Units = slices.Compact(slices.Sorted(slices.Values(slices.Concat(i.Units, units))))
 }
 
 func (m *Machine) observeInterruption(ev InterruptionObserved) {
-	if recovery := m.state.Recovery; recovery != nil && (ev.Active || recovery.Interruption.IsActive) {
-		recovery.Interruption.IsActive = ev.Active
+	if interruption := &m.state.Recovery.Interruption; ev.Active || interruption.IsActive {
+		interruption.IsActive = ev.Active
 		m.noteInterruption(ev.Units...)
 	}
 }
@@ -53,7 +48,7 @@ func (m *Machine) observeInterruption(ev InterruptionObserved) {
 // followInterruption keeps the grace from running until the units are back, and ends the interruption after it. It must precede each
 // change that can end their start.
 func (m *Machine) followInterruption() {
-	interruption := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption
+	interruption := &m.state.Recovery.Interruption
 	isAway := func(unit string) bool {
 		isStopped := slices.ContainsFunc(m.state.Ended, func(v MemberView) bool { return v.Unit == unit && m.isAwaited(v) })
 		hasJob := interruption.HasJob && m.hasEnded(unit) // nothing reports the end of a removed unit's job
@@ -77,7 +72,7 @@ func (m *Machine) followInterruption() {
 // keptStopped returns the services that the configuration keeps stopped, and that those of this master may need. Nothing needs a timer,
 // an optional service, or one that has never run.
 func (m *Machine) keptStopped() []string {
-	if m.state.Role != RoleMaster || m.state.Recovery == nil {
+	if m.state.Role != RoleMaster {
 		return nil
 	}
 

@@ -87,7 +87,7 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 
 // noteForcedStop marks a member that has outlasted the last attempt to stop it. A promote would wait for it in vain, and so would a move.
 func (m *Machine) noteForcedStop(p *ParticipantState, hasStopped bool) {
-	if p.StopAttempts == 2 && !hasStopped && m.state.Recovery != nil {
+	if p.StopAttempts == 2 && !hasStopped {
 		m.ensureRestart(p.Name).IsStuck = true
 	}
 }

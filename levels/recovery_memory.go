@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"cmp"
 	"hash/fnv"
 	"slices"
 	"time"
@@ -98,7 +97,6 @@ func (m *Machine) expireRecovery() {
 	m.followRestarts()
 	m.followNewServices()
 	m.dropCarriedStops()
-	m.planStarts()
 	m.followInterruption()
 }
 
@@ -113,14 +111,11 @@ func (m *Machine) recoveryWake() Instant {
 		}
 	}
 
-	return at.Earlier(cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption.Until)
+	return at.Earlier(m.state.Recovery.Interruption.Until)
 }
 
 // trackFaults records when each fault began and ended, and under which master.
 func (m *Machine) trackFaults() {
-	if m.state.Recovery == nil {
-		return
-	}
 	if master := m.state.Master; master != "" && master != m.state.Config.Node {
 		m.state.Recovery.FormerMaster = master
 	}
@@ -176,10 +171,9 @@ func (m *Machine) noteGivingUp() {
 // noteRun begins or ends a mastership. A promote that has failed has called noteGivingUp already.
 func (m *Machine) noteRun(run *RunState) {
 	m.carryStops(run)
-	switch recovery := m.state.Recovery; {
-	case recovery == nil:
+	switch {
 	case run.To == RoleMaster:
-		recovery.ElectedAt, recovery.MasterSince = m.now, m.now
+		m.state.Recovery.ElectedAt, m.state.Recovery.MasterSince = m.now, m.now
 		m.countFailedNewMembers()
 		faults := m.faults()
 		m.forget(func(f failure) bool { // nothing has shown that these last
@@ -198,10 +192,8 @@ func (m *Machine) noteRun(run *RunState) {
 }
 
 func (m *Machine) noteMasterReady() {
-	if recovery := m.state.Recovery; recovery != nil {
-		m.trackFaults()
-		recovery.MasterSince, recovery.Yielded = m.now, false
-	}
+	m.trackFaults()
+	m.state.Recovery.MasterSince, m.state.Recovery.Yielded = m.now, false
 }
 
 // dampedUntil is 0 unless this node has reached its limit of moves.
@@ -214,14 +206,19 @@ func (m *Machine) dampedUntil() Instant {
 	return 0
 }
 
+// gaveUp returns the first fault for which this node has just given up the master role, or nil.
+func (m *Machine) gaveUp() *failure {
+	return lists.FindPointer(m.state.Failures, func(f *failure) bool { return f.Kind == gaveUpWith && f.RecentUntil != 0 && !m.isMaster() })
+}
+
 func (m *Machine) standing(faults []localFault) Standing {
 	standing := Standing{GaveUp: m.gaveUp() != nil, Unsteady: m.dampedUntil() != 0, Answered: m.answeredPorts(), Handicap: handicapOf(faults)}
-	standing.Yielded = m.state.Recovery != nil && m.state.Recovery.Yielded
+	standing.Yielded = m.state.Recovery.Yielded
 	standing.Doubts, standing.Doubted = m.doubts(faults)
 	standing.Unproven = slices.ContainsFunc(m.state.Checks, m.isUnproven)
 	for _, f := range m.state.Failures {
 		standing.Unsteady = standing.Unsteady || f.Kind == failedPromote && f.Role == RoleMaster
-		if standing.Lacked = standing.Lacked.plus(f.Lacked); f.Kind == gaveUpWith && f.Count > 0 && f.Fault.Kind != "" {
+		if standing.Lacked = standing.Lacked.plus(f.Lacked); f.Kind == gaveUpWith && f.Count > 0 {
 			standing.Failed |= f.Fault.bits()
 		}
 	}
@@ -232,7 +229,7 @@ func (m *Machine) standing(faults []localFault) Standing {
 // forgetRecovery ends all delays, because an operator says that their cause is gone. It reports whether there were any.
 // isRepaired also clears the failed starts.
 func (m *Machine) forgetRecovery(isRepaired bool) bool {
-	before, recovery := len(m.state.Failures), cmp.Or(m.state.Recovery, &RecoveryState{})
+	before, recovery := len(m.state.Failures), &m.state.Recovery
 	m.forget(func(f failure) bool { return f.Kind != hasFault && f.Kind != lacksComponent })
 	wasMarked := recovery.Yielded || len(recovery.FailedStarts) > 0
 	if recovery.Yielded = false; isRepaired {

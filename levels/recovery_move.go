@@ -227,7 +227,7 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) due {
 	if peer.AbleSince > fault.since { // an agent that was stopped returns with its old verdicts
 		noticed = noticed.notBefore(peer.AbleSince.Add(fault.timing.RiseLag), ruleOldVerdicts)
 	}
-	if fault.handicap <= handicapHalfService || m.state.Config.Compat.Has(CompatDelayMoves) {
+	if fault.handicap <= handicapHalfService {
 		noticed.at = noticed.at.Add(settleTime)
 	} else if noticed.rule == ruleSettling {
 		noticed = due{}
@@ -292,7 +292,7 @@ func isRecoveryRequest(by string) bool { return by == ByFailedMember || by == By
 
 // obsoleteMoveReasons refuses a switchover of the recovery if its cause has ended since the request.
 func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
-	if !isRecoveryRequest(ev.By) || m.state.Recovery == nil {
+	if !isRecoveryRequest(ev.By) {
 		return nil
 	}
 	if next := m.planMove(m.localFaults()); next.at > m.now || ev.To != "" && ev.To != next.to {
@@ -321,9 +321,8 @@ func (m *Machine) noteOperationEnd(op *OperationState, result OperationResult) {
 
 // noteSwitchover records a switchover that begins.
 func (m *Machine) noteSwitchover(ev OperationRequested) {
-	if m.noteAnswer(); m.state.Recovery != nil {
-		m.state.Recovery.Yielded = !isRecoveryRequest(ev.By) && ev.By != ByAgentStop
-	}
+	m.noteAnswer()
+	m.state.Recovery.Yielded = !isRecoveryRequest(ev.By) && ev.By != ByAgentStop
 	if ev.By == ByFailedMember {
 		m.state.Failures = append(m.state.Failures, failure{Kind: movedForFault, At: m.now, Until: m.now.Add(m.state.Config.Recovery.MoveWindow)})
 	}

@@ -19,26 +19,21 @@ func (p *Peer) isSuspectFor(fault *localFault) bool {
 	return p.Standing.GaveUp && fault.isOfMaster() || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind == FaultStart })
 }
 
-// hasFailedWith reports whether the node had the fault when it gave up the role. An earlier release does not say which it was.
+// hasFailedWith reports whether the node had the fault when it gave up the role.
 func (p *Peer) hasFailedWith(fault *localFault) bool {
-	if s := &p.Standing; s.Failed == 0 {
-		return fault.isOfMaster() && (s.GaveUp || s.Lacked != 0)
-	}
-
 	return p.Standing.Failed&fault.bits() == fault.bits()
 }
 
-// observePeers replaces the peers. The first such event also ends the replay of an earlier release, which had no recovery.
+// observePeers replaces the peers.
 func (m *Machine) observePeers(ev PeersObserved) {
-	recovery := cmp.Or(m.state.Recovery, &RecoveryState{})
+	recovery := &m.state.Recovery
 	before := map[NodeID]PeerState{}
 	for _, peer := range recovery.Peers {
 		before[peer.Node] = peer
 	}
-	m.state.Recovery, recovery.Peers, recovery.HasPeers = recovery, nil, true
+	recovery.Peers, recovery.HasPeers = nil, true
 	for _, peer := range ev.Peers {
 		old := before[peer.Node]
-		peer.Standing = peer.Standing.orEstimate(peer.Faults, m.state.Checks)
 		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt, WorsenedAt: old.WorsenedAt}
 		if peer.CanTakeOver {
 			next.AbleSince = cmp.Or(old.AbleSince, m.now)

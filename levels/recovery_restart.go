@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -21,7 +20,6 @@ const (
 // The rules that forbid or delay a restart in place.
 const (
 	ruleNoUnit       Rule = "no unit"
-	ruleRolesOnly    Rule = "roles only"
 	ruleMissingUnit  Rule = "missing unit"
 	ruleHeld         Rule = "held"
 	ruleOtherJob     Rule = "other job"
@@ -37,13 +35,13 @@ func retryDelay(attempts int) time.Duration { return doubling(attempts, time.Sec
 
 // restartOf returns the restarts of a unit, which are zero if there were none.
 func (m *Machine) restartOf(unit string) UnitRestart {
-	restart, _ := lists.Find(cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts, func(r UnitRestart) bool { return r.Unit == unit })
+	restart, _ := lists.Find(m.state.Recovery.Restarts, func(r UnitRestart) bool { return r.Unit == unit })
 
 	return restart
 }
 
 func (m *Machine) ensureRestart(unit string) *UnitRestart {
-	recovery := m.state.Recovery
+	recovery := &m.state.Recovery
 	if m.restartOf(unit).Unit == "" {
 		recovery.Restarts = append(recovery.Restarts, UnitRestart{Unit: unit})
 	}
@@ -60,12 +58,11 @@ func (m *Machine) isRestarting(unit string) bool {
 
 // restartVeto applies the rules by which no restart would help, or none is allowed.
 func (m *Machine) restartVeto(fault *localFault) due {
-	isAllowed := !m.recoversRolesOnly(fault) || m.isRestartOnly(fault) || m.isUnstarted(fault.unit)
 	isGone := fault.Kind == FaultMissing && !m.restartOf(fault.unit).IsStuck // only another kill shows that a stuck one has stopped
 
 	return due{}.unless(fault.isBlocking, ruleHeld).unless(isGone, ruleMissingUnit).
 		unless(fault.unit == "" || !m.activeTargets[fault.target], ruleNoUnit).
-		unless(!isAllowed, ruleRolesOnly).unless(fault.check.isWeak(), ruleWeakCheck).unless(fault.awaitsVerdict(), ruleNoVerdict)
+		unless(fault.check.isWeak(), ruleWeakCheck).unless(fault.awaitsVerdict(), ruleNoVerdict)
 }
 
 func (m *Machine) isRestartable(fault *localFault) bool { return m.restartVeto(fault).at != never }
@@ -147,7 +144,7 @@ func (m *Machine) attemptsInARow(fault *localFault) int {
 
 // beginRestart stops the units that still run, and then starts all of them in the order of their levels.
 func (m *Machine) beginRestart(faults []localFault) {
-	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true, Beside: m.state.Sync}
+	recovery, sync := &m.state.Recovery, &SyncState{FailedOnly: true, Beside: m.state.Sync}
 	m.state.Sync = sync
 	var running []string
 	var limits []time.Duration
@@ -167,7 +164,6 @@ func (m *Machine) beginRestart(faults []localFault) {
 			m.markFailed(fault.target, fault.unit, restart.StopReason)
 		}
 		if fault.Kind == FaultStopped {
-			restart.WindowEnd = m.now
 			m.noteInterruption(fault.unit)
 		} else {
 			recovery.Interruption.forget(fault.unit)
@@ -239,7 +235,7 @@ func (m *Machine) noteStart(target Target, member Member) {
 
 // followRestarts clears the marks of the units that run again, or whose target has stopped.
 func (m *Machine) followRestarts() {
-	for i, r := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
+	for i, r := range m.state.Recovery.Restarts {
 		if !m.hasEnded(r.Unit) {
 			r.StartAt, r.StoppingSince, r.StopReason, r.HasFailed, r.IsUnstarted = 0, 0, "", false, false
 			r.IsStopped, r.IsStopping, r.StopsAlong, r.IsInterrupted = false, false, false, false
@@ -254,7 +250,7 @@ func (m *Machine) followRestarts() {
 // KeepsFailing returns a unit that fails again after each restart or move, or "". Between the failures it is no fault. It counts until
 // it has worked twice as long as the last time.
 func (m *Machine) KeepsFailing(now Instant) (unit string, until Instant) {
-	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
+	for _, restart := range m.state.Recovery.Restarts {
 		if end := restart.At.Add(2 * restart.Lasted); restart.Lasted > 0 && now < end {
 			return restart.Unit, end
 		}

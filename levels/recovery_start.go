@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -18,12 +17,12 @@ const ruleFailedStart Rule = "failed start"
 func (m *Machine) followsDefault(p *ParticipantState) bool {
 	_, isExplicit := m.configuredPolicy(p)
 
-	return !isExplicit && m.state.Recovery != nil && slices.Contains(m.state.Config.Recovery.Sequences, p.Position.Sequence)
+	return !isExplicit && slices.Contains(m.state.Config.Recovery.Sequences, p.Position.Sequence)
 }
 
 // mayRestartUnits reports whether the settings let the recovery start what a run has left to it.
 func (m *Machine) mayRestartUnits() bool {
-	return m.memberFailureAction() != FailureReport && !m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+	return m.memberFailureAction() != FailureReport
 }
 
 // recoversStart reports whether the recovery decides about a failure of the participant.
@@ -59,7 +58,7 @@ func (m *Machine) noteResult(p *ParticipantState, member Member) Member {
 	if member = m.failIfMissed(p.Target, member, false); !p.Stop && succeededToStart(member.Outcome) {
 		m.clearFailedStart(member.Unit)
 	}
-	if member.IsStuck && m.state.Recovery != nil {
+	if member.IsStuck {
 		m.ensureRestart(member.Unit).IsStuck = true
 	}
 
@@ -150,10 +149,6 @@ func (m *Machine) blocks(failed, target Target, unit string) bool {
 
 // deferBlocked leaves the blocked and the stuck units to the recovery, and returns the others.
 func (m *Machine) deferBlocked(target Target, units []string) []string {
-	if m.state.Recovery == nil {
-		return units
-	}
-
 	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
 		if m.restartOf(unit).IsStuck {
 			m.ensureRestart(unit).IsUnstarted = true
@@ -230,15 +225,14 @@ func (m *Machine) handleStall() bool {
 
 // FailedStarts returns the marked units, sorted. The owner keeps them for Options.FailedStarts of the next boot.
 func (m *Machine) FailedStarts() []string {
-	return slices.Clone(cmp.Or(m.state.Recovery, &RecoveryState{}).FailedStarts)
+	return slices.Clone(m.state.Recovery.FailedStarts)
 }
 
 // failIfMissed makes a failure of a skipped start if clients miss the unit: it has run here before this restart, or it is a listed service
 // with an unmet condition.
 func (m *Machine) failIfMissed(target Target, member Member, isRestart bool) Member {
-	p, compat := startOf(target, member.Unit), m.state.Config.Compat
-	maySkip := m.isMadeOptional(p) || compat.Has(CompatAllowSkippedServices) || compat.Has(CompatRecoverRolesOnly)
-	if isRestart && member.Outcome == OutcomeSkipped || member.IsUnmet && m.isListed(p) && !maySkip {
+	p := startOf(target, member.Unit)
+	if isRestart && member.Outcome == OutcomeSkipped || member.IsUnmet && m.isListed(p) && !m.isMadeOptional(p) {
 		member.Outcome = OutcomeFailed
 	}
 
@@ -248,19 +242,16 @@ func (m *Machine) failIfMissed(target Target, member Member, isRestart bool) Mem
 // markFailedStart leaves out an address, which fails because of other machines, or of an interface that every node checks anyway.
 // A service may fail on any node while another one is stopped.
 func (m *Machine) markFailedStart(target Target, unit string) {
-	recovery := m.state.Recovery
-	if recovery == nil || m.isNew(unit) || m.isBesideStop(unit) || isService(unit) && len(m.keptStopped()) > 0 {
+	if m.isNew(unit) || m.isBesideStop(unit) || isService(unit) && len(m.keptStopped()) > 0 {
 		return
 	}
 	if target.Group == RoleMaster.String() && !isAddress(unit) {
-		recovery.FailedStarts = lists.Union(append(m.FailedStarts(), unit))
+		m.state.Recovery.FailedStarts = lists.Union(append(m.FailedStarts(), unit))
 	}
 }
 
 func (m *Machine) clearFailedStart(unit string) {
-	if recovery := m.state.Recovery; recovery != nil {
-		recovery.FailedStarts = slices.Concat(slices.DeleteFunc(m.FailedStarts(), func(other string) bool { return other == unit }))
-	}
+	m.state.Recovery.FailedStarts = slices.Concat(slices.DeleteFunc(m.FailedStarts(), func(other string) bool { return other == unit }))
 }
 
 // hasNotComeUp reports whether an ended member has failed in its start, or before its check could pass.

@@ -2,7 +2,6 @@ package levels
 
 import (
 	"slices"
-	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/names"
@@ -12,38 +11,29 @@ import (
 // as a side effect: of a package upgrade, or of the stop of a unit that it requires. systemd does not say who has asked for a stop, so the
 // machine goes by what else happens when it first sees the stop.
 
-const (
-	// stopWindow is how long a unit stays stopped with keep_stopped_units = false.
-	stopWindow = 20 * time.Second
-	// afterCause is the StartAt of a unit whose stop was a side effect of something that has ended.
-	afterCause Instant = 1
-)
+// afterCause is the StartAt of a unit whose stop was a side effect of something that has ended.
+const afterCause Instant = 1
 
 // The rules for a unit that something else has stopped.
 const (
 	ruleStopped    Rule = "stopped"
 	ruleUpgrade    Rule = "upgrade"
 	ruleSideEffect Rule = "side effect"
-	ruleStopWindow Rule = "stop window"
 )
 
 // observeStops plans the start of the members that something else has stopped. It returns the members, of which those have failed that
-// the recovery itself has left stopped, or that no start keeps running.
+// the recovery itself has left stopped.
 func (m *Machine) observeStops(members []Member) []Member {
-	recovery := m.state.Recovery
-	if recovery == nil {
-		return members
-	}
+	recovery := &m.state.Recovery
 	recovery.Interruption.HasJob, members = false, slices.Clone(members)
 	for i := range members {
 		member := &members[i]
 		m.recallInterrupted(member)
 		m.noteStop(member)
 		restart := m.restartOf(member.Unit)
-		if member.IsEndUnseen && restart.IsStopped && !restart.IsEndUnseen { // an earlier agent has seen it
+		if member.IsEndUnseen && restart.IsStopped && !restart.IsEndUnseen { // the agent saw it before its restart
 			member.Reason = advice.StoppedOnRequest
 		}
-		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
 		isStopped := member.Outcome == OutcomeDone
 		hasStopBegun := isStopped || restart.StoppingSince != 0 || restart.IsStuck
 		switch {
@@ -57,8 +47,6 @@ func (m *Machine) observeStops(members []Member) []Member {
 			member.Outcome, member.Reason = OutcomeFailed, "it needs "+member.LostNeed
 		case m.hasCauseEnded(member):
 			m.ensureRestart(member.Unit).StartAt = afterCause
-		case isAgain && m.hasStopWindow() && !restart.IsInUpgrade:
-			member.Outcome, member.Reason = OutcomeFailed, "something keeps stopping it"
 		}
 	}
 
@@ -71,7 +59,7 @@ func (m *Machine) noteStop(member *Member) {
 	if isStop && !before.IsStopped && before.StopReason == "" {
 		restart := m.ensureRestart(member.Unit)
 		restart.IsStopped, restart.StopsAlong, restart.IsEndUnseen = true, member.IsNeedAway || member.WasStoppedAlong, member.IsEndUnseen
-		restart.IsInUpgrade = member.Packages == PackagesChanging && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
+		restart.IsInUpgrade = member.Packages == PackagesChanging
 		m.noteInterruption(member.Unit)
 	}
 	if m.restartOf(member.Unit).IsStopped {
@@ -81,60 +69,32 @@ func (m *Machine) noteStop(member *Member) {
 	}
 }
 
-// hasCauseEnded reports whether the package manager has finished, or the unit is back with which the member has stopped. With
-// keep_stopped_units, only a restart by the recovery brings back the units that it has stopped.
+// hasCauseEnded reports whether the package manager has finished, or the unit is back with which the member has stopped.
 func (m *Machine) hasCauseEnded(member *Member) bool {
 	restart := m.restartOf(member.Unit)
-	startsDependents := !m.state.Config.Compat.Has(CompatKeepStoppedUnits) ||
-		slices.ContainsFunc(m.state.Recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
 	hasUpgradeEnded := restart.IsInUpgrade && member.Packages == PackagesIdle
 	isDependencyBack := restart.StopsAlong && member.WasStoppedAlong && !member.IsNeedAway
 
-	return hasUpgradeEnded || isDependencyBack && startsDependents
-}
-
-// hasStopWindow reports whether keep_stopped_units is set to false.
-func (m *Machine) hasStopWindow() bool {
-	return !m.state.Config.Recovery.KeepsStops && !m.state.Config.Compat.Has(CompatKeepStoppedUnits)
-}
-
-// planStarts opens the window for each member that has been stopped since the last step.
-func (m *Machine) planStarts() {
-	for _, member := range m.state.Ended {
-		restart := m.restartOf(member.Unit)
-		endsStops := m.state.Recovery != nil && m.hasStopWindow()
-		hasNoPlannedStart := restart.StartAt == 0 && !restart.IsInUpgrade
-		if member.Outcome == OutcomeDone && endsStops && hasNoPlannedStart {
-			m.ensureRestart(member.Unit).StartAt = m.now.Add(stopWindow)
-		}
-	}
+	return hasUpgradeEnded || isDependencyBack
 }
 
 // staysStopped reports whether the recovery leaves a stopped unit to the operator.
 func (m *Machine) staysStopped(unit string) bool {
 	restart := m.restartOf(unit)
 
-	return restart.StartAt != afterCause && !restart.IsInUpgrade && !m.hasStopWindow()
-}
-
-// isStopIgnored reports whether keep_stopped_units keeps even the address from leaving a stopped unit.
-func (m *Machine) isStopIgnored(unit string) bool {
-	return m.state.Config.Compat.Has(CompatKeepStoppedUnits) && m.staysStopped(unit)
+	return restart.StartAt != afterCause && !restart.IsInUpgrade
 }
 
 // startTime returns when the recovery starts a stopped unit.
 func (m *Machine) startTime(unit string) due {
 	restart := m.restartOf(unit)
-	d := due{}.unless(m.staysStopped(unit), ruleStopped).unless(restart.StartAt == 0 && restart.IsInUpgrade, ruleUpgrade).
-		unless(restart.StartAt == 0, ruleStopWindow).unless(m.state.Recovery.Interruption.IsActive, ruleOtherJob)
-	switch {
-	case restart.StartAt != afterCause:
-		return d.notBefore(restart.StartAt, ruleStopWindow)
-	case restart.IsInUpgrade:
+	d := due{}.unless(m.staysStopped(unit), ruleStopped).unless(restart.StartAt != afterCause, ruleUpgrade).
+		unless(m.state.Recovery.Interruption.IsActive, ruleOtherJob)
+	if restart.IsInUpgrade {
 		return d.notBefore(m.now, ruleUpgrade)
-	default:
-		return d.notBefore(m.now, ruleSideEffect)
 	}
+
+	return d.notBefore(m.now, ruleSideEffect)
 }
 
 // isAwaited reports whether the member is stopped, and the other services wait for it on this node: it will be started again, or no other
@@ -172,7 +132,7 @@ func (m *Machine) keepInterrupted(target Target, member Member) bool {
 // data to protect.
 func (m *Machine) listStopped(target Target, member Member) bool {
 	shouldRun := m.activeTargets[target] && m.wants(target, member.Unit)
-	if !m.obeysStops() || !shouldRun || isAddress(member.Unit) {
+	if !m.mayRestartUnits() || !shouldRun || isAddress(member.Unit) {
 		return false
 	}
 	member.Outcome, member.IsRequested = OutcomeFailed, true
@@ -182,10 +142,6 @@ func (m *Machine) listStopped(target Target, member Member) bool {
 	m.noteStop(&member)
 
 	return true
-}
-
-func (m *Machine) obeysStops() bool {
-	return m.state.Recovery != nil && m.state.Config.Recovery.KeepsStops && m.mayRestartUnits()
 }
 
 // recallInterrupted remembers which start a stop has ended. systemd shows it like a failed one, and the next agent has not seen the stop.
@@ -204,7 +160,7 @@ func (m *Machine) recallInterrupted(member *Member) {
 func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
 	for _, member := range m.state.Ended {
 		isStillStopped := member.Outcome == OutcomeDone && m.restartOf(member.Unit).StartAt != afterCause
-		if sync.FailedOnly && isStillStopped && !m.hasStopWindow() {
+		if sync.FailedOnly && isStillStopped {
 			units = append(units, member.Unit)
 		}
 	}
@@ -216,7 +172,7 @@ func (m *Machine) sparedUnits(sync *SyncState) (units []string) {
 // unit is observed during a run, so the start could otherwise undo a stop that the machine has not seen. Units of the same level are
 // spared if their stop was carried into the run.
 func (m *Machine) sparedBelow(target Target) (units []string) {
-	if !m.obeysStops() || !slices.ContainsFunc(m.members[target], isService) {
+	if !m.mayRestartUnits() || !slices.ContainsFunc(m.members[target], isService) {
 		return nil
 	}
 	for key, last := range m.outcomes {
@@ -245,10 +201,10 @@ func serverOf(unit string) string {
 // carryStops remembers what is stopped when a run begins, because the run ends the observation of the old role's units. An operator who
 // moves the role, or locks the node, wants them started.
 func (m *Machine) carryStops(run *RunState) {
-	if !m.obeysStops() {
+	if !m.mayRestartUnits() {
 		return
 	}
-	recovery := m.state.Recovery
+	recovery := &m.state.Recovery
 	if op := m.operationOf(run); op != nil && !isRecoveryRequest(op.By) {
 		recovery.CarriedStops, recovery.CarriedUpgrades = nil, nil
 
@@ -258,7 +214,7 @@ func (m *Machine) carryStops(run *RunState) {
 		restart := m.restartOf(member.Unit)
 		isStopped := member.Outcome == OutcomeDone && restart.IsStopped
 		switch server := serverOf(member.Unit); {
-		case !isStopped || isOfAllRoles(member.Target) || m.isStopIgnored(member.Unit):
+		case !isStopped || isOfAllRoles(member.Target):
 		case restart.IsInUpgrade:
 			recovery.CarriedUpgrades = append(recovery.CarriedUpgrades, server)
 		case !restart.StopsAlong:
@@ -290,8 +246,8 @@ func (m *Machine) resumeStop(target Target, unit string) bool {
 // dropCarriedStops forgets a stop when its unit is observed again in any role, or when other nodes have all roles that run the unit. In the
 // second case the status could not show the stop and no operator could end it, so it would block a later failover by surprise.
 func (m *Machine) dropCarriedStops() {
-	recovery := m.state.Recovery
-	if recovery == nil || len(recovery.CarriedStops)+len(recovery.CarriedUpgrades) == 0 || !m.isAtRest() {
+	recovery := &m.state.Recovery
+	if len(recovery.CarriedStops)+len(recovery.CarriedUpgrades) == 0 || !m.isAtRest() {
 		return
 	}
 	hasOtherMaster := m.state.MasterKnown && m.state.Master != "" && m.state.Master != m.state.Config.Node

@@ -214,7 +214,7 @@ func (m *Machine) finishSync(target Target, member Member) {
 	member = m.failIfMissed(target, member, hasEnded && slices.Contains(m.state.Sync.Units, member.Unit))
 	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome) || m.recall(wasStopped, Fault{Name: member.Unit}) != nil
 	isFault := member.Outcome == OutcomeFailed && (hasRun || m.isNew(member.Unit))
-	if isFault && !m.state.Sync.FailedOnly && m.state.Recovery != nil && m.mayRestartUnits() {
+	if isFault && !m.state.Sync.FailedOnly && m.mayRestartUnits() {
 		m.ensureRestart(member.Unit).IsUnstarted = true // it is no longer merely stopped
 		m.markFailed(target, member.Unit, reasonOf(member))
 	}

@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"reflect"
@@ -33,38 +32,6 @@ func TestPackedFaultsMayBeCut(t *testing.T) {
 		if got := text.Unpack(); len(got) != want {
 			t.Errorf("%q gives %d faults, want %d", text, len(got), want)
 		}
-	}
-	old := GossipState{Problem: "failed: db.service: killed", InBackoff: true}
-	if got := DescribeFaults(old.KnownFaults()); got != "db.service has failed: killed; promote has failed" {
-		t.Errorf("the faults of an earlier release: %s", got)
-	}
-}
-
-// TestDelaysOfAnEarlierReleaseEnd restores a state in which only an operator could end the back-off and the mark. Its replay
-// must restart nothing before the first PeersObserved.
-func TestDelaysOfAnEarlierReleaseEnd(t *testing.T) {
-	t.Parallel()
-	snapshot := machineAfter(t,
-		MembersObserved{Members: map[Target][]string{ReadyTarget(): {"a.service"}}},
-		RoleChanged{Role: RoleMaster, Term: 1, Master: "n1"},
-		TaskFinished{Task: 1, Members: []Member{{Unit: "a.service", Outcome: OutcomeDone}}}).Save()
-	old := `{"recovery":null,"bar":{"failures":3,"role":"master","active":true,"until":0,"reason":"x"},
-		"member_failure":{"attempts":1,"next":5,"requested":true,"term":1,"unit":"a.service","reason":"y"}}`
-	if err := json.Unmarshal([]byte(old), &snapshot); err != nil {
-		t.Fatal(err)
-	}
-	machine, err := Restore(Config{}, snapshot)
-	if err != nil {
-		t.Fatal(err)
-	}
-	restarts := func(event Event) bool {
-		return slices.ContainsFunc(machine.Step(100, event).Actions, func(a Action) bool { _, is := a.(StartUnits); return is })
-	}
-	if restarts(MembersEnded{Members: []Member{{Unit: "a.service", Outcome: OutcomeFailed}}}) || !restarts(PeersObserved{}) {
-		t.Errorf("want a restart only after the replay:\n%s", machine.Describe())
-	}
-	if state := machine.Save(); state.Backoff.Active || state.MemberFailure != nil {
-		t.Errorf("a delay remains:\n%s", machine.Describe())
 	}
 }
 

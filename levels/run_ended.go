@@ -36,7 +36,7 @@ func (m *Machine) hasEnded(unit string) bool {
 func (m *Machine) IsFinishedScript(member Member) bool {
 	config := &m.state.Config
 	for target := range m.activeTargets {
-		if member.ScriptTime == 0 || config.Compat.Has(CompatFailCleanExits) || !m.wants(target, member.Unit) {
+		if member.ScriptTime == 0 || !m.wants(target, member.Unit) {
 			continue
 		}
 		position := startPosition(target)

@@ -148,9 +148,6 @@ func (m *Machine) holdLimit() Instant {
 	if op == nil || run.OperationID != op.ID || (&RunRecord{OperationReason: op.Reason}).ClusterOperation() != OperationClusterShutdown {
 		return 0
 	}
-	if m.state.Config.Compat.Has(CompatHoldShutdowns) {
-		return 0
-	}
 	if config.ShutdownTimeout > 0 && (config.HasShutdownTimeout || !run.canBeUndone()) {
 		return op.Started.Add(config.ShutdownTimeout)
 	}

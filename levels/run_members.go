@@ -63,7 +63,7 @@ func (m *Machine) isOptional(target Target, unit string) bool {
 func (m *Machine) isMadeOptional(p *ParticipantState) bool {
 	policy, isExplicit := m.configuredPolicy(p)
 
-	return policy == PolicyContinue && (isExplicit || m.state.Config.Recovery.KeepsPolicies)
+	return policy == PolicyContinue && isExplicit
 }
 
 // continuesWithout reports whether the higher levels start although the member does not run.

@@ -3,12 +3,28 @@ package levels
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
-// RunRecord is the history of one run. Fields with omitempty were added later and are zero in the
-// records of older agents.
+// ClusterReason returns the reason with which a cluster-wide operation requests an operation of one node. Its first word is
+// part of the protocol: the name of the kind.
+func ClusterReason(kind OperationKind, reason string) string {
+	return strings.TrimSpace(kind.String() + " " + reason)
+}
+
+// ClusterOperation returns the cluster-wide operation that has caused the run, or OperationUnknown. It inverts ClusterReason.
+func (r *RunRecord) ClusterOperation() OperationKind {
+	name, _, _ := strings.Cut(r.OperationReason, " ")
+	if kind, _ := ParseOperationKind(name); kind.OfCluster() {
+		return kind
+	}
+
+	return OperationUnknown
+}
+
+// RunRecord is the history of one run. A stored record may lack the fields with omitempty.
 type RunRecord struct {
 	Run RunNumber `json:"run"`
 	// Node is where the run took place.

@@ -28,8 +28,8 @@ func (m *Machine) startUnblocked(target Target) {
 	}
 }
 
-// emptiedTargetTask stops a target that has lost its last member, without a wait. It takes no number of its own, because the boot log of an
-// earlier release has no such task, and its replay must give the others their numbers again.
+// emptiedTargetTask stops a target that has lost its last member, without a wait. It takes no number of its own: the replay of a boot log
+// must give the other tasks the numbers that they have in release 0.7.
 const emptiedTargetTask TaskID = 1<<31 - 2
 
 // stopTarget stops a target if it may be active.

@@ -194,6 +194,14 @@ func (m *Machine) setMemberOutcome(target Target, member Member) {
 
 // finishTask applies the results of a task. Units without a result have failed. All results are
 // recorded before any policy is applied, so that an abort does not stop units that have finished.
+// skipUnknownTask keeps the numbers of the tasks in step during a replay. An agent of another release may have restarted a unit that
+// this machine leaves alone, and the results of all later tasks would otherwise be lost.
+func (m *Machine) skipUnknownTask(id TaskID) {
+	if id == m.state.NextTask {
+		m.nextTask()
+	}
+}
+
 func (m *Machine) finishTask(ev TaskFinished) {
 	if m.recovery().selectSync(hasTask(ev.Task)) {
 		m.recovery().syncFinished(ev)

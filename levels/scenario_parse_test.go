@@ -3,6 +3,7 @@ package levels
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -30,8 +31,6 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 			of, _ := ParseRole(role)
 			s.config.OnMemberFailure[of] = FailureAction(slices.Index([]string{"report", "restart", "switchover"}, action))
 		}
-	case "compat":
-		s.config.Compat = Compat{CompatKey(value)}
 	case "fall_one": // the value is a check that fails at its first attempt
 		s.config.Recovery.Checks = map[string]CheckTiming{value: {FallLag: 2 * time.Second}}
 	case "slow_rise": // the value is a check that needs several attempts to pass
@@ -43,10 +42,6 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 		s.config.Recovery.Untimed, s.config.Recovery.HasShutdownTimeout = Sequences(), value == "but-shutdown"
 	case "shutdown.timeout":
 		s.config.Recovery.ShutdownTimeout, _ = time.ParseDuration(value)
-	case "from":
-		s.config.Recovery.KeepsPolicies, s.config.TracksCallbacks = value == "0.4", value == "now"
-	case "keep_stopped_units":
-		s.config.Recovery.KeepsStops = value != "false"
 	case "stopped":
 		s.config.Recovery.Stopped = strings.Fields(value)
 	case "continues": // the [[component]] of this unit has on_failure = "continue"
@@ -195,7 +190,7 @@ func (s *scenarioRunner) gate(word string, named map[string]string) MasterProgre
 	if master, given := named["master"]; given {
 		progress.Master = NodeID(master)
 	}
-	if word == "promote" { // with reached=last, it is also the promote of an earlier release
+	if word == "promote" {
 		progress.Complete = true
 	}
 	if text := named["reached"]; text != "" {
@@ -208,7 +203,7 @@ func (s *scenarioRunner) gate(word string, named map[string]string) MasterProgre
 }
 
 // holder parses a line such as: holder master n2 role=master state=up running=promote:3
-// problem=text.
+// problem=text, where the problem is a held run.
 func (s *scenarioRunner) holder(plain []string, named map[string]string) RoleHoldersObserved {
 	s.t.Helper()
 	holder := RoleHolder{Node: NodeID(plain[1]), State: StateUp}
@@ -226,7 +221,9 @@ func (s *scenarioRunner) holder(plain []string, named map[string]string) RoleHol
 		holder.RunningLevel.Sequence, _ = ParseSequence(sequence)
 		holder.RunningLevel.Level, _ = ParseLevel(level)
 	}
-	holder.Problem = named["problem"]
+	if holder.Problem = named["problem"]; holder.Problem != "" {
+		holder.ProblemKind = ProblemHeld
+	}
 	if plain[0] == "master" {
 		s.holders.Master = holder
 	} else {
@@ -378,6 +375,23 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	return member
 }
 
+// handicapOfPeer ranks a fault as the peer would.
+func (s *scenarioRunner) handicapOfPeer(fault Fault) Handicap {
+	isOfReach := func(check CheckView) bool { return check.Name == fault.Name && check.isOfReach() }
+	switch isCheck := fault.Kind == FaultCheck; {
+	case fault.Kind == FaultComponent, isStorage(fault.Name):
+		return handicapAllServices
+	case fault.Kind == FaultStart, isCheck && (fault.Name == "a" || fault.Name == "gateway"):
+		return handicapMinor
+	case isCheck && strings.HasPrefix(fault.Name, checkOfLink+":"):
+		return handicapCarrier
+	case isCheck && slices.ContainsFunc(s.machine.state.Checks, isOfReach):
+		return handicapReach
+	default:
+		return handicapService
+	}
+}
+
 // peers parses a line such as: peers n0=fit,preferred n2=check:gateway,doubt n3=had:check:web.
 func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved) {
 	s.t.Helper()
@@ -394,7 +408,7 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 			peer.Standing.Answered = 1
 		}
 		if has("doubt") {
-			peer.Standing.Doubts = 1
+			peer.Standing.Doubts, peer.Standing.Doubted = 1, handicapCarrier
 		}
 		if has("doubts-reach") {
 			peer.Standing.Doubts, peer.Standing.Doubted = 1, handicapReach
@@ -404,13 +418,9 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 				kind, subject, _ := strings.Cut(failed, ":")
 				peer.Standing.Failed |= Fault{Kind: FaultKind(kind), Name: subject}.bits()
 			} else if kind, subject, isFault := strings.Cut(word, ":"); isFault {
-				peer.Faults = append(peer.Faults, Fault{Kind: FaultKind(kind), Name: subject})
-				if kind == "component" || isStorage(subject) {
-					peer.Standing.Handicap = handicapAllServices
-				}
-				if kind == "start" || kind == "check" && (subject == "a" || subject == "gateway") {
-					peer.Standing.Handicap = handicapMinor
-				}
+				fault := Fault{Kind: FaultKind(kind), Name: subject}
+				peer.Faults = append(peer.Faults, fault)
+				peer.Standing.Handicap = peer.Standing.Handicap.plus(s.handicapOfPeer(fault))
 			}
 		}
 		if has("lacked-all") {
@@ -418,6 +428,9 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		}
 		if has("lacked") {
 			peer.Standing.Lacked = handicapService
+		}
+		if standing := &peer.Standing; standing.Failed == 0 && (standing.GaveUp || standing.Lacked != 0) {
+			standing.Failed = math.MaxUint32 // without "had:", it has failed with every fault
 		}
 		observed.Peers = append(observed.Peers, peer)
 	}

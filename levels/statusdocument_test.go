@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestStatusDocumentHidesNewKindsFromEarlierReleases decodes a document as they do, and as this release does.
-func TestStatusDocumentHidesNewKindsFromEarlierReleases(t *testing.T) {
+// TestStatusDocumentListsNotificationsApart decodes a document as a plain Status, and as a whole.
+func TestStatusDocumentListsNotificationsApart(t *testing.T) {
 	t.Parallel()
 	s := newScenarioRunner(t)
 	s.machine = New(Options{Config: s.config, Qualified: true})
@@ -17,10 +17,10 @@ func TestStatusDocumentHidesNewKindsFromEarlierReleases(t *testing.T) {
 	status := &Status{View: *s.machine.View()}
 	text, err := json.Marshal(status.Document())
 	s.requireNoError(err)
-	var earlier Status
-	s.requireNoError(json.Unmarshal(text, &earlier))
-	if len(earlier.Registrations) != 1 || len(earlier.Pending) != 1 || earlier.Pending[0].Position.Sequence != MasterChange {
-		t.Errorf("an earlier release reads %+v and %+v, want only master-change", earlier.Registrations, earlier.Pending)
+	var plain Status
+	s.requireNoError(json.Unmarshal(text, &plain))
+	if len(plain.Registrations) != 1 || len(plain.Pending) != 1 || plain.Pending[0].Position.Sequence != MasterChange {
+		t.Errorf("the plain status has %+v and %+v, want only master-change", plain.Registrations, plain.Pending)
 	}
 	var document StatusDocument
 	s.requireNoError(json.Unmarshal(text, &document))

@@ -106,9 +106,8 @@ func (f configFiles) Read() (string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	text, _ := textfile.Editable(data) // an edit may have any encoding
 
-	return text, nil
+	return textfile.Decode(data), nil
 }
 
 // CheckReplace writes the text to a temporary file beside cssc.toml, and removes it.

@@ -58,7 +58,7 @@ func fileAuthorities(path string) (*x509.CertPool, error) {
 		return nil, fmt.Errorf("ca_file: %w", err)
 	}
 	pool := x509.NewCertPool()
-	if decoded, _ := textfile.Editable(text); !pool.AppendCertsFromPEM([]byte(decoded)) { // comments may have any encoding
+	if !pool.AppendCertsFromPEM([]byte(textfile.Decode(text))) {
 		return nil, fmt.Errorf("ca_file %s contains no certificate in PEM format", path)
 	}
 

@@ -94,18 +94,13 @@ func loadConfig() (config, string, error) {
 		return c, "", fmt.Errorf("%s: %w; see cssc-postgresql(8)", configPath, err)
 	}
 	saved, err := os.ReadFile(passwordPath)
-	password, _ := textfile.Text(saved) // a password may have any bytes
 
-	return c, strings.TrimSpace(password), err
+	return c, strings.TrimSpace(textfile.Normalize(saved)), err
 }
 
 func parseConfig(data []byte) (config, error) {
 	c := config{shared: defaultShared()}
-	text, err := textfile.Text(data)
-	if err != nil {
-		return c, err
-	}
-	keys, err := toml.Decode(text, &c)
+	keys, err := toml.Decode(textfile.Normalize(data), &c)
 	if err != nil {
 		return c, err
 	}

@@ -50,14 +50,13 @@ func AskToken(in io.Reader, prompt io.Writer) string {
 
 // readToken reads up to the end of a token, which a mail program may have wrapped. It does not wait for the end of the input.
 func readToken(in io.Reader) (text string) {
-	var data []byte
-	for bytes := bufio.NewReader(io.LimitReader(in, maxTokenInput)); !tokenEndPattern.MatchString(text); {
-		next, err := bytes.ReadByte()
+	lines := bufio.NewReader(textfile.NewReader(io.LimitReader(in, maxTokenInput)))
+	for !tokenEndPattern.MatchString(text) {
+		line, err := lines.ReadString('\n')
+		text += line
 		if err != nil {
 			break
 		}
-		data = append(data, next)
-		text, _ = textfile.Text(data) // a character of UTF-16 may be incomplete
 	}
 
 	return text

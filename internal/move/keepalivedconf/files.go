@@ -81,7 +81,7 @@ func (f *Files) text(path string) (string, error) {
 		return "", Place{File: path, Line: 1 + bytes.Count(data, []byte("\n"))}.
 			errorf("the configuration exceeds %d MiB here; check that this is the right file", maxBytes>>20)
 	}
-	text, _ := textfile.Text(data) // keepalived reads bytes, and comments come in all encodings
+	text := textfile.Normalize(data) // keepalived reads bytes, and comments come in all encodings
 	if before, _, found := strings.Cut(text, "\x00"); found {
 		return "", Place{File: path, Line: 1 + strings.Count(before, "\n")}.errorf("a NUL byte; this is not a text file")
 	}

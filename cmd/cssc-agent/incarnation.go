@@ -21,8 +21,7 @@ type userspace struct {
 
 const userspaceFile = "userspace"
 
-// next returns the record for an agent that finds this start of the units. The first agent of a boot, and the first that
-// keeps this record, count from 0, as their predecessors did.
+// next returns the record for an agent that finds this start of the units. The first agent of a boot counts from 0.
 func (u userspace) next(started time.Duration) userspace {
 	if u.Started != 0 && started != 0 && started != u.Started {
 		u.SoftReboots++

@@ -140,7 +140,7 @@ func (p peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView,
 
 // ListKeys lists the keys, even if some nodes do not answer.
 func (p peers) ListKeys(ctx context.Context) ([]levels.KeyView, error) {
-	report, err := p.Node.Keys(ctx, serfcmm.KeysList, "")
+	report, err := p.Node.ListKeys(ctx)
 	if err != nil && !errors.Is(err, serfcmm.ErrIncomplete) {
 		return nil, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
 	}

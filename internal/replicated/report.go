@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -45,7 +44,7 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 			sent, sentAt = r.Replicas, time.Now()
 		}
 		isDue = !slices.Equal(r.SetAside, aside) || len(aside) > 0 && time.Since(asideAt) >= repeatInterval
-		if isDue && a.reportSetAside(ctx, r.SetAside) {
+		if isDue && a.client.ReportSetAside(ctx, a.service.Component, r.SetAside...) == nil {
 			aside, asideAt = r.SetAside, time.Now()
 		}
 		select {
@@ -62,14 +61,7 @@ func (a *Agent) WithdrawReport(ctx context.Context, limit time.Duration) {
 	defer cancel()
 	a.reportStandby(ctx, levels.StandbyReport{})
 	_ = a.client.ReportReplicas(ctx, a.service.Component) // else it expires
-	a.reportSetAside(ctx, nil)
-}
-
-// reportSetAside reports whether the agent has the list, or is too old for it.
-func (a *Agent) reportSetAside(ctx context.Context, list []levels.SetAside) bool {
-	err := a.client.ReportSetAside(ctx, a.service.Component, list...)
-
-	return err == nil || errors.Is(err, dbusapi.ErrUnknownCall)
+	_ = a.client.ReportSetAside(ctx, a.service.Component)
 }
 
 func (a *Agent) reportStandby(ctx context.Context, report levels.StandbyReport) {

@@ -11,8 +11,7 @@ const (
 	DropInName = "conf.d"
 	ConfigFile = ConfigDir + "/" + ConfigName
 	Keyring    = ConfigDir + "/keyring"
-	// CompatName and the next two keep the behavior of earlier releases after an upgrade. A release refuses an unknown key, so the keys
-	// that keep its own behavior are in a file that it does not read.
+	// CompatName and the next three are optional files whose settings cssc.toml overrides.
 	CompatName   = "compat.toml"
 	Compat04Name = "compat-0.4.toml"
 	Compat05Name = "compat-0.5.toml"
@@ -29,7 +28,6 @@ const (
 	ViceLeaseFile  = RunDir + "/vice-lease"
 	FenceRightFile = RunDir + "/fence-right"
 	PauseFile      = RunDir + "/pause"
-	AddressSocket  = RunDir + "/address.socket"
 	AddressRunDir  = RunDir + "-address"
 	CheckSocket    = RunDir + "-check/socket"
 	SetupLock      = RunDir + "-setup.lock"

@@ -61,6 +61,6 @@ type FileResponse struct {
 	Hash string `json:"hash,omitempty"`
 	// Mode has the permissions of cssc.toml.
 	Mode fs.FileMode `json:"mode,omitempty"`
-	// Compat has an entry for each compat file if the sender is joining. Releases before 0.5 do not send it.
+	// Compat has an entry for each compat file if the sender is joining. A node of 0.7 would write a default for a missing entry.
 	Compat map[string]string `json:"compat,omitempty"`
 }

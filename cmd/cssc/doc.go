@@ -15,8 +15,8 @@
 //	setup       the files and the service of a machine that becomes a member
 //	cli         streams, clocks and client; waiting, asking all nodes, printing, errors, flags and completion
 //
-// Package internal/explain/diagnose finds what needs attention and the reasons of explain; the agent uses it too. A file compat.go
-// deals with agents of earlier releases. Package cmd/cssc/internal/wording rewords plans for a terminal and for Cockpit.
+// Package internal/explain/diagnose finds what needs attention and the reasons of explain; the agent uses it too.
+// Package cmd/cssc/internal/wording rewords plans for a terminal and for Cockpit.
 //
 // Output has three forms: tables, colours and live progress on a terminal; plain lines elsewhere; and
 // JSON with --json. The plain and the JSON form are stable; see cssc(1) and cssc-json(5).

@@ -61,7 +61,9 @@ type step struct {
 }
 
 func newFakeAgent(status *levels.Status) *fakeAgent {
-	return &fakeAgent{status: *status, changed: make(chan struct{}), next: 100}
+	agreed := &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, nodes: map[levels.NodeID]levels.NodeRollout{}}
+
+	return &fakeAgent{status: *status, changed: make(chan struct{}), next: 100, config: agreed}
 }
 
 // change changes the status under the lock, and publishes it.
@@ -409,9 +411,6 @@ func (f *fakeAgent) Failover(ctx context.Context, asked levels.FailoverRequest) 
 		<-ctx.Done()
 
 		return ctx.Err()
-	}
-	if asked.Reason == "version 0.3" && asked.Force {
-		return fmt.Errorf(`%w: unknown option "force", allowed: reason (s), accept-data-loss (b)`, levels.ErrInvalid)
 	}
 	if asked.Reason == "has power" && !asked.Force {
 		return fmt.Errorf("%w: %s has power", levels.ErrRefused, asked.Fenced)

@@ -21,9 +21,6 @@ type fakeConfig struct {
 	nodes map[levels.NodeID]levels.NodeRollout
 	// isRacing makes another operator apply a text after the next plan. isInDoubt hides the outcome of a change.
 	isRacing, isInDoubt bool
-	// hasSteps is false for an agent of version 0.3.
-	hasSteps      bool
-	isCompatEnded bool
 }
 
 func (c *fakeConfig) add(text, by, reason string) {
@@ -49,9 +46,6 @@ func (f *fakeAgent) ApplyConfiguration(_ context.Context, asked levels.ApplyRequ
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	c := f.config
-	if c == nil {
-		return levels.ApplyResult{}, dbusapi.ErrUnknownCall
-	}
 	base := uint64(len(c.history.Entries))
 	result := levels.ApplyResult{Plan: fakeChanges(string(asked.File)), Base: base, Generation: base}
 	switch {
@@ -75,12 +69,6 @@ func (f *fakeAgent) ApplyConfiguration(_ context.Context, asked levels.ApplyRequ
 
 // PlanConfiguration takes "KIND@NODE: TEXT" for a step of that kind.
 func (f *fakeAgent) PlanConfiguration(ctx context.Context, asked levels.ApplyRequest) (levels.ConfigPlan, error) {
-	f.mu.Lock()
-	hasSteps := f.config != nil && f.config.hasSteps
-	f.mu.Unlock()
-	if !hasSteps {
-		return levels.ConfigPlan{}, dbusapi.ErrUnknownCall
-	}
 	result, err := f.ApplyConfiguration(ctx, asked)
 
 	return levels.ConfigPlan{Base: result.Base, Steps: lists.Map(result.Plan, func(line string) levels.ConfigStep {
@@ -93,26 +81,9 @@ func (f *fakeAgent) PlanConfiguration(ctx context.Context, asked levels.ApplyReq
 	})}, err
 }
 
-func (f *fakeAgent) EndCompat(_ context.Context, _ string, isDryRun bool) ([]string, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	switch {
-	case f.config == nil:
-		return nil, dbusapi.ErrUnknownCall
-	case f.config.isCompatEnded:
-		return nil, nil
-	}
-	f.config.isCompatEnded = !isDryRun
-
-	return []string{"remove compat.toml"}, nil
-}
-
 func (f *fakeAgent) ConfigHistory(context.Context) (levels.ConfigHistory, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.config == nil {
-		return levels.ConfigHistory{}, dbusapi.ErrUnknownCall
-	}
 
 	return levels.ConfigHistory{Entries: slices.Clone(f.config.history.Entries), Confirmed: f.config.history.Confirmed}, f.refuse
 }
@@ -120,9 +91,6 @@ func (f *fakeAgent) ConfigHistory(context.Context) (levels.ConfigHistory, error)
 func (f *fakeAgent) Rollout(_ context.Context, generation uint64) ([]levels.NodeRollout, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.config == nil {
-		return nil, dbusapi.ErrUnknownCall
-	}
 
 	return lists.Map(f.status.Nodes, func(node levels.NodeView) levels.NodeRollout {
 		if set, ok := f.config.nodes[node.Node]; ok {
@@ -133,16 +101,12 @@ func (f *fakeAgent) Rollout(_ context.Context, generation uint64) ([]levels.Node
 	}), nil
 }
 
-// scriptAgreed is "agreed start", which upgrades the agent from version 0.2, "agreed 0.3", "agreed node NODE STATE DETAIL",
-// "agreed unconfirmed", "agreed racing", "agreed doubtful", "agreed voting NODE" or "agreed masterless".
+// scriptAgreed is "agreed node NODE STATE DETAIL",
+// "agreed unconfirmed", "agreed racing", "agreed doubtful", "agreed voting NODE", "agreed unjoined NODE" or "agreed masterless".
 func scriptAgreed(ts *testscript.TestScript, _ bool, args []string) {
 	f := scriptEnvOf(ts).agent
 	f.change(func(status *levels.Status) {
 		switch args[0] {
-		case "start":
-			f.config = &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, nodes: map[levels.NodeID]levels.NodeRollout{}, hasSteps: true}
-		case "0.3":
-			f.config.hasSteps = false
 		case "node":
 			node := levels.NodeRollout{Node: levels.NodeID(args[1]), State: levels.RolloutState(args[2]), Detail: args[3]}
 			f.config.nodes[node.Node] = node
@@ -155,6 +119,8 @@ func scriptAgreed(ts *testscript.TestScript, _ bool, args []string) {
 			f.config.isInDoubt = true
 		case "voting":
 			status.Nodes[nodeIndex(status, args[1])].VotePending = true
+		case "unjoined":
+			addUnjoined(status, levels.NodeID(args[1]))
 		case "masterless":
 			status.Master = ""
 		default:

@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// The fake agent keeps no in-sync sets, like one of version 0.2.
+// The fake agent keeps no in-sync sets.
 
 func (*fakeAgent) InSync(context.Context, string) ([]levels.NodeID, error) {
 	return nil, dbusapi.ErrUnknownCall

@@ -30,7 +30,7 @@ func (f *fakeAgent) StartService(_ context.Context, asked levels.ServiceRequest)
 
 // markStopped marks the services whose entry in the agreed text has the key stopped.
 func (f *fakeAgent) markStopped(services []levels.ServiceView) {
-	if f.config == nil || len(f.config.history.Entries) == 0 {
+	if len(f.config.history.Entries) == 0 {
 		return
 	}
 	for entry := range strings.SplitSeq(f.config.history.Entries[0].Text, "[[") {

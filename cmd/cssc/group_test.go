@@ -33,7 +33,7 @@ func scriptGroup(ts *testscript.TestScript, _ bool, args []string) {
 		status.Members = []levels.MemberView{{Unit: name + ".service", Target: levels.RoleTarget(levels.RoleMaster, 3)}}
 		status.Replication = []levels.ReplicationView{{Component: name, Replicas: []levels.ReplicaView{{}}}}
 		status.Checkpoints = []levels.CheckpointView{{Component: name}}
-		diagnose.Complete(status)
+		status.Diagnosis = diagnose.Attention(status)
 		own := &scriptEnv{agent: newFakeAgent(status)}
 		if len(args) > 2 {
 			own.agent.logs = map[levels.NodeID][]string{status.Node: slices.Collect(strings.Lines(ts.ReadFile(args[2])))}

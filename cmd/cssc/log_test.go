@@ -11,7 +11,6 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
-	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,9 +18,6 @@ import (
 func (f *fakeAgent) NodeLog(_ context.Context, node levels.NodeID, _ int) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.logs == nil {
-		return nil, dbusapi.ErrUnknownCall
-	}
 	texts, isKnown := f.logs[node]
 	if !isKnown {
 		return nil, fmt.Errorf("log of %s: %w: no answer", node, levels.ErrUnreachable)

@@ -175,8 +175,8 @@ func scriptAgent(ts *testscript.TestScript, _ bool, args []string) {
 			"available": clitest.ScenarioAvailable,
 			"cluster":   clitest.ScenarioCluster, "cut-off": clitest.ScenarioCutOff, "drift": clitest.ScenarioDrift, "barred": clitest.ScenarioInBackoff, "unproven": clitest.ScenarioUnproven, "two": clitest.ScenarioTwo, "odd": clitest.ScenarioOdd, "last": clitest.ScenarioLast, "left": clitest.ScenarioLeft,
 			"delayed": clitest.ScenarioDelayed, "tight": clitest.ScenarioTight, "serving": clitest.ScenarioServing, "failing": clitest.ScenarioFailing,
-			"forced": clitest.ScenarioForced, "separate-groups": scenarioSeparateGroups,
-			"fence": scenarioFence, "unseen": clitest.ScenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
+			"forced": clitest.ScenarioForced,
+			"fence":  scenarioFence, "unseen": clitest.ScenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
 		}
 		address, err := s.startBus(ts.MkAbs("."))
 		ts.Check(err)
@@ -418,11 +418,4 @@ func scriptEnded(ts *testscript.TestScript, _ bool, args []string) {
 	if ready[0].Revents == 0 {
 		ts.Fatalf("process %d still runs", pid)
 	}
-}
-
-func scenarioSeparateGroups() *levels.Status {
-	status := clitest.ScenarioServing()
-	status.Compat = levels.Compat{levels.CompatSeparateGroups}
-
-	return status
 }

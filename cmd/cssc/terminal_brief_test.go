@@ -28,7 +28,6 @@ func TestStepsNeedVerbose(t *testing.T) {
 	} {
 		for _, isVerbose := range []bool{false, true} {
 			agent := newFakeAgent(clitest.ScenarioUp())
-			agent.config = &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, hasSteps: true}
 			agent.config.add(text, "ada", "")
 			r := onTerminalWith(t, agent, []string{"NO_COLOR=1"}, append(c.args, "--yes", "--verbose="+strconv.FormatBool(isVerbose))...)
 			if c.args[0] == "shutdown" {

@@ -32,12 +32,8 @@ export function connect({ onChange, group }) {
 	const change = (method, args) => call(method, args, { flags: "i" });
 
 	return {
-		status: async () => {
-			const status = JSON.parse((await call("GetStatus", [0]))[0]);
-			return status.diagnosis ? status : completed(status);
-		},
+		status: async () => JSON.parse((await call("GetStatus", [0]))[0]),
 		statusOf: async (node) => JSON.parse((await call("NodeStatus", [node, 0]))[0]),
-		// An agent of an earlier release has no such key, and no such services.
 		configuredServices: () =>
 			call("GetConfig", ["services"]).then(
 				([variant]) => variant.v,
@@ -48,11 +44,10 @@ export function connect({ onChange, group }) {
 			JSON.parse(await spawn(["cssc", ...editArguments(action, { ...values, group })], "try")),
 		plan: async (request) => (await change("PlanOperation", operationArguments(request)))[0],
 		reword: (lines, request = {}) => reword(lines, request, group),
-		// An agent of an earlier release cannot tell, so the user may try.
 		isForceable: (request) =>
 			change("ListObstacles", operationArguments(request)).then(
 				([obstacles]) => obstacles.some((obstacle) => obstacle[FORCEABLE]),
-				(error) => error.name === "org.freedesktop.DBus.Error.UnknownMethod",
+				() => false,
 			),
 		request: async (request) =>
 			Number((await change("RequestOperation", operationArguments(request)))[0].split("/").at(-1)),
@@ -70,13 +65,6 @@ export function connect({ onChange, group }) {
 }
 
 const FORCEABLE = 6; // the position of that field in an obstacle
-
-// An agent of an earlier release publishes no diagnosis. The command derives it.
-const completed = (status) =>
-	cockpit
-		.spawn(["cssc", "status", "--json"], { err: "ignore" })
-		.then((text) => JSON.parse(text))
-		.catch(() => status);
 
 // The command words a plan as on a terminal. If it fails, the page shows the agent's own lines.
 const reword = (lines, { kind, node }, group) =>

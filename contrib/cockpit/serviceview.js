@@ -46,7 +46,7 @@ const progress = ({ unit, outcome }, run) =>
 
 const IDLE = { text: "–" };
 
-// memberEntry describes a unit by its state. The units of a sequence such as promote, and those of an earlier release,
+// memberEntry describes a unit by its state. The units of a sequence such as promote
 // have only the outcome of their last start.
 function memberEntry(member, service, status) {
 	const at = place(member.target);

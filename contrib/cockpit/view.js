@@ -36,7 +36,6 @@ export function headline(status) {
 	return parts;
 }
 
-// guarantee is empty for an agent of an earlier release.
 export const guarantee = (status) => (status.guarantee ? format(_("guarantee: $0"), status.guarantee.text) : "");
 
 const hasError = (status) => status.diagnosis?.some(({ severity }) => severity === "error");
@@ -131,7 +130,7 @@ const failedNames = (run) =>
 
 // attention lists what needs a person, each with the actions that help.
 export function attention(status) {
-	const problems = status.diagnosis ?? (status.problems ?? []).map((text) => ({ text }));
+	const problems = status.diagnosis ?? [];
 	return problems
 		.filter(({ kind }) => kind !== "node-left") // the notice says so
 		.map((problem) => ({ text: problem.text, remedies: remedies(problem, status) }));

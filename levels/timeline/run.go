@@ -42,7 +42,7 @@ func (r Run) end() time.Time {
 	return r.End
 }
 
-// target returns the role after the run. Records of older agents lack it for a demote.
+// target returns the role after the run. A stored record may lack it for a demote.
 func (r Run) target() levels.Role {
 	if r.To == levels.RoleUnknown && r.Sequence != levels.Demote {
 		return r.Role

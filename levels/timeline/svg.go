@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"html"
 	"slices"
 	"strings"
 	"time"
@@ -45,7 +46,7 @@ func (c Chart) SVG() string {
 		x := d.x(mark.at)
 		fmt.Fprintf(grid, `<line class="grid" x1="%s" y1="%s" x2="%s" y2="%s"/>`+"\n", px(x), px(top), px(x), px(bottom))
 	}
-	title := escape(c.title)
+	title := html.EscapeString(c.title)
 
 	return fmt.Sprintf(`<?xml version="1.0" encoding="UTF-8"?>
 <svg xmlns="http://www.w3.org/2000/svg" version="1.1" width="%[1]s" height="%[2]s" viewBox="0 0 %[1]s %[2]s" role="img" font-family="%[3]s">
@@ -54,7 +55,7 @@ func (c Chart) SVG() string {
 <style type="text/css"><![CDATA[
 %[6]s]]></style>
 %[7]s<rect class="page" width="%[1]s" height="%[2]s"/>
-`, px(pageWidth), px(height), fonts, title, escape(strings.Join(c.about, "\n")), styles, patterns) +
+`, px(pageWidth), px(height), fonts, title, html.EscapeString(strings.Join(c.about, "\n")), styles, patterns) +
 		d.back.String() + grid.String() + d.front.String() + "</svg>\n"
 }
 
@@ -78,7 +79,7 @@ func px(length float64) string { return strings.TrimSuffix(fmt.Sprintf("%.1f", l
 
 // text writes one line. The caller ensures that it fits.
 func (d *drawing) text(class string, x, y, size float64, text string) {
-	fmt.Fprintf(&d.front, `<text class="%s" x="%s" y="%s" font-size="%s">%s</text>`+"\n", class, px(x), px(y), px(size), escape(text))
+	fmt.Fprintf(&d.front, `<text class="%s" x="%s" y="%s" font-size="%s">%s</text>`+"\n", class, px(x), px(y), px(size), html.EscapeString(text))
 }
 
 func (d *drawing) head() {
@@ -184,7 +185,7 @@ func (d *drawing) run(s runBlock) {
 		left, right := d.x(col.begin), d.x(col.end)
 		right = max(right, left+1)
 		fmt.Fprintf(&d.back, `<rect class="column%d" x="%s" y="%s" width="%s" height="%s"><title>%s</title></rect>`+"\n",
-			i%2, px(left), px(top), px(right-left), px(bottom-top), escape(col.title))
+			i%2, px(left), px(top), px(right-left), px(bottom-top), html.EscapeString(col.title))
 		room := width(col.level, smallSize)
 		if at := (left + right - room) / 2; right-left >= room+4 && at > edge {
 			d.text("dim", at, top+11, smallSize, col.level)
@@ -262,7 +263,7 @@ func (d *drawing) bar(style BarStyle, left, right, top float64, title string) {
 	fmt.Fprintf(&d.front, `<rect class="%s" x="%s" y="%s" width="%s" height="%s" rx="2">`,
 		barClasses()[style], px(left), px(top), px(right-left), px(barHeight))
 	if title != "" {
-		fmt.Fprintf(&d.front, "<title>%s</title>", escape(title))
+		fmt.Fprintf(&d.front, "<title>%s</title>", html.EscapeString(title))
 	}
 	d.front.WriteString("</rect>\n")
 }

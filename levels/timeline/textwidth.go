@@ -91,8 +91,3 @@ func clean(text string) string {
 
 // oneLine applies clean and replaces line ends by spaces.
 func oneLine(text string) string { return strings.ReplaceAll(clean(text), "\n", " ") }
-
-// escape escapes clean text for an XML element or a quoted attribute.
-func escape(text string) string {
-	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&quot;").Replace(text)
-}

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,10 +57,8 @@ func decodeStatus(text string, err error) (*levels.Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	status := documents[0].Merged()
-	diagnose.Complete(status)
 
-	return status, nil
+	return documents[0].Merged(), nil
 }
 
 // NodeHistory returns the newest records of a node first; "" is this node, and limit 0 means all. Another node sends as
@@ -111,12 +107,9 @@ func AgreedEntry(ctx context.Context, agent *Agent) (levels.ConfigEntry, error) 
 	return history.Entries[0], nil
 }
 
-// FenceHistory returns the newest attempts of a node first; "" is this node. An agent of an earlier release has none.
+// FenceHistory returns the newest attempts of a node first; "" is this node.
 func (c *Agent) FenceHistory(ctx context.Context, node string, limit int) ([]levels.FenceAttempt, error) {
 	texts, err := c.Client.FenceHistory(ctx, levels.NodeID(node), limit)
-	if errors.Is(err, dbusapi.ErrUnknownCall) {
-		err = nil
-	}
 
 	return decodeAll[levels.FenceAttempt]("the history of fencing", texts, err)
 }

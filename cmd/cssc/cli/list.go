@@ -54,7 +54,7 @@ func ListCommand[T any](a *App, l Listing[T]) *cobra.Command {
 }
 
 func (l Listing[T]) ofOtherGroups(ctx context.Context, a *App, status *levels.Status) (entries []T) {
-	if l.InGroup == nil || status.Compat.Has(levels.CompatSeparateGroups) {
+	if l.InGroup == nil {
 		return nil
 	}
 	for _, answer := range GroupStatuses(ctx, a, a.OtherGroups(status)) {

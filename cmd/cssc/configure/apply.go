@@ -103,10 +103,8 @@ type changer struct {
 type plannedChange struct {
 	Change
 
-	request levels.ApplyRequest
-	plan    levels.ConfigPlan
-	// leaving are the running nodes that must stop before the change.
-	leaving  []levels.NodeID
+	request  levels.ApplyRequest
+	plan     levels.ConfigPlan
 	follower rolloutFollower
 }
 
@@ -126,7 +124,7 @@ func Apply(ctx context.Context, a *cli.App, agent *cli.Agent, change Change, fla
 			planned.plan.Steps = append(planned.plan.Steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
 		}
 	}
-	if len(planned.plan.Steps) > 0 && !flags.Force && !flags.DryRun && !planned.follower.isOldAgent {
+	if len(planned.plan.Steps) > 0 && !flags.Force && !flags.DryRun {
 		base, err := cli.AgreedEntry(ctx, agent)
 		if err != nil {
 			return err
@@ -155,17 +153,10 @@ func (c changer) planChange(ctx context.Context, change Change, before *levels.S
 	p.follower.isQuiet = change.isQuiet || c.IsBrief()
 	p.request = levels.ApplyRequest{File: change.Text, Reason: c.flags.Reason, DryRun: true, Base: change.Base, Force: c.flags.Force}
 	var err error
-	if p.plan, err = c.agent.PlanConfiguration(ctx, p.request); errors.Is(err, dbusapi.ErrUnknownCall) {
-		err = p.planWithOldAgent(ctx, c.agent)
-	} else {
-		p.leaving = p.plan.Nodes(levels.ConfigStepStop)
-	}
-	if err != nil {
+	if p.plan, err = c.agent.PlanConfiguration(ctx, p.request); err != nil {
 		return nil, change.Refusal(err)
 	}
-	if !p.follower.isOldAgent {
-		p.request.Base = &p.plan.Base
-	}
+	p.request.Base = &p.plan.Base
 
 	return p, nil
 }
@@ -191,7 +182,7 @@ func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 		return err
 	}
 	document.Generation = cmp.Or(applied.Generation, document.Generation)
-	document.Changed = p.follower.isOldAgent || len(applied.Plan) > 0
+	document.Changed = len(applied.Plan) > 0
 	document.Plan = applied.Plan
 	for _, step := range lists.Filter(p.plan.Steps, levels.ConfigStep.IsWarning) { // some are found only by the dry run
 		document.Plan = lists.AppendNew(document.Plan, step.Text)
@@ -207,14 +198,14 @@ func shownSteps(a *cli.App, p *plannedChange) []string {
 	})
 }
 
-// commit stops the nodes that the change removes, and sends the request. A request without a base is for an agent of version 0.2.
+// commit stops the nodes that the change removes, and sends the request.
 func commit(ctx context.Context, a *cli.App, agent *cli.Agent, p *plannedChange) (applied levels.ApplyResult, err error) {
-	change, request, removed := p.Change, p.request, p.leaving
+	change, request, removed := p.Change, p.request, p.plan.Nodes(levels.ConfigStepStop)
 	if self := p.follower.before.Node; slices.Contains(removed, self) {
 		return applied, cli.Fail(cli.Refused, fmt.Errorf("apply: the file does not list this node, %s", self),
 			"run cssc apply on a node that the file lists")
 	}
-	if len(removed) > 0 && request.Base != nil { // a plan that has become stale at the prompt must not stop a node
+	if len(removed) > 0 { // a plan that has become stale at the prompt must not stop a node
 		if _, err = agent.ApplyConfiguration(ctx, request); err != nil {
 			return applied, change.Refusal(err)
 		}
@@ -222,11 +213,8 @@ func commit(ctx context.Context, a *cli.App, agent *cli.Agent, p *plannedChange)
 	if err = stopRemoved(ctx, a, agent, removed, request.Reason); err != nil {
 		return applied, err
 	}
-	if request.DryRun = false; request.Base == nil {
-		applied.Plan, err = agent.Apply(ctx, request)
-	} else {
-		applied, err = agent.ApplyConfiguration(ctx, request)
-	}
+	request.DryRun = false
+	applied, err = agent.ApplyConfiguration(ctx, request)
 	switch {
 	case err == nil:
 		return applied, nil

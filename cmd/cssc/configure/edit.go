@@ -183,7 +183,7 @@ func CheckHandEdits(plan levels.ConfigPlan) error {
 
 // needsConfirmation reports whether a plan stops a node or warns of anything but the trial of a check.
 func needsConfirmation(p *plannedChange) bool {
-	return len(p.leaving) > 0 || slices.ContainsFunc(p.plan.Steps, func(step levels.ConfigStep) bool {
+	return len(p.plan.Nodes(levels.ConfigStepStop)) > 0 || slices.ContainsFunc(p.plan.Steps, func(step levels.ConfigStep) bool {
 		return step.IsWarning() && !step.IsTrial()
 	})
 }

@@ -19,14 +19,27 @@ func TestRefusalOfAnEditNamesNoPosition(t *testing.T) {
 	}
 }
 
+func TestRollbackIsRefusedUnderItsOwnName(t *testing.T) {
+	t.Parallel()
+	err := Change{Action: "rollback"}.Refusal(fmt.Errorf("apply: %w", levels.ErrRefused))
+	if want := "config rollback: refused"; err.Error() != want {
+		t.Errorf("got %q, want %q", err, want)
+	}
+}
+
 func TestEditAsksOnlyBeforeADisruption(t *testing.T) {
 	t.Parallel()
-	for line, want := range map[string]bool{
-		"service nginx.service is added": false, "warning: check nginx was not tried on n2": false, "warning: address 192.0.2.7 is removed": true,
+	for _, c := range []struct {
+		step levels.ConfigStep
+		asks bool
+	}{
+		{levels.ConfigStep{Text: "service nginx.service is added"}, false},
+		{levels.ConfigStep{Kind: levels.ConfigStepTrial, Text: "warning: check nginx was not tried on n2"}, false},
+		{levels.ConfigStep{Text: "warning: address 192.0.2.7 is removed"}, true},
 	} {
-		planned := &plannedChange{plan: levels.ConfigPlan{Steps: []levels.ConfigStep{oldStep(line)}}}
-		if got := needsConfirmation(planned); got != want {
-			t.Errorf("%q: asks %v, want %v", line, got, want)
+		planned := &plannedChange{plan: levels.ConfigPlan{Steps: []levels.ConfigStep{c.step}}}
+		if got := needsConfirmation(planned); got != c.asks {
+			t.Errorf("%q: asks %v, want %v", c.step.Text, got, c.asks)
 		}
 	}
 }

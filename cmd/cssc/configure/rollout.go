@@ -37,8 +37,6 @@ type rolloutFollower struct {
 	action string
 	// before is the status before the change.
 	before *levels.Status
-	// isOldAgent is set for an agent of version 0.2, which has no method Rollout.
-	isOldAgent bool
 	// isUnchanged is set if the cluster already had the text. A complete rollout then prints nothing.
 	isUnchanged bool
 	// isQuiet leaves out the lines of progress.
@@ -68,7 +66,7 @@ type rollout struct {
 
 // reportUnchanged reports an empty plan. It also follows the rollout, which an earlier apply may have left incomplete.
 func (f *rolloutFollower) reportUnchanged(ctx context.Context, document Document, noWait bool) error {
-	if noWait || f.isOldAgent || document.Generation == 0 {
+	if noWait || document.Generation == 0 {
 		return f.printDocument(document, noChanges)
 	}
 	if f.isUnchanged = true; !f.AsJSON {
@@ -80,14 +78,7 @@ func (f *rolloutFollower) reportUnchanged(ctx context.Context, document Document
 
 // report prints the result of a change. It returns an error unless the change is active on every reachable node.
 func (f *rolloutFollower) report(ctx context.Context, document Document, noWait bool) error {
-	switch {
-	case noWait && f.isOldAgent:
-		if status, err := f.Status(ctx); err == nil { // the agent may restart
-			document.Generation = status.Generation
-		}
-
-		return f.PrintResult(document, "")
-	case noWait:
+	if noWait {
 		return f.printDocument(document,
 			fmt.Sprintf("configuration %d: saved by a quorum; it is not known yet where it is active\n", document.Generation))
 	}
@@ -213,25 +204,16 @@ func (f *rolloutFollower) isSettled(now rollout) bool {
 
 // observe reads the status after the rollout, so that its votes are those of a loaded configuration.
 func (f *rolloutFollower) observe(ctx context.Context, agent *cli.Agent, generation uint64) (now rollout, err error) {
-	if now.generation = generation; !f.isOldAgent {
-		if now.nodes, err = agent.Rollout(ctx, generation); err != nil {
-			return now, err
-		}
+	now.generation = generation
+	if now.nodes, err = agent.Rollout(ctx, generation); err != nil {
+		return now, err
 	}
 	if now.status, err = agent.Status(ctx); err != nil {
 		return now, err
 	}
-	if !f.isOldAgent {
-		now.groupVotes = slices.ContainsFunc(cli.GroupStatuses(ctx, f.App, now.status.Groups), func(g cli.GroupAnswer[*levels.Status]) bool {
-			return g.Err == nil && g.Value.Master != "" && rollout{status: g.Value}.hasPendingVotes()
-		})
-
-		return now, nil
-	}
-	if now.status.Generation <= f.before.Generation {
-		return now, levels.ErrTryAgain
-	}
-	now.generation, now.nodes = now.status.Generation, rolloutFromStatus(now.status)
+	now.groupVotes = slices.ContainsFunc(cli.GroupStatuses(ctx, f.App, now.status.Groups), func(g cli.GroupAnswer[*levels.Status]) bool {
+		return g.Err == nil && g.Value.Master != "" && rollout{status: g.Value}.hasPendingVotes()
+	})
 
 	return now, nil
 }

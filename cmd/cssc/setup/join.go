@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,7 +19,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -35,7 +35,7 @@ const (
 // JoinTimeout limits the restart of the agent on the joining node.
 const JoinTimeout = time.Minute + levels.ReloadTimeout
 
-// JoinDocument is the output of cssc join. It has the fields of applyDocument, which earlier releases printed.
+// JoinDocument is the output of cssc join. It also has the fields of the output of cssc apply.
 type JoinDocument struct {
 	Action     string               `json:"action"`
 	Changed    bool                 `json:"changed"`
@@ -73,10 +73,10 @@ type enrollment struct {
 	// text is the next cssc.toml, or empty if the file stays. config is the result.
 	text   string
 	config config.Config
-	// mode is that of the member's file, or 0 if it runs an earlier release.
+	// mode is that of the member's file, or 0 if that is unknown.
 	mode fs.FileMode
-	// compat has the compat files that a new member writes.
-	compat compatfiles.Texts
+	// compat has the texts of the member's compat files by their names.
+	compat map[string]string
 	// needsKeys reports that the keyring file must be written.
 	needsKeys bool
 	// undo restores the replaced files.
@@ -159,9 +159,7 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	if answer, err = e.fetchFile(ctx, answer.Cluster); err != nil {
 		return err
 	}
-	if !e.isOwnCluster {
-		e.compat = compatfiles.OfMember(answer.Compat)
-	}
+	e.compat = answer.Compat
 	if len(answer.File) > 0 {
 		_, local := config.SplitLocal(e.before.text)
 		e.text, e.mode = config.JoinLocal(string(answer.File), local), answer.Mode
@@ -214,12 +212,40 @@ func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
 			"correct that, and run the command again")
 	case e.config.ClusterOfOne():
 		return cli.Fail(cli.Refused, errors.New(e.member+" is alone"), fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
-	case e.config.Hash != hash && !e.isOwnCluster:
-		return cli.Fail(cli.Refused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
-			"make "+filepath.Join(e.Machine.ConfigDir, names.DropInName)+" and compat.toml as they are there, and run the command again")
+	case e.isOwnCluster:
+		return nil
 	default:
+		return e.checkHash(hash)
+	}
+}
+
+// checkHash compares the settings that this machine will have with those of the member. A compat file may change how cssc.toml is read,
+// so the member's files count, and not those of this machine.
+func (e *enrollment) checkHash(hash string) error {
+	dir, err := os.MkdirTemp("", "cssc-join-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	dropIns := filepath.Join(e.Machine.ConfigDir, names.DropInName)
+	if err := os.Symlink(dropIns, filepath.Join(dir, names.DropInName)); err != nil {
+		return err
+	}
+	for _, name := range compatNames() {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(e.compat[name]), 0o600); err != nil {
+			return err
+		}
+	}
+	if next, err := config.Check(dir, e.text); err == nil && next.Hash == hash {
 		return nil
 	}
+
+	return cli.Fail(cli.Refused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
+		"make "+dropIns+" as it is there, and run the command again")
+}
+
+func compatNames() []string {
+	return []string{names.CompatName, names.Compat04Name, names.Compat05Name, names.Compat06Name}
 }
 
 // mustShutDown reports whether the machine may run services, or have a vote, outside the cluster that it joins.

@@ -14,7 +14,6 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
@@ -109,16 +108,30 @@ func (e *enrollment) writeFiles() error {
 	if err == nil && e.text != "" {
 		err = e.replace(e.Machine.configFile(), e.text, nodecheck.JoinedMode(e.Machine.configFile(), e.mode))
 	}
-	for name := range e.compat {
-		if err == nil {
-			err = e.remember(filepath.Join(e.Machine.ConfigDir, name))
+	if err != nil || e.isOwnCluster {
+		return err
+	}
+	for _, name := range compatNames() {
+		if err := e.adoptCompatFile(name); err != nil {
+			return err
 		}
 	}
-	if err != nil {
+
+	return nil
+}
+
+// adoptCompatFile writes the member's file, whose settings must hold on every node. If the member has none, it removes the file that a
+// former cluster has left.
+func (e *enrollment) adoptCompatFile(name string) error {
+	path := filepath.Join(e.Machine.ConfigDir, name)
+	if text := e.compat[name]; text != "" {
+		return e.replace(path, text, 0o644)
+	}
+	if err := e.remember(path); err != nil {
 		return err
 	}
 
-	return compatfiles.Write(e.Machine.ConfigDir, e.compat)
+	return os.RemoveAll(path)
 }
 
 // remember notes how to return a file to its present state.

@@ -13,7 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// portTimeout limits the wait for the master's first TCP connection. A master of this release reports a closed port sooner.
+// portTimeout limits the wait for the master's first TCP connection. The master reports a closed port sooner.
 const portTimeout = 15 * time.Second
 
 // AwaitVerdict waits until the members reach this node, it has its vote, and its services have started.

@@ -132,9 +132,7 @@ test("Force is not offered for an error that is not a refusal", async () => {
 	assert.equal(byId("force"), undefined);
 });
 
-test("without obstacles to read, Force is offered only with an agent of an earlier release", async () => {
-	await openSwitchover({ ListObstacles: () => fails("org.freedesktop.DBus.Error.UnknownMethod") });
-	assert.ok(byId("force"));
+test("without obstacles to read, Force is not offered", async () => {
 	await openSwitchover({ ListObstacles: () => fails("org.freedesktop.DBus.Error.Timeout") });
 	assert.equal(byId("force"), undefined);
 });

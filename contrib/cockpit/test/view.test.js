@@ -68,9 +68,8 @@ test("a service can be started from every node", () => {
 	assert.deepEqual(offered("cssc service list"), []);
 });
 
-test("attention omits that this node has left, and shows the texts of an agent without a diagnosis", () => {
+test("attention omits that this node has left", () => {
 	assert.deepEqual(attention(cluster({ election: "away", diagnosis: [{ kind: "node-left", text: "gone" }] })), []);
-	assert.deepEqual(attention(cluster({ diagnosis: undefined, problems: ["a"] })), [{ text: "a", remedies: [] }]);
 });
 
 test("a run shows which levels are done, and the units whose journal helps", () => {

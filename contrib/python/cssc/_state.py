@@ -176,6 +176,6 @@ def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | No
         options["timeout-usec"] = max(1, round(timeout * 1_000_000))
     if on_failure is not None:
         options["on-failure"] = str(Policy(on_failure))
-    if catch_up:  # an agent before 0.7 refuses the option
+    if catch_up:
         options["catch-up"] = True
     return options

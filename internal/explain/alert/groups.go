@@ -13,7 +13,7 @@ import (
 func isShared(kind levels.ProblemKind) bool {
 	return slices.Contains([]levels.ProblemKind{
 		levels.ProblemNoQuorum, levels.ProblemNoVote, levels.ProblemLocked, levels.ProblemNotJoined, levels.ProblemUnlistedVoter,
-		levels.ProblemOtherCluster, levels.ProblemOldRelease, levels.ProblemConfigDiffers, levels.ProblemPaused, levels.ProblemWitnessToken,
+		levels.ProblemOtherCluster, levels.ProblemNodeTooOld, levels.ProblemConfigDiffers, levels.ProblemPaused, levels.ProblemWitnessToken,
 		levels.ProblemNoWitness, levels.ProblemUnitsOutdated, levels.ProblemConfigRejected, levels.ProblemConfigNotInstalled,
 		levels.ProblemCannotVote, levels.ProblemDiskSlow, levels.ProblemStateUnwritable, levels.ProblemSystemdFailed,
 		levels.ProblemLogindFailed, levels.ProblemLogindDelayShort, levels.ProblemShutdownCanceled, levels.ProblemCheckerFailed,

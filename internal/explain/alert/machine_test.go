@@ -189,11 +189,11 @@ func TestLiveNodeReportsItsOwnProblem(t *testing.T) {
 	c := newTestCluster(t, 3)
 	for _, n := range c.nodes {
 		n.problems = []levels.Problem{
-			levels.NewProblem(levels.ProblemStrayUnits, "stray").WithNode("n3"), levels.NewProblem(levels.ProblemOldRelease, "old"),
+			levels.NewProblem(levels.ProblemStrayUnits, "stray").WithNode("n3"), levels.NewProblem(levels.ProblemNodeTooOld, "old"),
 			levels.NewProblem(levels.ProblemAlertFailed, "failed").WithNode(n.name),
 		}
 	}
-	c.want("n1: problem-began old-release", "n3: problem-began n3 stray-units")
+	c.want("n1: problem-began node-too-old", "n3: problem-began n3 stray-units")
 }
 
 func TestProblemIsNotSolvedByTheLossOfTheMaster(t *testing.T) {

@@ -67,9 +67,7 @@ func ownProblems(status *levels.Status) []levels.Problem {
 
 			continue
 		}
-		problem := levels.LegacyProblem(text).WithNode(status.Node)
-		problem.Text = text
-		list = append(list, problem)
+		list = append(list, levels.NewProblem(levels.ProblemOther, text).WithNode(status.Node))
 	}
 
 	return list

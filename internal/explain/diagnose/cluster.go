@@ -48,8 +48,8 @@ func isInTransition(status *levels.Status) bool {
 func masterProblems(status *levels.Status) []levels.Problem {
 	if lacksMaster(status) {
 		text := "no master"
-		if why := whyText(status); why != "" {
-			text += " (" + why + ")"
+		if status.Why != "" {
+			text += " (" + status.Why + ")"
 		}
 		text += ": the services of the master role cannot start" + groupsFirst(status)
 		commands := []string{advice.Explain}
@@ -135,11 +135,6 @@ func voterProblems(status *levels.Status) []levels.Problem {
 		case HasNotJoined(node):
 			list = append(list, advise(advice.NotJoined, node.Node, shell.Quote(memberAddress(status))).WithNode(node.Node))
 		}
-	}
-	if len(status.OldNodes) > 0 {
-		text := fmt.Sprintf("older release on %s (message version %d): the configuration files decide who votes until all nodes are upgraded",
-			JoinNodes(status.OldNodes, ", "), status.MessageVersion)
-		list = append(list, levels.NewProblem(levels.ProblemOldRelease, text))
 	}
 
 	return list

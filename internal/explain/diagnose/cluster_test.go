@@ -89,22 +89,3 @@ func impairMaster(s *levels.Status) {
 	s.OutageCause = s.OwnOutage()
 	s.Outage, s.OutageCause.Node = string(s.Master)+": "+s.OutageCause.Text, s.Master
 }
-
-func TestOutageOfAnEarlierReleaseGetsItsCause(t *testing.T) {
-	t.Parallel()
-	isPing := func(name string) bool { return name == "gw" }
-	for _, want := range []levels.Outage{
-		{},
-		{Kind: levels.OutageStopped, Node: "n1", Name: "a.service", Text: "n1: a.service was stopped, but not by the agent"},
-		{Kind: levels.OutageFailure, Node: "n1", Name: "a.service", Text: "n1: a.service failed after its start: check web fails"},
-		{Kind: levels.OutageFailure, Node: "n1", Name: "db", Text: "n1: component db reported a failure: no disk"},
-		{Kind: levels.OutageFailure, Text: "n2 waits for the stop of the services on n1; only if it is off: cssc failover --fenced n1"},
-		{Kind: levels.OutageCheck, Node: "n1", Name: "web", Text: "n1: check web fails"},
-		{Kind: levels.OutagePing, Node: "n1", Name: "gw", Text: "n1: check gw fails"},
-		{Kind: levels.OutageDoubt, Node: "n1", Name: "web", Text: "n1: check web has no verdict"},
-	} {
-		if got := CompleteOutage(levels.Outage{Text: want.Text}, isPing); got != want {
-			t.Errorf("got %+v, want %+v", got, want)
-		}
-	}
-}

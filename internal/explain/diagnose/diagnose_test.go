@@ -74,9 +74,9 @@ func TestAttentionHasKindsAndCommands(t *testing.T) {
 			own := levels.NewProblem(levels.ProblemGuardStopped, "cannot listen on anything; cssc sync", "cssc doctor").WithNode("n2")
 			s.Problems, s.Diagnosis = []string{own.Text}, []levels.Problem{own}
 		}, []string{`guard-stopped error n2  ["cssc doctor"]`}},
-		"a problem of an earlier release": {func(s *levels.Status) {
+		"a problem without a kind": {func(s *levels.Status) {
 			s.Problems, s.Diagnosis = []string{"the configuration files have changed; to load them: cssc reload"}, nil
-		}, []string{`other warning n2  ["cssc reload"]`}},
+		}, []string{`other warning n2  []`}},
 	} {
 		status := healthy()
 		c.change(status)
@@ -94,8 +94,7 @@ func TestAttentionHasKindsAndCommands(t *testing.T) {
 	}
 }
 
-// TestExplanationFollowsTheKind explains a back-off and a delayed election from new words with a kind, and from the words of
-// the releases without one. With a kind, the words of the releases mean nothing.
+// TestExplanationFollowsTheKind explains a back-off and a delayed election by their kinds, whatever their words.
 func TestExplanationFollowsTheKind(t *testing.T) {
 	t.Parallel()
 	const backoff, flapping = "promote failed, no role until 14:03:22: db failed", "the master has changed too often: the next change is delayed"
@@ -107,10 +106,6 @@ func TestExplanationFollowsTheKind(t *testing.T) {
 			s.Why, s.WhyKind = "new words", levels.ProblemFlapping
 			s.Nodes[2].Why, s.Nodes[2].Problem = "new words", levels.NewProblem(levels.ProblemPromoteFailed, "new words")
 		}, []levels.ProblemKind{levels.ProblemPromoteFailed, levels.ProblemFlapping}},
-		"earlier release": {
-			func(s *levels.Status) { s.Why, s.Nodes[2].Why, s.Diagnosis = flapping, backoff, nil },
-			[]levels.ProblemKind{levels.ProblemPromoteFailed, levels.ProblemFlapping},
-		},
 		"quoted words": {func(s *levels.Status) {
 			s.Why, s.WhyKind = flapping, levels.ProblemNoMaster
 			s.Nodes[2].Why, s.Nodes[2].Problem = backoff, levels.NewProblem(levels.ProblemMemberFailed, backoff)
@@ -119,7 +114,6 @@ func TestExplanationFollowsTheKind(t *testing.T) {
 		status := healthy()
 		status.Master = ""
 		c.change(status)
-		Complete(status)
 		var got []levels.ProblemKind
 		for _, reason := range explain(status, 2) {
 			if reason.Bad {
@@ -132,25 +126,25 @@ func TestExplanationFollowsTheKind(t *testing.T) {
 	}
 }
 
-// TestLenientCheck changes a healthy status in ways that the current check reports.
-func TestLenientCheck(t *testing.T) {
+func TestTroubleFailsTheCheck(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		change func(*levels.Status)
-		passes bool
-	}{
-		"handover":          {func(s *levels.Status) { s.MasterReady = false }, true},
-		"stopped on master": {func(s *levels.Status) { s.Outage = "n1: a.service was stopped" }, true},
-		"locked standbys":   {func(s *levels.Status) { s.Nodes[1].Qualified, s.Nodes[2].Qualified = false, false }, true},
-		"failed elsewhere":  {func(s *levels.Status) { s.Nodes[2].Faults = []levels.Fault{{Kind: levels.FaultUnit}} }, true},
-		"failing check":     {func(s *levels.Status) { s.Nodes[0].Faults = []levels.Fault{{Kind: levels.FaultCheck}} }, false},
-		"no master":         {func(s *levels.Status) { s.Master, s.Headless = "", true }, false},
-		"own problem":       {func(s *levels.Status) { s.Problems = []string{"a.service failed"} }, false},
+	for name, change := range map[string]func(*levels.Status){
+		"handover":          func(s *levels.Status) { s.MasterReady = false },
+		"stopped on master": func(s *levels.Status) { s.Outage = "n1: a.service was stopped" },
+		"locked standbys":   func(s *levels.Status) { s.Nodes[1].Qualified, s.Nodes[2].Qualified = false, false },
+		"failed elsewhere":  func(s *levels.Status) { s.Nodes[2].Faults = []levels.Fault{{Kind: levels.FaultUnit}} },
+		"failing check":     func(s *levels.Status) { s.Nodes[0].Faults = []levels.Fault{{Kind: levels.FaultCheck}} },
+		"no master":         func(s *levels.Status) { s.Master, s.Headless = "", true },
+		"own problem":       func(s *levels.Status) { s.Problems = []string{"a.service failed"} },
+		"node too old": func(s *levels.Status) {
+			s.Diagnosis = []levels.Problem{levels.NewProblem(levels.ProblemNodeTooOld, "upgrade n3 to 0.7 first").WithNode("n3")}
+			s.Problems = levels.ProblemTexts(s.Diagnosis)
+		},
 	} {
 		status := healthy()
-		c.change(status)
-		if got := PassesLenientCheck(status); got != c.passes || IsHealthy(status) {
-			t.Errorf("%s: passes %v and is healthy %v, want %v and false", name, got, IsHealthy(status), c.passes)
+		change(status)
+		if IsHealthy(status) {
+			t.Errorf("%s: the status is healthy", name)
 		}
 	}
 }
@@ -160,7 +154,7 @@ func TestSplitThatIsOverIsShownAndPassesTheCheck(t *testing.T) {
 	status := healthy()
 	status.Diagnosis = []levels.Problem{levels.NewProblem(levels.ProblemTwoMasters, "both nodes were master")}
 	status.Problems = levels.ProblemTexts(status.Diagnosis)
-	if shown := Attention(status); len(shown) != 1 || !IsHealthy(status) || !PassesLenientCheck(status) {
-		t.Errorf("shown %v, healthy %t, passes the lenient check %t", shown, IsHealthy(status), PassesLenientCheck(status))
+	if shown := Attention(status); len(shown) != 1 || !IsHealthy(status) {
+		t.Errorf("shown %v, healthy %t", shown, IsHealthy(status))
 	}
 }

@@ -28,8 +28,8 @@ func masterReason(status *levels.Status) Reason {
 			advice.ReadLog,
 			"elections resume automatically when the oldest change is older than mastership.flap_window",
 		)
-	case whyText(status) != "":
-		return bad("master", levels.ProblemNoMaster, "no master: "+whyText(status))
+	case status.Why != "":
+		return bad("master", levels.ProblemNoMaster, "no master: "+status.Why)
 	default:
 		return bad("master", levels.ProblemNoMaster, "no master; election state: "+orDash(status.Election))
 	}

@@ -19,14 +19,8 @@ type NodeDecision struct {
 	Advice string        `json:"advice,omitempty"`
 }
 
-// decisionsOf returns the present decisions of a node. An agent up to 0.6 has only a plan, which names no rules.
+// decisionsOf returns the present decisions of a node.
 func decisionsOf(status *levels.Status) []levels.Decision {
-	if len(status.Decisions) == 0 {
-		return lists.Map(status.RecoveryPlan, func(item levels.RecoveryItem) levels.Decision {
-			return levels.Decision{RecoveryItem: item, IsWithheld: item.InUpgrade}
-		})
-	}
-
 	present := lists.Filter(status.Decisions, func(d levels.Decision) bool { return d.TakenAt == 0 && !isExpected(status, d) })
 
 	return lists.Filter(present, func(d levels.Decision) bool { return !isSaidOfRole(present, d) })

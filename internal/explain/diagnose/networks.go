@@ -33,7 +33,7 @@ func NetworkFaults(status *levels.Status) (list []string) {
 		})
 		text := fmt.Sprintf("network %d %s; another network carries the traffic", network, describePaths(involved, network, paths))
 		if at := slices.IndexFunc(involved, func(n levels.NodeView) bool { return !n.InStep }); at >= 0 {
-			text += fmt.Sprintf("; %s has another configuration, or a release without more_addresses", involved[at].Node)
+			text += fmt.Sprintf("; %s has another configuration", involved[at].Node)
 		}
 		list = append(list, text)
 	}

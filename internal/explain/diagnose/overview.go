@@ -53,7 +53,7 @@ func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) O
 			o.add(here)
 		case !slices.Contains(asked, node.Node):
 			isComplete = isComplete && (!node.Eligible || HasLeft(node) || here.Master != "")
-		case there == nil, len(there.Services) == 0 && len(there.Members) > 0 && there.Version != here.Version: // an earlier release
+		case there == nil:
 			o.addUnknown(here, node)
 		default:
 			o.add(there)

@@ -54,7 +54,6 @@ func moveTexts() []ruleText {
 		{"optional", "an optional unit or component moves no role, and only a crashed unit is restarted", byHand},
 		{"transition", "the unit is being stopped or started, which is a fault only if it fails", nil},
 		{"no verdict", "after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone", nil},
-		{"roles only", "recover_roles_only keeps the recovery of version 0.2, which does not restart this unit", byHand},
 		{"no lease", "without a master that has its lease, no role is handed over and no unit of a role starts", nil},
 		{"failed start", "promote has failed before anything was served, so another node may as well try", nil},
 		{"back-off", "after a failed promote the node takes no role for a while, so that another node gets its attempt", retryHere},

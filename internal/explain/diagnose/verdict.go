@@ -22,7 +22,7 @@ type Verdict struct {
 
 // MasterVerdict judges all services of a new master by its own status, and the way of the clients to them.
 func MasterVerdict(status *levels.Status) Verdict {
-	verdict := ServiceVerdict(status, func(subject string) bool { return !isOnlyReported(status, subject) })
+	verdict := ServiceVerdict(status, func(string) bool { return true })
 	switch {
 	case verdict.Failure != "":
 	case status.Role != levels.RoleMaster:
@@ -42,13 +42,6 @@ func lastHandover(status *levels.Status) string {
 	}
 
 	return ""
-}
-
-// isOnlyReported reports whether recover_roles_only excuses a failed service, because it is none of the master role.
-func isOnlyReported(status *levels.Status, subject string) bool {
-	return status.Compat.Has(levels.CompatRecoverRolesOnly) && slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool {
-		return (s.Unit == subject || s.Name == subject) && s.State == levels.ServiceFailed && s.Target.Group != levels.RoleMaster.String()
-	})
 }
 
 // ServiceVerdict judges some services of a node by its own status. counts receives the name of a unit, or an IP address.

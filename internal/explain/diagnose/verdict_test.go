@@ -7,20 +7,15 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-func TestFailedUnitOfInitFailsNoSwitchoverAfterAnUpgrade(t *testing.T) {
+func TestFailedUnitOfAnyGroupFailsASwitchover(t *testing.T) {
 	t.Parallel()
-	rolesOnly := levels.Compat{levels.CompatRecoverRolesOnly}
-	for _, c := range []struct {
-		compat levels.Compat
-		group  string
-		fails  bool
-	}{{nil, "init", true}, {rolesOnly, "init", false}, {rolesOnly, "master", true}} {
-		status := &levels.Status{View: levels.View{Node: "n1", Role: levels.RoleMaster, MasterReady: true, Compat: c.compat}}
+	for _, group := range []string{"init", "master"} {
+		status := &levels.Status{View: levels.View{Node: "n1", Role: levels.RoleMaster, MasterReady: true}}
 		status.Services = []levels.ServiceView{
-			{Name: "a.service", Unit: "a.service", Target: levels.Target{Group: c.group}, Wanted: true, State: levels.ServiceFailed},
+			{Name: "a.service", Unit: "a.service", Target: levels.Target{Group: group}, Wanted: true, State: levels.ServiceFailed},
 		}
-		if got := MasterVerdict(status); (got.Failure != "") != c.fails || got.Pending != "" {
-			t.Errorf("a unit of %s with %v: got %+v, want a failure: %t", c.group, c.compat, got, c.fails)
+		if got := MasterVerdict(status); got.Failure == "" || got.Pending != "" {
+			t.Errorf("a unit of %s: got %+v, want a failure", group, got)
 		}
 	}
 }

@@ -264,7 +264,7 @@ func compareClocks(one, two reading) checks.Fact[checks.Clock] {
 	case two.err != nil:
 		return checks.Fact[checks.Clock]{Why: two.err.Error()}
 	case one.status.Clock == nil || two.status.Clock == nil:
-		return checks.Fact[checks.Clock]{Why: "its agent is too old to report them"}
+		return checks.Fact[checks.Clock]{Why: "its agent does not report them"}
 	}
 	half := two.took() / 2
 	here := two.calendarNow.Add(-half)

@@ -81,13 +81,9 @@ func planMerge(status *levels.Status, isForced bool) (MergeDocument, error) {
 	document := MergeDocument{Action: "merge"}
 	split, isSplit := diagnose.SplitOf(status)
 	isOwn := func(cluster levels.ClusterView) bool { return slices.Contains(cluster.Nodes, status.Node) }
-	isOld := func(node levels.NodeView) bool { return node.OtherCluster && !isSplit }
-	switch old := diagnose.NodeNames(status.Nodes, isOld); {
+	switch {
 	case status.Election == diagnose.ElectionAway:
 		return document, cli.Fail(cli.Refused, errors.New("merge: this node has left the cluster"), "to rejoin: cssc start")
-	case len(old) > 0:
-		return document, cli.Fail(cli.Refused, fmt.Errorf("merge: an earlier release runs on %s", cli.JoinNodes(old)),
-			"upgrade first, or follow the advice of: cssc status")
 	case !isSplit:
 		return document, nil
 	case diagnose.HasOtherKeys(status):

@@ -36,7 +36,7 @@ func plotCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if log, err := render.ReadLog(cmd.Context(), a); err == nil && whole { // an earlier release has none
+			if log, err := render.ReadLog(cmd.Context(), a); err == nil && whole { // the chart is useful without the log
 				found.loss = timeline.FindLoss(found.Transition, log.Entries)
 			}
 			text, err := renderTransition(a, found, asText || a.TerminalOut && file == "")

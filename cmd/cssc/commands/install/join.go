@@ -3,7 +3,6 @@ package install
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -135,9 +134,6 @@ func (a installer) join(ctx context.Context, agent *cli.Agent, status *levels.St
 	plan, err := agent.Join(ctx, dry)
 	if err != nil {
 		return cli.Prefixed(what, err)
-	}
-	if len(plan) == 0 && status.Compat.Has(levels.CompatRefuseRepeatedJoin) {
-		return fmt.Errorf("%s: %w: this node is a member of the cluster %s", what, levels.ErrRefused, cli.Printable(status.Cluster))
 	}
 	if len(plan) == 0 {
 		return showJoin(a.App, setup.JoinDocument{Node: status.Node, Cluster: status.Cluster, Generation: status.Generation}, false)

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -116,7 +117,7 @@ func TestMemberKeepsItsVoteInAJoin(t *testing.T) {
 
 func TestJoinKeepsTheFilePrivate(t *testing.T) {
 	t.Parallel()
-	// A member of an earlier release tells no mode, and a new machine may have no file.
+	// A member may tell no mode, and a new machine may have no file.
 	for _, c := range []struct{ member, own, want fs.FileMode }{
 		{0o600, 0, 0o600}, {0o600, 0o644, 0o600}, {0o640, 0o644, 0o640}, {0o644, 0, 0o644}, {0o644, 0o600, 0o600}, {0, 0o644, 0o600}, {0o777, 0, 0o644},
 	} {
@@ -157,5 +158,32 @@ func TestJoinIgnoresALockOnTheDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.expectNoChange(c.code, joinN1+"--dry-run --token "+m.token(), c.pattern)
+	}
+}
+
+// TestJoinAdoptsTheCompatFilesOfTheMember has a number that convert_numbers reads in another way.
+func TestJoinAdoptsTheCompatFilesOfTheMember(t *testing.T) {
+	t.Parallel()
+	const converting = "[compat]\nconvert_numbers = true\n"
+	for _, c := range []struct{ member, own string }{{member: converting}, {own: converting}} {
+		m, member := newTestMachine(t), newTestMachine(t)
+		m.file += "[[resource]]\nname = \"r\"\nagent = \"ocf:test:Dummy\"\n[resource.params]\nversion = 1.10\n"
+		member.write("etc/compat.toml", c.member)
+		wanted, err := config.Check(member.path("etc"), m.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.hash, m.compat = wanted.Hash, map[string]string{"compat.toml": c.member, "../other": "x"}
+		m.write("etc/compat.toml", c.own)
+		before := m.files()
+		var got config.Config
+		m.atStart = func() { got, err = config.Load(m.path("etc")) }
+		m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`)
+		if err != nil || got.Hash != wanted.Hash {
+			t.Errorf("%+v: the agent would start with the hash %q and %v, want %q", c, got.Hash, err, wanted.Hash)
+		}
+		if after := m.files(); !maps.Equal(after, before) {
+			t.Errorf("%+v: the join is undone with the files %v, want %v", c, after, before)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package install
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,6 +49,9 @@ type testMachine struct {
 	asked         []string
 	// mode is that of the member's file.
 	mode fs.FileMode
+	// compat has the compat files of the member. hash, unless empty, is that of its settings.
+	compat map[string]string
+	hash   string
 }
 
 func newTestMachine(t *testing.T) *testMachine {
@@ -141,8 +145,9 @@ func (m *testMachine) answer(_ context.Context, address string, keys keyring.Rin
 		return nil, serfcmm.ErrNoAnswer
 	}
 	c, _ := config.Check(m.path("etc"), m.file) // a test may give it a file that this machine refuses
+	answer := peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: cmp.Or(m.hash, c.Hash), Mode: m.mode, Compat: m.compat}
 
-	return json.Marshal(map[string]any{"body": peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Mode: m.mode}})
+	return json.Marshal(map[string]any{"body": answer})
 }
 
 // expect runs a command line, and compares the exit status and the output.

@@ -53,8 +53,6 @@ func supplyOf(answer cli.Answer[*migration.Report]) keepalivedconf.Supply {
 	var supply keepalivedconf.Supply
 	err := answer.Err
 	switch {
-	case isTooOldForFiles(answer):
-		err = errors.New("an agent of version 0.4 or earlier supplies no files, so upgrade both that node and this one")
 	case cli.IsAny(err, dbusapi.ErrAccessDenied, dbusapi.ErrInteractionNeeded):
 		err = errors.New("only an administrator gets it, so run this as root")
 	case errors.Is(err, dbusapi.ErrNoAgent):

@@ -291,7 +291,6 @@ func (m *move) planApply(ctx context.Context, change configure.Change) (levels.C
 	if err != nil {
 		return plan, change.Refusal(err)
 	}
-	plan.Steps = lists.Map(plan.Steps, completeStep)
 
 	return plan, nil
 }

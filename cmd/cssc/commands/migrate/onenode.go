@@ -3,10 +3,12 @@ package migrate
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -28,6 +30,11 @@ func checksOfOneNode(next *config.Config, plan *migration.Plan, steps []levels.C
 	}
 
 	return found
+}
+
+// isFailureOf reports whether a step says that a check fails on a node. A step has no field for the check.
+func isFailureOf(step levels.ConfigStep, check string, node levels.NodeID) bool {
+	return strings.HasPrefix(step.Text, levels.PlanWarning+agreed.FailedTrialPrefix(check, node))
 }
 
 // acceptOneNode sets one_node for those checks, unless the file has that key, and returns a warning for each. In the configuration, an

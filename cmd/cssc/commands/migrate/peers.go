@@ -29,8 +29,7 @@ func blocksClients(probe migration.Probe) bool {
 	return target.Port() == sshPort || target.Port() == mysqlPort
 }
 
-// askPeers returns the best try for each URL. It has none if the host is no address of the plan, or if no other node could try, such as
-// one of version 0.4.
+// askPeers returns the best try for each URL. It has none if the host is no address of the plan, or if no other node could try.
 func askPeers(ctx context.Context, a *cli.App, plan *migration.Plan, reports migration.Reports) map[string]peerTry {
 	targets := map[string]netip.AddrPort{}
 	for _, probe := range countedProbes(plan, reports) {

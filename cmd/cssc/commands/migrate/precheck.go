@@ -103,8 +103,8 @@ func (f *facts) otherUnit(node levels.NodeID) string {
 	return unit.Name
 }
 
-// checkOtherUnits refuses what a unit with another name makes unsafe. An agent finds such a unit only while it runs, and one of version
-// 0.4 never does. It would stay enabled, and take the addresses beside cssc.
+// checkOtherUnits refuses what a unit with another name makes unsafe. An agent finds such a unit only while it runs. A stopped one
+// would stay enabled, and take the addresses beside cssc.
 func (f *facts) checkOtherUnits(plan *migration.Plan) error {
 	first, exists := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return f.otherUnit(node) != "" })
 	if !exists {
@@ -118,7 +118,7 @@ func (f *facts) checkOtherUnits(plan *migration.Plan) error {
 	for _, node := range f.Next.Nodes {
 		if report := f.Reports[node.Name]; node.Eligible && report != nil && !report.IsActive() && !f.IsForced {
 			return cli.Fail(cli.Refused, fmt.Errorf("%s runs %s, but the agent of %s finds no such unit to disable", first, unit, node.Name),
-				"start it there; if that node has cssc 0.4 or earlier, upgrade it", "or stop and disable it there, and proceed with --force")
+				"start it there", "or stop and disable it there, and proceed with --force")
 		}
 	}
 
@@ -129,10 +129,7 @@ func (f *facts) checkOtherUnits(plan *migration.Plan) error {
 func (f *facts) findHolder(plan *migration.Plan) (levels.NodeID, error) {
 	var ofMaster, ofVice []levels.NodeID
 	for _, address := range plan.Addresses {
-		old, hasOld := lists.Find(plan.Nodes, func(node levels.NodeID) bool { return isOldReport(f.Reports[node]) })
 		switch ip, holders := address.IP.Addr(), holders(plan, f.Reports, address.IP.Addr()); {
-		case hasOld && hasCopy(f.Reports, address):
-			return "", refuse("upgrade that node", "%s is also on lo, which the version of cssc on %s cannot handle", ip, old)
 		case len(holders) > 1:
 			return "", refuse("let "+f.Tool+" settle on one node first", "%s is on several nodes: %s", ip, nodeList(holders))
 		case len(holders) == 1 && !f.Reports[holders[0]].IsActive():

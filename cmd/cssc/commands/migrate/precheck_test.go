@@ -9,7 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// TestPlanIsReviewedByKind gives each step with any words, and as version 0.4 sends it.
+// TestPlanIsReviewedByKind gives each step with any words.
 func TestPlanIsReviewedByKind(t *testing.T) {
 	t.Parallel()
 	held, other := netip.MustParsePrefix("192.0.2.1/24"), netip.MustParsePrefix("192.0.2.10/24")
@@ -18,26 +18,20 @@ func TestPlanIsReviewedByKind(t *testing.T) {
 	for _, c := range []struct {
 		kind               levels.ConfigStepKind
 		node               levels.NodeID
-		old                string
 		isShown, isRefused bool
 	}{
-		{kind: agreed.StepInUse + "192.0.2.1", old: "warning: n2 cannot take 192.0.2.1: in use"},
-		{kind: agreed.StepInUse + "192.0.2.10", old: "warning: n2 cannot take 192.0.2.10: in use", isRefused: true},
-		{kind: agreed.StepNotProbed + "192.0.2.1", old: "warning: n1 cannot tell whether 192.0.2.1 is in use: its own"},
-		{kind: agreed.StepNotProbed + "192.0.2.10", old: "warning: n1 cannot tell whether 192.0.2.10 is in use: no link", isShown: true},
-		{kind: agreed.StepKeepsRunning, old: "web.service keeps running on n1"},
-		{kind: levels.ConfigStepTrial, node: "n1", old: "warning: check web fails on n1: 503", isRefused: true},
-		{kind: levels.ConfigStepTrial, node: "n2", old: "warning: check web fails on n2: 503", isShown: true},
+		{kind: agreed.StepInUse + "192.0.2.1"},
+		{kind: agreed.StepInUse + "192.0.2.10", isRefused: true},
+		{kind: agreed.StepNotProbed + "192.0.2.1"},
+		{kind: agreed.StepNotProbed + "192.0.2.10", isShown: true},
+		{kind: agreed.StepKeepsRunning},
+		{kind: levels.ConfigStepTrial, node: "n1", isRefused: true},
+		{kind: levels.ConfigStepTrial, node: "n2", isShown: true},
 	} {
-		old := levels.ConfigStep{Text: c.old}
-		if c.kind == levels.ConfigStepTrial {
-			old.Kind = c.kind
-		}
-		for _, step := range []levels.ConfigStep{{Kind: c.kind, Nodes: []levels.NodeID{c.node}, Text: "any words"}, completeStep(old)} {
-			lines, err := reviewApply(plan, reports, []levels.ConfigStep{step}, false)
-			if (len(lines) > 0) != c.isShown || (err != nil) != c.isRefused {
-				t.Errorf("%+v: got %q, %v; want shown %t, refused %t", step, lines, err, c.isShown, c.isRefused)
-			}
+		step := levels.ConfigStep{Kind: c.kind, Nodes: []levels.NodeID{c.node}, Text: "any words"}
+		lines, err := reviewApply(plan, reports, []levels.ConfigStep{step}, false)
+		if (len(lines) > 0) != c.isShown || (err != nil) != c.isRefused {
+			t.Errorf("%+v: got %q, %v; want shown %t, refused %t", step, lines, err, c.isShown, c.isRefused)
 		}
 	}
 }

@@ -169,14 +169,13 @@ func isInferred(plan *migration.Plan, reports migration.Reports, probe migration
 	return isMoved && (hasCopy(reports, addressIn(plan, target.Addr())) || isBalanced(plan, reports, target))
 }
 
-// isBalanced reports whether any node has a virtual service for the target. It is false if the holder's agent cannot tell.
+// isBalanced reports whether any node has a virtual service for the target.
 func isBalanced(plan *migration.Plan, reports migration.Reports, target netip.AddrPort) bool {
 	hasService := func(node levels.NodeID) bool {
 		return reports[node] != nil && slices.Contains(reports[node].Balanced, target)
 	}
-	isOld := func(node levels.NodeID) bool { return isOldReport(reports[node]) }
 
-	return slices.ContainsFunc(plan.Nodes, hasService) && !slices.ContainsFunc(holders(plan, reports, target.Addr()), isOld)
+	return slices.ContainsFunc(plan.Nodes, hasService)
 }
 
 func inferredProbes(plan *migration.Plan, reports migration.Reports) []migration.Probe {

@@ -33,10 +33,6 @@ func TestCopyOnLoopbackIsNotHeld(t *testing.T) {
 		t.Errorf("%v passes, although only the standby listens", plan.Probes)
 	}
 
-	reports["n2"].Loopback = nil
-	if _, err := (&facts{Reports: reports}).findHolder(plan); err == nil || !strings.Contains(err.Error(), "version of cssc on n2") {
-		t.Errorf("got %v, want a refusal for the old agent", err)
-	}
 	plan.Addresses[0].Interface, reports["n2"].IPs = "lo", nil
 	if got := holders(plan, reports, ip); !slices.Equal(got, []levels.NodeID{"n1"}) {
 		t.Errorf("got the holders %v of a routed address, want n1", got)

@@ -170,7 +170,7 @@ func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines
 		switch flaw, isFlaw := errors.AsType[probeFlawError](err); {
 		case isFlaw:
 			return nil, fmt.Sprintf("%s does not find the address on %s: %s", standby, holder, flaw), witness
-		case err != nil: // as with version 0.4
+		case err != nil:
 			lines = lists.AppendNew(lines, fmt.Sprintf("%s%s cannot test its ARP probe before the move", levels.PlanWarning, standby))
 		case standby != "":
 			lines = lists.AppendNew(lines, fmt.Sprintf("the ARP probe of %s finds the address on %s", standby, holder))

@@ -24,7 +24,7 @@ func TestUntestedPortIsShownAndIsNoProblem(t *testing.T) {
 	a, status := &cli.App{Size: func() (int, int) { return 120, 24 }, Boot: cli.New().Boot}, clitest.ScenarioAvailable()
 	status.Checks = []levels.CheckView{{Name: "port:eth0", Kind: "port", Target: "eth0", State: levels.CheckPassing, Untested: true}}
 	overview := diagnose.Overview{Checks: []diagnose.NodeCheck{{Node: status.Node, CheckView: status.Checks[0]}}}
-	if got := statusScreen(a, status, overview); !strings.Contains(got, "port:eth0  untested") || !passesCheck(status) {
+	if got := statusScreen(a, status, overview); !strings.Contains(got, "port:eth0  untested") || !diagnose.IsHealthy(status) {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -63,7 +63,7 @@ func runStatus(ctx context.Context, a *cli.App, args []string, check, wait bool)
 	if err := cmp.Or(showStatus(a, status, diagnose.Join(render.Overview(a, status, others), ofGroups)), unasked); err != nil {
 		return err
 	}
-	if check && (missing != nil || !passesCheck(status) || !diagnose.AreGroupsHealthy(status)) {
+	if check && (missing != nil || !diagnose.IsHealthy(status) || !diagnose.AreGroupsHealthy(status)) {
 		return cli.StatusError(cli.Attention)
 	}
 

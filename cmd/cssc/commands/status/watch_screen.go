@@ -23,9 +23,8 @@ const (
 	minReadInterval = 50 * time.Millisecond
 	// maxOtherRuns is the number of other nodes whose runs are shown.
 	maxOtherRuns = 3
-	// initialEntries is the number of entries of the log that are shown at the start. An agent of version 0.3 has no log, so the events of
-	// initialRuns past runs replace them.
-	initialEntries, initialRuns = 30, 5
+	// initialEntries is the number of entries of the log that are shown at the start.
+	initialEntries = 30
 )
 
 // fullScreen implements cssc watch on a terminal. One goroutine owns all fields except latest.
@@ -133,13 +132,6 @@ func (f *fullScreen) subscribe(ctx context.Context) {
 	log, _ := render.ReadLog(ctx, f.app) // the past is optional
 	for _, entry := range log.Entries[max(0, len(log.Entries)-initialEntries):] {
 		f.screen.Log(render.LogLine(f.app, entry, 0))
-	}
-	if len(log.Entries) > 0 {
-		return
-	}
-	records, _ := f.agent.NodeHistory(ctx, "", initialRuns)
-	for _, happened := range render.PastEvents(records) {
-		f.screen.Log(eventLine(f.app, happened))
 	}
 }
 

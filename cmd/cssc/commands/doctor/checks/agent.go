@@ -248,8 +248,6 @@ func nodes(f Facts) []Result {
 		node := nodeOf(f, other.Node)
 		switch {
 		case !node.Alive: // silentNodes has reported it
-		case node.OtherCluster: // of an earlier release
-			results = append(results, fail(string(node.Node)+" "+node.Why, "to see what to do: cssc status").withKind(levels.ProblemOtherCluster))
 		case other.Why != "":
 			results = append(results, warn(fmt.Sprintf("%s sends gossip but does not answer requests: %s", other.Node, other.Why),
 				fmt.Sprintf("on %s: cssc doctor", other.Node),
@@ -352,8 +350,6 @@ func missedCallbacks(f Facts) []Result {
 	a := &f.Agent.Value
 
 	return lists.FilterMap(a.MissedCallbacks, func(missed levels.MissedCallback) (Result, bool) {
-		isProblem := missed.IsUnreachable && !slices.Contains(a.Compat, levels.CompatAllowUnreachedCallbacks)
-
-		return Result{Verdict: Pass, IsNote: true, Text: diagnose.MissedText(a.Node, missed)}, !isProblem
+		return Result{Verdict: Pass, IsNote: true, Text: diagnose.MissedText(a.Node, missed)}, !missed.IsUnreachable
 	})
 }

@@ -38,7 +38,7 @@ const (
 // as "password".
 func NewSecrets(keys ...[]byte) Secrets {
 	s := Secrets{name: regexp.MustCompile(`(?i)^` + secretNames + `$`), patterns: []*regexp.Regexp{
-		// Resource parameters, as older versions logged them in changes and syntax errors.
+		// Resource parameters, as a stored journal may have them in changes and syntax errors.
 		regexp.MustCompile(`(\bresource\.(?:\S+\.)?parameters\.[\w-]+: (?:default → |not valid TOML: ))([^\[\n].*)`),
 		regexp.MustCompile(`(\bresource\.\S+\.parameters\.[\w-]+: )((?:["'\\0-9+-]|true|false).*)`),
 		// Settings whose whole value is secret, also in a comment.

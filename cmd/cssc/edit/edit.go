@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -108,8 +108,7 @@ func ReadDropIns(dir string) (files []DropIn) {
 	paths, _ := filepath.Glob(filepath.Join(dir, names.DropInName, "[^.]*.toml")) // it fails only for a malformed pattern
 	for _, path := range paths {
 		data, _ := os.ReadFile(path)
-		decoded, _ := config.Decode(data)
-		if text, err := tomltext.Parse(decoded); err == nil {
+		if text, err := tomltext.Parse(textfile.Decode(data)); err == nil {
 			files = append(files, DropIn{path, text})
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -231,21 +232,17 @@ func (e *enrollment) checkHash(hash string) error {
 	if err := os.Symlink(dropIns, filepath.Join(dir, names.DropInName)); err != nil {
 		return err
 	}
-	for _, name := range compatNames() {
+	for _, name := range upgrade.CompatFiles() {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(e.compat[name]), 0o600); err != nil {
 			return err
 		}
 	}
-	if next, err := config.Check(dir, e.text); err == nil && next.Hash == hash {
-		return nil
+	if next, err := config.Check(dir, e.text); err != nil || next.Hash == hash {
+		return err
 	}
 
 	return cli.Fail(cli.Refused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
 		"make "+dropIns+" as it is there, and run the command again")
-}
-
-func compatNames() []string {
-	return []string{names.CompatName, names.Compat04Name, names.Compat05Name, names.Compat06Name}
 }
 
 // mustShutDown reports whether the machine may run services, or have a vote, outside the cluster that it joins.

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
@@ -111,7 +112,7 @@ func (e *enrollment) writeFiles() error {
 	if err != nil || e.isOwnCluster {
 		return err
 	}
-	for _, name := range compatNames() {
+	for _, name := range upgrade.CompatFiles() {
 		if err := e.adoptCompatFile(name); err != nil {
 			return err
 		}

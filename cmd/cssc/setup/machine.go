@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
@@ -164,9 +165,7 @@ func (m Machine) read(s *machineState) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if s.text, err = config.Decode(data); err != nil {
-		return fmt.Errorf("%s: %w", m.configFile(), err)
-	}
+	s.text = textfile.Decode(data)
 	s.config, s.configErr = config.Load(m.ConfigDir)
 	_, local := config.SplitLocal(s.text)
 	own := s.config

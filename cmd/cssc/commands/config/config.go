@@ -32,7 +32,7 @@ const (
 
 func configCommand(a *cli.App) *cobra.Command {
 	return cli.GroupCommand("config", "Show the agreed configuration and its history, or return to an earlier one",
-		configShowCommand(a), configHistoryCommand(a), configRollbackCommand(a), configEndCompatCommand(a))
+		configShowCommand(a), configHistoryCommand(a), configRollbackCommand(a), configEndCompatCommand(a, names.ConfigDir))
 }
 
 func configShowCommand(a *cli.App) *cobra.Command {

@@ -1,52 +1,39 @@
 package config
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 )
 
-const endCompatAction = "config end-compat"
-
-func configEndCompatCommand(a *cli.App) *cobra.Command {
-	var flags cli.OperationFlags
+// configEndCompatCommand returns cssc config end-compat, for the configuration in a directory.
+func configEndCompatCommand(a *cli.App, dir string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "end-compat",
-		Short: "End the behavior of earlier releases that an upgrade has kept",
-		Long: "Remove the files compat*.toml from /etc/cssc on every node, and reload. An absent node " +
-			"follows when it returns. cssc doctor lists the keys in force; those in cssc.toml stay.",
-		Example: "  cssc config end-compat --dry-run\n  cssc config end-compat",
-		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
-			return endCompat(ctx, a, agent, flags)
-		}),
+		Short: "Name the compat files that still have a setting with an effect",
+		Long: "Change nothing, and name each file compat*.toml in /etc/cssc that still has a setting with an " +
+			"effect. To end such a setting, delete the file on every node, and reload.",
+		Example: "  cssc config end-compat",
+		RunE: func(*cobra.Command, []string) error {
+			loaded, err := config.Load(dir)
+			if err != nil {
+				a.PrintWarning("the compat files were not checked: " + err.Error())
+			}
+			say := func(text string) { a.Say("%s", text) }
+			if a.AsJSON {
+				say = a.PrintWarning
+			}
+			for _, path := range loaded.CompatSettings {
+				say(path + " still has a setting with an effect; to end it, delete the file on every node, and run there: cssc reload")
+			}
+
+			return a.PrintResult(configure.Document{Action: "config end-compat"}, "nothing was changed\n")
+		},
 	}
-	cli.AddDryRunFlag(cmd, &flags.DryRun)
-	cli.AddYesFlag(cmd, &flags.Yes)
+	cli.AddDryRunFlag(cmd, new(bool))
+	cli.AddYesFlag(cmd, new(bool))
 
 	return cmd
-}
-
-func endCompat(ctx context.Context, a *cli.App, agent *cli.Agent, flags cli.OperationFlags) error {
-	plan, err := agent.EndCompat(ctx, true)
-	if err != nil {
-		return cli.Prefixed(endCompatAction, err)
-	}
-	document := configure.Document{Action: endCompatAction, Plan: plan, Changed: len(plan) > 0}
-	switch {
-	case !document.Changed:
-		return a.PrintResult(document, "nothing to change: no node has a compat file\n")
-	case flags.DryRun:
-		return configure.ShowApplied(a, document)
-	}
-	if err := a.ConfirmPlan(ctx, flags.Yes, endCompatAction, plan); err != nil {
-		return err
-	}
-	if _, err := agent.EndCompat(ctx, false); err != nil {
-		return cli.Prefixed(endCompatAction, err)
-	}
-
-	return a.PrintResult(document, "the compat files are removed from all reachable nodes\n")
 }

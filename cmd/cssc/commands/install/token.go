@@ -80,16 +80,15 @@ func readTokenFile(path string) (string, error) {
 }
 
 func readTokenText(in io.Reader) (string, error) {
-	data, err := io.ReadAll(io.LimitReader(in, maxTokenInput+1))
+	data, err := io.ReadAll(io.LimitReader(textfile.NewReader(in), maxTokenInput+1))
 	if err != nil {
 		return "", fmt.Errorf("read the token: %w", err)
 	}
 	if len(data) > maxTokenInput {
 		return "", fmt.Errorf("read the token: the input is larger than %d bytes", maxTokenInput)
 	}
-	text, _ := textfile.Text(data) // a token is ASCII, whatever surrounds it
 
-	return text, nil
+	return string(data), nil
 }
 
 // readSecret reads a line from the terminal without echo. It turns the echo on again if a signal ends ctx.

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/internal/linux/fence"
 )
@@ -31,10 +32,7 @@ func redactedPart(name, path string, redact func([]byte) ([]byte, error)) bundle
 
 // redactConfig removes resource parameters from a configuration file.
 func redactConfig(data []byte) ([]byte, error) {
-	text, err := config.Decode(data)
-	if err != nil { // Latin-1, or UTF-16 without a byte-order mark
-		text = strings.ToValidUTF8(strings.ReplaceAll(string(data), "\x00", ""), "\uFFFD")
-	}
+	text := strings.ReplaceAll(textfile.Decode(data), "\x00", "") // NULs would hide a secret in UTF-16 without a byte-order mark
 
 	return []byte(config.RedactFile(text)), nil
 }

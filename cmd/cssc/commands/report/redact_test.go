@@ -52,3 +52,15 @@ func TestReportHasTheMoveWithoutItsSecrets(t *testing.T) {
 		t.Errorf("the report has %q, %v; want the record without its secrets", got, err)
 	}
 }
+
+func TestConfigurationIsRedactedInAnyEncoding(t *testing.T) {
+	t.Parallel()
+	const text = "[[resource]]\n[resource.params]\npassword = 'hunter2'\n"
+	wide := strings.Join(strings.Split(text, ""), "\x00") + "\x00"
+	for _, file := range []string{text, "# caf\xe9\n" + text, "\xff\xfe" + wide, wide} {
+		redacted, err := redactConfig([]byte(file))
+		if got := strings.ReplaceAll(string(redacted), "\x00", ""); err != nil || strings.Contains(got, "hunter2") {
+			t.Errorf("%q gives %q, %v; want it without the password", file, got, err)
+		}
+	}
+}

@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -262,27 +260,12 @@ func resources(f Facts) []Result {
 	return results
 }
 
-// oldBehavior names the behavior of earlier releases that is in force. It is no warning, so that --strict passes after an upgrade.
-func oldBehavior(f Facts) []Result {
-	c := f.Config.Value
-	keys := c.Levels.Compat
-	if f.Agent.ok() {
-		keys = f.Agent.Value.Compat
-	}
-	files := compatfiles.Differing(c.CompatFiles, nil)
-	if len(keys) == 0 && len(files) == 0 {
+// ignoredKeys names the keys of [compat] that have no effect. It is no warning, so that --strict passes after an upgrade.
+func ignoredKeys(f Facts) []Result {
+	keys := f.Config.Value.IgnoredKeys
+	if len(keys) == 0 {
 		return nil
 	}
-	what := "the settings in " + strings.Join(files, " and ")
-	if len(keys) > 0 {
-		what = strings.ReplaceAll(strings.Trim(fmt.Sprint(keys), "[]"), " ", ", ")
-	}
-	end := "to end it on all nodes: " + advice.EndCompat
-	if f.Config.ok() && len(files) == 0 {
-		end = "to end it, remove [compat] from cssc.toml and run: cssc apply FILE"
-	}
 
-	text := fmt.Sprintf("behavior of earlier releases is in force: %s; see [compat] in cssc.toml(5); %s", what, end)
-
-	return []Result{{Verdict: Pass, IsNote: true, Text: text}}
+	return []Result{{Verdict: Pass, IsNote: true, Text: "these keys of [compat] have no effect: " + strings.Join(keys, ", ")}}
 }

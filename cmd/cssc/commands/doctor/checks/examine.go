@@ -20,7 +20,7 @@ func checks() []check {
 		{"agent", agent},
 		{"boot", boot},
 		{"versions", versions},
-		{"configuration", func(f Facts) []Result { return append(configuration(f), oldBehavior(f)...) }},
+		{"configuration", func(f Facts) []Result { return append(configuration(f), ignoredKeys(f)...) }},
 		{"drift", needsOneCluster("the configurations of the nodes", configDrift)},
 		{"keys", needsConfig("the keys", keys)},
 		{"nodes", needsAgent("the other nodes", nodes)},

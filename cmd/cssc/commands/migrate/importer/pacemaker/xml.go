@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
 const (
@@ -43,10 +43,7 @@ func parse(file string, input io.Reader) (*element, error) {
 
 		return nil, whole.Errorf("the file exceeds %d MiB here; leave out the status: cibadmin --query --scope configuration", maxSize>>20)
 	}
-	p := &parser{file: file}
-	if p.text, err = config.Decode(data); err != nil {
-		return nil, whole.Errorf("%w", err)
-	}
+	p := &parser{file: file, text: textfile.Decode(data)}
 	if err := p.refuseOtherFormats(); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 
 	"github.com/cssc-ha/cssc/internal/linux/freespace"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -257,7 +258,7 @@ type durableRecord struct {
 func (s *Store) LoadDurable() (*DurableState, error) {
 	fresh := &DurableState{Qualified: true}
 	record := durableRecord{DurableState: *fresh}
-	err := loadRecordFile(s.durablePath(), durableFormat, &record)
+	err := s.readDurable(&record)
 	if _, isDamaged := errors.AsType[*damage](err); isDamaged {
 		s.lowerBounds(fresh)
 	}
@@ -266,6 +267,19 @@ func (s *Store) LoadDurable() (*DurableState, error) {
 	}
 
 	return &record.DurableState, nil
+}
+
+func (s *Store) readDurable(record *durableRecord) error {
+	body, err := readRecordFile(s.durablePath(), durableFormat)
+	if err != nil {
+		return err
+	}
+	body, err = upgrade.NodeState(body)
+	if err != nil || json.Unmarshal(body, record) != nil {
+		return &damage{cause: unexpectedContent}
+	}
+
+	return nil
 }
 
 // lowerBounds raises term and run number to those of the history, so that none is used again.

@@ -51,8 +51,6 @@ type Fence struct {
 	Options map[string]string `json:",omitempty"`
 	// Decimals has the shortest decimal form of those options that are numbers in another spelling, such as "1.1" for 1.10.
 	Decimals map[string]string `json:",omitempty"`
-	// KeepsAgentLimits is compat.keep_fence_timeouts.
-	KeepsAgentLimits bool `json:",omitempty"`
 	// Secrets is the path of a file with more options, or "". Only [Fence.ReadSecrets] reads it.
 	Secrets string `json:",omitempty"`
 	// Method groups the entries that must all confirm. Methods are tried in ascending order. The default is 1.

@@ -122,7 +122,7 @@ func (r *reader) checkMastership() {
 // deriveRecovery fills in the settings of the recovery that follow from other tables.
 func (r *reader) deriveRecovery() {
 	c, recovery := &r.config, &r.config.Levels.Recovery
-	recovery.HasStopTimeout, recovery.HasShutdownTimeout = r.isSet("sequence.demote.timeout"), r.isSet("shutdown.timeout")
+	recovery.HasShutdownTimeout = r.isSet("shutdown.timeout")
 	recovery.ShutdownTimeout = c.Shutdown.Timeout
 	recovery.Listed = nil
 	recovery.Stopped = nil

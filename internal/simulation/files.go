@@ -8,10 +8,8 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	nodeneeds "github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
-	"github.com/cssc-ha/cssc/internal/upgrade/compatfiles"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -29,11 +27,8 @@ type etcFiles struct {
 	// startsOldTool reports that the old tool is enabled.
 	startsOldTool bool
 	// attached has the target of each unit that "cssc attach" has linked.
-	attached map[string]levels.Target
-	// isCompatRemoved reports that the agent has removed the file of the setting upgraded.
-	isCompatRemoved bool
-	compatMark      string
-	removedNodes    string
+	attached     map[string]levels.Target
+	removedNodes string
 }
 
 // writeConfig replaces cssc.toml. It adds a missing [local], which stands for the name of the host.
@@ -121,28 +116,6 @@ func (f filesPort) KeptEdits() []string {
 	paths, _ := read(f.p, func() []string { return f.p.etc.keptEdits })
 
 	return paths
-}
-
-func (f filesPort) WriteCompat(texts compatfiles.Texts) error {
-	return f.p.do(func() error {
-		f.p.etc.isCompatRemoved = texts[names.Compat04Name] == ""
-
-		return nil
-	})
-}
-
-func (f filesPort) CompatMark() string {
-	id, _ := read(f.p, func() string { return f.p.etc.compatMark })
-
-	return id
-}
-
-func (f filesPort) SetCompatMark(id string) error {
-	return f.p.do(func() error {
-		f.p.etc.compatMark = id
-
-		return nil
-	})
 }
 
 func (f filesPort) RemovedNodes() string {

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	agentport "github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
@@ -39,7 +38,7 @@ type peers struct {
 	hasAccepted atomic.Bool
 
 	received chan election.Message
-	requests chan agent.PeerRequest
+	requests chan agentport.PeerRequest
 	changed  chan struct{}
 
 	published levels.GossipState
@@ -47,9 +46,9 @@ type peers struct {
 	members   [history.MaxNodes]member
 }
 
-func (p *process) newPeers(c config.Config) (agent.Peers, error) {
+func (p *process) newPeers(c config.Config) (agentport.Peers, error) {
 	n := &peers{
-		p: p, received: make(chan election.Message, queueLength), requests: make(chan agent.PeerRequest, queueLength),
+		p: p, received: make(chan election.Message, queueLength), requests: make(chan agentport.PeerRequest, queueLength),
 		changed: make(chan struct{}, 1),
 	}
 	err := p.do(func() error {
@@ -59,7 +58,7 @@ func (p *process) newPeers(c config.Config) (agent.Peers, error) {
 		return nil
 	})
 
-	return agentport.Connection[agent.PeerRequest](n), err
+	return n, err
 }
 
 func (n *peers) setTable(c *config.Config) {
@@ -88,7 +87,6 @@ func (*peers) Run(ctx context.Context) error {
 func (n *peers) Received() <-chan election.Message { return n.received }
 func (n *peers) Changed() <-chan struct{}          { return n.changed }
 func (*peers) TypedProblems() []levels.Problem     { return nil }
-func (*peers) Problems() []string                  { return nil }
 
 // Keyring is nil for a named group, which has the keys of the cluster.
 func (n *peers) Keyring() agentport.Keyring {
@@ -188,14 +186,14 @@ func (n *peers) Join(context.Context) error {
 	})
 }
 
-func (n *peers) Requests(ctx context.Context) (agent.PeerRequest, error) {
+func (n *peers) Requests(ctx context.Context) (agentport.PeerRequest, error) {
 	select {
 	case request := <-n.requests:
 		n.p.waitRunning()
 
 		return request, nil
 	case <-ctx.Done():
-		return agent.PeerRequest{}, context.Cause(ctx)
+		return agentport.PeerRequest{}, context.Cause(ctx)
 	}
 }
 
@@ -262,7 +260,7 @@ func (p *process) awaitAnswer(ctx context.Context, answers <-chan []byte) (answe
 	return answer, nil
 }
 
-func (n *peers) deliver(request agent.PeerRequest) error {
+func (n *peers) deliver(request agentport.PeerRequest) error {
 	select {
 	case n.requests <- request:
 		return nil
@@ -303,7 +301,7 @@ func (n *peers) Call(ctx context.Context, node levels.NodeID, data []byte) ([]by
 		})
 	}
 	if receiver.accepts(n) {
-		if err := receiver.deliver(agent.PeerRequest{From: n.p.id(), Data: data, Respond: respond}); err != nil {
+		if err := receiver.deliver(agentport.PeerRequest{From: n.p.id(), Data: data, Respond: respond}); err != nil {
 			return nil, err
 		}
 	}
@@ -336,7 +334,7 @@ func (p *process) askAt(ctx context.Context, _, address string, from levels.Node
 			return nil
 		})
 	}
-	if err := receiver.deliver(agent.PeerRequest{From: from, Outside: true, Data: data, Respond: respond}); err != nil {
+	if err := receiver.deliver(agentport.PeerRequest{From: from, Outside: true, Data: data, Respond: respond}); err != nil {
 		return nil, err
 	}
 	answer, err := p.awaitAnswer(ctx, answers)
@@ -346,8 +344,6 @@ func (p *process) askAt(ctx context.Context, _, address string, from levels.Node
 
 	return answer, nil
 }
-
-func (*peers) RefuseKeyCommands(bool) {}
 
 func (n *peers) NewKey() (secret, fingerprint string) {
 	n.p.world.locked(func() {
@@ -381,8 +377,13 @@ func (n *peers) ChangeKeyring(secret string, plan func(keys []string, offered st
 	return next, err
 }
 
-// Keys lists the keys of this node.
-func (n *peers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
+// Keys is ListKeys.
+func (n *peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView, error) {
+	return n.ListKeys(ctx)
+}
+
+// ListKeys lists the keys of this node.
+func (n *peers) ListKeys(context.Context) ([]levels.KeyView, error) {
 	return read(n.p, func() (views []levels.KeyView) {
 		for i, key := range n.keys {
 			views = append(views, levels.KeyView{Key: key, Primary: i == 0, Nodes: []levels.NodeID{n.p.id()}})

@@ -10,7 +10,6 @@ import (
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/explain/alert"
-	agentport "github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -213,8 +212,8 @@ func (p *process) groupOptions() agent.Options {
 	close(ready)
 	options := agent.Options{
 		Ports: agent.Ports{
-			Units: agentport.Units(unitsPort{p}), RoleFiles: agentport.RoleFiles(roleFilesPort{p}), System: agentport.System(systemPort{p}),
-			Store: agentport.Store(storePort{p}), Bus: busPort{p}, Alerts: alertPort{p}, Addresses: proberPort{p},
+			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p},
+			Store: storePort{p}, Bus: busPort{p}, Alerts: alertPort{p}, Addresses: proberPort{p},
 			Witness: p.newWitnessLink(), NewPeers: p.newPeers, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},
@@ -242,7 +241,7 @@ func (p *process) groupOptions() agent.Options {
 func (p *process) options() agent.Options {
 	options := p.groupOptions()
 	ports := &options.Ports
-	ports.Files, ports.Fence, ports.Watchdog, ports.AskAt = agentport.ConfigFiles(filesPort{p}), fencePort{p}, watchdogPort{p}, p.askAt
+	ports.Files, ports.Fence, ports.Watchdog, ports.AskAt = filesPort{p}, fencePort{p}, watchdogPort{p}, p.askAt
 	ports.OldTools, ports.Migration, ports.Groups = oldToolsPort{p}, oldToolsPort{p}, groupsPort{p}
 	options.Load = func() (c config.Config, err error) {
 		err = p.do(func() error {

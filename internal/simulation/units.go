@@ -16,7 +16,6 @@ import (
 type unitsPort struct{ p *process }
 
 func (f unitsPort) Changed() <-chan struct{} { return f.p.changed }
-func (unitsPort) SetCompat(levels.Compat)    {}
 func (unitsPort) Reloads() <-chan bool       { return nil }
 
 func (unitsPort) Lost(context.Context, []levels.Target) ([]levels.Target, error) { return nil, nil }

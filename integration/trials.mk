@@ -112,7 +112,7 @@ behavior: lab ## kinds of service against single events, compared with the commi
 	  $(if $(UPGRADE),-upgrade $(UPGRADE)) $(if $(filter yes,$(REWRITE)),-rewrite)
 
 .PHONY: behavior-diff
-behavior-diff: ## the cells in which two RUNS of "make behavior" differ, such as RUNS='0.5 0.5-to-0.6'
+behavior-diff: ## the cells in which two RUNS of "make behavior" differ, such as RUNS='0.7 0.7-to-current'
 	@$(GO) run ./integration/cmd/behavior -only $(call quoted,ONLY) $(or $(RUNS),committed current)
 
 .PHONY: soak

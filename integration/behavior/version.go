@@ -13,12 +13,12 @@ const Current = "current"
 // Version is the cssc that plays: a release or [Current], on a new cluster or on one that was set up with an earlier release.
 type Version struct{ Release, UpgradedTo string }
 
-// releases have all that the kinds need, such as groups.
+// releases has the commit of each release that can play.
 func releases() map[string]string {
-	return map[string]string{"0.5": lab.FifthRelease, "0.6": lab.SixthRelease}
+	return map[string]string{"0.7": lab.LastRelease}
 }
 
-// String returns the name of its results, such as "0.5-to-current".
+// String returns the name of its results, such as "0.7-to-current".
 func (v Version) String() string {
 	if v.UpgradedTo == "" {
 		return v.Release
@@ -31,7 +31,7 @@ func (v Version) String() string {
 func (v Version) Check() error {
 	for _, name := range []string{v.Release, v.UpgradedTo} {
 		if releases()[name] == "" && name != Current && name != "" {
-			return fmt.Errorf("there is no release %q; choose 0.5, 0.6 or %s", name, Current)
+			return fmt.Errorf("there is no release %q; choose 0.7 or %s", name, Current)
 		}
 	}
 	if v.Release == "" || v.UpgradedTo != "" && v.UpgradedTo <= v.Release {

@@ -19,9 +19,6 @@ import (
 // faultCheck fails with the text of /etc/fault while that exists.
 const faultCheck = "[[check]]\nname = \"fault\"\ncommand = \"! cat /etc/fault 2>/dev/null\"\ninterval = \"500ms\"\ntimeout = \"10s\"\n"
 
-// keepStopped leaves a stopped service to the Start button, however slow the browser is.
-const keepStopped = "[compat]\nkeep_stopped_units = true\n"
-
 // TestCockpitShowsAndControlsTheCluster
 //
 // Goal: two people see each change of the cluster as it happens, on different nodes. The one with administrative access
@@ -29,7 +26,7 @@ const keepStopped = "[compat]\nkeep_stopped_units = true\n"
 // Method: Chromium opens the page in Cockpit 287 and 337, and axe-core checks it. Screenshots are in build/cockpit.
 func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 	t.Parallel()
-	c := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Extra: lab.WithCockpit, More: faultCheck + keepStopped})
+	c := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Extra: lab.WithCockpit, More: faultCheck})
 	gate := filepath.Join(c.Shared(), "gate") // while this pipe exists, the start of shop.service waits
 	for _, node := range c.Members() {
 		n := harness.NodeOf(t, node)

@@ -20,7 +20,7 @@ func (c cssc) tree() (string, error) {
 }
 
 // hasOwnWitness reports whether the third machine runs cssc-witness. Before 0.4, a witness was a node.
-func (c cssc) hasOwnWitness(s *site) bool { return s.witness != nil && c.commit != lab.ThirdRelease }
+func (c cssc) hasOwnWitness(s *site) bool { return s.witness != nil && c.commit != thirdCommit }
 
 func (c cssc) configure(s *site) {
 	members := s.lab.Nodes()
@@ -159,7 +159,7 @@ func (c cssc) commands() map[string]string {
 		"status":     "cssc status --check",
 		"report":     "cssc status",
 	}
-	if c.commit == lab.ThirdRelease {
+	if c.commit == thirdCommit {
 		commands["service"], commands["pause"], commands["resume"] = `systemctl "$1" "$2"`, "", ""
 	}
 

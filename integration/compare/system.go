@@ -2,8 +2,6 @@ package compare
 
 import (
 	"slices"
-
-	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 // The names of the systems.
@@ -13,6 +11,12 @@ const (
 	Fourth     = "0.4"
 	Keepalived = "keepalived"
 	Pacemaker  = "pacemaker"
+)
+
+// The commits of [Third] and [Fourth].
+const (
+	thirdCommit  = "31f96baa"
+	fourthCommit = "fc79fd5d"
 )
 
 // manager is what differs between the systems.
@@ -60,7 +64,7 @@ func managerOf(system string) manager {
 		return pacemaker{}
 	}
 
-	return cssc{commit: map[string]string{Third: lab.ThirdRelease, Fourth: lab.FourthRelease}[system]}
+	return cssc{commit: map[string]string{Third: thirdCommit, Fourth: fourthCommit}[system]}
 }
 
 // unitCommand is the script of the step manager.

@@ -59,8 +59,6 @@ type Config struct {
 	Group string
 	// UsesHostNames lists the nodes by those of HostNames.
 	UsesHostNames bool
-	// UsesScript sets it up with pg-cssc and a witness, by the page of that example.
-	UsesScript bool
 	// UsesPackages installs the Debian packages instead of the files: those of Release, or else lab.NewerVersion.
 	UsesPackages bool
 	Release      string
@@ -110,11 +108,7 @@ func New(t lab.TB, config Config) *Database {
 		}
 	}
 	t.Cleanup(d.printJournals)
-	if config.UsesScript {
-		manual.Open(t, d.Lab, "contrib/examples/postgresql/README.md").TypeRest()
-	} else {
-		d.typePage(config)
-	}
+	d.typePage(config)
 	d.Writers = StartWriters(t, d.Lab, d.port, address)
 
 	return d
@@ -145,7 +139,7 @@ func (d *Database) boot(config Config) {
 		server.Volume = cmp.Or(config.Volume, "/var/lib/postgresql")
 	}
 	nodes := []lab.NodeConfig{server, server, server}
-	if config.HasWitness || config.UsesScript {
+	if config.HasWitness {
 		nodes[2].Name = "w"
 	}
 	if !config.UsesPackages {
@@ -221,7 +215,7 @@ func foundingOfThree(config Config) string {
 		arguments = "n1=n1.example n2=n2.example n3=n3.example"
 	}
 	if !config.HasThreeServers {
-		arguments += " --witness n3" // the spelling of --voting-only that every release knows
+		arguments += " --witness n3" // the other spelling of --voting-only
 	}
 
 	return "n1# cssc init shop " + arguments + "\nn2# cssc join 192.0.2.1 --token …\nn3# cssc join 192.0.2.1 --token …\n"
@@ -233,12 +227,6 @@ func (d *Database) TypeTest() {
 	reader := manual.Open(d.t, d.Lab, page)
 	reader.SkipUntil(testHeading)
 	reader.TypeRest()
-}
-
-// MoveFromScript types the steps from pg-cssc to cssc-postgresql.
-func (d *Database) MoveFromScript() {
-	d.t.Helper()
-	manual.OpenSection(d.t, d.Lab, "docs/upgrade.md", "Move from pg-cssc").TypeRest()
 }
 
 // In returns the same database for a subtest.

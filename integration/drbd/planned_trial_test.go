@@ -206,9 +206,9 @@ func (s *story) upgrade(server *drbd.Server, adapter string) {
 
 // TestTrialDRBDUpgrade
 //
-// Goal: a disk that the adapter of 0.4 has set up gets the release by the upgrade alone, and the two versions hand over to each other.
+// Goal: a disk that the adapter of the last release has set up survives the upgrade, and the two versions hand over to each other.
 func TestTrialDRBDUpgrade(t *testing.T) {
-	old, err := lab.CommitProgram(lab.FourthRelease, "./cmd/cssc-drbd")
+	old, err := lab.CommitProgram(lab.LastRelease, "./cmd/cssc-drbd")
 	if err != nil {
 		t.Fatal(err)
 	}

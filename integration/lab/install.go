@@ -58,17 +58,14 @@ func InstallTree() (string, error) {
 	})
 }
 
-// The commits of the released versions, for [CommitTree]. Nodes of the first two need [NodeConfig.DBusDaemon].
+// The commits of released versions, for [CommitTree] and [Packages].
 const (
-	FirstRelease  = "e0a7443" // its voters count by the node table
-	SecondRelease = "c99776e"
-	ThirdRelease  = "31f96baa"
-	FourthRelease = "fc79fd5d"
-	FifthRelease  = "74ed70d5"
-	SixthRelease  = "9a996ca8"
-
-	// LastRelease is the only one that "make test" builds. The trials use the earlier ones.
-	LastRelease = SixthRelease
+	// FirstRelease is 0.1, whose stored files must still open. Its nodes need [NodeConfig.DBusDaemon].
+	FirstRelease = "e0a7443"
+	// SixthRelease is 0.6, the newest release that is too old to run beside this one.
+	SixthRelease = "9a996ca8"
+	// LastRelease is 0.7, the only one that "make test" builds.
+	LastRelease = "95210172"
 )
 
 // CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.

@@ -28,7 +28,7 @@ type NodeConfig struct {
 	Extra Extra
 	// Tree is a folder, such as that of [InstallTree], whose files the node has without a copy. It must outlast the lab.
 	Tree string
-	// DBusDaemon selects dbus-daemon on every suite. The released versions cannot be operated under dbus-broker.
+	// DBusDaemon selects dbus-daemon on every suite. [FirstRelease] cannot be operated under dbus-broker.
 	DBusDaemon bool
 	// StateDisk puts /var/lib/cssc on a file system that can be slow, full or frozen.
 	StateDisk bool

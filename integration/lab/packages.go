@@ -27,9 +27,9 @@ const (
 // returned as it is.
 func PackageVersion(commit string) string {
 	return cmp.Or(map[string]string{
-		FirstRelease: "0.0~20261127.085908.e0a7443", SecondRelease: "0.0~20261224.223332.c99776e",
-		ThirdRelease: "0.3.0~20261226.180946.g31f96ba", FourthRelease: "0.4.0~20261229.090913.gfc79fd5",
-		FifthRelease: "0.5.0~20270101.124037.g74ed70d", SixthRelease: "0.6.0~20270103.144507.g9a996ca",
+		FirstRelease: "0.0~20261127.085908.e0a7443",
+		SixthRelease: "0.6.0~20270103.144507.g9a996ca",
+		LastRelease:  "0.7.0~20270104.214835.g9521017",
 	}[commit], commit)
 }
 

@@ -174,7 +174,7 @@ func (r *Reader) try(c command, node *lab.Node) {
 
 		return c.compareOutput(output)
 	}
-	if regexp.MustCompile(`^(cat /|pg-cssc status|cssc (status|insync list|explain|members|registrations|plot))`).MatchString(c.command) {
+	if regexp.MustCompile(`^(cat /|cssc (status|insync list|explain|members|registrations|plot))`).MatchString(c.command) {
 		lab.Eventually(r.t, limit, what, check)
 	} else if err := check(); err != nil {
 		r.t.Fatalf("%s: %v", what, err)

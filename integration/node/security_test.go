@@ -143,7 +143,7 @@ func TestSandboxExposureIsLow(t *testing.T) {
 		verify := []string{
 			"systemd-analyze", "verify", "--man=no", "cssc-agent.service", "cssc-guard.service", "cssc-leave.service", "cssc-standalone.service",
 			"cssc-check.service", "cssc-address.service", "cssc-address@192.0.2.100.service", "cssc-resource@data.service", "cssc-monitor@data.service",
-			"cssc-address-early.service", "cssc-routes.service", "cssc-hooks.service", "cssc-scripts.service", "cssc-keepalived.service",
+			"cssc-routes.service", "cssc-hooks.service", "cssc-scripts.service", "cssc-keepalived.service",
 			"cssc-probe@data.service", "cssc-evict@data.service", "cssc-postgresql.service", "cssc-postgresql-spare.service",
 			"cssc-witness.service", "cssc-drbd@data.service",
 		}

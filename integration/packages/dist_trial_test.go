@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 // architecture has the names of one processor. lib and bits are the folder of libraries in an .rpm, and the mark of their names.
@@ -47,8 +48,7 @@ func TestTrialDist(t *testing.T) {
 	requireOutput(t, version, filepath.Join(sources, "contrib/packages/version.sh"))
 	requireOutput(t, "cssc-guard "+version, "env", "CGO_ENABLED=0", "go", "-C", sources, "run", "-trimpath", "./cmd/cssc-guard", "--version")
 
-	// Both releases call themselves 0.0~DATE.COMMIT unless they are given their number.
-	for _, released := range []string{"0.0~20261127.085908.e0a7443", "0.0~20261224.223332.c99776e", "0.1.0", "0.2.0"} {
+	for _, released := range []string{lab.PackageVersion(lab.LastRelease), "0.7.0"} {
 		harness.RunOnHost(t, "dpkg", "--compare-versions", version+"-1~cssc1", "gt", released+"-1~cssc1")
 		requireOutput(t, "1", "rpm", "--eval", fmt.Sprintf(`%%{lua:print(rpm.vercmp("%s-1", "%s-1"))}`, version, released))
 	}

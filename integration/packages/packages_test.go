@@ -182,9 +182,9 @@ func content(t *testing.T, path string) string {
 
 // ofTheKind reports whether only this kind of package has the file.
 func ofTheKind(name string) bool {
-	isAptHook := name == "/etc/apt/apt.conf.d/50cssc" || name == "/usr/libexec/cssc/check-downgrade" || name == "/etc/needrestart/conf.d/cssc.conf"
+	pattern := regexp.MustCompile(`^/usr/share/(doc/[^/]+/(copyright|changelog.*|NEWS.Debian.gz)|lintian/.*|licenses/.*)$`)
 
-	return isAptHook || regexp.MustCompile(`^/usr/share/(doc/[^/]+/(copyright|changelog.*)|lintian/.*|licenses/.*)$`).MatchString(name)
+	return name == "/etc/needrestart/conf.d/cssc.conf" || pattern.MatchString(name)
 }
 
 // lintian checks the one file that matches the pattern.

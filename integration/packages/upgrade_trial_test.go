@@ -3,6 +3,7 @@
 package packages_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -69,6 +70,25 @@ func checkFailedUpgrades(n *harness.Node) {
 // unless the package is installed afterwards.
 func upgradeTo(n *harness.Node, name, script, wantState string) string {
 	n.T.Helper()
+	folder, err := lab.Packages(lab.Deb, lab.NewerVersion)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	tree := n.T.TempDir()
+	harness.RunOnHost(n.T, "sh", "-ec", `dpkg-deb -R "$1"/cssc-agent_*.deb "$2/tree"; (cd "$2/tree"; `+script+`)
+		dpkg-deb -Znone -b "$2/tree" "$2/cssc-agent.deb"; cp "$1"/cssc_*.deb "$2/cssc.deb"`, "-", folder, tree)
+	argv := []string{"dpkg", "-i", "--force-depends"}
+	for _, file := range []string{"cssc.deb", "cssc-agent.deb"} {
+		n.Copy(n.T, filepath.Join(tree, file), "/var/tmp/"+file)
+		argv = append(argv, "/var/tmp/"+file)
+	}
+	output, code, err := n.Exec(argv...)
+	if err != nil || (code == 0) != (wantState == "installed "+lab.NewerVersion) {
+		n.T.Errorf("upgrade to a package that is %s: status %d (%v):\n%s", name, code, err, output)
+	}
+	if state := n.Run(n.T, "dpkg-query", "-W", "-f", "${db:Status-Status} ${Version}", "cssc-agent"); !strings.HasPrefix(state, wantState) {
+		n.T.Errorf("upgrade to a package that is %s: got it %q, want %q:\n%s", name, state, wantState, output)
+	}
 
-	return fixture.InstallChanged(n, []string{"dpkg", "-i", "--force-depends"}, name, script, wantState)
+	return output
 }

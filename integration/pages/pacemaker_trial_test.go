@@ -120,8 +120,7 @@ func prepareWithWitness(t *testing.T, l *lab.Lab, reader *manual.Reader) {
 // TestTrialComingFromPacemaker
 //
 // Goal: the page moves a running Pacemaker cluster to cssc and back, and nothing runs on two nodes.
-// Method: between move and return, the master loses its power and comes back. In the page's pair, n2 has version 0.4 at
-// first. A group with a file system gets a witness.
+// Method: between move and return, the master loses its power and comes back. A group with a file system gets a witness.
 func TestTrialComingFromPacemaker(t *testing.T) {
 	t.Parallel()
 	for name, commands := range map[string]string{
@@ -131,10 +130,7 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 			t.Parallel()
 			l, n1, n2 := bootPacemaker(t, commands)
 			reader := manual.Open(t, l, pacemakerPage)
-			switch name {
-			case "group":
-				refuseOldRelease(t, reader, n1, n2, "n2 runs version 0.4, which allows no resource")
-			case "storage":
+			if name == "storage" {
 				reader = manual.Open(t, l, pacemakerPage, "quorum 2 of 2 · can fail over", "quorum 3 of 3")
 				prepareWithWitness(t, l, reader)
 			}
@@ -170,14 +166,13 @@ const breakDaemon = "touch /etc/broken; sed -i '2i [ $1 = start -a -e /etc/broke
 // TestTrialClonesComeFromPacemaker
 //
 // Goal: the clones of OCF agents run on both nodes after the move, recover on each, and return to Pacemaker.
-// Method: n2 has version 0.4 at first. Each process is killed on the standby, and Apache on the master. The standby is locked and shut
+// Method: each process is killed on the standby, and Apache on the master. The standby is locked and shut
 // down, and the master loses its power. Then the daemon, which nothing needs, cannot start on any node during a boot and a takeover.
 func TestTrialClonesComeFromPacemaker(t *testing.T) {
 	t.Parallel()
 	l, n1, n2 := bootPacemaker(t, clones)
 	requireClones(t, false, n1, n2)
 	reader := manual.Open(t, l, pacemakerPage)
-	refuseOldRelease(t, reader, n1, n2, `n2 runs version 0.4 or earlier, which has no resource with role = "all"`)
 	reader.TypeUntil("Go back")
 	requireOneManager(t, false, n1, n2)
 	requireClones(t, true, n1, n2)
@@ -268,26 +263,6 @@ func requireServer(t *testing.T, l *lab.Lab, master, standby *lab.Node) {
 	harness.AwaitSuccess(t, master, "cssc status --check && "+hasAddress)
 	harness.Shell(t, standby, "! "+hasAddress)
 	awaitPage(t, l)
-}
-
-// refuseOldRelease makes the page's cluster with a node of version 0.4, which must prevent the move until it is upgraded.
-func refuseOldRelease(t *testing.T, reader *manual.Reader, n1, n2 *lab.Node, want string) {
-	t.Helper()
-	old, err := lab.CommitTree(lab.FourthRelease)
-	if err != nil {
-		t.Fatal(err)
-	}
-	n2.InstallFrom(t, old)
-	n2.Run(t, "systemctl", "daemon-reload")
-	reader.TypeUntil("Move the group")
-	output, code, err := n1.Exec("sh", "-c", "cssc migrate pacemaker --yes 2>&1")
-	if err != nil || code == 0 || !strings.Contains(strings.Join(strings.Fields(output), " "), want) {
-		t.Fatalf("got the exit status %d, the error %v and\n%s\nwant the refusal %q", code, err, output, want)
-	}
-	requireOneManager(t, true, n1, n2)
-	n2.Install(t)
-	harness.Shell(t, n2, "systemctl daemon-reload; systemctl restart cssc-agent; cssc status --wait")
-	n1.Run(t, "cssc", "status", "--wait")
 }
 
 // failOver cuts the master's power until the other node serves a client.

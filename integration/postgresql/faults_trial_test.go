@@ -443,39 +443,3 @@ func TestTrialPostgreSQLAsynchronous(t *testing.T) {
 			rescueKept(t, d, master, "precious")
 		}})
 }
-
-// TestTrialPostgreSQLMovesFromTheScript checks that an installation with pg-cssc still switches over and fails over, and that the
-// documented steps move it without a new copy.
-func TestTrialPostgreSQLMovesFromTheScript(t *testing.T) {
-	t.Parallel()
-	for _, suite := range lab.Suites() {
-		t.Run(suite, func(t *testing.T) {
-			d := database.New(t, database.Config{Suite: suite, UsesScript: true})
-			first, second := d.Servers[0], d.Servers[1]
-			awaitStandby := func(node *lab.Node) {
-				d.AwaitWrites("with pg-cssc")
-				lab.Eventually(t, harness.SettleLimit, "the standby of pg-cssc", func() error {
-					if status := node.Run(t, "pg-cssc", "status"); !strings.Contains(status, node.Name+": standby, in step") {
-						return errors.New(status)
-					}
-
-					return nil
-				})
-			}
-			awaitStandby(second)
-			first.Run(t, "cssc", "switchover", "--yes")
-			awaitStandby(first)
-			second.PowerCut(t)
-			d.AwaitWrites("after the power cut")
-			second.Boot(t)
-			awaitStandby(second)
-
-			d.MoveFromScript()
-			master, vice := d.Settle("after the move")
-			if copies := d.Copies(first) + d.Copies(second); copies != 0 {
-				t.Errorf("%d new copies, want none", copies)
-			}
-			cutPowerOfMaster(t, d, master, vice)
-		})
-	}
-}

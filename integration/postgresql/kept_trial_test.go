@@ -76,7 +76,7 @@ func copyDivergedStandby(t *testing.T, d *database.Database, _, vice *lab.Node) 
 	rescueKept(t, d, vice, "precious")
 }
 
-// nameUnrecordedData makes a directory like those of version 0.6, which has kept no list of them.
+// nameUnrecordedData makes a directory that the list of kept data lacks, as 0.6 has stored them.
 func nameUnrecordedData(t *testing.T, d *database.Database, _, vice *lab.Node) {
 	path := d.Data + ".kept-20260102T030405"
 	vice.Run(t, "sh", "-ec", "systemctl stop $0; cp -a $1 $2; systemctl start $0", database.Unit, d.Data, path)

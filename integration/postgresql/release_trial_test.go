@@ -21,6 +21,8 @@ type wholeCluster struct {
 
 	t     *testing.T
 	tally *fixture.PairCluster
+	// version is that of the new packages.
+	version string
 	// primary is the node on which the examples must serve.
 	primary *lab.Node
 }
@@ -32,26 +34,41 @@ type wholeCluster struct {
 // Method: clients write while the commands of the page are typed on each machine. In the mixed cluster, each version hands both groups
 // over to the other. Each version then has to survive a switchover and a power cut, after which the examples load its libraries.
 func TestTrialReleaseUpgradesAWholeCluster(t *testing.T) {
-	c := newWholeCluster(t)
-	for _, way := range []struct{ version, folder, before string }{
-		{lab.DistVersion, "new", ":"}, {lab.LastRelease, "old", pageLine(t, "docs/upgrade.md", "sudo cssc-agent downgrade")},
-	} {
+	newWholeCluster(t, lab.DistVersion, true).upgradeAndReturn()
+}
+
+// TestTrialThreeNodesUpgradeAndReturn is part of every release check. It differs from [TestTrialReleaseUpgradesAWholeCluster] in that
+// the third machine is a node, and that the nodes have all compat files.
+func TestTrialThreeNodesUpgradeAndReturn(t *testing.T) {
+	c := newWholeCluster(t, lab.NewerVersion, false)
+	for _, node := range c.Nodes() {
+		fixture.WriteCompatFiles(t, node)
+		node.Run(t, "cssc", "reload")
+	}
+	c.awaitExamples("with the compat files")
+	c.upgradeAndReturn()
+}
+
+func (c *wholeCluster) upgradeAndReturn() {
+	t := c.t
+	t.Helper()
+	for _, way := range []struct{ version, folder string }{{c.version, "new"}, {lab.LastRelease, "old"}} {
 		master, vice := c.Settle("before the " + way.folder + " packages")
-		witness, install := c.Nodes()[2], pageLine(t, "docs/upgrade.md", "./"+way.folder+"/")
+		third, install := c.Nodes()[2], pageLine(t, "docs/upgrade.md", "./"+way.folder+"/")
 		for _, node := range c.Nodes() {
 			copyPackages(t, node, way.version, way.folder)
 			node.WriteFile(t, "/etc/apt/apt.conf.d/unattended", "APT::Get::Assume-Yes true; APT::Install-Recommends false;\n")
 		}
-		c.changePackages(master, master, way.before+"\n"+install)
-		c.changePackages(master, witness, install)
+		c.changePackages(master, master, install)
+		c.changePackages(master, third, install)
 		for _, next := range []*lab.Node{vice, master} {
 			c.switchOverExamples()
 			c.switchOverDatabase(next)
 		}
-		c.changePackages(master, vice, way.before+"\n"+install)
+		c.changePackages(master, vice, install)
 		requireInstalled(t, master, lab.PackageVersion(way.version), clientPackages()...)
 		requireInstalled(t, vice, lab.PackageVersion(way.version), clientPackages()...)
-		harness.AwaitOutput(t, witness, lab.PackageVersion(way.version), "sh", "-c", "/proc/$(pidof cssc-witness)/exe --version")
+		harness.AwaitOutput(t, third, lab.PackageVersion(way.version), "sh", "-c", "/proc/$(pidof -s cssc-witness || pidof -s cssc-agent)/exe --version")
 		vice.Run(t, "systemctl", "restart", database.Unit)
 		c.Settle("after the restart of the standby")
 		if c.switchOverExamples(); c.primary != master {
@@ -66,20 +83,20 @@ func TestTrialReleaseUpgradesAWholeCluster(t *testing.T) {
 	}
 }
 
-func newWholeCluster(t *testing.T) *wholeCluster {
+func newWholeCluster(t *testing.T, version string, hasWitness bool) *wholeCluster {
 	t.Helper()
-	if _, err := lab.Packages(lab.Deb, lab.DistVersion); err != nil { // the builds would starve the nodes
+	if _, err := lab.Packages(lab.Deb, version); err != nil { // the builds would starve the nodes
 		t.Fatal(err)
 	}
 	examples := fixture.BuildReleasedExamples(t, lab.LastRelease)
 	d := database.New(t, database.Config{
-		Suite: lab.Trixie, Extra: lab.WithPostgreSQLPython, UsesPackages: true, Release: lab.LastRelease, HasWitness: true, Group: "db",
+		Suite: lab.Trixie, Extra: lab.WithPostgreSQLPython, UsesPackages: true, Release: lab.LastRelease, HasWitness: hasWitness, Group: "db",
 	})
 	d.RaisePriority()
 	harness.Shell(t, d.Servers[0], "cssc address add --yes 192.0.2.101/24")
 	servers := &lab.Cluster{Lab: d.Lab}
 	servers.SetMembers(d.Servers...)
-	c := &wholeCluster{Database: d, t: t, tally: examples.Install(t, servers)}
+	c := &wholeCluster{Database: d, t: t, version: version, tally: examples.Install(t, servers)}
 	for _, node := range d.Servers {
 		node.InstallPackages(t, lab.LastRelease, clientPackages()...)
 		harness.Shell(t, node, "systemctl daemon-reload; cssc sync")
@@ -98,20 +115,22 @@ func newWholeCluster(t *testing.T) *wholeCluster {
 // changePackages types the commands on a node. master is that of the database.
 func (c *wholeCluster) changePackages(master, node *lab.Node, commands string) {
 	c.t.Helper()
-	before := c.rolesAndProcesses()
+	before := c.describeServers()
 	typeUnderLoad(c.t, c.Database, master, node, commands)
 	c.awaitExamples("after the packages of " + node.Name)
-	if after := c.rolesAndProcesses(); after != before {
-		c.t.Errorf("%s on %s has changed the roles or the processes from\n%s\nto\n%s", commands, node.Name, before, after)
+	if after := c.describeServers(); after != before {
+		c.t.Errorf("%s on %s has changed the roles, the processes or the configuration from\n%s\nto\n%s", commands, node.Name, before, after)
 	}
 }
 
-func (c *wholeCluster) rolesAndProcesses() string {
+// describeServers returns their roles, their processes and their configuration.
+func (c *wholeCluster) describeServers() string {
 	c.t.Helper()
 	var all strings.Builder
 	for _, node := range c.Servers {
 		all.WriteString(node.Run(c.t, "sh", "-ec", `grep -e ROLE= -e TERM= /run/cssc/role.env /run/cssc/groups/db/role.env
 			systemctl show -p Id -p MainPID porter-c porter-go porter-python porter-shell tally tally-writer`))
+		all.WriteString(fixture.ConfigSummary(c.t, node))
 	}
 
 	return all.String()
@@ -162,4 +181,7 @@ func (c *wholeCluster) awaitExamples(when string) {
 	}
 	c.tally.WaitEntries(when)
 	c.Settle(when)
+	if third := c.Nodes()[2]; third.Name != "w" {
+		harness.AwaitSuccess(c.t, third, "cssc status --check")
+	}
 }

@@ -30,44 +30,16 @@ const (
 func TestTrialPostgreSQLUpgradeByThePages(t *testing.T) {
 	t.Parallel()
 	install := pageLine(t, "docs/packages.md", "apt install")
-	upgradeByThePages(t, lab.LastRelease, "0.6", func(t *testing.T, _ *database.Database, master, _ *lab.Node) {
-		requireRefused(t, master, "remove is disabled", "sh", "-c", "cd /var/tmp; "+install)
-	})
-}
-
-// TestTrialPostgreSQLUpgradeFromFourthRelease first upgrades only the agents, which must keep the adapter: its prerm stops the server.
-func TestTrialPostgreSQLUpgradeFromFourthRelease(t *testing.T) {
-	t.Parallel()
-	install := pageLine(t, "docs/packages.md", "apt install")
-	upgradeByThePages(t, lab.FourthRelease, "0.4", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
-		typeUnderLoad(t, d, master, master, strings.Replace(install, " --no-remove", "", 1)) // as the page of 0.4 has it
-		typeUnderLoad(t, d, master, vice, install)
-		for _, node := range d.Servers {
-			requireOutdated(t, d, node, "install the package cssc-postgresql")
-		}
-	})
-}
-
-func pageLine(t *testing.T, page, text string) string {
-	t.Helper()
-
-	return strings.TrimPrefix(manual.Line(t, page, text), "sudo ")
-}
-
-// upgradeByThePages plays forgetAdapter, the upgrade and the way back to the release, which has that number.
-func upgradeByThePages(t *testing.T, release, number string, forgetAdapter func(*testing.T, *database.Database, *lab.Node, *lab.Node)) {
-	t.Helper()
 	upgrade, downgrade := pageLine(t, "docs/upgrade.md", "./new/"), pageLine(t, "docs/upgrade.md", "./old/")
-	check := strings.Replace(pageLine(t, "docs/upgrade.md", "sudo cssc-agent downgrade"), "0.6", number, 1)
-	playDatabaseCases(t, database.Config{UsesPackages: true, Release: release},
+	playDatabaseCases(t, database.Config{UsesPackages: true, Release: lab.LastRelease},
 		databaseCase{"upgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			for _, node := range d.Nodes() {
-				copyPackages(t, node, release, "old")
+				copyPackages(t, node, lab.LastRelease, "old")
 				copyPackages(t, node, lab.NewerVersion, "new")
 				harness.Shell(t, node, `cd /var/tmp; mkdir build; ln -s ../new build/deb; echo '# edited' >/etc/cssc/compat.toml; cssc reload
 					echo 'APT::Get::Assume-Yes true; APT::Install-Recommends false;' >/etc/apt/apt.conf.d/unattended`)
 			}
-			forgetAdapter(t, d, master, vice)
+			requireRefused(t, master, "remove is disabled", "sh", "-c", "cd /var/tmp; "+install)
 			for _, node := range d.Nodes() {
 				typeUnderLoad(t, d, master, node, upgrade)
 				requireInstalled(t, node, lab.NewerVersion)
@@ -76,17 +48,21 @@ func upgradeByThePages(t *testing.T, release, number string, forgetAdapter func(
 			followAdvice(t, d, master, vice)
 		}},
 		databaseCase{"downgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
-			const ofOldPage = "apt install --allow-downgrades ./old/cssc_*.deb ./old/cssc-agent_*.deb"
-			requireRefused(t, master, "this command would remove cssc-postgresql", "sh", "-c", "cd /var/tmp; "+ofOldPage)
 			for _, node := range []*lab.Node{master, vice, d.Nodes()[2]} {
-				typeUnderLoad(t, d, master, node, check+"\n"+downgrade)
-				requireInstalled(t, node, lab.PackageVersion(release))
+				typeUnderLoad(t, d, master, node, downgrade)
+				requireInstalled(t, node, lab.PackageVersion(lab.LastRelease))
 			}
 			vice.Run(t, "systemctl", "restart", database.Unit)
 			d.Settle("after the restart of the standby")
 			master.Run(t, "cssc", "switchover", "--yes")
 		}},
 	)
+}
+
+func pageLine(t *testing.T, page, text string) string {
+	t.Helper()
+
+	return strings.TrimPrefix(manual.Line(t, page, text), "sudo ")
 }
 
 func copyPackages(t *testing.T, node *lab.Node, version, into string) {

@@ -4,7 +4,6 @@ package timing_test
 
 import (
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,17 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
 )
-
-// requireUncheckedRefused tries a package without a check of the vote's format, as those of versions 0.1 and 0.2.
-func requireUncheckedRefused(n *harness.Node) {
-	n.T.Helper()
-	const script = "rm DEBIAN/preinst; sed -i 's/^Version: .*/Version: 0.2.0/' DEBIAN/control"
-	output := fixture.InstallChanged(n, n.Apt("install", "--allow-downgrades"), "unchecked", script, "installed 1.")
-	if !strings.Contains(output, "cssc-agent downgrade") {
-		n.T.Errorf("got\n%s\nwant the way back", output)
-	}
-	fixture.WaitVersion(n, lab.NewerVersion)
-}
 
 // TestUpgradeOfAClusterChangesNothing upgrades node by node, the master first, and downgrades the master.
 // Roles, term and service processes stay.
@@ -53,8 +41,6 @@ func TestUpgradeOfAClusterChangesNothing(t *testing.T) {
 	f.RequireUnchanged(before, recorderProcesses)
 	f.RequireNoProblems()
 	f.WaitSameState()
-	requireUncheckedRefused(harness.NodeOf(t, before.Vice))
-	f.RequireUnchanged(before, recorderProcesses)
 	t.Logf("what the agent of the master says:\n%s", before.Master.Journal(t, "-u", harness.AgentUnit, "-o", "short-precise"))
 
 	f.Fault("the package is removed from the master")

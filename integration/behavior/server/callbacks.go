@@ -19,10 +19,6 @@ func (s *server) register() error {
 	handle := func(_ context.Context, call dbusapi.Invocation) { go s.changeRole(ctx, client, call) }
 	for _, sequence := range []levels.Sequence{levels.Demote, levels.Init, levels.Promote} {
 		registration := dbusapi.Registration{Component: "server", Sequence: sequence, Level: 3, CatchUp: true}
-		if client.Register(ctx, registration, handle) == nil {
-			continue
-		}
-		registration.CatchUp = false // 0.6 refuses it
 		if err = client.Register(ctx, registration, handle); err != nil {
 			return err
 		}

@@ -100,7 +100,6 @@ func TestTrialPortCheckAndItsSwitch(t *testing.T) {
 	harness.AwaitSuccess(t, master, watches+"0")
 	c.Expect(master, 0, "cssc check list", "link:")
 	c.Expect(master, 0, "cssc verify", `no effect for 192.0.2.100/24.*dev host0 src 192.0.2.100"`)
-	c.Expect(master, 1, "cssc-agent downgrade 0.5", "limits.port_check is unknown")
 }
 
 // TestTrialGatewayAndMasterDieTogether

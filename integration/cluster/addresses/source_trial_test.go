@@ -33,7 +33,6 @@ func TestTrialSourceLeavesTheAgentItsOwnAddress(t *testing.T) {
 		t.Fatalf("the role has moved from %s to %s", master.Name, after.Master.Name)
 	}
 
-	c.Expect(master, 1, "cssc-agent downgrade 0.4", "address.source is unknown")
 	harness.Shell(t, master, "ip route add 2001:db8:9::/64 dev host0 src 2001:db8::200") // it loses its source with the address
 	c.Expect(master, 0, "grep -v '^source' /etc/cssc/cssc.toml >/run/next.toml && cssc apply --yes /run/next.toml")
 	harness.AwaitSuccess(t, master, source+"'src "+master.Address+" '")

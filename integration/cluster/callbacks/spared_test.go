@@ -45,19 +45,26 @@ func TestLoginSessionMayStillBePrimary(t *testing.T) {
 	s.WaitCheck(0, "")
 }
 
-func TestSparedServiceMayStillBePrimary(t *testing.T) {
+// TestUpgradedClusterKeepsOnePrimary isolates a master whose demote callback fails, in a cluster with the file that an upgrade from 0.6 has
+// left. The process that was primary must have ended when the next one is promoted.
+func TestUpgradedClusterKeepsOnePrimary(t *testing.T) {
 	t.Parallel()
-	s, master := newScripts(t, 3, "[compat]\nspare_callback_services = true\n")
-	s.add("store", "--demote 7")
-	before := harness.MainPIDs(t, master, "store")
-	s.failDemote(master, "store")
-	s.isolateUntilTakeover(master)
-	s.WaitRoles()
-	s.WaitCheck(6, mayBePrimary)
-	if after := harness.MainPIDs(t, master, "store"); after != before {
-		t.Errorf("the store has the process %s, want %s", after, before)
+	s, master := newScripts(t, 3, "")
+	for _, node := range s.Members() {
+		node.WriteFile(t, "/etc/cssc/compat-0.6.toml", "[compat]\nspare_callback_services = true\n")
+		node.Run(t, "cssc", "reload")
 	}
-	master.Run(t, "systemctl", "restart", "store")
+	s.add("store", "--promote 3 --demote 7")
+	s.WaitCheck(0, "")
+	primary := harness.NodeOf(t, master).MainPID("store")
+	from := len(s.ReadShared(callsFile))
+	s.failDemote(master, "store")
+	s.Isolate(t, master)
+	awaitCall(s.Cluster, from, "store promote begin master")
+	s.Expect(master, 1, "test -d /proc/"+primary)
+	s.HealNetwork()
+	awaitCall(s.Cluster, from, master.Name+" store start")
+	s.WaitRoles()
 	s.WaitCheck(0, "")
 }
 

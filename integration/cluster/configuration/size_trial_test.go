@@ -4,8 +4,6 @@ package configuration_test
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -54,41 +52,4 @@ func TestTrialLargeApply(t *testing.T) {
 	s.Require(roles.Vice, "cssc status "+roles.Master.Name+" >/dev/null && cssc reload", 0)
 	run("cssc switchover --yes", roles.Vice)
 	run("cssc apply --yes /srv/small.toml", nil)
-}
-
-// TestTrialApplyBesideThirdRelease loads a file with CRLF in a command by hand, on two upgraded nodes and one of version 0.3. It
-// applies the same file, and then adds and removes 100 services.
-func TestTrialApplyBesideThirdRelease(t *testing.T) {
-	released, err := lab.CommitTree(lab.ThirdRelease)
-	if err != nil {
-		t.Fatal(err)
-	}
-	compat, err := os.ReadFile(harness.SourcePath(t, "contrib/dist/compat/0.3.toml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := fixture.ServiceCluster{Cluster: harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3}, 20*time.Second)}
-	text := s.Text() + "[[check]]\nname = 'dirs'\ntimeout = '10s'\ninterval = '10s'\ncommand = '''\ntest -d /etc # a\ntest -d /run'''\n"
-	upgraded, old := s.Members()[0], s.Members()[2]
-	old.InstallFrom(t, released)
-	for _, node := range s.Members() {
-		node.WriteFile(t, "/etc/systemd/system/job@.service", fixture.SleepingDaemon)
-		node.WriteFile(t, "/etc/cssc/compat.toml", string(compat))
-		node.WriteFile(t, "/etc/cssc/cssc.toml", strings.ReplaceAll(text, "\n", "\r\n"))
-	}
-	s.Boot(t)
-	roles := s.WaitRoles()
-	s.WaitVotes(roles.Master)
-	hash := func(node *lab.Node) string {
-		return regexp.MustCompile(`"config_hash": *"\w+"`).FindString(node.Run(t, "cssc", "status", "--json"))
-	}
-	if hash(upgraded) == "" || hash(upgraded) != hash(old) {
-		t.Errorf("the upgraded node has %s, the other one %s", hash(upgraded), hash(old))
-	}
-	s.Require(upgraded, "cssc apply --yes /etc/cssc/cssc.toml", 0, "no changes")
-	s.Require(upgraded, `cp /etc/cssc/cssc.toml /srv/small.toml; `+
-		`{ cat /srv/small.toml; printf '[[service]]\nunit = "job@%d"\n' $(seq 100); } | cssc apply --yes - >/dev/null`, 0)
-	s.RequireRunning("job@100.service", roles.Master)
-	s.Require(upgraded, "cssc apply --yes /srv/small.toml >/dev/null", 0)
-	s.RequireRunning("job@100.service")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// longJob outlasts the default time limit of a level, shortJob the window of keep_stopped_units = false.
+	// longJob outlasts the default time limit of a level.
 	longJob  = 100 * time.Second
 	shortJob = 30 * time.Second
 	// notServing is the status of "cssc status --check".

@@ -234,21 +234,6 @@ func TestTrialServiceStoppedByHand(t *testing.T) {
 	c.Require(c.witness, "cssc service start nginx", 0)
 	c.awaitPage("80", "nginx")
 
-	t.Log("with the timer of 0.5, it returns on the same node without a command")
-	c.awaitHealthy()
-	roles := c.WaitRoles()
-	c.Require(c.master, `{ cssc config show; printf '[compat]\nkeep_stopped_units = false\n'; } | cssc apply --yes -`, 0)
-	c.Require(c.master, "systemctl stop nginx", 0)
-	lab.Eventually(t, 20*time.Second+harness.SettleLimit, "the start of nginx", func() error {
-		if state := c.Show(c.master, "nginx", "ActiveState"); state != "active" {
-			return fmt.Errorf("it is %s", state)
-		}
-
-		return nil
-	})
-	c.awaitPage("80", "nginx")
-	c.RequireSameMaster(roles)
-
 	for range lab.Suites() {
 		c.awaitHealthy()
 		before := c.Show(c.master, "nginx", "InvocationID")

@@ -103,13 +103,3 @@ func TestMachineActsOnAllGroups(t *testing.T) {
 	started.Wait(t)
 	c.awaitWhole()
 }
-
-func TestDowngradeCheckSeesTheCallbacksOfAGroup(t *testing.T) {
-	t.Parallel()
-	c, nodes := newCluster(t, 2)
-	c.apply(nodes[0], 0, twoGroups)
-	c.awaitWhole()
-	c.run(nodes[0], 0, "cssc-agent check 0.6")
-	c.run(nodes[0], 0, "systemd-run -p Type=notify cssc run-callback --group db --component store --catch-up --promote 1 -- true")
-	c.run(nodes[0], 1, "cssc-agent check 0.6", "store is registered with the option catch-up")
-}

@@ -99,19 +99,6 @@ func TestTrialRemovedNodeTakesOverWithItsGroup(t *testing.T) {
 	c.awaitPlace("db", "n2")
 }
 
-func TestTrialSkippedServiceIsStartedOnRequest(t *testing.T) {
-	t.Parallel()
-	c, nodes := newCluster(t, 2)
-	n1 := nodes[0]
-	n1.WriteFile(t, "/etc/systemd/system/once@db.service", onceUnit+"[Unit]\nConditionPathExists=/etc/allowed\n")
-	c.apply(n1, 0, twoGroups+"[compat]\nallow_skipped_services = true\n")
-	c.awaitWhole()
-	c.run(n1, 0, "cssc switchover --group db --to n1 --yes")
-	c.run(n1, 1, "cssc service restart once@db", "does not run on n1")
-	c.run(n1, 0, "touch /etc/allowed && cssc service restart once@db")
-	c.requirePlace("db", "n1")
-}
-
 func TestTrialTargetOfAnotherGroupWantsAService(t *testing.T) {
 	t.Parallel()
 	c, nodes := newCluster(t, 3)

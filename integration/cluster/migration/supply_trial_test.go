@@ -8,13 +8,12 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/internal/fixture"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
-	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 // TestTrialAgentsSupplyTheFiles
 //
 // Goal: without copies, the move keeps an address that only an include of the other node has, and refuses while that file is unknown.
-// Method: keepalived prefers n2, and the cluster n1, where the commands run. n2 loses its file, runs 0.4, and is off.
+// Method: keepalived prefers n2, and the cluster n1, where the commands run. n2 loses its file, and is off.
 func TestTrialAgentsSupplyTheFiles(t *testing.T) {
 	t.Parallel()
 	const (
@@ -33,16 +32,6 @@ func TestTrialAgentsSupplyTheFiles(t *testing.T) {
 	harness.Shell(t, s.n2, "cp /srv/keepalived.conf "+confPath+"; echo 'include /root/*.conf' >>"+confPath)
 	s.Expect(s.n1, 4, moveLine, "the keepalived.conf of n2 is unknown: .*permission denied")
 	harness.Shell(t, s.n2, "cp /srv/keepalived.conf "+confPath)
-
-	released, err := lab.CommitTree("fc79fd5d")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.n2.InstallFrom(t, released)
-	harness.Shell(t, s.n2, "systemctl daemon-reload; systemctl restart cssc-agent")
-	harness.AwaitOutput(t, s.n1, "an agent of version 0.4 or earlier", "sh", "-c", importLine+" 2>&1")
-	s.n2.Install(t)
-	harness.Shell(t, s.n2, "systemctl daemon-reload; systemctl restart cssc-agent; cssc status --wait")
 	harness.AwaitOutput(t, s.n1, "192.0.2.102", "sh", "-c", importLine)
 
 	output := s.n1.Run(t, "sh", "-c", importLine+" --json; "+moveLine+" --yes 2>&1")

@@ -7,14 +7,12 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/internal/fixture"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
-	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 // TestTrialMoveFromAUnitWithAnotherName
 //
 // Goal: the one command finds keepalived's unit and file, a script may stop that unit, and --back restores it.
-// Method: keepalived forks on n1, under the name that its snap gives the program. Before the move, n2 has version 0.4, and then a
-// linked unit file.
+// Method: keepalived forks on n1, under the name that its snap gives the program. Before the move, n2 has a linked unit file.
 func TestTrialMoveFromAUnitWithAnotherName(t *testing.T) {
 	t.Parallel()
 	const (
@@ -36,16 +34,7 @@ func TestTrialMoveFromAUnitWithAnotherName(t *testing.T) {
 	s.formCluster()
 	fixture.AwaitPage(t, s.Lab, s.n1)
 
-	released, err := lab.CommitTree("fc79fd5d")
-	if err != nil {
-		t.Fatal(err)
-	}
 	const restart = "systemctl daemon-reload; systemctl restart cssc-agent; cssc status --wait"
-	s.n2.InstallFrom(t, released)
-	harness.Shell(t, s.n2, restart)
-	harness.AwaitOutput(t, s.n1, "n1 runs vip.service, but the agent of n2 finds no such unit", "sh", "-c",
-		moveLine+" --accept-losses --dry-run 2>&1 || true")
-	s.n2.Install(t)
 	harness.Shell(t, s.n2, "mv "+unitPath+" /opt/; systemctl enable --force /opt/vip.service; "+restart)
 	harness.AwaitOutput(t, s.n1, "on n2 as the unit vip.service", "sh", "-c", moveLine+" --dry-run 2>&1 || true")
 	harness.Shell(t, s.n2, "mv /opt/vip.service "+unitPath+"; systemctl reenable vip")

@@ -23,10 +23,10 @@ const (
 )
 
 // newGatedCluster creates three nodes and one that is neither eligible nor a voter, each with a callback and
-// a unit at every level of init. The master's init fails at level 3, and recover_roles_only keeps the role there.
+// a unit at every level of init. The master's init fails at level 3, and on_member_failure keeps the role there.
 func newGatedCluster(t *testing.T) *harness.Cluster {
 	t.Helper()
-	more := fmt.Sprintf("[compat]\nrecover_roles_only = true\n[sequence.init]\nlevels = %d\n", gateTop)
+	more := fmt.Sprintf("[role.master]\non_member_failure = \"report\"\n[sequence.init]\nlevels = %d\n", gateTop)
 	f := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 4, More: more}, harness.CalmLease)
 	positions := []string{"promote:0"}
 	for level := range gateTop + 1 {

@@ -4,12 +4,9 @@ package roles_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
-	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 // TestTrialReconnectStartsOver switches over, and then cuts the power of the next master in the middle of its promote.
@@ -101,41 +98,4 @@ func TestTrialNodeChangesAreExact(t *testing.T) {
 	expect("lost")
 	f.SleepLeases(6)
 	expect()
-}
-
-// TestTrialReconnectToSecondRelease upgrades one node of version 0.2 after a kill of its agent, which replays the boot log with
-// an open call. The node reconnects to a master of that version once it is ready, and that version can still read its status.
-func TestTrialReconnectToSecondRelease(t *testing.T) {
-	released, err := lab.CommitTree(lab.SecondRelease)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := followCluster{harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, DBusDaemon: true}, 3*time.Second)}
-	for _, node := range f.Members() {
-		node.InstallFrom(t, released)
-		node.WriteScript(t, "/usr/bin/follow", followScript)
-		f.installClient(node, "follow", "--promote 0,1,2 -- /usr/bin/follow")
-	}
-	f.Boot(t)
-	roles := f.WaitStable()
-	upgraded := f.Spares(roles)[0]
-	endCall := f.hold(upgraded, "master-change-0")
-	upgraded.Background(t, "cssc", "run-callback", "--component", "old", "--master-change", "--", "/usr/bin/follow")
-	call := " master-change:0 master=" + roles.Master.Name + " flags=0"
-	f.await(0, upgraded.Name+" begin"+call)
-	upgraded.Install(t)
-	upgraded.Signal(t, harness.AgentUnit, "KILL")
-	upgraded.Run(t, "systemctl", "daemon-reload")
-	upgraded.Background(t, "cssc", "run-callback", "--component", "new", "--reconnect", "0,1,2", "--node-change", "--", "/usr/bin/follow")
-	skip := f.awaitConnected(roles.Master, upgraded)
-	endCall()
-	if records := strings.Join(f.await(0, upgraded.Name+" end"+call), "\n"); strings.Count(records, " begin"+call) != 1 {
-		t.Errorf("the replay has not kept the open call:\n%s", records)
-	}
-	roles.Master.Run(t, "cssc", "status", upgraded.Name)
-
-	roles.Master.Run(t, "cssc", "switchover", "--yes", "--to", roles.Vice.Name)
-	f.requireReconnected(skip, roles.Vice, 0, upgraded)
-	requireOrder(f.Cluster, f.lines()[skip:], []string{promoteLine("end", roles.Vice, 2, 0)}, []string{reconnectLine("begin", upgraded, roles.Vice, 0, 0)})
-	f.requirePeerLines(skip, upgraded)
 }

@@ -11,11 +11,10 @@ import (
 
 // TestTrialOperationsBesideTheLastRelease
 //
-// Goal: with one node of each version, a patch day is refused, and a rolling reboot and the command for a UPS work. The rolling reboot
-// makes the old node master.
+// Goal: with one node of each version, a patch day and the command for a UPS work. The rolling reboot makes the old node master.
 func TestTrialOperationsBesideTheLastRelease(t *testing.T) {
 	t.Parallel()
-	u := newUpgradeCluster(t, lab.LastRelease, 2)
+	u := newUpgradeCluster(t, 2)
 	before := u.WaitStable()
 	upgraded, old := before.Master, before.Vice
 	u.change(upgraded, u.current)
@@ -23,8 +22,6 @@ func TestTrialOperationsBesideTheLastRelease(t *testing.T) {
 	for _, node := range u.Members() {
 		node.WriteFile(t, "/etc/systemd/system/patch.service", "[Service]\nType=oneshot\nExecStart=/bin/true\n")
 	}
-	const patch = "cssc reboot --rolling --yes --run patch"
-	u.Expect(upgraded, 4, patch, "the agent of "+old.Name+" is too old")
 
 	powerOff := func() {
 		u.Fault("power failure")
@@ -32,14 +29,13 @@ func TestTrialOperationsBesideTheLastRelease(t *testing.T) {
 		requireExits(u, lab.PoweredOff, old, upgraded)
 	}
 	u.Fault("rolling reboot")
-	harness.AwaitSuccess(t, upgraded, "cssc reboot --rolling --yes --no-wait")
+	harness.AwaitSuccess(t, upgraded, "cssc reboot --rolling --yes --no-wait --run patch")
 	for _, node := range []*lab.Node{old, upgraded} {
 		requireExits(u, lab.Rebooted, node)
 		u.Boot(t, node)
 	}
 	harness.AwaitSuccess(t, upgraded, "cssc operations | grep 'rolling-reboot.*done\\s*-$'")
 	u.WaitStable()
-	u.Expect(upgraded, 4, patch)
 	powerOff()
 
 	u.Boot(t)

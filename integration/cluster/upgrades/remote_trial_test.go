@@ -8,9 +8,9 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialRemoteOperationsBesideThirdRelease upgrades one node. Requests pass in both directions until that node allows none.
-func TestTrialRemoteOperationsBesideThirdRelease(t *testing.T) {
-	u := newUpgradeCluster(t, lab.ThirdRelease, 3)
+// TestTrialRemoteOperationsBesideTheLastRelease upgrades one node. Requests pass in both directions until that node allows none.
+func TestTrialRemoteOperationsBesideTheLastRelease(t *testing.T) {
+	u := newUpgradeCluster(t, 3)
 	u.WaitStable()
 	roles := u.WaitRoles()
 	upgraded, old := roles.Master, u.Spares(roles)[0]
@@ -21,7 +21,7 @@ func TestTrialRemoteOperationsBesideThirdRelease(t *testing.T) {
 		u.Expect(node, 0, try, `check who passes on`)
 		u.Expect(node, 0, "cssc pause --for 1m && cssc resume && cssc keys rotate")
 	}
-	u.Expect(upgraded, 0, "journalctl -o cat -u cssc-agent", `trial of check who" by="an unknown user on `+old.Name)
+	u.Expect(upgraded, 0, "journalctl -o cat -u cssc-agent", `trial of check who" by=".* on `+old.Name)
 
 	upgraded.WriteFile(t, "/etc/cssc/conf.d/own.toml", "[security]\nremote_operations = []\n")
 	upgraded.Run(t, "cssc", "reload")

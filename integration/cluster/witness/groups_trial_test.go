@@ -35,9 +35,10 @@ func (p *pair) waitStarts(node *lab.Node, want string) {
 	harness.AwaitSuccess(p.T, node, `cat /lab/starts; test "$(xargs </lab/starts)" = "`+want+`" && systemctl is-active db`)
 }
 
-// TestTrialGroupWithAWitness takes a group through a witness of 0.4, rotations, the loss of each node, and the removal of the witness.
+// TestTrialGroupWithAWitness takes a group through a witness of the last release, rotations, the loss of each node, and the removal of
+// the witness.
 func TestTrialGroupWithAWitness(t *testing.T) {
-	released, err := lab.CommitTree(lab.FourthRelease)
+	released, err := lab.CommitTree(lab.LastRelease)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,18 +56,12 @@ func TestTrialGroupWithAWitness(t *testing.T) {
 	p.WaitCheck(6, "cannot be reached")
 	p.Expect(n1, 4, addGroup, "only when the witness answers")
 	install(".old")
-	p.waitComplete()
-	p.Expect(n1, 4, addGroup, "upgrade the witness")
-	install(".new")
 	harness.AwaitSuccess(t, n1, addGroup+" --dry-run")
 	p.waitComplete()
 	p.run(n1, addGroup)
 	p.waitGroup(complete)
 	p.Expect(p.w, 0, "cssc-witness list", `^\S+/db +[0-9a-f]{16} +n2 `)
 
-	install(".old")
-	harness.AwaitOutput(t, n1, "upgrade the witness", "sh", "-c", "CSSC_GROUP=db cssc status | tr -s ' \\n' ' '")
-	p.WaitCheck(6, complete)
 	install(".new")
 	p.run(n1, "cssc keys rotate")
 	harness.AwaitOutput(t, p.w, "the key is replaced", "journalctl", "-u", unit)
@@ -95,9 +90,9 @@ func TestTrialGroupWithAWitness(t *testing.T) {
 	p.waitStarts(n2, "n2 n1 n2")
 }
 
-// TestTrialReleasedNodesWithThisWitness lets a node of 0.4 take over.
+// TestTrialReleasedNodesWithThisWitness lets a node of the last release take over.
 func TestTrialReleasedNodesWithThisWitness(t *testing.T) {
-	released, err := lab.CommitTree(lab.FourthRelease)
+	released, err := lab.CommitTree(lab.LastRelease)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -223,21 +223,6 @@ func TestTrialOperationsWithAWitness(t *testing.T) {
 	p.waitComplete()
 }
 
-// TestTrialWitnessBesideAnOldNode refuses a witness while a node runs version 0.3.
-func TestTrialWitnessBesideAnOldNode(t *testing.T) {
-	released, err := lab.CommitTree(lab.ThirdRelease)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2}, harness.CalmLease)
-	current, old := c.Members()[0], c.Members()[1]
-	old.InstallFrom(t, released)
-	c.Boot(t)
-	c.WaitStable()
-	c.Expect(current, 4, "cssc witness add w=192.0.2.9", `a witness needs version 0.4 or later on every node; first upgrade `+old.Name)
-	c.Expect(current, 0, "{ echo '# a change'; cssc config show; } | cssc apply - --yes")
-}
-
 // TestTrialWitnessPage types docs/witness.md, with the package on a machine that has nothing else of cssc.
 func TestTrialWitnessPage(t *testing.T) {
 	p := &pair{Cluster: harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2}, harness.CalmLease)}

@@ -62,7 +62,7 @@ func run(ctx context.Context, o options, args []string) error {
 	case len(args) == 2:
 		return compareRuns(args[0], args[1], only)
 	case len(args) > 0:
-		return errors.New("name two runs to compare, such as: 0.5 0.5-to-0.6")
+		return errors.New("name two runs to compare, such as: 0.7 0.7-to-current")
 	case len(cells) == 0:
 		return fmt.Errorf("no cell matches %q; %s has their names", o.only, tablePath(committed))
 	case o.rewrites && !isCurrent:

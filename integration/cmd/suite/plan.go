@@ -187,7 +187,6 @@ func longRun() phase {
 			{name: "models", about: "every state of the voters, fencing and the witness", packages: []string{models}},
 			{name: "model-lease", about: "every state of the lease rule", needsRoot: true, packages: []string{"./serfcmm/election"}, run: []string{"TestModelHolds"}},
 			histories("histories-all", 2500),
-			{name: "apidiff", about: "compare the Go API with the releases", command: "make -s apidiff"},
 		},
 	}
 }

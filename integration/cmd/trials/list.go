@@ -15,7 +15,7 @@ import (
 )
 
 // upgradeTrial is part of every release check.
-const upgradeTrial = "TestTrialUpgradeFromLastReleaseByApt"
+const upgradeTrial = "TestTrialThreeNodesUpgradeAndReturn"
 
 // trial is the unit of the record, of the rotation and of a resumption.
 type trial struct {

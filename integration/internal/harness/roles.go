@@ -190,7 +190,7 @@ func CheckMasterView(ctx context.Context, master *lab.Node, nodes []*lab.Node) e
 	return nil
 }
 
-// MasterFirst returns the members in the order of a downgrade.
+// MasterFirst returns the members with the master first.
 func (c *Cluster) MasterFirst(roles Roles) []*lab.Node {
 	return append([]*lab.Node{roles.Master}, c.Without(roles.Master)...)
 }

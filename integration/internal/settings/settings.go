@@ -71,7 +71,6 @@ func Values() map[string]string {
 	maps.Copy(values, checkValues())
 	maps.Copy(values, alertValues())
 	maps.Copy(values, hookValues())
-	maps.Copy(values, compatValues())
 	for _, sequence := range levels.Sequences() {
 		table := "sequence." + sequence.String()
 		values[table+".levels"] = `|3|6`
@@ -138,43 +137,6 @@ func MastershipValues() map[string]string {
 		"mastership.cease_after":          `|"1s"|"1400ms"`,
 		"mastership.kill_margin":          `|"150ms"|"400ms"`,
 		"mastership.stagger":              `|"60ms"|"400ms"`,
-	}
-}
-
-// compatValues keeps the keys off that give up a promise of the test.
-func compatValues() map[string]string {
-	return map[string]string{
-		"compat.recover_roles_only":        `|true`,
-		"compat.ignore_restart_loops":      `|true`,
-		"compat.fail_clean_exits":          `|true`,
-		"compat.ignore_links":              `|true`,
-		"compat.ignore_failed_stops":       `|false`,
-		"compat.leave_processes":           `|false`,
-		"compat.skip_probes":               `|false`,
-		"compat.local_endpoints":           `|true`,
-		"compat.lenient_status_check":      `|true`,
-		"compat.allow_unlisted_requests":   `|true`,
-		"compat.refuse_repeated_join":      `|true`,
-		"compat.convert_numbers":           `|true`,
-		"compat.hash_line_ends":            `|true`,
-		"compat.keep_connections":          `|true`,
-		"compat.no_nonlocal_bind":          `|true`,
-		"compat.delay_moves":               `|true`,
-		"compat.keep_forced_master":        `|true`,
-		"compat.keep_broken_master":        `|true`,
-		"compat.keep_stale_vice":           `|true`,
-		"compat.keep_stopped_units":        `|true`,
-		"compat.allow_skipped_services":    `|true`,
-		"compat.hold_shutdowns":            `|true`,
-		"compat.separate_groups":           `|true`,
-		"compat.spare_callback_services":   `|true`,
-		"compat.allow_unreached_callbacks": `|true`,
-		"compat.ignore_listeners":          `|true`,
-		"compat.callbacks_replicate":       `|true`,
-		"compat.ignore_subunits":           `|true`,
-		"compat.keep_fence_timeouts":       `|true`,
-		"compat.skip_client_probes":        `|true`,
-		"compat.unlimited_arp":             `|true`,
 	}
 }
 
@@ -296,7 +258,7 @@ func (s Choice) Table(name string, except ...string) string {
 // Text returns cssc.toml for the nodes of a lab, without [local]. It ends with the addresses and the resources.
 func (s Choice) Text(nodes []string) string {
 	var text strings.Builder
-	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints", "compat", "routing"} {
+	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints", "routing"} {
 		fmt.Fprintf(&text, "[%s]\n%s", name, s.Table(name))
 	}
 	for _, node := range nodes {

@@ -34,6 +34,9 @@ func configurationKeys(t *testing.T, header, prefix string) (keys []string) {
 		return []string{strings.TrimSuffix(prefix, ".")}
 	}
 	for key := range strings.SplitSeq(allowed, ", ") {
+		if prefix+key == "compat" { // it accepts any key
+			continue
+		}
 		switch text, path := problem(key), prefix+key; {
 		case strings.HasPrefix(text, "want a table"):
 			keys = append(keys, configurationKeys(t, header+"\n["+path+"]", path+".")...)

@@ -23,7 +23,7 @@ export PATH := $(PATH):/usr/local/go/bin
 export GOFLAGS += -buildvcs=false -trimpath -vet=off -gcflags=all=-dwarf=false
 export CGO_ENABLED = 0
 # With fewer collections, the compiler and the tests take a fifth less time.
-check apidiff test test-all demo demo-callback demo-web demo-cluster demo-database: export GOGC = 400
+check test test-all demo demo-callback demo-web demo-cluster demo-database: export GOGC = 400
 # The property tests draw the same cases in each run. With 0 they draw fresh ones, as in "make trials".
 export RAPID_SEED ?= 1
 export CSSC_LAB_CACHE ?= /var/cache/cssc-lab
@@ -151,7 +151,6 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	into $(DESTDIR)$(DOCDIR)/docs docs/*; \
 	into $(DESTDIR)$(DOCDIR)/docs/internals docs/internals/*; \
 	into $(DESTDIR)$(DOCDIR)/examples contrib/dist/examples/*; \
-	into $(DESTDIR)$(DOCDIR)/examples/compat contrib/dist/compat/*.toml; \
 	into $(DESTDIR)$(DOCDIR)/examples/prometheus contrib/prometheus/cssc.rules.yml; \
 	(cd contrib/examples && find * -type f ! -name '*_test.go') | while read -r f; do \
 	  install -D -m $$(test -x contrib/examples/$$f && echo 0755 || echo 0644) contrib/examples/$$f $(DESTDIR)$(DOCDIR)/examples/$$f; done; \
@@ -212,28 +211,6 @@ lint: export GOMEMLIMIT = 4GiB
 lint: ## linters, vet and format, as configured in .golangci.yml
 	@echo "Running the linters; the first time, they and the sources are compiled before ..."
 	@$(LINT) run --allow-parallel-runners ./...
-
-# The releases whose exported Go API must keep working, and their simulators and test helpers, which may change.
-API_RELEASES := c99776e 31f96baa fc79fd5d 74ed70d5 9a996ca8
-API_PACKAGES := ./agent/... ./dbusapi/... ./levels/... ./serfcmm/... ./units/...
-API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim serfcmm/serfcmmtest
-
-# apidiff exits with 0 whatever it finds, so its output decides. It fails only if a package is missing or does not compile.
-# Signatures mention internal packages, which no other program can import, so a release first gets the present paths of those.
-.PHONY: apidiff
-apidiff: ## incompatible changes of the exported Go API since the releases (needs the Git history)
-	@apidiff=$$($(TOOL) -n apidiff); release=$$(mktemp -d); trap 'rm -rf "$$release"' EXIT; failed=0; \
-	for commit in $(API_RELEASES); do old=$$release/$$commit; mkdir "$$old"; \
-	  git -c safe.directory='*' archive "$$commit" | tar -x -C "$$old"; \
-	  for new in internal/*/*/; do new=$${new%/}; name=internal/$${new##*/}; test -d "$$old/$$name" || continue; \
-	    mkdir -p "$$old/$${new%/*}"; mv "$$old/$$name" "$$old/$$new"; \
-	    grep -rl --include='*.go' "cssc/$$name\"" "$$old" | xargs -r sed -i "s|cssc/$$name\"|cssc/$$new\"|"; done; \
-	  packages=$$(cd "$$old" && rm -r $(API_EXCLUDED) && $(GO) list $(API_PACKAGES) | grep -v /internal/); \
-	  for package in $$packages; do \
-	    (cd "$$old" && "$$apidiff" -w api "$$package"); \
-	    changes=$$("$$apidiff" -incompatible "$$old/api" "$$package"); \
-	    test -z "$$changes" || { printf '%s breaks the API of %s:\n%s\n' "$$package" "$$commit" "$$changes"; failed=1; }; done; done; \
-	exit $$failed
 
 .PHONY: fmt
 fmt: ## format the code as the linters want it

@@ -2,8 +2,11 @@
 
 #INCLUDE works.sh
 
+#INCLUDE early.sh
+
 if has_systemd; then
 	works
+	stop_early_unit
 	systemctl daemon-reload || true
 	tell_logind
 	# An upgrade restarts the guard first, so that one of the two always knows the lease.

@@ -23,7 +23,7 @@
       changed_when: false
       diff: false
 
-    # The module apt cannot install files that depend on each other, and its dpkg would skip the check of a downgrade.
+    # The module apt cannot install files that depend on each other.
     - name: Install them with apt
       ansible.builtin.command:
         argv: "{{ ['apt-get', 'install', '--no-remove', '-oDPkg::Lock::Timeout=60', '--simulate' if ansible_check_mode else '--yes'] + cssc_copies }}"

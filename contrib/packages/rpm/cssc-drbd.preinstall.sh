@@ -1,0 +1,5 @@
+#INCLUDE common.sh
+
+#INCLUDE upgrade.sh
+
+refuse_old_agent

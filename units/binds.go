@@ -85,7 +85,7 @@ func bindAdvice(root string, a Address, targets []levels.Target) string {
 	isOfOtherRole := func(t levels.Target) bool {
 		return t.Group != a.Target.Group && (!a.Fallback || t.Group != levels.RoleMaster.String())
 	}
-	isFixed := a.NoNonlocalBind || err != nil || errors.Is(unix.Access(setting, unix.W_OK), unix.EROFS)
+	isFixed := err != nil || errors.Is(unix.Access(setting, unix.W_OK), unix.EROFS)
 	startsTooEarly := func(t levels.Target) bool { return startOrder(t) <= startOrder(a.Target) }
 	switch {
 	case slices.ContainsFunc(targets, isOfOtherRole):

@@ -24,8 +24,6 @@ type Address struct {
 	Target    levels.Target
 	// Fallback makes the unit of an address of the vice a member of the master's target, too.
 	Fallback bool
-	// NoNonlocalBind reports that the agent does not let services bind the address before it is added.
-	NoNonlocalBind bool
 	// Label and MAC may be empty.
 	Label, MAC string
 	// Source lets the address be the source of packets beside the node's own address.
@@ -121,7 +119,8 @@ func GenerateAddressSettings(arpRate int) map[string]string {
 	}
 
 	const path = ".service.d/50-cssc-settings.conf"
-	text := fmt.Sprintf("# Made by cssc-generator from %s.\n[Service]\nEnvironment=%s=%d\n", names.ConfigFile, addressunit.RateVariable, arpRate)
+	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Service]\n"
+	text := head + fmt.Sprintf("Environment=%s=%d\n", addressunit.RateVariable, arpRate)
 
 	return map[string]string{names.AddressPrefix + path: text, names.SharedPrefix + path: text}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-// TestReleasedMemberListIsRead checks that the saved member list of commit e0a7443 is read, and
-// that the format has not changed.
+// TestReleasedMemberListIsRead checks the format of the saved list, which guards of two releases pass to each other in an upgrade.
 func TestReleasedMemberListIsRead(t *testing.T) {
 	const saved = `[{"Unit":"db.service","Group":"/system.slice/db.service","Up":true,"Ending":true}]`
 	file := filepath.Join(t.TempDir(), "members")

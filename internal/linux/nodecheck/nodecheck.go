@@ -84,7 +84,7 @@ func checkAddresses(c config.Config, handedOver []netip.Addr) error {
 // bindWarnings names the services of this node that cannot bind an address.
 func bindWarnings(c config.Config) []config.Problem {
 	addresses := lists.Map(c.Addresses, func(a config.Address) units.Address {
-		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !c.AllowsNonlocalBind()}
+		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback}
 	})
 	findings := units.Listed(activeconfig.Services(&c)).CheckBinds("/", addresses)
 

@@ -125,6 +125,7 @@ func (e *electionCluster) step(v *electionNode, node *serfcmm.Node, event electi
 		queue, wake = queue[1:], result.Wake
 		if result.Persist != nil {
 			v.disk = result.Persist
+			queue = append(queue, election.Persisted{})
 		}
 		for _, action := range result.Actions {
 			switch action := action.(type) {

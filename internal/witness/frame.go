@@ -69,9 +69,9 @@ type Status struct {
 	Disk    Disk               `json:"disk,omitempty"`
 	// IsRestored reports that it has discarded an outdated state, and has no vote yet as a new voter.
 	IsRestored bool `json:"restored,omitempty"`
-	// HearsSeveral reports that more than one node is connected. A witness of 0.4 does not say that.
+	// HearsSeveral reports that more than one node is connected.
 	HearsSeveral bool `json:"several,omitempty"`
-	// KnowsGroups reports that it keeps a voter for each group. A witness of 0.4 does not.
+	// KnowsGroups is always set, because a node of 0.7 asks for an upgrade of the witness otherwise.
 	KnowsGroups bool `json:"groups,omitempty"`
 }
 

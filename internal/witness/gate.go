@@ -56,7 +56,7 @@ func (g *Gate) Incoming(f *Frame, own *election.State) (_ election.Message, isAd
 		Kind: said.Kind, From: g.Name, To: g.Config.Self, Wire: said.Wire, Voter: said.Voter, Cluster: said.Cluster,
 		Term: said.Term, Round: said.Round, Serial: said.Serial, Hash: g.Config.Hash, Readiness: election.Readiness{Up: true},
 		Refusal: said.Refusal, Remaining: said.Remaining, Unproven: said.Unproven, ViceBound: min(said.ViceBound, maxViceBound),
-		Echo: said.Echo, Features: max(said.Features, election.Features), PauseLeft: said.PauseLeft,
+		Echo: said.Echo, Features: max(said.Features, election.FeatureRegister), PauseLeft: said.PauseLeft,
 	}
 	if slices.ContainsFunc(g.Config.Nodes, func(node election.Node) bool { return node.ID == said.Master }) {
 		m.Master = said.Master

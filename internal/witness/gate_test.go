@@ -77,7 +77,7 @@ func TestGateDropsWhatAVoterDoesNotNeed(t *testing.T) {
 	m.Readiness, m.Hash, m.Summary = election.Readiness{Qualified: true}, "other", "text"
 	want := election.Message{
 		Kind: election.KindVoteReply, Wire: election.Wire2, From: "w", To: "n2", Voter: 6, Cluster: testCluster, Refusal: election.RefusalTerm,
-		MasterTerm: 3 + maxTermLead, ViceBound: time.Hour, Hash: "own", Readiness: election.Readiness{Up: true}, Features: election.Features,
+		MasterTerm: 3 + maxTermLead, ViceBound: time.Hour, Hash: "own", Readiness: election.Readiness{Up: true}, Features: election.FeatureRegister,
 	}
 	if got, isAdmitted := g.Incoming(&frame, stateWith(1)); !isAdmitted || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %t\nwant %+v", got, isAdmitted, want)

@@ -151,7 +151,7 @@ func (v *Voter) deliver(to *session, f Frame) {
 func (v *Voter) start() {
 	v.options.Random = v.options.Random*6364136223846793005 + 1442695040888963407
 	options := election.Options{
-		Config: v.config, Now: v.options.Now, FirstRound: election.Round(v.now), SavesInBackground: true,
+		Config: v.config, Now: v.options.Now, FirstRound: election.Round(v.now),
 		FirstSerial: v.options.FirstSerial + uint64(v.now.Sub(v.options.Now)),
 		NewVoter:    election.VoterID(v.options.Random&^3 | 2), Decode: clausesOf, HasSealedValues: true,
 	}

@@ -2,7 +2,7 @@ package election
 
 //sumtype:decl
 
-// Action is what the owner must do, in the order of the list. Without Options.SavesInBackground it first saves Result.Persist.
+// Action is what the owner must do, in the order of the list.
 type Action interface{ action() }
 
 // Role is the role of this node in the cluster. The zero value means that no master is known.
@@ -107,7 +107,7 @@ func (ValueCommitted) action()   {}
 
 // Result is the result of one step.
 type Result struct {
-	// Persist must be saved and synced before the actions, but see Options.SavesInBackground. It is nil if nothing has changed.
+	// Persist is the state to save, or nil. The owner performs the actions at once, and answers later with Persisted or PersistFailed.
 	Persist *State
 	Actions []Action
 	// Wake is the time of the next Ticked, or 0 if none is needed.

@@ -187,9 +187,7 @@ type Options struct {
 	// NewVoter and NewCluster are random numbers above 0, which a node without a State uses.
 	NewVoter   VoterID
 	NewCluster ClusterID
-	// SavesInBackground means that the owner performs the actions of a step at once, and answers each Result.Persist
-	// later, with Persisted or PersistFailed. Agent and witness set it. Without it, the owner saves before it performs the actions, and
-	// reports only a failure, with its next step.
+	// SavesInBackground has no effect.
 	SavesInBackground bool
 	// CountsSaves lets the nodes notice a restored state. The owner must save all of State, and FirstSerial must be the time of day.
 	CountsSaves bool

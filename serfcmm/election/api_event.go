@@ -54,11 +54,10 @@ type (
 	JoinRequested struct{}
 	// Configured replaces the configuration.
 	Configured struct{ Config Config }
-	// PersistFailed reports that Result.Persist could not be saved. Without Options.SavesInBackground, the owner
-	// has dropped the messages of that result.
+	// PersistFailed reports that Result.Persist could not be saved.
 	PersistFailed struct{}
 
-	// Persisted reports that Result.Persist is saved and synced. It belongs to Options.SavesInBackground.
+	// Persisted reports that Result.Persist is saved and synced.
 	Persisted struct{}
 
 	// Proposed replaces the value of the register if that is still the write of Base, see [Machine.Read]. Unless it is

@@ -140,7 +140,7 @@ type Message struct {
 	// Leaving reports that the sender is about to leave gracefully. MayLeave, in a renewal, allows the
 	// receiver to leave.
 	Leaving, MayLeave bool
-	// Features is what the sender's release can do, or 0 for versions 0.1 and 0.2.
+	// Features is what the sender's release can do; see [Features].
 	Features uint8
 	// Stamp is that of the sender's value. In a granted promise it is, like Record, what the sender has on disk.
 	// Committed reports that the value is committed.

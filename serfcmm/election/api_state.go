@@ -2,7 +2,7 @@ package election
 
 import "time"
 
-// State must be on disk before the actions of the same Result. It contains the record, the value, the term, the vote
+// State is what a node saves. It contains the record, the value, the term, the vote
 // and the newest promise.
 type State struct {
 	// Voter identifies this state. A node that starts without a state is a new voter.

@@ -8,14 +8,19 @@ import (
 // MaxValue limits Value.Data, in bytes, so that it fits one peer request.
 const MaxValue = 180 << 10
 
-// Features is the least that a node states in Message.Features if it stores a Value and honors it when it votes.
-const Features uint8 = 1
+// Features is what this release states in Message.Features. Each release raises it by one, so that a node can tell the release of
+// another. Compare a stated value only by its order.
+const Features uint8 = 4
 
-// featureResignation is what 0.4 states. Such a node also honors a Resignation, and sends its record to a node without one.
-const featureResignation uint8 = 2
-
-// featureFallback is what this release states. Such a node does not use a right to fence while it has the quorum (rule 41).
-const featureFallback uint8 = 3
+// The least values of Message.Features for each ability.
+const (
+	// FeatureRegister means that the node stores a Value, and honors it when it votes.
+	FeatureRegister uint8 = 1
+	// featureResignation means that it honors a Resignation, and sends its record to a node without one.
+	featureResignation uint8 = 2
+	// featureFallback means that it does not use a right to fence while it has the quorum (rule 41).
+	featureFallback uint8 = 3
+)
 
 // Stamp identifies and orders the values of the register. The zero value means that there is none.
 type Stamp struct {

@@ -21,8 +21,8 @@
 //
 // [Machine.Step] takes one [Event] and the time of the node's lease clock. It returns a [Result]: the
 // [State] to save, and the [Action] values to perform. The owner saves in the background, and reports the end with [Persisted] or
-// [PersistFailed]. Until then the machine keeps back what depends on that save (machine_saving.go). An owner that saves before it acts gets
-// the same machine behind a wrapper (machine_compat.go). The node passes through these phases:
+// [PersistFailed]. Until then the machine keeps back what depends on that save (machine_saving.go).
+// The node passes through these phases:
 //
 //	            quorum of pre-votes      quorum of votes
 //	following ────────▶ pre-voting ────────▶ campaigning ────────▶ leading ◀─┐ a quorum answers

@@ -15,17 +15,22 @@ func Example() {
 	}.DefaultTimes()
 	machine := election.New(election.Options{Config: config, Readiness: election.Readiness{Qualified: true}, Now: 1, NewVoter: 11, NewCluster: 12})
 	result := machine.Step(2, election.Ticked{})
-	fmt.Println("on disk first:", result.Persist.Term, result.Persist.Vote.Node)
-	for _, action := range result.Actions {
-		if decided, ok := action.(election.RoleDecided); ok {
-			fmt.Println(decided.Role, "of term", decided.Term)
+	for {
+		for _, action := range result.Actions {
+			if decided, ok := action.(election.RoleDecided); ok && decided.Role == election.RoleMaster {
+				fmt.Println(decided.Role, "of term", decided.Term)
+			}
 		}
+		if result.Persist == nil {
+			break
+		}
+		fmt.Println("saved: term", result.Persist.Term, "and the voters", result.Persist.Record)
+		result = machine.Step(2, election.Persisted{})
 	}
-	fmt.Println("who votes:", result.Persist.Record)
 	fmt.Println("may act:", machine.MayAct(3), "for ever:", machine.Lease().Until == election.Forever)
 	// Output:
-	// on disk first: 1 n1
+	// saved: term 1 and the voters n1
 	// master of term 1
-	// who votes: n1
+	// saved: term 1 and the voters n1
 	// may act: true for ever: true
 }

@@ -278,7 +278,7 @@ func TestForkCopiesEveryReference(t *testing.T) {
 	}
 	walk("", reflect.TypeFor[Machine]())
 	known := []string{
-		"blocking", "candidate.ballot", "follower.masterChanges",
+		"candidate.ballot", "follower.masterChanges",
 		"marking.compared", // it is replaced, never changed
 		"master.answers", "master.removedUnlisted", "master.rounds", "master.suspects",
 		"master.values", "master.wishList", "peers", "register.draft.voters", "retirements.retired", "saving.held",

@@ -189,7 +189,7 @@ func newWorld(t *testing.T, p exploreCase) *exploredState {
 		}
 		options := Options{
 			Config: config, Readiness: Readiness{Qualified: true, Up: true}, Now: w.now, FirstRound: Round(w.now),
-			NewVoter: VoterID(i + 1), NewCluster: ClusterID(1000 * (i + 1)), KnewMaster: !p.fresh, SavesInBackground: true,
+			NewVoter: VoterID(i + 1), NewCluster: ClusterID(1000 * (i + 1)), KnewMaster: !p.fresh,
 		}
 		if !p.fresh {
 			options.State = p.state(config)
@@ -372,8 +372,7 @@ func (e *exploredState) restart(i int, change func(*Options)) {
 	options := Options{
 		Config: old.machine.config, State: old.disk, Readiness: Readiness{Qualified: true, Up: true}, Now: e.now, FirstRound: old.machine.round + 1000,
 		FirstSerial: old.machine.serial + 1000, Left: old.machine.phase() == PhaseAway, NewVoter: 99, NewCluster: ClusterID(10000 + 10*i),
-		SavesInBackground: true,
-		KnewMaster:        true, // the inquiry only delays a node, so the states without it include those with it
+		KnewMaster: true, // the inquiry only delays a node, so the states without it include those with it
 	}
 	change(&options)
 	e.sites[i] = &exploredNode{machine: New(options), disk: options.State, lease: options.Lease}

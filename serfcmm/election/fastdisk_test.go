@@ -4,11 +4,7 @@ package election
 type FastMachine struct{ *Machine }
 
 // NewFast is New for a FastMachine.
-func NewFast(options Options) FastMachine {
-	options.SavesInBackground = true
-
-	return FastMachine{New(options)}
-}
+func NewFast(options Options) FastMachine { return FastMachine{New(options)} }
 
 // Step applies the event and the ends of the saves that follow. The result has all their actions, and the last state.
 func (m FastMachine) Step(now Instant, ev Event) Result {

@@ -66,7 +66,7 @@ type marking struct {
 // Restore returns the newest finding of this process.
 func (m *Machine) Restore() Restore { return m.marking.finding }
 
-// startMarks takes the first count from the time of day, so that it is above one that an earlier release has dropped from the file.
+// startMarks takes the first count from the time of day, so that it is above a count that the file has lost.
 func (m *Machine) startMarks(options Options) {
 	if options.CountsSaves {
 		m.marking = marking{firstCount: 1 + options.FirstSerial/uint64(time.Millisecond), startCount: m.state.Saves, wasCopy: m.state.IsCopy}

@@ -179,11 +179,6 @@ func (m *Machine) Read() (Value, error) {
 		if m.followsTable() {
 			return Value{}, requestError(operation, ErrPending, "the first record of the voters")
 		}
-		for _, node := range m.config.Nodes {
-			if p := m.peers[node.ID]; p != nil && p.cluster == 0 && m.hasDropped(p.stamp) {
-				return Value{}, requestError(operation, ErrPending, "the copy of %s", node.ID)
-			}
-		}
 	case value.Stamp != m.register.confirmed && m.isFailing:
 		return Value{}, requestError(operation, ErrUnsaved, "on %s", m.config.Self)
 	case value.Stamp != m.register.confirmed:
@@ -272,13 +267,7 @@ func (m *Machine) mayAdopt(stamp Stamp) bool {
 	isNewer := stamp.Serial != 0 && stamp.Compare(m.state.Value.Stamp) > 0
 	hasItsRecord := stamp.Term <= m.state.Record.Term && m.state.Record.Version > 0
 
-	return isNewer && hasItsRecord && (!m.isMaster() || m.hasDropped(stamp))
-}
-
-// hasDropped reports whether the stamp is of a write that this master has made itself, and has dropped for a downgrade to release 2.
-// It takes that value back, because its writes would otherwise count from 1 again, and no voter would store them.
-func (m *Machine) hasDropped(stamp Stamp) bool {
-	return m.isResumed && m.state.Value.Serial == 0 && !m.hasDraft() && stamp.Serial != 0 && stamp.Term == m.lease.Term
+	return isNewer && hasItsRecord && !m.isMaster()
 }
 
 func (m *Machine) fetch(from NodeID) {

@@ -134,7 +134,7 @@ func (c *cluster) start(n *member, boot bool) {
 		state := *n.disk
 		options.State = &state
 	}
-	options.SavesInBackground, n.writing, n.fetchFrom = true, nil, ""
+	n.writing, n.fetchFrom = nil, ""
 	if n.dateWrong {
 		options.FirstSerial = 1
 	}

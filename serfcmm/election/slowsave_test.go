@@ -23,7 +23,7 @@ func TestPreVoteOutlastsTheSaveOfACandidate(t *testing.T) {
 		"a candidate with a vote": {"n1", "n4", 2 * stagger, election.RefusalNone},
 	} {
 		voter := election.New(election.Options{
-			Config: formed.Config, State: formed.State(), KnewMaster: true, SavesInBackground: true, Now: 1, FirstRound: 1, FirstSerial: 1,
+			Config: formed.Config, State: formed.State(), KnewMaster: true, Now: 1, FirstRound: 1, FirstSerial: 1,
 		})
 		ask := func(at election.Instant, kind election.Kind, from election.NodeID, term election.Term) []election.Message {
 			return replies(voter.Step(at, election.Received{Message: formed.Message(election.Message{

@@ -86,7 +86,6 @@ func (p *smallCluster) start(id election.NodeID, options election.Options) {
 	options.Config, options.Now, options.Decode = p.config, p.now, p.decode
 	options.Config.Self, options.Readiness = id, fit()
 	options.FirstRound, options.FirstSerial = election.Round(p.now), uint64(p.now)
-	options.SavesInBackground = true
 	p.machines[id], p.off = election.New(options), slices.DeleteFunc(p.off, func(other election.NodeID) bool { return other == id })
 	delete(p.isSaving, id)
 }

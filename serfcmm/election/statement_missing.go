@@ -91,7 +91,7 @@ func (m *Machine) missingVoterText(v Voter) string {
 }
 
 // Behind a cut link a node knows no master, although a voter that it reaches still follows one. No statement can elect this node then. So
-// each report says whether its sender hears a master. Earlier releases neither say nor read that, and safety does not depend on it.
+// each report says whether its sender hears a master. Safety does not depend on it.
 
 // masterHeardFor returns how much longer the master of this follower counts as present, or 0.
 func (m *Machine) masterHeardFor() time.Duration {

@@ -32,7 +32,7 @@ type follower struct {
 	stoppingTerm  Term
 	// noMasterReason explains why no master is known.
 	noMasterReason string
-	// masterChanges are the times of the unplanned changes of master, the newest first. Versions 0.1 and 0.2 delay elections by them.
+	// masterChanges are the times of the unplanned changes of master, the newest first.
 	masterChanges []Instant
 	// unplanned reports that the newest of them began the present mastership.
 	unplanned  bool

@@ -166,10 +166,6 @@ func releases() []mutant {
 			"a late renewal ends the long promise early at a voter that has restarted",
 		},
 		{
-			"elected-before-saved", "machine_compat.go", "return m.isAlone() //", "return true //",
-			"for an owner that saves before it acts, its own votes elect a candidate in the step in which the state file cannot be written",
-		},
-		{
 			"late-report-allows-founding", "vote_follower.go", "if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {", "if message.Round > 0 {",
 			"a report from before the replacement of a disk lets the node found a second cluster",
 		},

@@ -32,7 +32,7 @@ var (
 	ErrWrongKey = errors.New("the other side has another key")
 )
 
-// serverName has the ID, and then the group if that is not the default one. So a witness of 0.4 finds no token for a group.
+// serverName has the ID, and then the group if that is not the default one.
 func serverName(target witness.Target) string {
 	return strings.TrimSuffix(target.ID+"."+target.Group, ".") + nameSuffix
 }

@@ -57,7 +57,6 @@ type request struct {
 // restoreStorage chooses the release of a new process.
 func (w *simulation) restoreStorage(n *node, options *election.Options) {
 	n.isRelease2 = n.wantsRelease2 && n.mem.Value.Serial == 0
-	options.SavesInBackground = true
 	if n.hasDraft && n.disk != nil && options.Lease.Term != 0 {
 		w.rare.met(RareDraftResumed)
 	}

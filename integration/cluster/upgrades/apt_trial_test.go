@@ -13,12 +13,17 @@ import (
 // TestTrialUpgradeFromLastReleaseByApt
 //
 // Goal: the upgrade from the packages of the last release, and the way back, change no role, end no service, keep the address and write no
-// compat file. The upgrade leaves neither the hook of apt nor the early unit of the addresses behind.
+// compat file. The upgrade leaves neither the hook of apt nor the early unit of the addresses behind, and
+// stops no service that requires that unit.
 // Method: apt changes one node after the other, the master first. Switchovers show that each mix of versions can hand over.
 func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
 	buildPackages(t, lab.NewerVersion)
 	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, Packages: lab.LastRelease, More: addressText}, upgradeLease)
 	c.Boot(t)
+	c.WaitStable()
+	for _, node := range c.Members() {
+		harness.Shell(t, node, "systemd-run --unit dependent -p Requires=cssc-address-early.service sleep infinity")
+	}
 	for _, version := range []string{lab.NewerVersion, lab.LastRelease} {
 		for _, node := range c.MasterFirst(c.WaitStable()) {
 			before, recorders := c.WaitStable(), c.RecorderProcesses()
@@ -32,7 +37,8 @@ func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
 			c.RequireNoProblems()
 			c.Expect(node, 1, "ls /etc/cssc | grep compat")
 			if version == lab.NewerVersion {
-				c.Expect(node, 1, "{ ls /etc/apt/apt.conf.d /usr/libexec; systemctl list-units --full; } | grep -e 50cssc -e ^cssc$ -e address-early")
+				c.Expect(node, 1, "{ ls /etc/apt/apt.conf.d /usr/libexec; systemctl --state=active; } | grep -e 50cssc -e ^cssc$ -e address-early")
+				c.Expect(node, 0, "systemctl is-active dependent")
 			} else {
 				c.Expect(node, 0, "test -e /etc/apt/apt.conf.d/50cssc")
 			}

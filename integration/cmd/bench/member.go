@@ -126,6 +126,19 @@ func seesAll(node *serfcmm.Node) bool {
 
 func instant() election.Instant { return election.Instant(now()) }
 
+// stepAndSave applies the event, and lets each save that follows succeed at once. The result has the actions of all these steps.
+func stepAndSave(machine *election.Machine, event election.Event) election.Result {
+	all := machine.Step(instant(), event)
+	for next := all; next.Persist != nil; {
+		all.Persist = next.Persist
+		next = machine.Step(instant(), election.Persisted{})
+		all.Actions = append(all.Actions, next.Actions...)
+		all.Wake = next.Wake
+	}
+
+	return all
+}
+
 // memberOpinion is the master that a member knows, or empty.
 type memberOpinion struct {
 	member int
@@ -147,7 +160,7 @@ func follow(ctx context.Context, number int, node *serfcmm.Node, machine *electi
 		case <-timer.C:
 			event = election.Ticked{}
 		}
-		result := machine.Step(instant(), event)
+		result := stepAndSave(machine, event)
 		for _, action := range result.Actions {
 			switch action := action.(type) {
 			case election.Send:

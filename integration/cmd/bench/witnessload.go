@@ -40,7 +40,7 @@ type loadNode struct {
 }
 
 func (n *loadNode) step(event election.Event) {
-	result := n.machine.Step(election.Instant(now()), event)
+	result := stepAndSave(n.machine, event)
 	n.wake = result.Wake
 	for _, action := range result.Actions {
 		switch action := action.(type) {

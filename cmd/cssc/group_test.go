@@ -29,6 +29,7 @@ func scriptGroup(ts *testscript.TestScript, _ bool, args []string) {
 		}[args[1]]()
 		if status.Group = name; args[1] == "barred" {
 			status.Nodes[1].Why = status.Nodes[2].Why // this node too
+			status.Nodes[1].Problem = status.Nodes[2].Problem.WithNode(status.Node)
 		}
 		status.Members = []levels.MemberView{{Unit: name + ".service", Target: levels.RoleTarget(levels.RoleMaster, 3)}}
 		status.Replication = []levels.ReplicationView{{Component: name, Replicas: []levels.ReplicaView{{}}}}

@@ -59,7 +59,7 @@ func TestLockSpeaksOfLock(t *testing.T) {
 func TestPlansAreRewordedOnATerminal(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cssc.toml")
-	if err := os.WriteFile(file, []byte("[[node]]\nname = \"n5\"\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("# n1, n2, n3: check the file, put it in force, and keep services and roles\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for args, want := range map[string]string{

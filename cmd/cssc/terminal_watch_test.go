@@ -18,9 +18,11 @@ import (
 // terminal has its former content.
 func TestWatchUsesFullScreen(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, clitest.ScenarioCluster(), []string{"NO_COLOR=1", "TZ=UTC"}, "watch")
+	agent := newFakeAgent(clitest.ScenarioCluster())
+	agent.logs = map[levels.NodeID][]string{"n2": {`{"time":"2026-03-01T10:00:00Z","kind":"boot","text":"n2 has booted"}`}}
+	r := onTerminalWith(t, agent, []string{"NO_COLOR=1", "TZ=UTC"}, "watch")
 	r.WaitScreen(`(?s)^plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4 *$.*NODE +ROLE.*^  n1 +master.*^▸ n2 +vice.*^── events ─+$`)
-	r.WaitScreen(`\d\d:\d\d:\d\d\.\d{3}  init failed, run 7`) // a past event
+	r.WaitScreen(`10:00:00.*n2 has booted`) // a past event
 	r.WaitScreen(`^q quit   ↑↓ node   Enter explain`)
 
 	position := levels.Position{Sequence: levels.Promote, Level: 3}

@@ -93,6 +93,7 @@ func ScenarioTrouble() *levels.Status {
 		InstantBefore(12*time.Second)
 	status.Nodes[1].Why = "silent"
 	status.Nodes[2].Role, status.Nodes[2].Qualified, status.Nodes[2].Why = levels.RoleOffline, false, "locked; to unlock: cssc unlock n3"
+	status.Nodes[2].Problem = levels.NewProblem(levels.ProblemLocked, status.Nodes[2].Why, "cssc unlock n3").WithNode("n3")
 	status.Election, status.Voters, status.VotersHeard = "following", 4, 3
 
 	return status
@@ -147,7 +148,7 @@ func ScenarioCutOff() *levels.Status {
 	status := ScenarioCluster()
 	status.Role, status.Master, status.Vice, status.MasterReady = levels.RoleSpare, "", "", false
 	status.Quorate, status.Headless, status.VotersHeard = false, true, 1
-	status.Why = "no master: no majority: 1 of 4 voters"
+	status.Why = "no majority: 1 of 4 voters"
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Self {
 			node.Role = levels.RoleSpare
@@ -210,6 +211,7 @@ func ScenarioDrift() *levels.Status {
 func ScenarioDelayed() *levels.Status {
 	status := ScenarioCluster()
 	status.Why = "the master has changed too often: the next change is delayed"
+	status.WhyKind = levels.ProblemFlapping
 
 	return status
 }
@@ -256,6 +258,7 @@ func ScenarioInBackoff() *levels.Status {
 	node := &status.Nodes[2]
 	node.State, node.Reached = levels.StateUp, levels.Last
 	node.Why = "promote failed, no role until 14:03:22: db failed: no disk"
+	node.Problem = levels.NewProblem(levels.ProblemPromoteFailed, node.Why, "cssc unlock n3").WithNode(node.Node)
 
 	return status
 }

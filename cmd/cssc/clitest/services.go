@@ -25,12 +25,13 @@ func ScenarioServing() *levels.Status {
 func ScenarioFailing() *levels.Status {
 	status := ScenarioServing()
 	status.Outage = "n1: check web fails"
+	status.OutageCause = levels.Outage{Kind: levels.OutageCheck, Node: "n1", Name: "web"}
 	status.Nodes[0].Faults = []levels.Fault{{Kind: levels.FaultCheck, Name: "web", Text: checkOutput}}
 
 	return status
 }
 
-// ScenarioForced is the failing cluster with agents that name their rules.
+// ScenarioForced is the failing cluster with a master that an operator has forced.
 func ScenarioForced() *levels.Status {
 	status := ScenarioFailing()
 	status.Nodes[0].Faults[0].Text = forcedOutput
@@ -91,6 +92,9 @@ func DescribeServices(status *levels.Status) {
 		status.RecoveryPlan = []levels.RecoveryItem{
 			{Action: levels.RecoveryMove, To: "n2", At: status.Clock.Boot.Add(5 * time.Minute), Damped: true},
 			{Action: levels.RecoveryRestart, Unit: "web.service", At: status.Clock.Boot.Add(4 * time.Second), Attempt: 3},
+		}
+		for _, item := range status.RecoveryPlan {
+			status.Decisions = append(status.Decisions, levels.Decision{RecoveryItem: item})
 		}
 	case isMaster:
 		check.State = levels.CheckPassing

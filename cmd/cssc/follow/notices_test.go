@@ -21,7 +21,9 @@ func TestOperationSaysWhatItWaitsFor(t *testing.T) {
 		want       string
 	}{
 		{
-			func(s *levels.Status) { s.Operations[0].Step = "waiting for n2 to take over" }, false,
+			func(s *levels.Status) {
+				s.Operations[0].Step, s.Operations[0].Waiting = "waiting for n2 to take over", true
+			}, false,
 			"shutdown on n1, which is waiting for n2 to take over",
 		},
 		{func(s *levels.Status) { s.Operations[0].Step = "releasing the role" }, false, "shutdown on n1: releasing the role"},

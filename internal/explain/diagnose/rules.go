@@ -36,7 +36,7 @@ func ruleTexts() []ruleText { return append(moveTexts(), restartTexts()...) }
 
 func moveTexts() []ruleText {
 	return []ruleText{
-		{"report only", "on_member_failure or keep_stopped_units says that this fault is only reported", byHand},
+		{"report only", "on_member_failure says that this fault is only reported", byHand},
 		{"weak check", "a check that is minor or has never passed says little about the service", always(advice.ReviewCheck)},
 		{"new service", "the service has never run on any node, so another node would probably fail too", restartByHand},
 		{"shared", "it fails or has failed on another node too, so the cause may be elsewhere, and some clients may be served", sharedStep},
@@ -106,7 +106,6 @@ func restartTexts() []ruleText {
 		{"stopped", "what somebody has stopped stays stopped, because they may be restoring its files", byHand},
 		{"upgrade", "a package manager has stopped the unit, so it is started when that has finished", nil},
 		{"side effect", "the unit has stopped along with one that it requires, so it is started when that is back", nil},
-		{"stop window", "with keep_stopped_units = false, a stopped unit is started again after 20 s", byHand},
 	}
 }
 

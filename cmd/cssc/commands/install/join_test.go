@@ -167,7 +167,7 @@ func TestJoinAdoptsTheCompatFilesOfTheMember(t *testing.T) {
 	const converting = "[compat]\nconvert_numbers = true\n"
 	for _, c := range []struct{ member, own string }{{member: converting}, {own: converting}} {
 		m, member := newTestMachine(t), newTestMachine(t)
-		m.file += "[[resource]]\nname = \"r\"\nagent = \"ocf:test:Dummy\"\n[resource.params]\nversion = 1.10\n"
+		m.file += "[[resource]]\nname = \"r\"\nagent = \"ocf:test:Dummy\"\nparameters = { version = 1.10 }\n"
 		member.write("etc/compat.toml", c.member)
 		wanted, err := config.Check(member.path("etc"), m.file)
 		if err != nil {

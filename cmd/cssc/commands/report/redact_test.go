@@ -55,7 +55,7 @@ func TestReportHasTheMoveWithoutItsSecrets(t *testing.T) {
 
 func TestConfigurationIsRedactedInAnyEncoding(t *testing.T) {
 	t.Parallel()
-	const text = "[[resource]]\n[resource.params]\npassword = 'hunter2'\n"
+	const text = "[[resource]]\n[resource.parameters]\npassword = 'hunter2'\n"
 	wide := strings.Join(strings.Split(text, ""), "\x00") + "\x00"
 	for _, file := range []string{text, "# caf\xe9\n" + text, "\xff\xfe" + wide, wide} {
 		redacted, err := redactConfig([]byte(file))

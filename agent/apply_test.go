@@ -262,7 +262,7 @@ func TestApplyRefuses(t *testing.T) {
 		refuses("a table without the master", tableOf("", "n2", "n3"), "does not list n1, which is the master; first run: cssc switchover", levels.ErrRefused)
 		refuses("a node twice", tableOf("", "n1", "n2", "n3", "n2"), "listed twice", levels.ErrInvalid)
 		refuses("too large", good+strings.Repeat("# comment\n", 20000), "limit", levels.ErrInvalid)
-		refuses("not UTF-8", good+"# \xe4\n", "is not UTF-8", levels.ErrInvalid)
+		refuses("not UTF-8", good+"# \xe4\n", "invalid UTF-8", levels.ErrInvalid)
 		conf := filepath.Join(c.nodes["n3"].etc, "conf.d")
 		if err := errors.Join(os.Mkdir(conf, 0o755), os.WriteFile(filepath.Join(conf, "x.toml"), []byte("[[component]]\nname = \"a\"\n"), 0o644)); err != nil {
 			t.Fatal(err)
@@ -349,21 +349,19 @@ func TestOneNodeBecomesThree(t *testing.T) {
 
 // TestFileWithCRLFCanBeLoadedAndApplied loads a command of two lines by hand, and then applies the file as the command sends it.
 func TestFileWithCRLFCanBeLoadedAndApplied(t *testing.T) {
-	for _, compat := range []string{"", "[compat]\nhash_line_ends = true\n"} {
-		text := tableOf(compat+"[[check]]\nname = 'dirs'\ncommand = '''\ntest -d /etc\ntest -d /run'''\n", "n1", "n2", "n3")
-		runClusterTest(t, func(c *cluster) {
-			c.waitFormed()
-			time.Sleep(2 * time.Second)
-			if got := c.nodes["n2"].agent.loop.Config().Checks[0].Command[2]; got != "test -d /etc\ntest -d /run" {
-				t.Errorf("the command is %q", got)
-			}
-			if plan, err := c.apply("n1", text); err != nil || len(plan) > 0 {
-				t.Errorf("with %q, the same file gives the plan %q, %v", compat, plan, err)
-			}
-		}, func(c *cluster) {
-			for _, w := range c.nodes {
-				w.write(strings.ReplaceAll(text, "\n", "\r\n"))
-			}
-		})
-	}
+	text := tableOf("[[check]]\nname = 'dirs'\ncommand = '''\ntest -d /etc\ntest -d /run'''\n", "n1", "n2", "n3")
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		time.Sleep(2 * time.Second)
+		if got := c.nodes["n2"].agent.loop.Config().Checks[0].Command[2]; got != "test -d /etc\ntest -d /run" {
+			t.Errorf("the command is %q", got)
+		}
+		if plan, err := c.apply("n1", text); err != nil || len(plan) > 0 {
+			t.Errorf("the same file gives the plan %q, %v", plan, err)
+		}
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.write(strings.ReplaceAll(text, "\n", "\r\n"))
+		}
+	})
 }

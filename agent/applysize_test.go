@@ -69,7 +69,7 @@ func TestApplyReportsANodeThatIsLostDuringItsCheck(t *testing.T) {
 	}, withFiles)
 }
 
-// TestApplyNamesTheSlowNode lets a node of version 0.3 use its 8 s and then exceed them, and a new one exceed the time of the caller.
+// TestApplyNamesTheSlowNode lets a node exceed the time of the caller.
 func TestApplyNamesTheSlowNode(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.slowDown("n2", 70*time.Millisecond)
@@ -78,12 +78,6 @@ func TestApplyNamesTheSlowNode(t *testing.T) {
 		_, err := c.nodes["n1"].agent.ApplyConfiguration(ctx, levels.ApplyRequest{File: []byte(fileWithServices(256))})
 		if err == nil || !strings.Contains(err.Error(), "n2 answers, but has not finished in time") {
 			t.Errorf("at the end of the caller's time: %v", err)
-		}
-		c.network.mu.Lock()
-		c.network.withoutJobs = "n2"
-		c.network.mu.Unlock()
-		if _, err = c.apply("n1", fileWithServices(256)); err == nil || !strings.Contains(err.Error(), "n2 has not finished within 8s") {
-			t.Errorf("with an older node: %v", err)
 		}
 		c.applyAs("n1", fileWithServices(100), levels.ApplyRequest{})
 	}, withFiles)

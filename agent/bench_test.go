@@ -122,7 +122,7 @@ func (noRoleFiles) SetPrimaries([]string) error              { return nil }
 func (noRoleFiles) EndedPrimaries() (uint64, []string)       { return 0, nil }
 func (noRoleFiles) SetDemoting(bool) error                   { return nil }
 func (noRoleFiles) SetNonlocalBind(string, bool) error       { return nil }
-func (noRoleFiles) Create() (isNew bool, err error)          { return false, nil }
+func (noRoleFiles) Create() error                            { return nil }
 func (noRoleFiles) Set(levels.Role, bool) error              { return nil }
 func (noRoleFiles) RecordGenerated() (isNew bool, err error) { return false, nil }
 

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/port"
@@ -200,23 +199,13 @@ func TestMemberJoinsAgain(t *testing.T) {
 // withOldNode lets n3 send the messages of version 0.2.
 func withOldNode(c *cluster) { c.network.old = map[election.NodeID]bool{"n3": true} }
 
-// TestApplyDuringAnUpgrade is refused with the name of the old node, unless it removes that node. Generations continue above those of 0.2.
-func TestApplyDuringAnUpgrade(t *testing.T) {
+// TestApplyBeforeTheFirstState is refused with the name of the old node, unless it removes that node. Generations continue above the stored ones.
+func TestApplyBeforeTheFirstState(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		if _, err := c.apply("n2", fileWithRuns(71)); !errors.Is(err, register.ErrOldNodes) || !strings.Contains(err.Error(), "n3") {
 			t.Errorf("apply with an old node: %v", err)
 		}
-		for _, method := range []string{"apply", "stage-configuration", "install-configuration"} {
-			data, err := c.nodes["n3"].agent.loop.Network().Call(c.t.Context(), "n1", []byte(`{"version":1,"ask":"`+method+`","body":{"generation":1}}`))
-			if err == nil {
-				_, err = peer.DecodeResponse[struct{}]("n1", data)
-			}
-			if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "upgrade and start n3 first") {
-				t.Errorf("%s of an old node: %v", method, err)
-			}
-		}
-		c.holds("n2", "the file that it has missed", historyOf(70))
 		c.machines().cut("n3")
 		time.Sleep(10 * testLease)
 		result := c.applyAs("n2", tableOf("", "n1", "n2"), levels.ApplyRequest{Base: new(uint64(0))})
@@ -230,10 +219,10 @@ func TestApplyDuringAnUpgrade(t *testing.T) {
 			return err == nil && len(state.Removed) == 0
 		})
 	}, withFiles, withOldNode, func(c *cluster) {
-		for _, id := range []levels.NodeID{"n1", "n3"} {
+		for id := range c.nodes {
 			c.nodes[id].write(fileWithRuns(70))
 			disk := c.nodes[id].newStore()
-			if err := errors.Join(disk.SaveApplied(store.AppliedState{Generation: 3001, Pending: id == "n1"}), disk.Close()); err != nil {
+			if err := errors.Join(disk.SaveApplied(store.AppliedState{Generation: 3001}), disk.Close()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -1,12 +1,9 @@
 package agent
 
 import (
-	"bytes"
-	"context"
 	"slices"
 	"testing"
 
-	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,15 +24,15 @@ func (c *cluster) shutDownReplicas() *hardware {
 	return c.machines()
 }
 
-// requireClientsFirst runs a shutdown of all nodes to its end. The clients on the given nodes must stop before the master's service, and
+// requireClientsFirst runs a shutdown of all nodes to its end. The clients on the standbys must stop before the master's service, and
 // the replica after it.
-func (c *cluster) requireClientsFirst(nodes ...levels.NodeID) {
+func (c *cluster) requireClientsFirst() {
 	c.waitPermits()
 	c.nodes["n1"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "demote:0")
 	m := c.shutDownReplicas()
 	m.run("all are off", func() bool {
 		master := c.nodes["n1"].agent.Status()
-		for _, id := range nodes {
+		for _, id := range []levels.NodeID{"n2", "n3"} {
 			if master.State != levels.StateUp && c.nodes[id].isActive("shipper.service") {
 				c.t.Fatalf("the master stops before its client on %s", id)
 			}
@@ -52,24 +49,7 @@ func (c *cluster) requireClientsFirst(nodes ...levels.NodeID) {
 }
 
 func TestClusterShutdownStopsClientsThenServicesThenReplicas(t *testing.T) {
-	runClusterTest(t, func(c *cluster) { c.requireClientsFirst("n2", "n3") }, withFiles, withShipper)
-}
-
-// olderVice lets n2 answer stop-clients like any request that it does not know.
-type olderVice struct{ *fakePeers }
-
-func (p olderVice) Call(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {
-	if node == "n2" {
-		data = bytes.Replace(data, []byte(`"stop-clients"`), []byte(`"of-a-later-release"`), 1)
-	}
-
-	return p.fakePeers.Call(ctx, node, data)
-}
-
-func TestClusterShutdownKeepsTheReplicaOfAnEarlierRelease(t *testing.T) {
-	runClusterTest(t, func(c *cluster) { c.requireClientsFirst("n3") }, withFiles, withShipper, func(c *cluster) {
-		c.network.wrap = func(p *fakePeers) port.Peers { return olderVice{p} }
-	})
+	runClusterTest(t, func(c *cluster) { c.requireClientsFirst() }, withFiles, withShipper)
 }
 
 // stopServicesOfMaster begins a shutdown of all nodes, and returns while the master waits for a slow spare.

@@ -58,9 +58,6 @@ func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyReque
 	return a.cluster.loop.features.applying.PlanConfiguration(ctx, request)
 }
 
-// EndCompat returns an empty plan.
-func (*Agent) EndCompat(context.Context, string, bool) ([]string, error) { return nil, nil }
-
 // Rollout asks each listed node how far it is with a generation of the configuration.
 func (a *Agent) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {
 	return a.cluster.loop.features.configuring.Rollout(ctx, generation)

@@ -1,6 +1,9 @@
 package agent
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -10,10 +13,20 @@ import (
 
 // setConfig makes a configuration visible, and passes it to the ports that depend on it.
 func (l *loop) setConfig(next *config.Config) {
+	l.logIgnoredKeys(next)
 	l.Shared.Config.Store(next)
 	l.Disk.SetLease(next.Mastership.CeaseAfter, next.ClusterOfOne())
 	if l.ports.Endpoints != nil {
 		l.ports.Endpoints.Listen(next.Endpoints.Listen)
+	}
+}
+
+// logIgnoredKeys names the keys of [compat] at the start, and when a reload changes them. The groups have the same files.
+func (l *loop) logIgnoredKeys(next *config.Config) {
+	active := l.Config()
+	isKnown := active != nil && slices.Equal(active.IgnoredKeys, next.IgnoredKeys)
+	if l.Group == "" && len(next.IgnoredKeys) > 0 && !isKnown {
+		l.Journal.Log(journal.KeysIgnored, "keys", strings.Join(next.IgnoredKeys, " "))
 	}
 }
 

@@ -155,7 +155,7 @@ func TestNewerTermEndsTheRecordedLease(t *testing.T) {
 		err := n1.agent.inLoop(c.t.Context(), func(l *loop) {
 			l.Push(levels.Ticked{})
 			_ = l.stepElection(election.Received{Message: election.Message{
-				Kind: election.KindPromise, Wire: election.Wire2, From: "n2", To: "n1", Term: 1,
+				Kind: election.KindPromise, From: "n2", To: "n1", Term: 1,
 				Refusal: election.RefusalTerm, MasterTerm: 2, Master: "n2",
 			}})
 			if r, _ := n1.lease.Last(); !r.Held || max(r.KillAt, r.Until) > int64(n1.leaseClock()) {

@@ -147,7 +147,7 @@ func (f *fakeUnits) Unstartable(_ context.Context, units []string) (map[string]s
 func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list []levels.Problem, _ error) {
 	reasons, err := f.Unstartable(ctx, units)
 	for unit, reason := range reasons {
-		list = append(list, levels.LegacyProblem(reason).WithUnit(unit))
+		list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, reason).WithUnit(unit))
 	}
 
 	return list, err
@@ -242,15 +242,14 @@ func (f *fakeUnits) Reload(context.Context) error {
 // fakeRoleFiles are the files on which the units of a role have a condition.
 type fakeRoleFiles testEnv
 
-func (f *fakeRoleFiles) Create() (isNew bool, err error) {
+func (f *fakeRoleFiles) Create() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.roleFiles != nil {
-		return false, nil
+	if f.roleFiles == nil {
+		f.roleFiles = map[levels.Role]bool{}
 	}
-	f.roleFiles = map[levels.Role]bool{}
 
-	return true, nil
+	return nil
 }
 
 func (f *fakeRoleFiles) RecordGenerated() (isNew bool, err error) {

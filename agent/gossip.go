@@ -96,6 +96,7 @@ func (l *loop) sendRoleHolders() {
 	for _, state := range l.GossipStates() {
 		holder := levels.RoleHolder{
 			Node: state.Node, State: state.State, Role: state.Role, RunningLevel: state.RunningLevel, Problem: state.Problem,
+			ProblemKind: state.ProblemKind,
 		}
 		switch {
 		case state.Node == view.Node || !state.Alive:

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -195,7 +194,7 @@ func (*fakePeers) HasAccepted() bool                                            
 func (*fakePeers) Keyring() port.Keyring { return nil }
 
 func (*fakePeers) TypedProblems() []levels.Problem { return nil }
-func (p *fakePeers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
+func (p *fakePeers) ListKeys(context.Context) ([]levels.KeyView, error) {
 	return nil, nil
 }
 
@@ -224,12 +223,8 @@ func (n *network) heal() {
 
 // questions are the peer requests of a test. The lock of the network protects them.
 type questions struct {
-	// released makes the nodes refuse requests that the first release does not know.
-	released bool
-	// withoutJobs names a node that ignores the job of a request, like version 0.3.
-	withoutJobs levels.NodeID
-	asked       map[election.NodeID]chan port.PeerRequest
-	left        map[election.NodeID]bool
+	asked map[election.NodeID]chan port.PeerRequest
+	left  map[election.NodeID]bool
 	// lose is the number of responses about operations that get lost.
 	lose int
 	// count is the number of requests by method.
@@ -252,10 +247,6 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 	box := p.asked[target]
 	away := p.boxes[target] == nil || box == nil || p.left[target] || p.left[p.self]
 	cut := p.isCut(p.self, target) || p.isCut(target, p.self)
-	unknown := p.released && strings.Contains(string(data), `"ask":"takeover"`)
-	if node == p.withoutJobs {
-		data = []byte(strings.Replace(string(data), `"job":`, `"unknown":`, 1))
-	}
 	if !away && !cut {
 		p.seen = append(p.seen, string(data))
 	}
@@ -269,9 +260,6 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 		return nil, fmt.Errorf("ask %s: %w: i/o timeout", node, levels.ErrUnreachable)
 	case away:
 		return nil, fmt.Errorf("ask %s: %w: connection refused", node, levels.ErrUnreachable)
-	}
-	if unknown {
-		return peer.EncodeResponse(nil, fmt.Errorf("%w: its cssc-agent does not know the question", levels.ErrRefused)), nil
 	}
 	answers := make(chan []byte, 1)
 	request := port.PeerRequest{From: levels.NodeID(p.self), Data: data, Respond: func(answer []byte) error {

@@ -97,9 +97,9 @@ func TestNodeThatForbidsKeysKeepsThem(t *testing.T) {
 	}, func(c *cluster) {
 		c.nodes["n3"].config.Security.RemoteOperations, c.nodes["n3"].config.Security.RemoteApply = nil, false
 	})
-	oldRotation := peerwire.Request{Ask: "confirm-keys", Body: json.RawMessage(`{"version":2,"secret":"x"}`)}
-	if err := New(Options{}).loop.Peers.Permit(oldRotation, false, config.Security{}); err == nil {
-		t.Error("the new key of a node of version 0.3 is accepted")
+	anonymous := peerwire.Request{Ask: "confirm-keys", Body: json.RawMessage(`{"version":2,"secret":"x"}`)}
+	if err := New(Options{}).loop.Peers.Permit(anonymous, false, config.Security{}); err == nil {
+		t.Error("a new key without a requester is accepted")
 	}
 }
 

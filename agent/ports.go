@@ -8,7 +8,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
 	"github.com/cssc-ha/cssc/agent/internal/features/programs"
 	"github.com/cssc-ha/cssc/agent/lease"
-	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -67,9 +66,3 @@ type migrationStore = migrating.Store
 
 // addressProber asks cssc-address.service who has the master's addresses.
 type addressProber addressunit.Prober
-
-// Peers is port.Peers.
-type Peers = port.Peers
-
-// PeerRequest is port.PeerRequest.
-type PeerRequest = port.PeerRequest

@@ -1,30 +1,34 @@
 package agent
 
 import (
+	"archive/zip"
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/releasetest"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// releaseData was written by the agent of commit e0a7443: the state files of killed agents, and one line for each type
-// that is sent to other nodes.
-const releaseData = "testdata/e0a7443"
+// releaseData was written by the agent of 0.7, with keys of [compat]: killed.zip has the state files of killed agents, and values.jsonl
+// one line for each type that is sent to other nodes.
+const releaseData = "testdata/0.7"
 
 // sentTypes returns one value of each type that is sent to other nodes, by its name in releaseData.
 func sentTypes() map[string]any {
 	types := map[string]any{"status": levels.Status{}, "question": peerwire.Request{}, "answer": peerwire.Response{}}
 	peers := New(Options{}).loop.Peers
-	for _, method := range []string{"operation", "operation-state", "turn", "turn-over", "idle", "status", "history"} {
-		name := strings.ReplaceAll(method, "-", " ")
-		types[name+" question"], types[name+" answer"] = peers.Messages(method)
+	for _, method := range peers.Names() {
+		types[method+" question"], types[method+" answer"] = peers.Messages(method)
 	}
 
 	return types
@@ -46,8 +50,13 @@ type scene struct {
 // restore gives the node the files and the surroundings of a killed agent of the release.
 func (t *testEnv) restore(name string) scene {
 	t.t.Helper()
-	folder := releaseData + "/" + name
-	text, err := os.ReadFile(folder + "/scene.json")
+	archive, err := zip.OpenReader(releaseData + "/killed.zip")
+	if err != nil {
+		t.t.Fatal(err)
+	}
+	defer func() { _ = archive.Close() }()
+	folder, _ := fs.Sub(archive, name) // the name is valid
+	text, err := fs.ReadFile(folder, "scene.json")
 	if err != nil {
 		t.t.Fatal(err)
 	}
@@ -55,7 +64,7 @@ func (t *testEnv) restore(name string) scene {
 	if err := json.Unmarshal(text, &s); err != nil {
 		t.t.Fatal(err)
 	}
-	if err := os.CopyFS(t.dir, os.DirFS(folder)); err != nil {
+	if err := os.CopyFS(t.dir, folder); err != nil {
 		t.t.Fatal(err)
 	}
 	t.started = time.Now().Add(-time.Duration(s.Now))
@@ -125,4 +134,36 @@ func TestUpgradeResumesARollingReboot(t *testing.T) {
 			t.Errorf("term %d, want 2: one switchover", term)
 		}
 	}, before)
+}
+
+// TestClusterOfTheFirstReleaseWritesItsFirstState boots three nodes with the files of 0.1, which has no cluster state. n3 is locked.
+func TestClusterOfTheFirstReleaseWritesItsFirstState(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		master := c.nodes["n1"]
+		master.waitStatus("n1 serves", func(s *levels.Status) bool { return s.Role == levels.RoleMaster && s.MasterReady })
+		time.Sleep(time.Minute)
+		var stored agreed.State
+		if err := master.agent.inLoop(c.t.Context(), func(l *loop) { stored = *l.Register.Stored() }); err != nil {
+			c.t.Fatal(err)
+		}
+		if !stored.Locks["n3"].IsLocked || c.nodes["n3"].agent.Status().Qualified {
+			t.Errorf("the lock of n3 is lost: the cluster state is %+v", stored)
+		}
+		c.requireDoneOn("n2", "n3", levels.OperationRequested{Kind: levels.OperationQualify})
+	}, func(c *cluster) {
+		for id, w := range c.nodes {
+			if err := os.CopyFS(filepath.Join(w.dir, "var"), os.DirFS("testdata/0.1")); err != nil {
+				c.t.Fatal(err)
+			}
+			disk := w.newStore()
+			state, err := disk.LoadDurable()
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			state.Qualified = id != "n3"
+			if err := errors.Join(disk.SaveDurable(state), disk.Close()); err != nil {
+				c.t.Fatal(err)
+			}
+		}
+	})
 }

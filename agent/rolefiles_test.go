@@ -103,9 +103,8 @@ func TestMembersOfOtherGeneratorsAreOrdered(t *testing.T) {
 	})
 }
 
-// TestConditionsAreLoadedAfterUpgrade checks that an agent whose predecessor had no such files creates them and then
-// reloads systemd once, and that a removed file returns.
-func TestConditionsAreLoadedAfterUpgrade(t *testing.T) {
+// TestMissingRoleFilesReturn removes the directory between two agents, and then while one runs.
+func TestMissingRoleFilesReturn(t *testing.T) {
 	runTest(t, func(w *testEnv) {
 		t := w.t
 		r := w.startAgent()
@@ -118,13 +117,13 @@ func TestConditionsAreLoadedAfterUpgrade(t *testing.T) {
 		r = w.startAgent()
 		w.waitUp()
 		time.Sleep(time.Second)
-		if w.set(func() {}); w.reloads != 1 || w.heldRoles() != "master" {
-			t.Errorf("after the upgrade %d reloads and the files %q, want one and the master's", w.reloads, w.heldRoles())
+		if w.set(func() {}); w.reloads != 0 || w.heldRoles() != "master" {
+			t.Errorf("after the restart %d reloads and the files %q, want none and the master's", w.reloads, w.heldRoles())
 		}
-		w.set(func() { clear(w.roleFiles) })
+		w.set(func() { w.roleFiles = nil })
 		time.Sleep(2 * resync.IdleInterval)
-		if w.heldRoles() != "master" || w.reloads != 1 {
-			t.Errorf("later the files %q and %d reloads, want that of the master again and one", w.heldRoles(), w.reloads)
+		if w.heldRoles() != "master" || w.reloads != 0 {
+			t.Errorf("later the files %q and %d reloads, want that of the master again and none", w.heldRoles(), w.reloads)
 		}
 		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, tasks.ErrStopped) {
 			t.Fatal(err)
@@ -132,23 +131,6 @@ func TestConditionsAreLoadedAfterUpgrade(t *testing.T) {
 		w.waitStatus("locked", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })
 		if got := w.heldRoles(); got != "" {
 			t.Errorf("locked with the files %q, want none", got)
-		}
-		r.end()
-	})
-}
-
-// TestRemovedRoleDirectoryReturns removes the directory of the files under a running master. The agent must create both again,
-// and reload systemd once, because a generator that ran meanwhile has left out the conditions.
-func TestRemovedRoleDirectoryReturns(t *testing.T) {
-	runTest(t, func(w *testEnv) {
-		r := w.startAgent()
-		w.waitUp()
-		w.set(func() { w.roleFiles = nil })
-		time.Sleep(3 * resync.IdleInterval)
-		reloads := 0
-		w.set(func() { reloads = w.reloads })
-		if roles, found := w.heldRoles(), r.agent.Status().Problems; roles != "master" || reloads != 1 || len(found) > 0 {
-			w.t.Errorf("files %q, %d reloads, problems %q; want that of the master, one and none", roles, reloads, found)
 		}
 		r.end()
 	})

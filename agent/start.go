@@ -53,7 +53,7 @@ func (l *loop) startParts(c config.Config, vote *election.State) error {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 	l.Facts.HasLeft = l.Role.StartElection(vote, l.features.inquiring.Start)
-	l.Role.OpenFiles(l.Startup.IsRestored)
+	l.Role.OpenFiles()
 	l.Role.UpdateFiles()
 	for i := range l.Hooks {
 		if start := l.Hooks[i].Start; start != nil {

@@ -14,6 +14,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// messageVersion is the version of the election messages.
+const messageVersion = 2
+
 // nextStatus returns the status to publish. The renewals of a master repeat its outage for the other nodes to show.
 func (l *loop) nextStatus() *levels.Status {
 	report := l.describe()
@@ -40,13 +43,14 @@ func (l *loop) describe() *host.Report {
 		View: *view, Version: l.Version, ConfigHash: c.Hash, Headless: view.State == levels.StateUp && view.Master == "",
 		Quorate: shown.Quorate, LeaseRemaining: uint64(shown.LeaseRemaining.Microseconds()), Nodes: shown.Nodes,
 		Election: shown.Phase, Why: shown.Why, WhyKind: shown.WhyKind, Voters: shown.Voters, VotersHeard: shown.VotersHeard,
-		Votes: shown.Votes, MessageVersion: shown.MessageVersion, OldNodes: shown.OldNodes, Clusters: shown.Clusters,
+		Votes: shown.Votes, MessageVersion: messageVersion, Clusters: shown.Clusters,
 		Services:     clusterview.NameServices(l.Role.Services(), c, l.Election.Machine.ViceLease().Valid(l.Election.Now)),
 		RecoveryPlan: l.Levels.RecoveryPlan(),
 		Decisions:    diagnose.WordDecisions(view.Node, l.Group, l.Levels.Decisions()),
 	}}
 	l.Role.Describe(view, report.Found)
 	report.Found.ApplyPeerDisks(shown.Nodes)
+	report.Found.ApplyPeerVersions(shown.Nodes)
 	for _, problem := range l.gossip.peers.TypedProblems() {
 		report.Found.Put("peers: "+problem.Text, problem)
 	}
@@ -65,11 +69,6 @@ func (l *loop) describe() *host.Report {
 	report.Diagnosis = report.Found.List(view.Node)
 	report.Problems = append([]string{}, levels.ProblemTexts(report.Diagnosis)...)
 	reported, isReported := l.Roster.ReportedOutage(report.Master)
-	reported = diagnose.CompleteOutage(reported, func(name string) bool { // a node that only votes has no checks in its status
-		return slices.ContainsFunc(c.Checks, func(check config.HealthCheck) bool {
-			return check.Name == name && check.Kind == config.CheckPing && check.Unit == ""
-		})
-	})
 	report.OutageCause = clusterview.NextOutage(report.Status, l.outage, reported, isReported)
 	report.Outage = report.OutageCause.Text
 

@@ -177,7 +177,7 @@ func TestDiagnosisNamesKindAndNode(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		if got := c.nodes["n1"].agent.Status().Diagnosis; got == nil {
-			t.Error("no diagnosis, as in the status of an earlier release")
+			t.Error("the diagnosis is nil, so JSON would lack it")
 		}
 		c.nodes["n3"].runStray("lead.service")
 		for _, id := range []levels.NodeID{"n1", "n3"} {

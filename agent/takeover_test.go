@@ -39,8 +39,7 @@ func TestMasterAsksBeforeItIsDemoted(t *testing.T) {
 				"n2 cannot take over: lead.service is at no level there; run there: cssc attach lead.service --role master --level 0",
 			},
 			{"no answer", func() { c.network.lose = 1 }, "n2 cannot take over: it has not answered whether"},
-			{"an agent of the first release", func() { c.network.released = true }, ""},
-			{"repaired", func() { c.network.released = false; n2.members[lead] = []string{"lead.service"} }, ""},
+			{"repaired", func() { n2.members[lead] = []string{"lead.service"} }, ""},
 		} {
 			n2.set(func() {
 				c.network.mu.Lock()

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,8 @@ type testEnv struct {
 	preparing bool
 	stopping  bool
 	unguarded bool
+	// version is that of the next agent, unless it is empty.
+	version string
 	// noSoftReboot means that systemd is older than 254.
 	noSoftReboot bool
 	inhibited    bool
@@ -331,12 +334,12 @@ func (t *testEnv) startAgent() *agentProcess {
 		Ports: Ports{
 			Units: (*fakeUnits)(t), RoleFiles: (*fakeRoleFiles)(t), System: (*fakeSystem)(t),
 			Bus: (*fakeBus)(t), Store: saved,
-			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: t.files(), AskAt: t.askAt, //nolint:unconvert // the same
+			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: t.files(), AskAt: t.askAt,
 			Notify: (*fakeNotify)(t), Clock: t.clock, LeaseClock: t.leaseClock, DialChecker: t.dialChecker,
 			Watchdog: t.watchdog, Fence: t.fence, FenceRight: t.fenceRight, Witness: t.witness,
 		},
 		Journal:     NewJournalHandler(slog.LevelDebug, t.journalSend),
-		Version:     "test",
+		Version:     cmp.Or(t.version, "test"),
 		Incarnation: t.incarnation(),
 		Load: func() (config.Config, error) {
 			if t.etc != "" {

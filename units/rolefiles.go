@@ -41,17 +41,13 @@ func (r RoleFiles) folder() string {
 	return filepath.Join(r.dir(), roleFolder)
 }
 
-// Create creates the directory of the files. It reports whether the directory is new.
-func (r RoleFiles) Create() (isNew bool, err error) {
-	err = os.Mkdir(r.folder(), 0o755)
-	if errors.Is(err, fs.ErrExist) {
-		return false, nil
-	}
-	if err != nil {
-		return false, fmt.Errorf("create the files of the roles: %w", err)
+// Create creates the directory of the files. It may be repeated.
+func (r RoleFiles) Create() error {
+	if err := os.Mkdir(r.folder(), 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("create the files of the roles: %w", err)
 	}
 
-	return true, nil
+	return nil
 }
 
 // Set creates or removes the file of a role. Both may be repeated.

@@ -141,9 +141,9 @@ func TestRoleFiles(t *testing.T) {
 	if err := files.Set(levels.RoleMaster, true); err == nil || !strings.Contains(err.Error(), "systemd starts none of its units") {
 		t.Errorf("create a file without its folder: %v", err)
 	}
-	for _, want := range []bool{true, false} {
-		if isNew, err := files.Create(); err != nil || isNew != want {
-			t.Errorf("Create = %v, %v; want %v", isNew, err, want)
+	for range 2 {
+		if err := files.Create(); err != nil {
+			t.Errorf("Create = %v", err)
 		}
 	}
 	for _, step := range []struct {

@@ -73,14 +73,10 @@ func compareClusters(a, b *cluster) int {
 		cmp.Compare(len(b.Nodes), len(a.Nodes)), cmp.Compare(a.Nodes[0], b.Nodes[0]))
 }
 
-// describeCluster marks a node of another cluster, and shows the role that it has there. The election knows the cluster of a node
-// only as of their last exchange, so its word counts only for a node of an earlier release.
+// describeCluster marks a node of another cluster, and shows the role that it has there.
 func (b *builder) describeCluster(node *levels.NodeView, state *levels.GossipState) {
 	member, own := membership(state), uint32(b.Election.Cluster)
 	node.OtherCluster = own != 0 && member.Cluster != 0 && member.Cluster != own
-	if member.Cluster == 0 && state.Alive && state.Version != b.Version {
-		node.OtherCluster = b.peer(node.Node).OtherCluster
-	}
 	if !node.OtherCluster {
 		return
 	}

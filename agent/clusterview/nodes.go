@@ -146,7 +146,7 @@ func (b *builder) describe(node *levels.NodeView) {
 	node.Reached, node.ReachedAny = state.Reached, state.InitStarted
 	node.Alive, node.Version, node.ConfigHash = state.Alive, state.Version, state.ConfigHash
 	node.Trouble, node.TroubleKind, node.Barred = state.Problem, state.ProblemKind, state.InBackoff
-	node.Faults, node.Handicap, node.Unproven = state.KnownFaults(), state.Standing.Handicap, state.Standing.Unproven
+	node.Faults, node.Handicap, node.Unproven = state.Faults.Unpack(), state.Standing.Handicap, state.Standing.Unproven
 	peer := b.peer(node.Node)
 	node.Heard = b.heard(peer)
 	switch {
@@ -284,6 +284,8 @@ func (b *builder) explain(nodes []levels.NodeView) {
 		node := &nodes[i]
 		switch {
 		case !node.Alive, node.OtherCluster, !node.Self && b.Election.Phase == election.PhaseAway: // has its reason
+		case !node.Self && b.isTooOld(node.Node):
+			setProblem(node, levels.ProblemNodeTooOld, "runs version "+node.Version+", which is too old; upgrade it to 0.7 first")
 		case node.Self && node.State == levels.StateDown:
 			setProblem(node, levels.ProblemNodeLeft, "not in the cluster; to rejoin: "+advice.Start, advice.Start)
 		case showsHold(node):

@@ -31,7 +31,7 @@ func DescribeLocal(view *levels.View, until func(*levels.PromoteBackoff) string,
 	}
 }
 
-// failedMember names the first fault of a unit, a component or a check, in the form that earlier releases recognize.
+// failedMember names the first fault of a unit, a component or a check.
 func failedMember(view *levels.View) levels.Problem {
 	for _, member := range view.EndedMembers {
 		if member.Outcome == levels.OutcomeFailed && !member.Optional && member.Ended {

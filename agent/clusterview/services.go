@@ -78,7 +78,7 @@ func NextOutage(status *levels.Status, before, reported levels.Outage, isReporte
 		}
 	case isReported && reported.Text != "":
 		return reported
-	case !isReported && master >= 0 && !status.Nodes[master].Self: // an earlier release
+	case !isReported && master >= 0 && !status.Nodes[master].Self: // only gossip has arrived
 		outage = levels.Outage{Kind: levels.OutageFailure, Node: status.Master, Text: levels.DescribeFaults(status.Nodes[master].Faults)}
 	}
 	switch {

@@ -35,12 +35,12 @@ func TestOutageLastsUntilAMasterServes(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", step.name, outage.Text, step.want)
 		}
 	}
-	old := &levels.Status{
+	unreported := &levels.Status{
 		View:  levels.View{Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true},
 		Nodes: []levels.NodeView{{Node: "n2", Faults: []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service"}}}},
 	}
-	if got := NextOutage(old, levels.Outage{}, levels.Outage{}, false).Text; got != "n2: db.service has failed" {
-		t.Errorf("with a master of an earlier release: got %q", got)
+	if got := NextOutage(unreported, levels.Outage{}, levels.Outage{}, false).Text; got != "n2: db.service has failed" {
+		t.Errorf("without a renewal: got %q", got)
 	}
 }
 
@@ -80,10 +80,10 @@ func TestVerdictsOutweighGossip(t *testing.T) {
 		GossipStates: []levels.GossipState{
 			{Node: "n2"},
 			{Node: "n3"},
-			{Node: "n4", State: levels.StateUp, Alive: true, Version: "1"},
-			{Node: "n5", State: levels.StateDown, Version: "1"},
+			{Node: "n4", State: levels.StateUp, Alive: true, Version: "1.0"},
+			{Node: "n5", State: levels.StateDown, Version: "1.0"},
 			{Node: "n6"},
-			{Node: "n7", State: levels.StateLeaving, Left: true, Version: "1"},
+			{Node: "n7", State: levels.StateLeaving, Left: true, Version: "1.0"},
 		},
 	})
 	var got []string

@@ -29,8 +29,6 @@ type Input struct {
 	ReportedAt func(election.NodeID) election.Instant
 	// Problem explains why this node can have no role; see DescribeLocal.
 	Problem levels.Problem
-	// LocalProblem is a text that stands in for Problem if that is not set.
-	LocalProblem string
 	// DescribeWitness completes the entry of the witness, of which gossip knows nothing. It can be nil.
 	DescribeWitness func(*levels.NodeView)
 	// PausedMaster is the master of the pause that is in effect, or empty.
@@ -54,9 +52,6 @@ type View struct {
 	Voters, VotersHeard int
 	// Votes is the number of votes in the record.
 	Votes int
-	// MessageVersion is the lowest version of the election messages in use; OldNodes run the release that needs it.
-	MessageVersion int
-	OldNodes       []levels.NodeID
 	// Clusters is levels.Status.Clusters.
 	Clusters []levels.ClusterView
 }
@@ -72,17 +67,11 @@ type builder struct {
 
 // New computes the view.
 func New(input Input) View {
-	if input.Problem.Kind == "" && input.LocalProblem != "" {
-		input.Problem = levels.NewProblem(levels.LegacyProblem(input.LocalProblem).Kind, input.LocalProblem)
-	}
 	b := builder{Input: input, clockOffset: input.Now.Sub(levels.Instant(input.LeaseNow))}
 	seen := input.Election
 	nodes := b.nodes()
 	why, problem := b.why(nodes)
-	view := View{
-		Quorate: seen.Quorate, Nodes: nodes, Phase: seen.Phase.String(), Why: why, WhyKind: problem.Kind,
-		MessageVersion: messageVersion(seen), OldNodes: nodeIDs(seen.OldNodes),
-	}
+	view := View{Quorate: seen.Quorate, Nodes: nodes, Phase: seen.Phase.String(), Why: why, WhyKind: problem.Kind}
 	view.Voters = lists.Count(nodes, func(node levels.NodeView) bool { return node.Vote })
 	view.VotersHeard = lists.Count(nodes, func(node levels.NodeView) bool { return node.Vote && node.Alive })
 	if seen.Phase != election.PhaseAway {

@@ -28,21 +28,3 @@ func (b *builder) describeVote(node *levels.NodeView, entry config.Node) {
 	})
 	node.VotePending = entry.Vote && !entry.Unlisted && !node.Vote
 }
-
-// messageVersion is the version of the election messages that all nodes read: 1 while a node of release 1 is left.
-func messageVersion(seen *election.View) int {
-	if len(seen.Record.Voters) > 1 && seen.Record.Version == 0 {
-		return int(election.Wire1)
-	}
-
-	return int(election.Wire2)
-}
-
-func nodeIDs(nodes []election.NodeID) []levels.NodeID {
-	var ids []levels.NodeID
-	for _, node := range nodes {
-		ids = append(ids, levels.NodeID(node))
-	}
-
-	return ids
-}

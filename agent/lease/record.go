@@ -143,7 +143,7 @@ func checksum(w *[slotWords]uint64) uint64 {
 	return sum
 }
 
-// The trailer follows a slot. Releases up to 0.5 neither read nor write it, so it counts only if its seal matches the slot.
+// The trailer follows a slot. It counts only if its seal matches the slot.
 const (
 	wordStopAt = iota
 	wordMayOutlast

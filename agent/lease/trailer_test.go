@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestOlderWriterEndsTheOrderToStop writes slots without their trailers, as an agent of 0.5 does after a downgrade.
-func TestOlderWriterEndsTheOrderToStop(t *testing.T) {
+// TestTrailerOfAnotherWriteIsIgnored writes slots without their trailers.
+func TestTrailerOfAnotherWriteIsIgnored(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "lease")
 	w, r := openFile(t, path), openReader(t, path)

@@ -1,4 +1,4 @@
-// Package releasetest compares JSON forms with those of the released version, commit e0a7443. Other versions read them in
+// Package releasetest compares JSON forms with those that a release has written. Other versions read them in
 // state files and in messages between nodes.
 package releasetest
 

@@ -9,9 +9,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
 const (
@@ -87,7 +89,7 @@ func parseMetadata(text []byte) (Metadata, error) {
 // descriptionText decodes a description whatever encoding it declares: as Unicode if it is that, else as ISO 8859-1.
 // Names and times are ASCII, so a wrong guess affects only prose.
 func descriptionText(data []byte) string {
-	if text, err := config.Decode(data); err == nil {
+	if text := textfile.Decode(data); utf8.ValidString(text) {
 		return text
 	}
 

@@ -133,11 +133,6 @@ func (p peers) ChangeKeyring(secret string, plan func(keys []string, offered str
 	return keys, err
 }
 
-// Keys is ListKeys.
-func (p peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView, error) {
-	return p.ListKeys(ctx)
-}
-
 // ListKeys lists the keys, even if some nodes do not answer.
 func (p peers) ListKeys(ctx context.Context) ([]levels.KeyView, error) {
 	report, err := p.Node.ListKeys(ctx)

@@ -35,8 +35,8 @@ type Peers interface {
 	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)
 	// HasAccepted reports whether a TCP connection has arrived at this node since it opened its port.
 	HasAccepted() bool
-	// Keys returns the keys of all nodes that answer.
-	Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error)
+	// ListKeys returns the keys of all nodes that answer.
+	ListKeys(ctx context.Context) ([]levels.KeyView, error)
 	// Keyring returns nil in a named group, which has the keys of the cluster.
 	Keyring() Keyring
 	// Reconfigure replaces the node table.
@@ -45,9 +45,6 @@ type Peers interface {
 	Leave(ctx context.Context) error
 	Join(ctx context.Context) error
 }
-
-// Connection is Peers.
-type Connection[Request any] = Peers
 
 // Keyring lets the keys of a node follow the cluster state.
 type Keyring interface {

@@ -50,8 +50,8 @@ type Units interface {
 // RoleFiles are the files without which systemd starts no unit of a role. It is implemented by units.RoleFiles, which documents the
 // other methods.
 type RoleFiles interface {
-	// Create creates the directory of the files. isNew means that systemd may not check them yet, until its next reload.
-	Create() (isNew bool, err error)
+	// Create creates the directory of the files. It may be repeated.
+	Create() error
 	// Set creates or removes the file of a role. It may be repeated.
 	Set(role levels.Role, exists bool) error
 	SetDemoting(isDemoting bool) error

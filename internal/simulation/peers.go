@@ -377,11 +377,6 @@ func (n *peers) ChangeKeyring(secret string, plan func(keys []string, offered st
 	return next, err
 }
 
-// Keys is ListKeys.
-func (n *peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView, error) {
-	return n.ListKeys(ctx)
-}
-
 // ListKeys lists the keys of this node.
 func (n *peers) ListKeys(context.Context) ([]levels.KeyView, error) {
 	return read(n.p, func() (views []levels.KeyView) {

@@ -259,14 +259,13 @@ func (r roleFilesPort) EndedPrimaries() (term uint64, units []string) {
 // SetNonlocalBind does nothing, because no simulated service binds an address.
 func (roleFilesPort) SetNonlocalBind(string, bool) error { return nil }
 
-func (r roleFilesPort) Create() (bool, error) {
-	return read(r.p, func() bool {
-		isNew := r.p.run.roles == nil
-		if isNew {
+func (r roleFilesPort) Create() error {
+	return r.p.do(func() error {
+		if r.p.run.roles == nil {
 			r.p.run.roles = map[levels.Role]bool{}
 		}
 
-		return isNew
+		return nil
 	})
 }
 

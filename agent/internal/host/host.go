@@ -71,8 +71,6 @@ type Facts struct {
 	Absence absence.Verdict
 	// WitnessHasCandidate reports that the witness hears another node, and could vote for it.
 	WitnessHasCandidate bool
-	// IsWitnessOld reports that the witness answers, and knows no groups.
-	IsWitnessOld atomic.Bool
 	// Restarting is the unit that is being restarted for an operator, or empty.
 	Restarting string
 	// TakenPorts describe the services that run here outside their units.

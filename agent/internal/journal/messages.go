@@ -50,6 +50,7 @@ var (
 	Ending             = Message{"d3b1f9e7c5a34f8196a4c2e0f8d6b4f9", info, "node left the cluster"}
 	EndingFailed       = Message{"7a9c1e3f5d7b4092b4d6f8a0c2e4d60b", alarm, "ending failed"}
 	ConfigReloaded     = Message{"f2d0b8e6c4a24f1e85a3c1e9d7f5b31c", info, "configuration reloaded"}
+	KeysIgnored        = Message{"a41c7e93d05b4f6e8b27c9d1f3e6058a", info, "keys of [compat] no longer have an effect"}
 	ConfigRefused      = Message{"4c6e8fa0b2d44e7f91a3b5c7d9eff12d", warn, "configuration refused"}
 	InternalError      = Message{"e9f7d5c3b1a04e8d9c6b4a2f0e8d6c3e", alarm, "internal error, the agent restarts"}
 	RoleDecided        = Message{"1c7f5d3b9a804f2e86c4a1e3d5b7f94f", info, "role changed by election"}

@@ -18,11 +18,11 @@ import (
 //	         5 bytes for each entry: the digest of a node's name, and its Verdict
 //	         the rest is the outage of the master's services, as text
 //
-// Since version 0.5, a field of its own has the kind, the node and the name of that outage, separated by spaces.
+// A field of its own has the kind, the node and the name of that outage, separated by spaces.
 const (
 	// flagComplete means that each node without an entry is Up.
 	flagComplete = 1
-	// flagWait is levels.Outage.IsWait. Releases up to 0.5 neither set nor read it.
+	// flagWait is levels.Outage.IsWait.
 	flagWait  = 2
 	headSize  = 2
 	entrySize = 5
@@ -95,7 +95,7 @@ func (s *summary) encode() (text, cause string) {
 	return string(data) + plaintext.Shorten(s.outage.Text, maxOutage, "..."), cause
 }
 
-// decodeSummary returns false for a malformed summary, and for the empty one of an earlier release.
+// decodeSummary returns false for an empty or malformed summary.
 func decodeSummary(data, cause string) (summary, bool) {
 	if len(data) < headSize || len(data) < headSize+entrySize*int(data[1]) {
 		return summary{}, false

@@ -167,7 +167,7 @@ func TestOutageIsThatOfTheNewestRenewal(t *testing.T) {
 	late.Summary, late.Serial = "", 9
 	follower.NoteReceived(n.now, n.configs["n2"], &late, "n1")
 	if _, known := follower.Outage("n1"); known {
-		t.Error("the outage of a master of an earlier release is known")
+		t.Error("the outage of a master without a summary is known")
 	}
 }
 

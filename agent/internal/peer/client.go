@@ -89,7 +89,7 @@ func (c *Client) Answer(ctx context.Context, request port.PeerRequest) []byte {
 	}
 	method, isKnown := c.methods[received.Ask]
 	if !isKnown || received.Version != peerwire.Version {
-		// Released nodes recognize this text, see levels.LegacyProblem.
+		// Version 0.7 looks for the words "does not know the question".
 		text := fmt.Sprintf("its cssc-agent is of version %s and does not know the question %.40q (%d)",
 			c.options.Version, received.Ask, received.Version)
 

@@ -66,6 +66,9 @@ func (e *nodeError) Unwrap() error { return e.sentinel }
 func decodeError(node levels.NodeID, r *peerwire.Refusal) error {
 	row, _ := lists.Find(errorKinds(), func(row errorKind) bool { return row.kind == r.Kind })
 	failure := &nodeError{node: node, text: Clean(r.Text), sentinel: row.sentinel}
+	if slices.ContainsFunc(r.Obstacles, func(p levels.Problem) bool { return p.Kind == levels.ProblemUnknownRequest }) {
+		failure.text += "; upgrade cssc there"
+	}
 	if len(r.Obstacles) > 0 && errors.Is(failure.sentinel, levels.ErrRefused) {
 		failure.sentinel = &levels.RefusalError{Reason: failure.text, Obstacles: CleanProblems(r.Obstacles)}
 	}
@@ -126,11 +129,6 @@ func IsAnswer(err error) bool {
 	_, isAnswer := errors.AsType[*nodeError](err)
 
 	return isAnswer
-}
-
-// IsUnknownRequest reports whether the node runs a release that does not know the request.
-func IsUnknownRequest(err error) bool {
-	return slices.ContainsFunc(levels.ObstaclesOf(err), func(p levels.Problem) bool { return p.Kind == levels.ProblemUnknownRequest })
 }
 
 // Reason returns the text of an error, without the name of the node if that has sent it.

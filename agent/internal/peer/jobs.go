@@ -17,7 +17,7 @@ import (
 
 // A peer request must be answered within seconds, but the check of a configuration takes longer the more it changes. Such a request
 // therefore names a job. The node works on it for as long as the request is repeated, and answers errPending meanwhile. So the time
-// limit applies to the silence of a node, not to its work. Version 0.3 ignores the name, and answers within ResponseTimeout.
+// limit applies to the silence of a node, not to its work.
 
 const (
 	// pendingDelay is the time after which a node answers that a job has not ended.
@@ -107,7 +107,6 @@ func (p *peerJobs) start(ctx context.Context, key string, handle func(context.Co
 // runJob waits for as long as the node answers that it works.
 func runJob[A any](ctx context.Context, c *Client, node levels.NodeID, request []byte) (none A, _ error) {
 	for isSlow := false; ; isSlow = true {
-		begin := time.Now()
 		data, err := c.pollJob(ctx, node, request)
 		switch {
 		case err != nil && ctx.Err() != nil && isSlow:
@@ -117,12 +116,7 @@ func runJob[A any](ctx context.Context, c *Client, node levels.NodeID, request [
 		case err != nil:
 			return none, err
 		}
-		switch answer, err := DecodeResponse[A](node, data); {
-		case errors.Is(err, errPending):
-		case err != nil && !isSlow && time.Since(begin) >= ResponseTimeout:
-			return none, fmt.Errorf("%w: %s has not finished within %s; look at its load; if it runs version 0.3, which allows no more, "+
-				"upgrade it or apply the change in smaller steps (%s)", levels.ErrTryAgain, node, ResponseTimeout, err.Error())
-		default:
+		if answer, err := DecodeResponse[A](node, data); !errors.Is(err, errPending) {
 			return answer, err
 		}
 	}

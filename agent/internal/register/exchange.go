@@ -42,7 +42,7 @@ type exchangeRequest struct {
 type exchangeResponse struct {
 	valueResponse
 
-	// OldNodes, instead of a value, names the nodes whose upgrade is outstanding.
+	// OldNodes, instead of a value, names the nodes for which the first write waits.
 	OldNodes string `json:"old_nodes,omitempty"`
 	// CannotSave names the master if a proposal would fail on its disk.
 	CannotSave string `json:"cannot_save,omitempty"`
@@ -73,13 +73,9 @@ func (r *Register) exchange(ctx context.Context, request exchangeRequest) (excha
 		return answer, err
 	}
 	answer, err := r.master.Call(ctx, master, request)
-	switch {
-	case peer.IsUnknownRequest(err):
-		err = r.OldVersionError(master)
-	case err == nil && answer.OldNodes != "":
+	if err == nil && answer.OldNodes != "" {
 		err = OldNodesError(peer.Clean(answer.OldNodes))
 	}
-
 	answer.CannotSave = peer.Clean(answer.CannotSave)
 
 	return answer, err

@@ -23,7 +23,7 @@ import (
 const (
 	// fetchTimeout bounds the transfer of the state from another node.
 	fetchTimeout = 5 * time.Second
-	// firstWriteInterval is the interval at which a master checks whether the last node was upgraded.
+	// firstWriteInterval is the interval at which a master checks whether it has heard every node.
 	firstWriteInterval = time.Second
 )
 
@@ -111,7 +111,7 @@ func (r *Register) Stored() *agreed.State {
 	return r.decoded
 }
 
-// Exists reports whether the cluster has a state, as far as this node knows. It has none until all nodes are upgraded.
+// Exists reports whether the cluster has a state, as far as this node knows.
 func (r *Register) Exists() bool { return r.Election.Machine.Value().Serial != 0 }
 
 // Commit records that the node's value is committed.
@@ -197,7 +197,7 @@ func (r *Register) Deadline() levels.Instant {
 	return r.first.Deadline(r.Election.HasLease() && !r.Exists())
 }
 
-// Follow answers what waits, and creates the state as soon as every node can store it. That ends an upgrade.
+// Follow answers what waits, and creates the state as soon as every node can store it.
 func (r *Register) Follow(now levels.Instant) {
 	if r.serve(); now < r.Deadline() {
 		return

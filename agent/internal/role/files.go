@@ -30,8 +30,7 @@ type roleFiles struct {
 	wasGuardFirst bool
 	// err is the error of the last update.
 	err error
-	// mustReload reports that the units have no condition on the files yet, because an older agent ran before, or that
-	// members of other generators lack their order.
+	// mustReload reports that members of other generators lack their order.
 	mustReload bool
 	// environment is what the environment file holds, or zero if that is not known.
 	environment roleEnvironment
@@ -39,12 +38,9 @@ type roleFiles struct {
 	nonlocalBind map[string]bool
 }
 
-// OpenFiles creates the directory of the files. isLate reports that systemd may have generated units without it, and so without
-// their conditions.
-func (r *Role) OpenFiles(isLate bool) {
-	isNew, err := r.files.port.Create()
-	r.Problems.Check("role files", levels.ProblemStateUnwritable, err)
-	r.files.mustReload = r.files.mustReload || isNew && isLate
+// OpenFiles creates the directory of the files.
+func (r *Role) OpenFiles() {
+	r.Problems.Check("role files", levels.ProblemStateUnwritable, r.files.port.Create())
 }
 
 // setFile creates or removes the file of a role if that is not done.
@@ -119,11 +115,10 @@ func (r *Role) UpdateFiles() {
 	r.Problems.Check("role files", levels.ProblemStateUnwritable, r.files.err)
 }
 
-// CheckFiles creates the directory and the files again, in case they were removed, and loads the conditions if they are
-// missing.
+// CheckFiles creates the directory and the files again, in case they were removed, and reloads systemd if that is due.
 func (r *Role) CheckFiles(mustReload bool) {
 	r.files.mustReload = r.files.mustReload || mustReload
-	r.OpenFiles(true)
+	r.OpenFiles()
 	clear(r.files.exists)
 	r.files.environment, r.files.isDemoting, r.files.primaries = roleEnvironment{}, nil, nil
 	r.UpdateFiles()

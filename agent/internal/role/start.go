@@ -25,7 +25,7 @@ func (r *Role) StartElection(vote *election.State, beforeFirstStep func()) (hasL
 		Config: c.Election(), State: vote, MinTerm: election.Term(max(r.Disk.Durable().Term, r.View.Term)),
 		Serving: own || r.HasLeftovers() && (vote != nil || held.Term != 0), Left: hasLeft, KnewMaster: isRestored && r.View.Master != "",
 		Now: now, FirstRound: election.Round(now), FirstSerial: uint64(max(0, time.Now().UnixNano())),
-		Readiness: r.Stand(r.facts(), nil).Readiness, SavesInBackground: true, CountsSaves: true, Decode: agreed.DecodeClauses,
+		Readiness: r.Stand(r.facts(), nil).Readiness, CountsSaves: true, Decode: agreed.DecodeClauses,
 		NewVoter: election.VoterID(rand.Uint64() | 1), NewCluster: election.ClusterID(rand.Uint64() | 1), Boot: lease.BootOf(r.Incarnation),
 	}
 	if held.Term != 0 && !hasLeft && (isRestored || c.ClusterOfOne()) { // else the services start again, in a term of their own

@@ -64,9 +64,7 @@ func Build(input clusterview.Input) *Cluster {
 	verdict, shown := input.Verdict, clusterview.New(input)
 	input.Verdict = nil
 	c := &Cluster{View: clusterview.New(input), Election: *input.Election, Nodes: make([]Node, len(shown.Nodes))}
-	c.Takeover = takeover.Cluster{
-		Nodes: c.View.Nodes, Master: input.Self.Master, Vice: input.Self.Vice, Votes: c.View.Votes, Version: input.Version,
-	}
+	c.Takeover = takeover.Cluster{Nodes: c.View.Nodes, Master: input.Self.Master, Vice: input.Self.Vice, Votes: c.View.Votes}
 	if input.Self.Role == levels.RoleMaster {
 		c.Takeover.Master = input.Self.Node
 	}

@@ -139,5 +139,5 @@ func (a Addresses) With(addresses ...string) Addresses {
 	return a
 }
 
-// Lacks reports whether the address is certainly missing. The zero value, which stands for an earlier release, may have any.
+// Lacks reports whether the address is certainly missing. The zero value says nothing, so it may have any.
 func (a Addresses) Lacks(address string) bool { return a != Addresses{} && a.With(address) != a }

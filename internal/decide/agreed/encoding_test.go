@@ -91,3 +91,13 @@ func TestWriteKeepsUnknownSections(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// Goal: nodes of 0.7 find their agreement on the compat files unchanged after a write.
+func TestWriteKeepsTheSectionCompat(t *testing.T) {
+	t.Parallel()
+	const section = `"compat":{"id":"0.7-X","files":{"compat.toml":"# a \u003c b\n[compat]\n"}}`
+	w := &agreed.Write{ID: "w", Edit: func(*agreed.State) error { return nil }}
+	if got, want := propose(t, w, after(election.Value{}, "{"+section+"}")).Data, "{"+section+`,"writes":["w"]}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

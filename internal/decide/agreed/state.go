@@ -21,7 +21,7 @@ type State struct {
 	Removed []levels.NodeID `json:"removed,omitempty"`
 	// Former are the nodes that were removed and not added again, the newest first. They may not know it.
 	Former []levels.NodeID `json:"former,omitempty"`
-	// FormerAddresses has their last addresses, unless version 0.4 has removed them.
+	// FormerAddresses has their last addresses, as far as they are known.
 	FormerAddresses map[levels.NodeID]string `json:"former_addresses,omitempty"`
 	// SealedFor is set in a named group with a witness. It is the cluster's Keys.Version when this state was last encrypted for that.
 	SealedFor uint64 `json:"sealed_for,omitempty"`

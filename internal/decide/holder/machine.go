@@ -122,7 +122,7 @@ func (m *Machine) Step(now election.Instant, s *Situation) Plan {
 const armRetryDelay = 10 * time.Second
 
 // arm asks for the watchdog until it runs. A timeout that is recorded stays for the term, unless the watchdog fails.
-// A restarted agent asks once more, because an earlier release may have recorded too short a time.
+// A restarted agent asks once more, so that a recorded time that is too short is corrected.
 func (m *Machine) arm(now election.Instant, s *Situation, plan *Plan) {
 	switch {
 	case !s.IsRequired || !s.HasWatchdog || m.isArming || m.watchdog != 0 && m.armAt != 0:

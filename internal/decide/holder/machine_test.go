@@ -221,10 +221,14 @@ func newFounder(t *testing.T, statement election.Event) *election.Machine {
 		Config: config.DefaultTimes(), Now: 1, FirstRound: 1, FirstSerial: 1, NewVoter: 2, NewCluster: 7,
 		Readiness: election.Readiness{Qualified: true, Up: true},
 	})
-	probe := election.Message{Kind: election.KindProbe, Wire: election.Wire2, From: "n3", To: "n2", Voter: 3, Serial: 1, Unproven: true}
+	probe := election.Message{Kind: election.KindProbe, From: "n3", To: "n2", Voter: 3, Serial: 1, Unproven: true}
 	for _, event := range []election.Event{election.Received{Message: probe}, statement} {
-		if err := founder.Step(electedAt, event).Err; err != nil {
-			t.Fatal(err)
+		result := founder.Step(electedAt, event)
+		if result.Err != nil {
+			t.Fatal(result.Err)
+		}
+		for result.Persist != nil {
+			result = founder.Step(electedAt, election.Persisted{})
 		}
 	}
 

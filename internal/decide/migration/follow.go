@@ -16,7 +16,7 @@ const (
 	// holderDelay and backupDelay are the times without a command after which an agent restores its old tool. The holder is first.
 	holderDelay = 5 * time.Second
 	backupDelay = 7 * time.Second
-	// viceTimeout bounds the wait for further claims. Up to version 0.5, an address fails if another machine keeps it for 3 s.
+	// viceTimeout bounds the wait for further claims.
 	viceTimeout = 1500 * time.Millisecond
 )
 

@@ -176,7 +176,7 @@ type Report struct {
 	Listeners []netip.AddrPort `json:"listeners,omitempty"`
 	// Balanced are the TCP services of its IPVS table that have a real server.
 	Balanced []netip.AddrPort `json:"balanced,omitempty"`
-	// Loopback repeats those of IPs that are the node's own on lo. It has 127.0.0.1, unless the agent is of version 0.4 or earlier.
+	// Loopback repeats those of IPs that are the node's own on lo. It has 127.0.0.1.
 	Loopback []netip.Addr `json:"loopback,omitempty"`
 	// HasAddresses means that the node's active configuration lists addresses, and Claims that it has started the unit of one.
 	// For a tool that runs the services, the unit of a resource is a claim too.

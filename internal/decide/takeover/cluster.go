@@ -11,11 +11,10 @@ import (
 
 // Cluster has the fields of a status on which a takeover depends. The zero value judges a node by its own record.
 type Cluster struct {
-	Nodes   []levels.NodeView
-	Master  levels.NodeID
-	Vice    levels.NodeID
-	Votes   int
-	Version string
+	Nodes  []levels.NodeView
+	Master levels.NodeID
+	Vice   levels.NodeID
+	Votes  int
 	// ByProbe means that a node takes over from a lost master without a vote.
 	ByProbe bool
 	// OnAllNodes has the units that every node runs whatever its role, if the master is ready.
@@ -25,7 +24,7 @@ type Cluster struct {
 // Of returns the cluster that a status describes.
 func Of(status *levels.Status) Cluster {
 	byProbe := status.Succession != nil && status.Succession.ByProbe
-	c := Cluster{Nodes: status.Nodes, Master: status.Master, Vice: status.Vice, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
+	c := Cluster{Nodes: status.Nodes, Master: status.Master, Vice: status.Vice, Votes: status.Votes, ByProbe: byProbe}
 	for _, service := range status.Services {
 		if status.MasterReady && service.Target.Group == levels.Init.String() {
 			c.OnAllNodes = append(c.OnAllNodes, service.Unit)
@@ -98,7 +97,7 @@ func (c Cluster) needsUnreachedWitness(node *levels.NodeView) bool {
 }
 
 // lacksOpenMajority reports whether closed ports would keep the node from a majority after the loss of the master. Two nodes
-// exchange the cluster state only if one of them has an open port, and both can dial back. That is unknown of another version.
+// exchange the cluster state only if one of them has an open port, and both can dial back.
 func (c Cluster) lacksOpenMajority(node *levels.NodeView) bool {
 	if !node.PortClosed || node.Node == c.Master {
 		return false
@@ -107,8 +106,7 @@ func (c Cluster) lacksOpenMajority(node *levels.NodeView) bool {
 	reached := left
 	for i := range c.Nodes {
 		other := &c.Nodes[i]
-		isCutOff := other.PortClosed || other.Version != c.Version || node.Version != c.Version
-		if isCutOff && other.Alive && !other.Witness && other.Node != node.Node && other.Node != c.Master {
+		if other.PortClosed && other.Alive && !other.Witness && other.Node != node.Node && other.Node != c.Master {
 			reached -= other.Votes()
 		}
 	}

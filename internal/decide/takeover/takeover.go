@@ -37,6 +37,7 @@ const (
 	unelectable  class = iota // it is absent, locked, held or behind, or no node stands
 	needsMaster               // it reaches no majority without the master
 	unready                   // it is starting, could only claim the role, or reports a problem that this release does not know
+	tooOld                    // its release cannot run beside this one, but the election may still choose it
 	differs                   // its configuration differs, so the election prefers the others
 	unfit                     // it has a fault or a check without a verdict, or would skip a unit that the master runs
 	heldVice                  // its promote to vice is held, which one to master replaces
@@ -54,6 +55,7 @@ func (c class) purposes() Purpose {
 		unelectable:  Loss | Redundancy | Move | Failback | Switchover | Shutdown | Forced | Named,
 		needsMaster:  Loss | Redundancy,
 		unready:      Move | Failback | Switchover | Shutdown | Forced | Named,
+		tooOld:       Move | Failback | Switchover | Shutdown | Forced | Named,
 		differs:      Failback | Switchover | Shutdown | Forced,
 		unfit:        Redundancy,
 		heldVice:     Redundancy | Failback | Switchover,
@@ -132,6 +134,9 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 			list = append(list, Obstacle{Problem: problem, purposes: row.purposes()})
 		}
 	}
+	if node.Problem.Kind == levels.ProblemNodeTooOld {
+		add(tooOld, levels.NewProblem(node.Problem.Kind, "it "+node.Problem.Text).WithNode(node.Node))
+	}
 	if isWithdrawn && len(list) == 0 {
 		add(unready, advice.Problem(levels.NewProblem, advice.SuccessorWithdrawn, node.Node).WithNode(node.Node))
 	}
@@ -200,7 +205,7 @@ func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacl
 		o.Brief = "has not sent its state"
 	case kind == levels.ProblemLocked:
 		o.Brief = "is locked"
-	case kind == levels.ProblemCannotVote && c.ByProbe && node.Version == c.Version:
+	case kind == levels.ProblemCannotVote && c.ByProbe:
 		o.purposes = unready.purposes()
 	case kind == levels.ProblemHeld && node.Node == c.Vice && node.State == levels.StateUp: // else the election would not have chosen it
 		o.Brief, o.Details, o.purposes = "is held in its promote", explain(node), heldVice.purposes()

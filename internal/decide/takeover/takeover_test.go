@@ -37,9 +37,10 @@ func TestPurposes(t *testing.T) {
 		"held as the vice": {func(s scene) {
 			s.vice.Node, s.vice.Problem = "vice", levels.NewProblem(levels.ProblemHeld, "held")
 		}, Redundancy | Failback | Switchover},
-		"another one serves": {func(s scene) { s.third.Trouble = levels.StillRuns + "db" }, all},
+		"another one serves": {func(s scene) { s.third.Trouble, s.third.TroubleKind = "db", levels.ProblemLeftoverUnits }, all},
 		"initializing":       {func(s scene) { s.vice.State = levels.StateInitializing }, planned},
 		"an unknown problem": {func(s scene) { s.vice.Trouble, s.vice.TroubleKind = "new", "new" }, planned},
+		"too old":            {func(s scene) { s.vice.Problem = levels.NewProblem(levels.ProblemNodeTooOld, "old") }, planned},
 		"differs":            {func(s scene) { s.vice.InStep = false }, planned &^ (Move | Named)},
 		"no witness": {func(s scene) {
 			s.third.Witness, s.vice.Problem = true, levels.NewProblem(levels.ProblemNoWitness, "no witness")
@@ -47,7 +48,7 @@ func TestPurposes(t *testing.T) {
 		"would skip a unit":   {func(s scene) { s.vice.Problem = skips }, Redundancy},
 		"in a start period":   {func(s scene) { s.vice.Unproven = true }, Redundancy},
 		"both skip it":        {func(s scene) { s.vice.Problem, s.master.Problem = skips, skips }, 0},
-		"less fit":            {func(s scene) { s.vice.Faults = web }, Redundancy | Move | Failback | Switchover},
+		"less fit":            {func(s scene) { s.vice.Faults, s.vice.Handicap = web, 1 }, Redundancy | Move | Failback | Switchover},
 		"as unfit":            {func(s scene) { s.vice.Faults, s.master.Faults = web, web }, Redundancy},
 		"a replica objects":   {func(s scene) { s.known.Replicas = answer(levels.ProblemReplicaUnfit) }, Failback | Switchover},
 		"a port is taken":     {func(s scene) { s.known.Answer = answer(levels.ProblemStrayUnits) }, Failback | Switchover | Shutdown},
@@ -88,6 +89,7 @@ func TestMissingUnitIsNamedOnce(t *testing.T) {
 	known := Evidence{Answer: []levels.Problem{{Kind: levels.ProblemUnitUnstartable, Unit: web.Name}}}
 	for want, faults := range map[int][]levels.Fault{1: {web}, 2: {web, db}} {
 		vice := levels.NodeView{Node: "n2", State: levels.StateUp, Eligible: true, Qualified: true, Alive: true, InStep: true, Faults: faults}
+		vice.Handicap = 1
 		obstacles := Cluster{}.Obstacles(vice, known)
 		if got := obstacles.For(Switchover); len(got) != want || got[0].Kind != levels.ProblemUnitUnstartable {
 			t.Errorf("%v: a switchover has the obstacles %+v, want %d with the answer first", faults, got, want)

@@ -59,7 +59,8 @@ func New(h *host.Host, ports Ports, installer Installer) *Feature {
 		tryChecks:      peer.Register(f.Peers, job("try-checks"), f.runTrial),
 		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),
 	}
-	f.registerOldMethods()
+	removal := peer.Spec{Name: "remove-voters", Access: peer.Needs(config.RemoteApply), Timeout: peer.RequestTimeout}
+	f.calls.removeOld = peer.Register(f.Peers, removal, f.removeVoters)
 
 	return f
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -34,10 +33,10 @@ type checkResponse struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Services are the effects of the changed [[service]] entries.
 	Services []serviceEffect `json:"services,omitempty"`
-	// Findings are those that the text adds. Version 0.6 and earlier have some of them in Warnings and Services instead.
+	// Findings are those that the text adds.
 	Findings []serviceunit.Finding `json:"findings,omitempty"`
-	// Names is nil in the answer of version 0.4 and earlier.
-	Names *namesAnswer `json:"names,omitempty"`
+	// Names is sent even if it is empty, or version 0.7 would warn that the names were not checked.
+	Names namesAnswer `json:"names"`
 	// Groups has the hash of each group. GroupLags means that one has not loaded the active configuration.
 	Groups    map[string]string `json:"groups,omitempty"`
 	GroupLags bool              `json:"group_lags,omitempty"`
@@ -129,15 +128,6 @@ func (r *run) judgeMember(node levels.NodeID, answer checkResponse, err error) e
 	switch {
 	case node == r.Self():
 		err = problems.Wrap(err, string(node))
-	case peer.IsUnknownRequest(err):
-		err = fmt.Errorf(advice.TooOldForFile, levels.ErrRefused, node)
-	case refusesResourceOfAllNodes(err):
-		err = fmt.Errorf(`%w: %s runs version 0.4 or earlier, which has no resource with role = "all"; upgrade it first`, levels.ErrRefused, node)
-	case refusesGroups(err):
-		err = fmt.Errorf("%w: %s runs version 0.4 or earlier, which has no groups; upgrade it first", levels.ErrRefused, node)
-	case refusesEveryResource(err):
-		err = fmt.Errorf(`%w: %s runs version 0.4, which allows no resource with two_node = "available"; upgrade it first`,
-			levels.ErrRefused, node)
 	case err == nil && len(differing) > 0:
 		err = fmt.Errorf("%w: %s would have another %s: make conf.d and compat.toml in /etc/cssc the same there",
 			levels.ErrRefused, node, strings.Join(differing, ", "))

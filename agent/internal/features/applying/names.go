@@ -21,8 +21,6 @@ import (
 // maxMissingNames limits the findings of a node in its answer, and those in a plan or a refusal.
 const maxMissingNames = 16
 
-const olderRelease = "it runs an older release"
-
 type namesAnswer struct {
 	Missing []missingName `json:"missing,omitempty"`
 	// Error is why the node could not look.
@@ -37,13 +35,13 @@ type missingName struct {
 }
 
 // findNames looks for the names of a configuration on this node.
-func (f *Feature) findNames(ctx context.Context, next *config.Config) *namesAnswer {
+func (f *Feature) findNames(ctx context.Context, next *config.Config) namesAnswer {
 	if len(needs.Optional(next, f.Self())) == 0 {
-		return &namesAnswer{}
+		return namesAnswer{}
 	}
 	missing, err := f.ports.Files.MissingNames(ctx, *next)
 	if err != nil {
-		return &namesAnswer{Error: err.Error()}
+		return namesAnswer{Error: err.Error()}
 	}
 	active := needs.Of(new(f.Config().Merged()), f.Self())
 	found := lists.FilterMap(missing, func(m needs.Missing) (missingName, bool) {
@@ -55,21 +53,12 @@ func (f *Feature) findNames(ctx context.Context, next *config.Config) *namesAnsw
 	isBlocking := func(m missingName) bool { return m.IsBlocking }
 	found = append(lists.Filter(found, isBlocking), slices.DeleteFunc(slices.Clone(found), isBlocking)...)
 
-	return &namesAnswer{Missing: found[:min(len(found), maxMissingNames)]}
+	return namesAnswer{Missing: found[:min(len(found), maxMissingNames)]}
 }
 
 // reviewNames returns the lines of the plan about the names.
 func (r *run) reviewNames() ([]levels.ConfigStep, error) {
-	answers := make([]namesAnswer, len(r.members))
-	for i, node := range r.members {
-		before := needs.Of(new(r.now.Merged()), node)
-		isNew := func(need needs.Need) bool { return !needs.Has(before, need.Name) }
-		if answer := r.checks[i].Names; answer != nil {
-			answers[i] = *answer
-		} else if slices.ContainsFunc(needs.Optional(&r.next, node), isNew) {
-			answers[i].Error = olderRelease
-		}
-	}
+	answers := lists.Map(r.checks, func(check checkResponse) namesAnswer { return check.Names })
 
 	return judgeNames(r.members, answers, r.asked.Force)
 }
@@ -79,9 +68,8 @@ func judgeNames(nodes []levels.NodeID, answers []namesAnswer, force bool) (steps
 	var found []missingName
 	nodesOf := map[missingName][]levels.NodeID{}
 	for i, answer := range answers {
-		if text := fmt.Sprintf("the names in the file were not checked on %s: %s", nodes[i], answer.Error); answer.Error == olderRelease {
-			steps = append(steps, warningSteps(text+advice.VerifyAfterUpgrade)...)
-		} else if answer.Error != "" {
+		if answer.Error != "" {
+			text := fmt.Sprintf("the names in the file were not checked on %s: %s", nodes[i], answer.Error)
 			steps = append(steps, warningSteps(text+advice.VerifyAfterApply)...)
 		}
 		for _, missing := range answer.Missing {

@@ -63,14 +63,11 @@ func (f *Feature) validateOn(ctx context.Context, node levels.NodeID, file []byt
 		return []string{notValidated("the node is not reachable")}
 	}
 	answer, err := f.calls.validate.Call(ctx, node, validateRequest{file})
-	switch {
-	case peer.IsUnknownRequest(err):
-		return []string{notValidated("the node runs an older release")}
-	case err != nil:
+	if err != nil {
 		return []string{notValidated(err.Error())}
-	default:
-		return answer.Warnings
 	}
+
+	return answer.Warnings
 }
 
 func notValidated(why string) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -83,13 +84,12 @@ func (f *Feature) runApply(ctx context.Context, request levels.ApplyRequest) (ou
 }
 
 // withActiveLineEnds gives a normalized text the Windows line ends of the active file, if it is an edit of that file or the same text.
-// Nodes keep a file that has the text already, and on version 0.3 its line ends change the fingerprint.
 func (f *Feature) withActiveLineEnds(text string, file []byte) string {
 	c := f.Config()
 	if c == nil || !strings.Contains(c.Main, "\r\n") {
 		return text
 	}
-	saved, _ := config.Decode(file) // Normalize has accepted it
+	saved := textfile.Decode(file)
 	if config.SharedDigest(text) == config.SharedDigest(c.Main) {
 		saved = c.Main
 	}
@@ -230,7 +230,7 @@ func (r *run) checkHere(ctx context.Context) (err error) {
 	return nil
 }
 
-// read reads the cluster state. During an upgrade there is none; it then returns the nodes for which the cluster waits.
+// read reads the cluster state. If there is none yet, it returns the nodes for which the first write waits.
 func (r *run) read(ctx context.Context) (old []levels.NodeID, err error) {
 	for end := time.Now().Add(settleTimeout); ; {
 		r.state, err = r.Register.Read(ctx)

@@ -12,7 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// checkWitness refuses a new witness that a node could not use, and a replacement that would cost the majority.
+// checkWitness refuses a new witness whose name is taken, and a replacement that would cost the majority.
 func (r *run) checkWitness() error {
 	if err := r.checkWitnessForGroups(); err != nil {
 		return err
@@ -26,12 +26,6 @@ func (r *run) checkWitness() error {
 		return nil
 	case isNode(next.Name):
 		return fmt.Errorf(advice.NameOfNode, levels.ErrRefused, next.Name)
-	}
-	isOld := func(node levels.NodeView) bool {
-		return knowsNoWitness(node.Version, r.Version) && !slices.Contains(r.removed, node.Node)
-	}
-	if old := diagnose.NodeNames(r.seen.Nodes, isOld); len(old) > 0 {
-		return fmt.Errorf("%w: a witness needs version 0.4 or later on every node; first upgrade %s", levels.ErrRefused, problems.Names(old))
 	}
 	err := checkMajorityWithout(active.Name, r.seen)
 	for _, m := range r.Family.Members() {
@@ -66,9 +60,6 @@ func (r *run) checkWitnessForGroups() error {
 			"and add the group with the next", levels.ErrRefused, next.Name)
 	case !seen.Alive || seen.Problem.Kind == levels.ProblemNoWitness || len(diagnose.MissingWitnessLinks(r.seen)) > 0:
 		return fmt.Errorf(advice.GroupNeedsWitness, levels.ErrRefused, next.Name)
-	case r.Facts.IsWitnessOld.Load():
-		return fmt.Errorf("%w: the witness %s runs version 0.4, which cannot vote in a group; first upgrade the witness, and restart it",
-			levels.ErrRefused, next.Name)
 	}
 
 	return nil

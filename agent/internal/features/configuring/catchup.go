@@ -3,6 +3,7 @@ package configuring
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -15,10 +16,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
-	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -57,8 +57,6 @@ type catchUpPart struct {
 	nodes []levels.NodeID
 	at    levels.Instant
 	delay time.Duration
-	// askedMaster is the master under which this node has asked for a file of version 0.2.
-	askedMaster election.NodeID
 }
 
 func (p *catchUpPart) deadline() levels.Instant {
@@ -72,11 +70,8 @@ func (p *catchUpPart) follow(now levels.Instant) {
 
 		return
 	}
-	seen, isUpgrade := p.Election.Machine.Summary(), !p.Register.Exists()
+	seen := p.Election.Machine.Summary()
 	nodes := p.unreachedNodes(&seen)
-	if isUpgrade {
-		nodes = p.oldSources(&seen)
-	}
 	if !slices.Equal(nodes, p.nodes) {
 		p.nodes, p.delay, p.at = nodes, minCatchUpDelay, now.Add(minCatchUpDelay)
 	}
@@ -84,14 +79,11 @@ func (p *catchUpPart) follow(now levels.Instant) {
 		return
 	}
 	p.delay = min(2*p.delay, maxCatchUpDelay)
-	p.at, p.askedMaster = now.Add(p.delay*time.Duration(1+len(nodes)/peer.MaxConcurrentCalls)), seen.Master
+	p.at = now.Add(p.delay * time.Duration(1+len(nodes)/peer.MaxConcurrentCalls))
 	own, addresses := p.announcement(), p.addresses(nodes)
 	p.Tasks.Call(tasks.Call{Name: callCatchUp, Timeout: time.Minute}, func(ctx context.Context) error {
-		async.MapParallel(addresses, peer.MaxConcurrentCalls, func(address string) (err error) { // the next round repeats what fails
-			if isUpgrade {
-				return p.fetchFile(ctx, address, peerwire.FileRequest{Cluster: own.Cluster, Generation: own.Generation})
-			}
-			_, err = p.calls.announce.CallAt(ctx, c.Security.Keyring, address, own)
+		async.MapParallel(addresses, peer.MaxConcurrentCalls, func(address string) error { // the next round repeats what fails
+			_, err := p.calls.announce.CallAt(ctx, c.Security.Keyring, address, own)
 
 			return err
 		})
@@ -206,11 +198,15 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 	return answer, nil
 }
 
-// compatTexts has an entry for each compat file, which is empty if this node lacks the file. A joining node of 0.7 would write a default
-// text for a missing entry, and switch on the behavior of earlier releases.
+// compatTexts has an entry for each compat file, which is empty unless the file has a setting with an effect. A joining node of 0.7
+// would write a default text for a missing entry, and so turn on the switches of [compat].
 func compatTexts(c *config.Config) map[string]string {
 	texts := map[string]string{}
-	for _, name := range []string{names.CompatName, names.Compat04Name, names.Compat05Name, names.Compat06Name} {
+	for _, name := range upgrade.CompatFiles() {
+		texts[name] = ""
+	}
+	for _, path := range c.CompatSettings {
+		name := filepath.Base(path)
 		texts[name] = c.CompatFiles[name]
 	}
 
@@ -231,16 +227,4 @@ func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
 	}
 
 	return nil
-}
-
-// oldSources returns the nodes that may have a newer file during an upgrade. Nodes of version 0.2 pass theirs on only on request.
-func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
-	c := p.Config()
-
-	return lists.FilterMap(seen.Peers, func(other election.PeerView) (levels.NodeID, bool) {
-		mayHaveFile := other.Alive && (other.Node == seen.Master || p.Election.HasLease())
-		mayBeNewer := seen.Master == "" || mayHaveFile && (seen.Master != p.askedMaster || other.Hash != c.Hash)
-
-		return levels.NodeID(other.Node), c.Security.RemoteApply && mayBeNewer
-	})
 }

@@ -205,7 +205,7 @@ func (f *Feature) sharesEditWithMaster(ctx context.Context, work *installation) 
 	}
 	answer, err := f.calls.rollout.Call(ctx, work.master, rolloutRequest{})
 	if err != nil {
-		return !peer.IsUnknownRequest(err) && !work.mayMoveMaster(c)
+		return !work.mayMoveMaster(c)
 	}
 
 	return answer.Digest == loaded && answer.Generation >= work.Generation

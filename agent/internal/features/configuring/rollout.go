@@ -137,10 +137,7 @@ func (f *Feature) askRollout(ctx context.Context, node *roster.Node, request rol
 		return rolloutResponse{State: levels.RolloutAway}
 	}
 	answer, err := f.calls.rollout.Call(ctx, node.Node, request)
-	switch {
-	case peer.IsUnknownRequest(err):
-		return rolloutResponse{State: levels.RolloutFailed, Detail: "it runs an older release; upgrade it"}
-	case err != nil:
+	if err != nil {
 		return rolloutResponse{State: levels.RolloutPending, Detail: "it does not answer yet"}
 	}
 

@@ -52,7 +52,7 @@ func (f *Feature) FenceHistory(ctx context.Context, node levels.NodeID, limit in
 	if err == nil {
 		answer, err = f.history.Call(ctx, cmp.Or(node, f.Self()), peer.ListRequest{Limit: limit})
 	}
-	if err != nil && !peer.IsUnknownRequest(err) { // an earlier release has fenced no node
+	if err != nil {
 		return nil, fmt.Errorf("history of fencing: %w", err)
 	}
 
@@ -89,13 +89,6 @@ func (f *Feature) Fence(ctx context.Context, request levels.FenceRequest) (uint6
 	}
 	var target levels.Status // gossip may not show a lock yet, or its end
 	if request.Action == levels.FenceActionTest && !isLocal {
-		err := f.Roster.CheckPresence(ctx, request.Node)
-		if err == nil {
-			_, err = f.boot.Call(ctx, request.Node, struct{}{})
-		}
-		if peer.IsUnknownRequest(err) {
-			return 0, fmt.Errorf("%w: %s runs an earlier release, which cannot report its boot; upgrade it first", levels.ErrRefused, request.Node)
-		}
 		if document, err := f.NodeStatus(ctx, request.Node); err == nil && json.Unmarshal([]byte(document), &target) != nil {
 			target = levels.Status{}
 		}
@@ -123,7 +116,7 @@ func (f *Feature) checkFenceDevices(ctx context.Context) error {
 	var errs []error
 	for _, result := range f.checkDevices.All(ctx, nodes, struct{}{}) {
 		// After a refusal, an old result would pass for a new one.
-		if result.Node == f.Self() || errors.Is(result.Err, levels.ErrRefused) && !peer.IsUnknownRequest(result.Err) {
+		if result.Node == f.Self() || errors.Is(result.Err, levels.ErrRefused) {
 			errs = append(errs, result.Err)
 		}
 	}

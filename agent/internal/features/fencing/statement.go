@@ -60,9 +60,6 @@ func (f *Feature) endWaitForStop(ctx context.Context, request confirmOffRequest)
 	}
 	answer, err := f.declareOff.Call(ctx, master, request)
 	if master != f.Self() {
-		if peer.IsUnknownRequest(err) {
-			return false, nil
-		}
 		err = problems.Wrap(err, "ask the master "+string(master))
 	}
 

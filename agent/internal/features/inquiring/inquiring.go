@@ -124,9 +124,9 @@ type recordNotice struct {
 	Cluster store.HexID   `json:"cluster"`
 	Term    election.Term `json:"term"`
 	Version uint32        `json:"version"`
-	// IsVoter reports that the node is in that record, and knows of no removal. Version 0.4 does not set it.
+	// IsVoter reports that the node is in that record, and knows of no removal.
 	IsVoter bool `json:"voter,omitempty"`
-	// Known has the addresses that its cluster lists or has removed. Only a notice in clear has it, and none of version 0.5.
+	// Known has the addresses that its cluster lists or has removed. Only a notice in clear has it.
 	Known absence.Addresses `json:"known,omitzero"`
 }
 

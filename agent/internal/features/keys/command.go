@@ -67,10 +67,9 @@ func (f *Feature) Keys(ctx context.Context, request levels.KeyRequest) ([]levels
 			return nil, err
 		}
 		f.Journal.NoteCommand(request.By, fmt.Sprintf("keys %s", request.Verb))
-		request = levels.KeyRequest{Verb: levels.KeysList, By: request.By}
 	}
 
-	return network.Keys(ctx, request)
+	return network.ListKeys(ctx)
 }
 
 func (f *Feature) changeKeys(ctx context.Context, keyring port.Keyring, request levels.KeyRequest) error {
@@ -242,8 +241,6 @@ func (f *Feature) confirmKeys(ctx context.Context, request confirmKeysRequest) (
 			reasons = append(reasons, fmt.Sprintf("%s has another node table", node))
 		case answer.err == nil:
 			rings = append(rings, agreed.Keyring{Node: node, Keys: peer.CleanList(answer.Keys)})
-		case peer.IsUnknownRequest(answer.err):
-			reasons = append(reasons, fmt.Sprintf("%s runs an earlier release", node))
 		case peer.IsAnswer(answer.err):
 			reasons = append(reasons, answer.err.Error())
 		case node == c.Levels.Node:

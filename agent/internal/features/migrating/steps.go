@@ -89,7 +89,7 @@ func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migratio
 	if err != nil {
 		return err
 	}
-	if err := f.ports.MarkRetired.set(false); err != nil { // the way back of version 0.5 leaves the file
+	if err := f.ports.MarkRetired.set(false); err != nil { // an earlier migration may have left the file
 		return err
 	}
 	record.Running = lists.FilterMap(services, func(u migration.Unit) (string, bool) { return u.Name, u.IsActive && !tool.RunsServices })

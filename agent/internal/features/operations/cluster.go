@@ -49,8 +49,7 @@ type clusterOpsPart struct {
 // start creates the machine, with the saved plan of an earlier process.
 func (c *clusterOpsPart) start() {
 	if active := c.Config(); !active.ClusterOfOne() {
-		plan := cmp.Or(c.Disk.Durable().Plan, c.Disk.Durable().RollingPlan)
-		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(*active), Incarnation: c.Incarnation, Plan: plan})
+		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(*active), Incarnation: c.Incarnation, Plan: c.Disk.Durable().Plan})
 	}
 }
 
@@ -91,7 +90,7 @@ func (c *clusterOpsPart) refreshDeadline() levels.Instant {
 
 func clusterOpsConfig(c config.Config) clusterops.Config {
 	return clusterops.Config{
-		Self: c.Levels.Node, Hold: c.Election().TwoNodeHold, Limits: clusterops.DefaultLimits(c.Shutdown.Timeout),
+		Self: c.Levels.Node, Hold: c.Mastership.TwoNode != "", Limits: clusterops.DefaultLimits(c.Shutdown.Timeout),
 	}
 }
 
@@ -118,7 +117,7 @@ func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request le
 // requestClusterOperation gets the permit for an operation on the whole cluster, unless that would be refused or needs none.
 func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
 	needsPermit := !request.DryRun && !request.Cancels && !isForcedShutdownOfAll(request)
-	if f.clusterOps.machine != nil && f.Register.Exists() && needsPermit && f.checkLastSwitchover(now, next) == nil {
+	if f.clusterOps.machine != nil && needsPermit && f.checkLastSwitchover(now, next) == nil {
 		try := request
 		try.DryRun = true
 		f.sendClusterState(now)
@@ -207,14 +206,6 @@ func (f *Feature) performClusterOps(action clusterops.Action) {
 		f.rejectRequest(action.RequestID, action.Err)
 	case clusterops.AcquirePermit:
 		f.acquirePermit(action.RequestID, action.Request)
-	case clusterops.RequestPermit:
-		f.old.sendPermitRequest(action)
-	case clusterops.ReplyPermit:
-		f.old.replyToPeer(action)
-	case clusterops.ReportEnd:
-		f.old.sendPermitRelease(action)
-	case clusterops.QueryIdle:
-		f.old.sendIdleRequest(action)
 	case clusterops.StartItem:
 		f.Disk.AfterSave(func(error) { f.startItem(action) }) // the plan must survive the reboot of this node
 	case clusterops.RunUnit:
@@ -222,11 +213,7 @@ func (f *Feature) performClusterOps(action clusterops.Action) {
 	case clusterops.QueryReturn:
 		f.queryReturn(action)
 	case clusterops.PersistPlan:
-		f.Disk.ChangeDurable(func(s *store.DurableState) {
-			if s.Plan, s.RollingPlan = action.Plan, nil; action.Plan != nil && action.Plan.Kind == levels.OperationRollingReboot {
-				s.Plan, s.RollingPlan = nil, action.Plan
-			}
-		})
+		f.Disk.ChangeDurable(func(s *store.DurableState) { s.Plan = action.Plan })
 	case clusterops.ReportStarted:
 		f.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: action.Operation})
 		f.Journal.Note(eventlog.OfOperation(f.Self(), action.Operation, action.Operation.By))
@@ -255,8 +242,6 @@ func (f *Feature) startItem(item clusterops.StartItem) {
 				step(clusterops.ItemEnded{ID: item.ID, Result: result, Error: reason})
 			}
 			switch {
-			case r.AwaitsMaster && peer.IsUnknownRequest(err): // the node stops its clients with the rest
-				end(levels.ResultDone, "")
 			case err != nil:
 			case r.AwaitsMaster:
 				f.remotes.followUntilWaiting(view, answer, end)

@@ -59,8 +59,9 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 	seen := &records.Election
 	master := levels.NodeID(seen.Master)
 	cluster := clusterops.Cluster{
-		Master: master, Term: levels.Term(seen.Term), IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
-		HasState: f.Register.Exists(), Unserved: f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
+		Master: master, IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
+		HasState:     true,
+		Unserved:     f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
 		HasLeftovers: f.Role.HasLeftovers(), StillRunning: f.Role.StillRunning(),
 		HasReplicas: f.hasReplicas(),
 	}

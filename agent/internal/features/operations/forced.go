@@ -31,7 +31,7 @@ func (f *Feature) forceShutdown(ctx context.Context, operation levels.OperationR
 		asking, cancel := context.WithTimeout(ctx, peer.RequestTimeout)
 		id, plan, err := f.forward(asking, tried, operation)
 		cancel()
-		if err == nil || isOldShutdownOfAll(err) {
+		if err == nil {
 			return id, plan, err
 		}
 	}

@@ -30,7 +30,6 @@ type Feature struct {
 	unsaved    unsavedPart
 	locks      lockPart
 	presence   presencePart
-	old        oldPermits
 	patch      patchPart
 	start      startPart
 
@@ -49,7 +48,6 @@ func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 	f.permits.waiting = map[clusterops.RequestID]queuedEvent{}
 	f.locks = lockPart{Feature: f, writer: h.Register.NewKeeper("own lock and permit", register.RetryInterval)}
 	f.presence = presencePart{Feature: f, writer: h.Register.NewKeeper("left nodes", register.RetryInterval)}
-	f.old.register(f)
 	f.patch.register(f)
 	f.start.register(f)
 	read := func(name string, timeout time.Duration) peer.Spec {

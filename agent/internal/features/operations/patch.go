@@ -62,8 +62,6 @@ func (p *patchPart) obstacles(ctx context.Context, nodes []levels.NodeID, unit s
 	}
 	for _, result := range p.method.All(ctx, nodes, unitRequest{Unit: unit}) {
 		switch {
-		case peer.IsUnknownRequest(result.Err):
-			found = append(found, problems.Of(advice.AgentCannotRun, result.Node).WithNode(result.Node))
 		case result.Err != nil:
 			found = append(found, problems.Of(advice.NodeCannotRun, result.Node, unit, peer.Reason(result.Err)).WithNode(result.Node))
 		case result.Answer.Failure != "":

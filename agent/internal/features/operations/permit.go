@@ -106,7 +106,6 @@ func (f *Feature) beginSaved(id clusterops.RequestID) {
 
 func (f *Feature) rejectRequest(id clusterops.RequestID, err error) {
 	next, given := f.permits.take(id), core.Response{Err: err}
-	f.stepClusterOps(f.Clock(), clusterops.OperationRejected{RequestID: id})
 	f.responses.add(next.idempotencyKey, given)
 	next.Reply(given)
 }

@@ -94,7 +94,7 @@ func (f *Feature) requestRemote(
 		AwaitsMaster: operation.AwaitsMaster, Unit: operation.Unit, Cancels: operation.Cancels,
 	}
 	method := f.operation
-	if operation.AwaitsMaster { // so that a node of version 0.5 or earlier says that it does not know the request
+	if operation.AwaitsMaster {
 		method = f.stopClients
 	}
 	before := f.GossipState(node)
@@ -136,7 +136,7 @@ type operationRequest struct {
 	DryRun     bool   `json:"dry_run,omitempty"`
 	// AwaitsMaster is sent only in the request stop-clients.
 	AwaitsMaster bool `json:"awaits_master,omitempty"`
-	// Unit and Cancels are new in version 0.7. An earlier one refuses a request that has them.
+
 	Unit    string `json:"unit,omitempty"`
 	Cancels bool   `json:"cancels,omitempty"`
 	// Part means that it belongs to a cluster-wide operation that the sender coordinates.

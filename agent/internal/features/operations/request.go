@@ -138,17 +138,10 @@ func (f *Feature) withhold(now levels.Instant, next queuedEvent, request levels.
 	return true
 }
 
-// noteResult reports whether the levels have accepted an operation.
-func (f *Feature) noteResult(now levels.Instant, request *core.Request, response core.Response) {
+// noteResult keeps the response of the levels for a repetition of the request.
+func (f *Feature) noteResult(_ levels.Instant, request *core.Request, response core.Response) {
 	from, _ := request.Data.(origin)
 	if !errors.Is(response.Err, levels.ErrTryAgain) {
 		f.responses.add(from.idempotencyKey, response)
-	}
-	switch {
-	case from.permitRequestID == 0:
-	case response.Err != nil:
-		f.stepClusterOps(now, clusterops.OperationRejected{RequestID: from.permitRequestID})
-	default:
-		f.stepClusterOps(now, clusterops.OperationBegun{RequestID: from.permitRequestID, Number: levels.OperationID(response.Result.ID)})
 	}
 }

@@ -21,8 +21,8 @@ import (
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
 
-// A rolling reboot notes which checks pass before it begins, and waits for those after each reboot. It reads the status of the nodes,
-// which earlier releases have too. The check of a named group is called GROUP/NAME.
+// A rolling reboot notes which checks pass before it begins, and waits for those after each reboot. It reads the status of the nodes.
+// The check of a named group is called GROUP/NAME.
 
 func statusOf(ctx context.Context, h *host.Host, node levels.NodeID) (*levels.Status, error) {
 	text, err := h.NodeStatus(ctx, node)

@@ -40,14 +40,13 @@ type takeoverRequest struct {
 type takeoverResponse struct {
 	// Obstacles say what is in the way, each with what to do.
 	Obstacles []string `json:"obstacles"`
-	// Details are the same obstacles with their kinds. Earlier releases neither send nor read them.
+	// Details are the same obstacles with their kinds. A long response omits them.
 	Details []levels.Problem `json:"details,omitempty"`
 	// Standing is newer than that in gossip, so a move need not wait for gossip to show a fault that both nodes have.
 	Standing levels.Standing `json:"standing,omitzero"`
 }
 
-// askSuccessors asks the nodes that could take over from this master what is in the way. A node that does not know
-// the request reports nothing.
+// askSuccessors asks the nodes that could take over from this master what is in the way.
 func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationRequested) (map[levels.NodeID]takeover.Evidence, error) {
 	status, kind := f.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
@@ -135,7 +134,9 @@ func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string,
 		return []levels.Problem{obstacle}
 	}
 	if len(answer.Details) == 0 {
-		answer.Details = lists.Map(peer.CleanList(answer.Obstacles), levels.LegacyProblem)
+		answer.Details = lists.Map(peer.CleanList(answer.Obstacles), func(text string) levels.Problem {
+			return levels.NewProblem(levels.ProblemOther, text)
+		})
 	}
 
 	return peer.CleanProblems(answer.Details)

@@ -122,8 +122,6 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 	switch {
 	case err == nil && master != f.Self() && (request.Length > 0 || answer.WasPaused):
 		f.Journal.NoteCommand(request.By+" on "+string(f.Self()), request.text())
-	case peer.IsUnknownRequest(err):
-		return answer, fmt.Errorf("%w: %w", levels.ErrRefused, f.Register.OldVersionError(master))
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "" && facts.seen.Master == "": // other nodes may be off too
 		return answer, fmt.Errorf("%w: the master %s does not answer: %s", levels.ErrRefused, master, facts.seen.Why)
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "":
@@ -239,10 +237,10 @@ func (f *Feature) beginPause(ctx context.Context, facts *pauseFacts, request pau
 	return pauseResponse{Until: next.Until, Missed: f.awaitConfirmations(ctx, state.Version)}, nil
 }
 
-// checkMaster returns why this node cannot begin a pause. A node of an earlier release would go on restarting its services.
+// checkMaster returns why this node cannot begin a pause. A node that cannot store it would go on restarting its services.
 func (facts *pauseFacts) checkMaster() error {
 	outdated := lists.FilterMap(facts.seen.Peers, func(other election.PeerView) (election.NodeID, bool) { return other.Node, other.Outdated })
-	old := slices.Concat(facts.seen.NotUpgraded, facts.seen.OldNodes, outdated)
+	old := slices.Concat(facts.seen.NotUpgraded, outdated)
 	slices.Sort(old)
 	switch {
 	case facts.seen.Phase != election.PhaseLeading:

@@ -19,7 +19,7 @@ import (
 
 const callSetAside = "reports on data that were set aside"
 
-// setAsideRequest replaces its sender's list for one component. It is not part of replicasRequest, in which version 0.6 refuses new fields.
+// setAsideRequest replaces its sender's list for one component.
 type setAsideRequest struct {
 	Component string            `json:"component"`
 	List      []levels.SetAside `json:"list"`

@@ -50,7 +50,7 @@ func (f *feature) follow(now levels.Instant) {
 	seen := f.Election.Machine.Summary()
 	if master := levels.NodeID(seen.Master); f.isUnconfirmed(master) && now >= f.askAt {
 		f.askAt = now.Add(peer.RequestTimeout)
-		f.Register.Fetch(master) // every release dials this node for its response, even for a refusal
+		f.Register.Fetch(master) // the master dials this node for its response, even for a refusal
 	}
 	network := f.Network()
 	due := f.watch.Observe(now, f.subjects(&seen, network != nil))
@@ -72,7 +72,7 @@ func (f *feature) follow(now levels.Instant) {
 	})
 }
 
-// subjects returns the nodes that this one watches. A follower also watches its own state, because a master of an earlier release does not.
+// subjects returns the nodes that this one watches. A follower also watches its own state.
 func (f *feature) subjects(seen *election.View, canProbe bool) (list []standby.Subject) {
 	c, isWatched := f.Config(), map[levels.NodeID]bool{}
 	for i := range c.Nodes {

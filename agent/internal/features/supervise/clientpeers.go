@@ -42,7 +42,7 @@ func (p *clientPart) selectTesters() []levels.NodeView {
 	var eligible, others []levels.NodeView
 	for _, node := range p.Roster.Cluster().Nodes {
 		switch {
-		case node.Self || !node.Answers() || node.State.HasLeft() || slices.Contains(p.oldVersions, node.Version):
+		case node.Self || !node.Answers() || node.State.HasLeft():
 		case node.Node == p.View.Vice:
 			eligible = slices.Insert(eligible, 0, node.NodeView)
 		case node.Eligible:
@@ -67,8 +67,6 @@ type portsRound struct {
 	// request has the ports that no node has reached yet.
 	request portsRequest
 	tests   map[netip.AddrPort][]reach.Test
-	// refusing are the versions of the testers that do not know the request.
-	refusing []string
 }
 
 // run asks one node first, so a healthy cluster needs one request. After a failure it asks all at once, since each may use its time limit.
@@ -87,16 +85,13 @@ func (r *portsRound) ask(ctx context.Context, nodes []levels.NodeView) {
 	if len(r.request.Targets) == 0 {
 		return
 	}
-	answers, errs := make([]portsResponse, len(nodes)), make([]error, len(nodes))
+	answers := make([]portsResponse, len(nodes))
 	var calls sync.WaitGroup
 	for i := range nodes {
-		calls.Go(func() { answers[i], errs[i] = r.test.Call(ctx, nodes[i].Node, r.request) })
+		calls.Go(func() { answers[i], _ = r.test.Call(ctx, nodes[i].Node, r.request) })
 	}
 	calls.Wait()
 	for i, node := range nodes {
-		if peer.IsUnknownRequest(errs[i]) && node.Version != "" {
-			r.refusing = append(r.refusing, node.Version)
-		}
 		for _, target := range r.request.Targets {
 			if test, isTested := answers[i].Tests[target]; isTested {
 				test.Node, test.Failure = node.Node, peer.Clean(test.Failure)

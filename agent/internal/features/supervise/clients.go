@@ -45,8 +45,6 @@ type clientPart struct {
 	// dueAt is the time of the next round.
 	dueAt     levels.Instant
 	isRunning bool
-	// oldVersions are the versions of the agent that do not know the request.
-	oldVersions []string
 }
 
 // clientPort is the port of a check on an address of the master.
@@ -153,7 +151,7 @@ func (p *clientPart) startRound() {
 	p.Tasks.Go(func(ctx context.Context) {
 		round.run(ctx)
 		p.Tasks.Send(ctx, func() {
-			p.isRunning, p.dueAt, p.oldVersions = false, p.Clock().Add(portInterval), append(p.oldVersions, round.refusing...)
+			p.isRunning, p.dueAt = false, p.Clock().Add(portInterval)
 			for target, verdict := range p.verdicts {
 				if asked[target] == verdict && isReadyMaster(p.View) {
 					verdict.Step(p.term, round.tests[target], p.records[target])

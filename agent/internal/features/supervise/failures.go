@@ -99,7 +99,7 @@ type peerFailures struct {
 }
 
 // failurePart shows the failures of all nodes. Gossip has no room for the texts, so a node asks for them. They are no
-// hold, because they bar no role, and earlier releases hand none to a node with a problem that they do not know.
+// hold, because they bar no role.
 type failurePart struct {
 	*feature
 

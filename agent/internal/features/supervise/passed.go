@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
@@ -38,17 +37,12 @@ func (p *checkPart) isRecorded(check *trackedCheck) bool {
 // notePassed lets a check that is newly known to be right begin again, unless it passes: its unit may still have time to start.
 func (p *checkPart) notePassed(check *trackedCheck) {
 	isPassing := check.result.State == levels.CheckPassing
-	if check.order.HasPassed || !isPassing && !p.isRecorded(check) && (check.result.State != levels.CheckFailing || !p.isUpgrading()) {
+	if check.order.HasPassed || !isPassing && !p.isRecorded(check) {
 		return
 	}
 	if check.order.HasPassed = true; !isPassing && check.order.Check.Unit != "" {
 		check.order.ID, check.result.State = 0, ""
 	}
-}
-
-// isUpgrading reports whether a node of another version may have been master. Those up to 0.3 record no checks.
-func (p *checkPart) isUpgrading() bool {
-	return len(p.Roster.Cluster().Others(func(n *roster.Node) bool { return n.Eligible && n.Version != "" && n.Version != p.Version })) > 0
 }
 
 func (p *checkPart) recordDeadline() levels.Instant {

@@ -159,7 +159,7 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 		}
 		answer, err := g.ask(ctx, node, request, isHeard)
 		switch {
-		case err != nil && (!isHeard || errors.Is(err, levels.ErrRefused)): // unreachable, or of an older release
+		case err != nil && (!isHeard || errors.Is(err, levels.ErrRefused)): // it is unreachable, or refuses the request
 			return nil
 		case err != nil:
 			answer.Pending = true

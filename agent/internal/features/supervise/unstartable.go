@@ -36,11 +36,8 @@ func (p *unstartablePart) joinResync(query *resync.Query) host.Resync {
 	}}
 }
 
-// hold is silent beside another version, because earlier ones hand no role to a node with a problem that they do not know.
 func (p *unstartablePart) hold() mastership.Hold {
-	status := p.Status()
-	if len(p.units) == 0 || status == nil || !p.Config().Levels.Eligible ||
-		slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && n.Version != status.Version }) {
+	if len(p.units) == 0 || !p.Config().Levels.Eligible {
 		return mastership.Hold{}
 	}
 	text := plaintext.Excerpt("cannot start "+strings.Join(p.units, ", "), levels.MaxGossipProblem-len(plaintext.Ellipsis))

@@ -139,7 +139,7 @@ func (f *feature) findStranger(ctx context.Context, _ levels.NodeID, _ struct{})
 	return user, err
 }
 
-// isStranger reports whether the master gets the same answer, which is then not its own. One of version 0.4 cannot be asked.
+// isStranger reports whether the master gets the same answer, which is then not its own.
 func (f *feature) isStranger(ctx context.Context, master levels.NodeID, result addressunit.ProbeResult) bool {
 	user, err := f.stranger.Call(ctx, master, struct{}{})
 

@@ -83,9 +83,6 @@ func (f *Feature) MergeNode(ctx context.Context, request levels.MergeRequest) er
 	}
 	body := mergeRequest{Cluster: store.HexID(seen.Cluster), By: request.By, DryRun: request.DryRun}
 	_, err := f.merge.Call(ctx, request.Node, body)
-	if peer.IsUnknownRequest(err) {
-		return fmt.Errorf("%w: %s runs an earlier release; upgrade it first", levels.ErrRefused, request.Node)
-	}
 
 	return err
 }

@@ -56,8 +56,6 @@ func (f *Feature) describe(node *levels.NodeView) {
 		problem("not seen since the agent started", advice.WitnessUnseen)
 	case f.seen.contact == witness.ContactUnreachable:
 		problem("unreachable", advice.WitnessUnreachable, f.seen.cause)
-	case f.seen.contact == witness.ContactUnknown && f.Family.Cluster.Facts.IsWitnessOld.Load():
-		problem("is too old for groups", advice.WitnessTooOld)
 	case f.seen.contact == witness.ContactUnknown:
 		problem("has no token", advice.WitnessWithoutToken)
 	case f.seen.contact == witness.ContactWrongKey:

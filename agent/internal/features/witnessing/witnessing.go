@@ -138,9 +138,6 @@ func (f *Feature) Handle(event *witness.Event) (hasChanged bool) {
 	hasChanged = hasChanged || next != f.seen
 	f.seen = next
 	f.Facts.WitnessHasCandidate = next.contact == witness.ContactOpen && next.status.HearsSeveral && next.status.Disk == witness.DiskWorks
-	if isOld := next.contact == witness.ContactOpen && !next.status.KnowsGroups; f.Facts.IsWitnessOld.Swap(isOld) != isOld {
-		f.Family.WakeGroups()
-	}
 
 	return hasChanged
 }

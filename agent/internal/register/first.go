@@ -3,17 +3,14 @@ package register
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// A cluster has no state until its last node of version 0.1 or 0.2 is upgraded.
-
-// ErrOldNodes means that the cluster has no agreed state yet, because nodes of an earlier release remain.
+// ErrOldNodes means that a node may be unable to store the cluster state. Before the first write, that includes a voter that the master
+// has not heard yet.
 var ErrOldNodes = errors.New("the upgrade of the cluster is not complete")
 
 // upgradeError is ErrOldNodes with the names.
@@ -29,21 +26,6 @@ func (e *upgradeError) Error() string {
 
 // Unwrap returns ErrOldNodes.
 func (*upgradeError) Unwrap() error { return ErrOldNodes }
-
-// OldVersionError is OldNodesError for a node and the others that run its version, as far as gossip tells.
-func (r *Register) OldVersionError(node levels.NodeID) error {
-	var all []levels.NodeView
-	if status := r.Status(); status != nil {
-		all = status.Nodes
-	}
-	at := slices.IndexFunc(all, func(view levels.NodeView) bool { return view.Node == node })
-	if at < 0 || all[at].Version == "" {
-		return OldNodesError(string(node))
-	}
-	same := lists.FilterMap(all, func(n levels.NodeView) (levels.NodeID, bool) { return n.Node, !n.Self && n.Version == all[at].Version })
-
-	return OldNodesError(problems.Names(same))
-}
 
 // OldNodes returns the nodes that an error of OldNodesError names, or nil for another error.
 func OldNodes(err error) []levels.NodeID {

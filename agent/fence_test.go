@@ -271,10 +271,11 @@ func TestPlanHasTheWarningsAboutFenceDevices(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		time.Sleep(2 * time.Second)
-		text := tableOf("", "n1", "n2", "n3") + "[[fence]]\nnode = \"n1\"\nagent = \"fence_apc\"\noptions = { plug = 1.10 }\n"
+		const device = "agent = 'fence_apc'\noptions = { plug = 1 }\n"
+		text := tableOf("", "n1", "n2", "n3") + "[[fence]]\nnode = 'n1'\n" + device + "[[fence]]\nnode = 'n2'\n" + device
 		plan, err := c.nodes["n3"].agent.Apply(c.t.Context(), levels.ApplyRequest{File: []byte(text), DryRun: true})
 		isWarning := func(line string) bool {
-			return strings.HasPrefix(line, levels.PlanWarning) && strings.Contains(line, "options.plug: the agent gets this number as written")
+			return strings.HasPrefix(line, levels.PlanWarning) && strings.Contains(line, "have the same agent and options")
 		}
 		if err != nil || !slices.ContainsFunc(plan, isWarning) {
 			t.Errorf("got the plan %q, %v; want a warning about the plug", plan, err)

@@ -32,7 +32,7 @@ const (
 )
 
 // admissionPart finds out whether silent nodes reject this one, which may have been removed while it was away. They drop its messages
-// without an answer. But every release answers the first request of "cssc join", which changes nothing.
+// without an answer. But every node answers the first request of "cssc join", which changes nothing.
 type admissionPart struct {
 	*Feature
 

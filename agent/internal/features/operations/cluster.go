@@ -49,7 +49,8 @@ type clusterOpsPart struct {
 // start creates the machine, with the saved plan of an earlier process.
 func (c *clusterOpsPart) start() {
 	if active := c.Config(); !active.ClusterOfOne() {
-		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(*active), Incarnation: c.Incarnation, Plan: c.Disk.Durable().Plan})
+		plan := c.Disk.Durable().Plan
+		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(*active), Incarnation: c.Incarnation, Plan: plan})
 	}
 }
 

@@ -48,8 +48,6 @@ type DurableState struct {
 	Boots uint64 `json:"boots"`
 	// Plan is the cluster-wide operation that this node coordinates, or nil.
 	Plan *clusterops.Plan `json:"plan,omitempty"`
-	// RollingPlan replaces Plan for a rolling reboot. Version 0.6 could not read its items, and ignores this key after a downgrade.
-	RollingPlan *clusterops.Plan `json:"rolling_plan,omitempty"`
 	// LockedFor is the unit for which a rolling reboot has locked this node, or "".
 	LockedFor string `json:"locked_for,omitempty"`
 }

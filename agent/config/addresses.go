@@ -96,9 +96,6 @@ func (c Config) HasFallbackAddress() bool {
 // ARPRate returns the number of ARP packets, and that of NDP packets, per second and interface.
 func (c Config) ARPRate() int { return cmp.Or(c.Limits.ARPRate, addressunit.DefaultARPRate) }
 
-// AllowsNonlocalBind reports whether the agent may enable ip_nonlocal_bind while the units of a role start.
-func (c Config) AllowsNonlocalBind() bool { return true }
-
 // allViceAddressesFallBack reports whether a vice can run without its lease. Any other address would fail there, and keep it unfit.
 func (c Config) allViceAddressesFallBack() bool {
 	return c.HasFallbackAddress() &&

@@ -85,7 +85,7 @@ func TestElectionKnowsTheNodeTable(t *testing.T) {
 		{ID: "n3", Vote: true},
 		{ID: "n4", Eligible: true},
 	}
-	if !slices.Equal(made.Nodes, want) || made.Self != "n1" || made.Hash != c.Hash || !made.TwoNodeHold ||
+	if !slices.Equal(made.Nodes, want) || made.Self != "n1" || made.Hash != c.Hash ||
 		made.DriftPermille != 0 || made.FlapLimit != 0 || made.FlapWindow != time.Minute {
 		t.Errorf("got %+v, want the table %v of n1", made, want)
 	}

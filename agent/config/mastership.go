@@ -185,7 +185,7 @@ func (c Config) Election() election.Config {
 		RenewEvery: m.RenewEvery, AnsweredEvery: election.AnsweredInterval(m.RenewEvery, m.CeaseAfter),
 		CeaseAfter: m.CeaseAfter, KillMargin: m.KillMargin, Stagger: m.Stagger, RestartGrace: m.RestartGrace,
 		ViceFallback: c.HasFallbackAddress(), FallbackIfUnfit: c.allViceAddressesFallBack(),
-		TwoNodeHold: m.TwoNode != "", Available: c.IsAvailable(), FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
+		Available: c.IsAvailable(), FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
 	}
 	for _, node := range c.NodesAndWitness() {
 		result.Nodes = append(result.Nodes, election.Node{ID: election.NodeID(node.Name), Vote: node.Vote, Eligible: node.Eligible})

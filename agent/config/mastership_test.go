@@ -15,7 +15,7 @@ func TestRecoveryFollowsTheSettings(t *testing.T) {
 	c := loaded(t, three+checks+limits+"failback = \"90s\"\n")
 	want := levels.RecoveryConfig{
 		MoveLimit: 5, MoveWindow: time.Minute, Failback: 90 * time.Second, Sequences: []levels.Sequence{levels.Init, levels.Demote},
-		Untimed: []levels.Sequence{levels.Init, levels.Shut, levels.Demote, levels.Disqualify, levels.Qualify}, KeepsStops: true, ShutdownTimeout: 55 * time.Minute,
+		Untimed: []levels.Sequence{levels.Init, levels.Shut, levels.Demote, levels.Disqualify, levels.Qualify}, ShutdownTimeout: 55 * time.Minute,
 		Checks: map[string]levels.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {FallLag: time.Second, RiseLag: 2 * time.Second}},
 	}
 	if !reflect.DeepEqual(c.Levels.Recovery, want) {

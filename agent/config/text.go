@@ -18,17 +18,6 @@ import (
 // MaxSize bounds a configuration file that nodes send to each other, in bytes.
 const MaxSize = 180 << 10
 
-// Decode returns the text of a file in UTF-8, or in UTF-16 with a byte-order mark. Other encodings
-// are refused, because a guess could change a name.
-func Decode(data []byte) (string, error) {
-	text, err := textfile.Editable(data)
-	if err != nil {
-		return "", err
-	}
-
-	return text, nil
-}
-
 // Normalize decodes a file that is written on every node, and converts its line ends to "\n".
 func Normalize(data []byte) (string, error) {
 	text := textfile.Normalize(data)

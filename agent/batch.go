@@ -72,7 +72,7 @@ func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved erro
 		}
 		for j := range l.Hooks {
 			if stepped := l.Hooks[j].Stepped; stepped != nil {
-				stepped(now, next, responses[i])
+				stepped(next, responses[i])
 			}
 		}
 	}

@@ -31,7 +31,7 @@ type Hooks struct {
 	// Admit may complete the requests of a batch, and returns them without those that it withholds or has answered.
 	Admit func(now levels.Instant, batch []core.Request) []core.Request
 	// Stepped receives the result of each request.
-	Stepped func(now levels.Instant, request *core.Request, response core.Response)
+	Stepped func(request *core.Request, response core.Response)
 	// Perform receives each action of the levels, after the status has shown its reason.
 	Perform func(now levels.Instant, action levels.Action)
 	// GuardStart returns what must happen in the task of an order before its units start, or nil.

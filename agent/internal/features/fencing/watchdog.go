@@ -142,7 +142,7 @@ func (w *watchdogPart) countBoot() {
 }
 
 // noteUnlock takes an unlock for the operator's word that the cause of the resets is gone.
-func (w *watchdogPart) noteUnlock(_ levels.Instant, request *core.Request, response core.Response) {
+func (w *watchdogPart) noteUnlock(request *core.Request, response core.Response) {
 	event, ok := request.Event.(levels.OperationRequested)
 	if ok && event.Kind == levels.OperationQualify && !event.DryRun && response.Err == nil {
 		w.forgetResets()

@@ -172,7 +172,7 @@ func (p *machinePart) noteCall(_ levels.Instant, action levels.Action) {
 	}
 }
 
-func (p *machinePart) noteLoss(_ levels.Instant, request *core.Request, _ core.Response) {
+func (p *machinePart) noteLoss(request *core.Request, _ core.Response) {
 	if _, isLost := request.Event.(levels.BusLost); isLost {
 		p.isRegistered = false
 	}

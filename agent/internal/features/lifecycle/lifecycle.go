@@ -68,7 +68,7 @@ func (f *Feature) perform(_ levels.Instant, action levels.Action) {
 }
 
 // noteBypass follows a shutdown that systemd has begun without logind.
-func (f *Feature) noteBypass(_ levels.Instant, request *core.Request, response core.Response) {
+func (f *Feature) noteBypass(request *core.Request, response core.Response) {
 	if request.LeavesUnits && (response.Err == nil || errors.Is(response.Err, levels.ErrOperationInProgress)) {
 		f.shutdown.leaveUnitsToSystemd()
 	}

@@ -139,7 +139,7 @@ func (f *Feature) withhold(now levels.Instant, next queuedEvent, request levels.
 }
 
 // noteResult keeps the response of the levels for a repetition of the request.
-func (f *Feature) noteResult(_ levels.Instant, request *core.Request, response core.Response) {
+func (f *Feature) noteResult(request *core.Request, response core.Response) {
 	from, _ := request.Data.(origin)
 	if !errors.Is(response.Err, levels.ErrTryAgain) {
 		f.responses.add(from.idempotencyKey, response)

@@ -186,7 +186,7 @@ func (c *cluster) reaches(from, to string) bool {
 		<-target.Received()
 	}
 	round := election.Round(time.Now().UnixNano())
-	c.members[from].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: election.NodeID(from), To: election.NodeID(to), Round: round})
+	c.members[from].Send(election.Message{Kind: election.KindProbe, From: election.NodeID(from), To: election.NodeID(to), Round: round})
 	for {
 		select {
 		case message := <-target.Received():

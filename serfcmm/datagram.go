@@ -232,9 +232,6 @@ type outbox struct{ datagram, packet []byte }
 func (n *Node) send(s *session, box *outbox, message *election.Message) {
 	to := levels.NodeID(message.To)
 	address, known := n.table.Load().addressTexts[to]
-	if message.Wire >= election.Wire2 && message.Record.Version == 0 && !(*n.readers.Load())[to] {
-		return // the receiver may be of release 1 and would reject the message
-	}
 	if !known {
 		n.counters.unsent.Add(1)
 

@@ -46,7 +46,7 @@ func TestBadMessagesAreCountedAndDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newStoppedNode(t)
 		for kind := election.KindPreVote; kind <= election.KindReport; kind++ {
-			good := election.Message{Wire: election.Wire1, Kind: kind, From: "n2", To: "n1", Term: 7, Round: 8}
+			good := election.Message{Kind: kind, From: "n2", To: "n1", Term: 7, Round: 8}
 			with := func(change func(*election.Message)) election.Message {
 				bad := good
 				change(&bad)
@@ -114,7 +114,7 @@ func TestSendNeverBlocks(t *testing.T) {
 	n := newStoppedNode(t)
 	room := messageQueue + len(n.options.Peers)
 	for range 2 * room {
-		n.Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n1", To: "n2"})
+		n.Send(election.Message{Kind: election.KindProbe, From: "n1", To: "n2"})
 	}
 	if got := n.Stats().Unsent; got != uint64(room) {
 		t.Errorf("%d did not leave, want %d", got, room)

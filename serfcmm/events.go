@@ -2,7 +2,6 @@ package serfcmm
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -80,17 +79,11 @@ func (n *Node) handleEvent(s *session, event serf.Event) {
 	}
 }
 
-// recordOwners records the machine at each address of the node table, and which nodes read version 2 of the
-// messages.
+// recordOwners records the machine at each address of the node table.
 func (n *Node) recordOwners(members []serf.Member) {
 	table := n.table.Load()
 	for i := range members {
 		member, name := &members[i], levels.NodeID(members[i].Name)
-		if before, reads := *n.readers.Load(), member.Tags[tagWire] != ""; before[name] != reads {
-			next := maps.Clone(before)
-			next[name] = reads
-			n.readers.Store(&next)
-		}
 		origin := originOf(member)
 		if member.Status == serf.StatusAlive && origin != (wire.Origin{}) && table.admits(name, member.Addr, member.Port) == nil {
 			n.nameOwners.locate(name, origin)

@@ -31,7 +31,7 @@ func TestFirstNodesOfLargeTableFindEachOther(t *testing.T) {
 			all := true
 			for i, from := range names {
 				to := names[(i+1)%len(names)]
-				c.members[from].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: election.NodeID(from), To: election.NodeID(to), Round: round})
+				c.members[from].Send(election.Message{Kind: election.KindProbe, From: election.NodeID(from), To: election.NodeID(to), Round: round})
 				all = all && alive(c.members[from].Node) == "n1 n2 n3"
 			}
 
@@ -133,7 +133,7 @@ func (c *cluster) keepSending() (stop func()) {
 			for _, from := range c.names() {
 				for _, to := range c.names() {
 					if from != to {
-						c.members[from].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: election.NodeID(from), To: election.NodeID(to)})
+						c.members[from].Send(election.Message{Kind: election.KindProbe, From: election.NodeID(from), To: election.NodeID(to)})
 					}
 				}
 			}

@@ -326,7 +326,7 @@ func TestOneTakenPortStopsNoNode(t *testing.T) {
 		c.startFormed()
 		c.wantProblem("n1", "network 1 is not used: address already in use")
 		c.requireContact("n1", "n2", 200*time.Millisecond)
-		c.members["n1"].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n1", To: "n2"})
+		c.members["n1"].Send(election.Message{Kind: election.KindProbe, From: "n1", To: "n2"})
 		if time.Sleep(time.Millisecond); c.members["n1"].Stats().Unsent > 0 {
 			t.Error("a message that one network has carried counts as unsent")
 		}

@@ -49,8 +49,6 @@ type Node struct {
 	silentPaths  atomic.Pointer[levels.PackedPaths]
 	// listenMissing is Options.Listen for an address that the machine does not have.
 	listenMissing listenFunc
-	// readers are the nodes that read version 2 of the messages, according to gossip. drainEvents updates it.
-	readers atomic.Pointer[map[levels.NodeID]bool]
 	// keyed is the last session that has read the keyring, which may not be open yet. keyringMutex protects it.
 	keyed *session
 	// keyringMutex orders the reads and writes of the keyring file.
@@ -124,7 +122,6 @@ func New(options Options) (*Node, error) {
 	n.state.Store(&levels.GossipState{Node: options.Self})
 	n.silentPaths.Store(new(levels.PackedPaths))
 	n.table.Store(quickTable(slices.Clone(options.Peers), nil))
-	n.readers.Store(&map[levels.NodeID]bool{})
 
 	return n, nil
 }

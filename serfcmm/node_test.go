@@ -77,9 +77,9 @@ func TestUnlistedNodesAreRejected(t *testing.T) {
 		for range 60 {
 			time.Sleep(time.Second)
 			for from, node := range map[election.NodeID]*member{"n9": wrongKey, "n8": unlisted, "n2": second} {
-				node.Send(election.Message{Wire: election.Wire1, Kind: election.KindVote, From: from, To: "n1", Term: 1000})
+				node.Send(election.Message{Kind: election.KindVote, From: from, To: "n1", Term: 1000})
 			}
-			c.members["n2"].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n2", To: "n1"})
+			c.members["n2"].Send(election.Message{Kind: election.KindProbe, From: "n2", To: "n1"})
 			c.formed(time.Second, "n1", "n2", "n3")
 		}
 		c.wantProblem("n1", host(8)+" and this node have different keys")
@@ -295,7 +295,7 @@ func TestFullQueueDropsOldestMessages(t *testing.T) {
 		t.Helper()
 		c.startFormed()
 		for round := range 1000 {
-			c.members["n1"].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n1", To: "n2", Round: election.Round(round)})
+			c.members["n1"].Send(election.Message{Kind: election.KindProbe, From: "n1", To: "n2", Round: election.Round(round)})
 			time.Sleep(time.Millisecond)
 		}
 		synctest.Wait()

@@ -25,7 +25,7 @@ func sealerOf(tb testing.TB, ring ...keyring.Key) *sealer {
 func TestOnlyKeyringKeysDecrypt(t *testing.T) {
 	t.Parallel()
 	old, fresh, other := keyring.NewKey(), keyring.NewKey()[:16], keyring.NewKey()[:24]
-	datagram := datagramOf(t, "one", election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n1", To: "n2", Round: 7})
+	datagram := datagramOf(t, "one", election.Message{Kind: election.KindProbe, From: "n1", To: "n2", Round: 7})
 	packet := sealerOf(t, old, fresh).seal(nil, datagram)
 	if len(packet) != len(datagram)+sealOverhead {
 		t.Errorf("sealed in %d bytes, want %d", len(packet), len(datagram)+sealOverhead)

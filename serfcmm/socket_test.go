@@ -68,7 +68,7 @@ func TestClusterOverRealSockets(t *testing.T) {
 	ignore := goleak.IgnoreCurrent()
 	for range 2 {
 		nodes, stop := loopback(t, 1, 3)
-		nodes[0].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n1", To: "n3", Round: 7})
+		nodes[0].Send(election.Message{Kind: election.KindProbe, From: "n1", To: "n3", Round: 7})
 		select {
 		case message := <-nodes[2].Received():
 			if message.From != "n1" || message.Round != 7 {
@@ -106,7 +106,7 @@ func TestSilentConnectionsAreBounded(t *testing.T) {
 	if got := refused.Load(); got < 100 {
 		t.Errorf("%d of 300 silent connections are refused, want all over the limit of 128", got)
 	}
-	nodes[1].Send(election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "n2", To: "n1"})
+	nodes[1].Send(election.Message{Kind: election.KindProbe, From: "n2", To: "n1"})
 	select {
 	case <-nodes[0].Received():
 	case <-time.After(time.Minute):
@@ -119,8 +119,8 @@ func TestSilentConnectionsAreBounded(t *testing.T) {
 func BenchmarkRoundTrip(b *testing.B) {
 	b.Run("node", func(b *testing.B) {
 		nodes, _ := loopback(b, 11, 2)
-		question := election.Message{Wire: election.Wire1, Kind: election.KindRenew, From: "n1", To: "n2", Term: 7, Lease: 2 * time.Second, Hash: "0123456789abcdef", Vice: "n2"}
-		answer := election.Message{Wire: election.Wire1, Kind: election.KindPromise, From: "n2", To: "n1", Term: 7, Hash: "0123456789abcdef"}
+		question := election.Message{Kind: election.KindRenew, From: "n1", To: "n2", Term: 7, Lease: 2 * time.Second, Hash: "0123456789abcdef", Vice: "n2"}
+		answer := election.Message{Kind: election.KindPromise, From: "n2", To: "n1", Term: 7, Hash: "0123456789abcdef"}
 		done := make(chan struct{})
 		b.Cleanup(func() { close(done) })
 		go func() {

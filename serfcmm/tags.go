@@ -41,7 +41,7 @@ const (
 	tagSilent      = "z" // silent paths; missing without any
 	tagFindings    = "d" // closed ports and lagging states; missing without any
 	tagFinal       = "e" // the session ends with a leave
-	tagWire        = "n" // newest version of the election messages that the node reads; missing in release 1
+	tagWire        = "n" // version of the election messages; without it, a node of 0.7 that has no record sends none
 
 	// maxTagLength limits one value, so that all tags fit.
 	maxTagLength = 64

@@ -45,7 +45,7 @@ func TestFaultsGetTheRoomThatIsLeft(t *testing.T) {
 		state.ConfigHash, state.Incarnation, state.Fingerprint, state.Problem, state.Version = text, text, text, text, text
 		tags, err := tagsOf(state, wire.Origin{})
 		got := stateOf(&serf.Member{Tags: tags})
-		if err != nil || len(got.KnownFaults()) != 2 || got.Standing != state.Standing || (got.Faults == state.Faults) != (text == "") {
+		if err != nil || len(got.Faults.Unpack()) != 2 || got.Standing != state.Standing || (got.Faults == state.Faults) != (text == "") {
 			t.Errorf("got %q and %+v, %v", got.Faults, got.Standing, err)
 		}
 	}

@@ -10,15 +10,16 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // The saved vote state. Readers ignore unknown fields, so that an optional field needs no new format. A state is written in
-// the oldest format that holds it, so that an earlier release can be installed again:
+// the lowest format that holds it:
 //
-//	1  the node table decides who votes   the body of vote.json
-//	2  with a record of the voters        the body of vote.json; 0.1 does not start on it
-//	3  with a cluster state               a line in a slot of vote.data, followed by the value; 0.2 does not start on it
+//	1  without a record of the voters   the body of vote.json; upgrade.Vote may derive a record from it
+//	2  with a record                    the body of vote.json
+//	3  with a cluster state             a line in a slot of vote.data, followed by the value
 type (
 	voteRecord struct {
 		Format  int    `json:"format"`
@@ -36,22 +37,19 @@ type (
 		Hold         time.Duration   `json:"hold"`
 		ViceBound    time.Duration   `json:"vice_bound,omitempty"`
 
-		// Releases up to 0.5 drop these fields.
 		File   dataFile            `json:"file_identity,omitzero"`
 		IsCopy bool                `json:"copy,omitempty"`
 		Saves  uint64              `json:"saves,omitempty"`
 		Seen   []election.SeenMark `json:"seen,omitempty"`
 
+		// Cluster without Record is the one that "cssc join" has chosen.
+		Cluster HexID `json:"cluster,omitempty"`
 		// Format 2.
-		Cluster    HexID           `json:"cluster,omitempty"`
 		Record     *votersFile     `json:"record,omitempty"`
 		ReplacedBy election.NodeID `json:"replaced_by,omitempty"`
 		OutdatedBy election.NodeID `json:"outdated_by,omitempty"`
 		// Format 3.
 		Value *valueFile `json:"state,omitempty"`
-		// Format 1.
-		MasterTerm election.Term     `json:"master_term,omitempty"`
-		Voters     []election.NodeID `json:"voters,omitempty"`
 	}
 	votersFile struct {
 		Term    election.Term `json:"term"`
@@ -94,7 +92,7 @@ const otherMachine = "it was written by another machine, so its promises are not
 // LoadVote returns the saved vote state, synced to disk, or nil without a file. A file of another machine counts as damaged.
 func (s *Store) LoadVote() (*election.State, error) {
 	ownMachines := s.noteMachine()
-	record, value, err := s.readVote()
+	record, state, err := s.readVote()
 	isMoved := err == nil && record.Machine != "" && s.machine != "" && record.Machine != s.machine
 	if isMoved && !slices.Contains(ownMachines, record.Machine) {
 		err = &damage{cause: otherMachine}
@@ -107,7 +105,6 @@ func (s *Store) LoadVote() (*election.State, error) {
 
 		return nil, quarantineIfDamaged(s.votePath(), err)
 	}
-	state := record.state(value)
 	state.IsCopy = state.IsCopy || s.vote.identify().isCopyOf(record.File)
 	if isMoved {
 		_ = s.SaveVote(state) // for the next boot; ProbeVote reports a disk that cannot be written
@@ -116,17 +113,23 @@ func (s *Store) LoadVote() (*election.State, error) {
 	return state, nil
 }
 
-func (s *Store) readVote() (record voteRecord, value string, err error) {
+func (s *Store) readVote() (record voteRecord, _ *election.State, _ error) {
 	content, isSlot, err := s.vote.load()
 	if err != nil {
-		return record, "", err
+		return record, nil, err
 	}
-	body, rest, _ := bytes.Cut(content, []byte{'\n'})
+	body, value, _ := bytes.Cut(content, []byte{'\n'})
 	if json.Unmarshal(body, &record) != nil || record.Format > 1 && record.Record == nil || isSlot != (record.Value != nil) {
-		return record, "", &damage{cause: unexpectedContent}
+		return record, nil, &damage{cause: unexpectedContent}
+	}
+	state := record.state(string(value))
+	if record.Record == nil {
+		if state, err = upgrade.Vote(state, body, election.NodeID(s.node)); err != nil {
+			return record, nil, &damage{cause: unexpectedContent}
+		}
 	}
 
-	return record, string(rest), nil
+	return record, &state, nil
 }
 
 // DescribeVote returns the saved vote as JSON, without the cluster state, which may hold secrets. It changes no file, so another
@@ -164,27 +167,20 @@ func (s *Store) ProbeVote() error { return wrap("test the disk for the voter's s
 
 func recordOf(state *election.State, machine string) voteRecord {
 	record := voteRecord{
-		Format: 2, Voter: HexID(state.Voter), Machine: machine, Term: state.Term,
+		Format: 2, Voter: HexID(state.Voter), Machine: machine, Cluster: HexID(state.Cluster), Term: state.Term,
 		Vote: state.Vote.Node, VoteID: HexID(state.Vote.Voter), Master: state.Master.Node, MasterID: HexID(state.Master.Voter),
 		Promised: state.Promised.Node, PromisedID: HexID(state.Promised.Voter), PromisedTerm: state.PromisedTerm, Hold: state.PromiseLength,
 		ViceBound: state.ViceBound, ReplacedBy: state.ReplacedBy, OutdatedBy: state.OutdatedBy,
 		IsCopy: state.IsCopy, Saves: state.Saves, Seen: state.Seen,
 	}
-	if state.Record.Version == 0 {
-		record.Format, record.MasterTerm = 1, state.Record.Term
-		for _, voter := range state.Record.Voters {
-			record.Voters = append(record.Voters, voter.Node)
-		}
-		if len(record.Voters) == 0 { // "cssc join" has chosen the cluster whose record this node waits for
-			record.Cluster = HexID(state.Cluster)
-		}
+	if len(state.Record.Voters) == 0 {
+		record.Format = 1
 
 		return record
 	}
 	if v := state.Value; v.Serial != 0 {
 		record.Format, record.Value = voteFormat, &valueFile{Term: v.Term, Serial: v.Serial, Pause: pauseFile(state.Pause)}
 	}
-	record.Cluster = HexID(state.Cluster)
 	record.Record = &votersFile{Term: state.Record.Term, Version: state.Record.Version}
 	for _, voter := range state.Record.Voters {
 		record.Record.Voters = append(record.Record.Voters, voterFile{ID: HexID(voter.ID), Name: voter.Node, Votes: voter.Votes})
@@ -193,11 +189,11 @@ func recordOf(state *election.State, machine string) voteRecord {
 	return record
 }
 
-func (r *voteRecord) state(data string) *election.State {
+func (r *voteRecord) state(data string) election.State {
 	identity := func(node election.NodeID, id HexID) election.Identity {
 		return election.Identity{Node: node, Voter: election.VoterID(id)}
 	}
-	state := &election.State{
+	state := election.State{
 		Voter: election.VoterID(r.Voter), Cluster: election.ClusterID(r.Cluster), Term: r.Term, Vote: identity(r.Vote, r.VoteID),
 		Master: identity(r.Master, r.MasterID), Promised: identity(r.Promised, r.PromisedID), PromisedTerm: r.PromisedTerm, PromiseLength: r.Hold,
 		ViceBound: r.ViceBound, ReplacedBy: r.ReplacedBy, OutdatedBy: r.OutdatedBy,
@@ -208,11 +204,6 @@ func (r *voteRecord) state(data string) *election.State {
 		state.Pause = election.PauseTimer(v.Pause)
 	}
 	if r.Record == nil {
-		state.Record.Term = r.MasterTerm
-		for _, node := range r.Voters {
-			state.Record.Voters = append(state.Record.Voters, election.Voter{Node: node, Votes: 1})
-		}
-
 		return state
 	}
 	state.Record.RecordNumber = election.RecordNumber{Term: r.Record.Term, Version: r.Record.Version}

@@ -18,8 +18,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/fileid"
 )
 
-// Earlier releases treat a vote.json with anything but one record as damaged. So in format 3 it is a constant record, which
-// they refuse as newer, and the state is in the slots of vote.data. Replacing vote.json switches between the formats atomically.
+// In format 3, vote.json is a constant record, and the state is in the slots of vote.data. Replacing vote.json switches between the
+// formats atomically.
 const (
 	voteName      = "vote.json"
 	voteDataName  = "vote.data"

@@ -52,7 +52,7 @@ func requireVoid(t *testing.T, options Options, cause string) {
 	}
 }
 
-// TestVoteChangesItsFormat saves through all formats, also from new processes. Earlier releases read vote.json by loadRecordFile.
+// TestVoteChangesItsFormat saves through all formats, also from new processes.
 func TestVoteChangesItsFormat(t *testing.T) {
 	options := voteOptions(t)
 	saved := New(options)
@@ -64,10 +64,6 @@ func TestVoteChangesItsFormat(t *testing.T) {
 		must(t, saved.SaveVote(state))
 		must(t, saved.ProbeVote())
 		requireVote(t, options, state)
-		err := loadRecordFile(saved.votePath(), 2, &voteRecord{})
-		if _, isNewer := errors.AsType[*NewerError](err); isNewer != (data != "") || !isNewer && err != nil {
-			t.Errorf("save %d: version 0.2 reads it with the error %v", i, err)
-		}
 	}
 }
 
@@ -178,25 +174,5 @@ func TestNewMachineID(t *testing.T) {
 			options.Incarnation = "boot-2"
 			requireVote(t, options, voteIn(1, "a"))
 		})
-	}
-}
-
-func TestDropClusterState(t *testing.T) {
-	options := voteOptions(t)
-	saved := New(options)
-	must(t, saved.DropClusterState())
-	must(t, saved.SaveVote(voteIn(6, "a")))
-	must(t, saved.SaveVote(voteIn(7, "a")))
-	must(t, saved.SaveDurable(&DurableState{Term: 7, LockVersion: 4}))
-	for range 2 {
-		must(t, New(Options{StateDir: options.StateDir}).DropClusterState())
-		var record voteRecord
-		if err := loadRecordFile(saved.votePath(), 2, &record); err != nil || record.Machine != options.Machine {
-			t.Errorf("version 0.2 reads %+v, %v", record, err)
-		}
-		requireVote(t, options, voteIn(7, ""))
-		if durable, err := saved.LoadDurable(); err != nil || *durable != (DurableState{Term: 7}) {
-			t.Errorf("LoadDurable = %+v, %v; want a locked node in term 7", durable, err)
-		}
 	}
 }

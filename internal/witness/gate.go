@@ -49,11 +49,11 @@ func (g *Gate) Outgoing(m election.Message) Frame {
 // that a later release adds does not pass unchecked. A record or a stamp that no node has stated counts as none.
 func (g *Gate) Incoming(f *Frame, own *election.State) (_ election.Message, isAdmitted bool) {
 	said := &f.Message
-	if said.Wire != election.Wire2 || !IsVoterID(said.Voter) || said.Refusal == election.RefusalServing {
+	if said.IsVersion1 || !IsVoterID(said.Voter) || said.Refusal == election.RefusalServing {
 		return election.Message{}, false
 	}
 	m := election.Message{
-		Kind: said.Kind, From: g.Name, To: g.Config.Self, Wire: said.Wire, Voter: said.Voter, Cluster: said.Cluster,
+		Kind: said.Kind, From: g.Name, To: g.Config.Self, Voter: said.Voter, Cluster: said.Cluster,
 		Term: said.Term, Round: said.Round, Serial: said.Serial, Hash: g.Config.Hash, Readiness: election.Readiness{Up: true},
 		Refusal: said.Refusal, Remaining: said.Remaining, Unproven: said.Unproven, ViceBound: min(said.ViceBound, maxViceBound),
 		Echo: said.Echo, Features: max(said.Features, election.FeatureRegister), PauseLeft: said.PauseLeft,

@@ -32,7 +32,7 @@ func stateWith(serial uint64) *election.State {
 // honestReport is a report of the witness with the record and the stamp of a node, and their proofs.
 func honestReport(g *Gate) Frame {
 	return g.Outgoing(election.Message{
-		Kind: election.KindReport, Wire: election.Wire2, From: "w", To: "n2", Voter: 6, Cluster: testCluster, Refusal: election.RefusalRecord,
+		Kind: election.KindReport, From: "w", To: "n2", Voter: 6, Cluster: testCluster, Refusal: election.RefusalRecord,
 		Record: election.RecordNumber{Term: 3, Version: 2}, Votes: []election.VoteShare{{ID: 1, Votes: 1}, {ID: 3, Votes: 1}, {ID: 6, Votes: 1}},
 		Stamp: stateWith(5).Value.Stamp,
 	})
@@ -52,7 +52,7 @@ func TestGateAdmitsOnlyWhatANodeHasStated(t *testing.T) {
 		"another cluster":      func(m *election.Message) { m.Cluster++ },
 		"the voter of a node":  func(m *election.Message) { m.Voter = 3 },
 		"services that run":    func(m *election.Message) { m.Refusal = election.RefusalServing },
-		"the first version":    func(m *election.Message) { m.Wire = election.Wire1 },
+		"the first version":    func(m *election.Message) { m.IsVersion1 = true },
 		"a renewal":            func(m *election.Message) { m.Kind = election.KindRenew },
 		"a release":            func(m *election.Message) { m.Kind = election.KindRelease },
 		"a request for a vote": func(m *election.Message) { m.Kind = election.KindVote },
@@ -76,7 +76,7 @@ func TestGateDropsWhatAVoterDoesNotNeed(t *testing.T) {
 	m.Committed, m.MasterIsOff, m.Leaving, m.HasViceLease, m.Caretaker, m.Resignation = true, true, true, true, true, election.ResignsUnsaved
 	m.Readiness, m.Hash, m.Summary = election.Readiness{Qualified: true}, "other", "text"
 	want := election.Message{
-		Kind: election.KindVoteReply, Wire: election.Wire2, From: "w", To: "n2", Voter: 6, Cluster: testCluster, Refusal: election.RefusalTerm,
+		Kind: election.KindVoteReply, From: "w", To: "n2", Voter: 6, Cluster: testCluster, Refusal: election.RefusalTerm,
 		MasterTerm: 3 + maxTermLead, ViceBound: time.Hour, Hash: "own", Readiness: election.Readiness{Up: true}, Features: election.FeatureRegister,
 	}
 	if got, isAdmitted := g.Incoming(&frame, stateWith(1)); !isAdmitted || !reflect.DeepEqual(got, want) {

@@ -66,7 +66,7 @@ func hello(node election.NodeID, seen Mark) Frame {
 
 func message(kind election.Kind, from election.NodeID, voter election.VoterID, term election.Term) election.Message {
 	return election.Message{
-		Kind: kind, Wire: election.Wire2, From: from, To: "w", Voter: voter, Cluster: testCluster, Term: term, Lease: 2 * time.Second,
+		Kind: kind, From: from, To: "w", Voter: voter, Cluster: testCluster, Term: term, Lease: 2 * time.Second,
 		Record: election.RecordNumber{Term: 3, Version: 2}, Readiness: election.Readiness{Qualified: true}, Features: election.Features,
 	}
 }

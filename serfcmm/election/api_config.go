@@ -41,7 +41,7 @@ type Config struct {
 	Stagger time.Duration
 	// RestartGrace is the length of the promise for a planned restart, or 0.
 	RestartGrace time.Duration
-	// TwoNodeHold lets the master of two voters continue alone. The other one never becomes master by itself.
+	// TwoNodeHold has no effect.
 	TwoNodeHold bool
 	// Available lets one of two nodes take over from a silent other one if nobody answers for the master's addresses (vacancy.go).
 	Available bool
@@ -187,8 +187,6 @@ type Options struct {
 	// NewVoter and NewCluster are random numbers above 0, which a node without a State uses.
 	NewVoter   VoterID
 	NewCluster ClusterID
-	// SavesInBackground has no effect.
-	SavesInBackground bool
 	// CountsSaves lets the nodes notice a restored state. The owner must save all of State, and FirstSerial must be the time of day.
 	CountsSaves bool
 	// Boot identifies the boot to which Now belongs, or is 0 if that is unknown.

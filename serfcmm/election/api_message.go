@@ -38,7 +38,7 @@ const (
 	RefusalPromised          // the voter has promised to support another node, for Remaining
 	RefusalTerm              // the term is not above those that the voter knows
 	RefusalVoted             // the voter has voted for another node in this term
-	RefusalHash              // the configurations differ
+	RefusalHash              // the configurations differ; it keeps its number, but no node with a record sends it
 	RefusalCandidate         // the candidate is not qualified
 	RefusalUnproven          // the voter has no record
 	RefusalServing           // services of the voter's own mastership, or of the last one, still run
@@ -82,10 +82,8 @@ type Readiness struct {
 type Message struct {
 	Kind     Kind
 	From, To NodeID
-	// Wire is the version of the message format. A reply has that of its request. Version 1 omits Voter,
-	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving, MayLeave, Features, Stamp,
-	// Committed, Caretaker, PauseLeft, MasterIsOff, Resignation, Summary, SummaryCause, and all of Readiness but Qualified and Up.
-	Wire uint8
+	// IsVersion1 marks a received message in version 1 of the format, which gets no answer (vote_version1.go).
+	IsVersion1 bool
 	// Voter, Cluster and Record describe the sender.
 	Voter   VoterID
 	Cluster ClusterID
@@ -166,7 +164,7 @@ type Message struct {
 	SummaryCause string
 	// MasterChanges, in a renewal, are the ages of the unplanned changes of master, the newest first.
 	MasterChanges []time.Duration
-	// Marks show whether the sender or the receiver was restored. Version 1 omits them.
+	// Marks show whether the sender or the receiver was restored.
 	Marks Marks
 }
 

@@ -94,8 +94,6 @@ type View struct {
 	Cluster ClusterID
 	// MayLeave reports that the cluster can do without this node, which is about to leave.
 	MayLeave bool
-	// OldNodes are the nodes for which a master waits before it writes the first record.
-	OldNodes []NodeID
 	// Stamp is that of this node's value. Until the first write, NotUpgraded are the nodes that may not be able to store one.
 	Stamp       Stamp
 	NotUpgraded []NodeID
@@ -148,9 +146,6 @@ func (m *Machine) Summary() View {
 		Dropped: m.dropped, Stale: m.stale, Record: m.state.Record.clone(), Voter: m.state.Voter, Cluster: m.state.Cluster,
 		MayLeave: m.isDispensable(), CanElect: !m.knowsMaster() && m.hasVotes() && m.deafVoters() == nil,
 	}
-	if m.followsTable() && m.isMaster() {
-		v.OldNodes = m.oldNodes()
-	}
 	if v.Stamp = m.state.Value.Stamp; v.Stamp.Serial == 0 && v.Phase == PhaseLeading {
 		v.NotUpgraded = m.nodesWithoutRegister(true)
 	}
@@ -175,7 +170,7 @@ func (m *Machine) isDispensable() bool {
 	switch {
 	case m.isMaster():
 		return false
-	case !m.isVoter(), m.followsTable():
+	case !m.isVoter():
 		return true
 	case m.knowsMaster():
 		return m.mayLeaveNow
@@ -218,6 +213,8 @@ func (m *Machine) why() (Cause, string) {
 		return CauseRestoring, "the mastership was lost, and its services have not stopped yet"
 	case m.knowsMaster():
 		return CauseNone, ""
+	case m.hasTableMaster():
+		return CauseNoMaster, m.tableMasterText()
 	case m.rejecter() != "" && m.state.ReplacedBy == "":
 		return CauseNoMaster, m.rejectionText()
 	case m.hearsayText() != "" && m.quorate():

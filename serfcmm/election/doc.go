@@ -66,8 +66,7 @@
 // such as "rule 6" refers to the tables of docs/internals/fencing.md.
 //
 // A cluster begins with one voter, the first eligible voter of the node table. It founds the cluster when
-// all listed nodes have answered that they know none. An operator can also found it (record_founding.go). Nodes of
-// release 1 use the node table instead of a record until all nodes are upgraded (record_upgrade.go).
+// all listed nodes have answered that they know none. An operator can also found it (record_founding.go).
 //
 // # Guarantees
 //

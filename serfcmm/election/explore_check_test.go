@@ -73,7 +73,7 @@ func (e *exploredState) boundVotes(master *exploredNode) int {
 		i := slices.IndexFunc(e.sites, func(s *exploredNode) bool { return s.machine.me().is(Identity{v.Node, v.ID}) })
 		if i < 0 || e.sites[i] == master || e.sites[i].off || !e.sites[i].machine.hasRecord() ||
 			e.sites[i].machine.promise.to.is(master.machine.me()) && e.sites[i].machine.promise.until > e.now {
-			bound += master.machine.votesOf(v)
+			bound += v.Votes
 		}
 	}
 

@@ -318,7 +318,7 @@ func (e *exploredState) key(seed maphash.Seed) uint64 {
 		writer := canonicalWriter{w: e}
 		writer.words(string(m.From), string(m.To), string(m.Target), string(m.Vice), string(m.Master))
 		writer.numbers(int64(m.Kind), int64(m.Term), e.age(asker, m.Round), int64(m.Refusal), int64(m.MasterTerm), int64(m.Lease),
-			int64(m.Released), e.sinceAnswer(m), int64(m.Voter), int64(m.Record.Term), int64(m.Record.Version), int64(m.Wire))
+			int64(m.Released), e.sinceAnswer(m), int64(m.Voter), int64(m.Record.Term), int64(m.Record.Version))
 		writer.flags(m.Unproven, m.Leaving, m.MayLeave, m.HasViceLease, m.Echo != 0)
 		air = append(air, string(writer.text))
 	}

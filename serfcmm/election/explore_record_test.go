@@ -40,7 +40,7 @@ func (r *exploredRecords) note(record Record) error {
 func (e *exploredState) checkCommitted() {
 	for _, s := range e.sites {
 		m := s.machine
-		if s.off || !m.isMaster() || m.followsTable() || m.state.Record.RecordNumber == e.records.committed || !m.isQuorum(e.storedVotes(m)) {
+		if s.off || !m.isMaster() || m.state.Record.RecordNumber == e.records.committed || !m.isQuorum(e.storedVotes(m)) {
 			continue
 		}
 		now, from := m.state.Record.RecordNumber, m.state.Record.RecordNumber
@@ -88,10 +88,7 @@ func (e *exploredState) meetRecord(note func(string, bool), before stateSummary,
 	note("agent dies between the record and the lease", e.spent["torn"] > 0 && s.nextSave != saveTorn && before.torn[i] && m.isMaster() && changed)
 	note("record in memory that could not be written", m.isMaster() && s.disk != nil && now.Compare(s.disk.Record.RecordNumber) > 0)
 	note("state file that was replaced gets a vote", m.isMaster() && changed && e.replacedVotes(now) > e.replacedVotes(was))
-	note("vote of a lost state file is taken away", m.isMaster() && changed && e.spent["wipe"] > 0 && len(now.Voters) < len(was.Voters) && !m.followsTable())
-	note("the table is replaced by a record", was.Version == 0 && now.Version == 1 && m.isMaster() && len(was.Voters) > 0)
-	note("the table is replaced while a voter has lost its state", was.Version == 0 && now.Version == 1 && m.isMaster() && e.spent["wipe"] > 0 && len(was.Voters) > 0)
-	note("first record is given up for the table", was.Version == 1 && now.Version == 0 && len(was.Voters) > 0)
+	note("vote of a lost state file is taken away", m.isMaster() && changed && e.spent["wipe"] > 0 && len(now.Voters) < len(was.Voters))
 	note("operator's statement reaches a node with the old record", now.Term >= 100 && was.Term < 100 && next.kind == "back")
 	note("node leaves when the others can elect", next.kind == "leaves" && m.phase() == PhaseAway && len(now.Voters) == 3)
 	note("node that has left gets its vote back", m.isMaster() && changed && e.spent["join"] > 0 && len(now.Voters) > len(was.Voters))

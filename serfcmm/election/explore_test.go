@@ -68,10 +68,9 @@ type exploreCase struct {
 	nodes []Node
 	// votes are the initial votes of the nodes, or nil for one vote for each voter of the table.
 	votes []int
-	// table means that the nodes come from release 1, fresh that they have no state.
-	table, fresh bool
-	hold         bool
-	budgets      map[string]int
+	// fresh means that the nodes have no state.
+	fresh   bool
+	budgets map[string]int
 	// slow delays pre-votes and their replies like other messages.
 	slow  bool
 	begin func(*exploredState)
@@ -182,7 +181,7 @@ func newWorld(t *testing.T, p exploreCase) *exploredState {
 		config := Config{
 			Self: node.ID, Nodes: p.nodes, Hash: "a", Lease: 160 * time.Millisecond, DriftPermille: 100, RenewEvery: 40 * time.Millisecond, AnsweredEvery: 40 * time.Millisecond,
 			CeaseAfter: 100 * time.Millisecond, KillMargin: 20 * time.Millisecond, Stagger: 20 * time.Millisecond,
-			RestartGrace: 400 * time.Millisecond, TwoNodeHold: p.hold,
+			RestartGrace: 400 * time.Millisecond,
 		}
 		if err := config.Validate(); err != nil {
 			t.Fatal(err)
@@ -214,10 +213,6 @@ func (p exploreCase) state(config Config) *State {
 		state.Record.Voters[i].Votes = votes
 	}
 	state.Record.Voters = slices.DeleteFunc(state.Record.Voters, func(v Voter) bool { return v.Votes == 0 })
-	if p.table {
-		state.Record.Version, state.Cluster = 0, 0
-		state.Record.Voters = state.Record.byName()
-	}
 
 	return state
 }
@@ -353,7 +348,7 @@ func (e *exploredState) send(m Message) {
 		e.air = slices.DeleteFunc(e.air, func(o *Message) bool {
 			isRepeated := m.Kind == KindPromise && o.Round == m.Round && e.plot.budgets["slow"] == 0
 
-			return o.Kind == m.Kind && o.From == m.From && o.To == m.To && o.Lease == m.Lease && (o.Record == m.Record || isRepeated) && o.Wire == m.Wire && o.Voter == m.Voter
+			return o.Kind == m.Kind && o.From == m.From && o.To == m.To && o.Lease == m.Lease && (o.Record == m.Record || isRepeated) && o.Voter == m.Voter
 		})
 	default:
 		same := func(o *Message) bool {

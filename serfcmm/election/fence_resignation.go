@@ -36,7 +36,7 @@ func (m *Machine) mayHaveSavedOtherVoters() bool {
 // resign completes the answer to a probe. Rule 19.
 func (m *Machine) resign(report *Message) {
 	switch {
-	case m.mayTakeRole() || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():
+	case m.mayTakeRole() || !m.hasRecord() || m.mayHaveSavedOtherVoters():
 		return
 	case m.hasOwnPause():
 		return

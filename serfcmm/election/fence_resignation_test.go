@@ -98,7 +98,7 @@ func TestWhoResigns(t *testing.T) {
 	answer := func(from, to election.NodeID) (got election.Resignation) {
 		state := p.machines[to].State()
 		probe := election.Message{
-			Kind: election.KindProbe, Wire: election.Wire2, From: to, To: from, Voter: state.Voter, Cluster: state.Cluster, Record: state.Record.RecordNumber,
+			Kind: election.KindProbe, From: to, To: from, Voter: state.Voter, Cluster: state.Cluster, Record: state.Record.RecordNumber,
 		}
 		for _, message := range sent(p.machines[from].Step(p.now, election.Received{Message: probe})) {
 			got = max(got, message.Resignation)

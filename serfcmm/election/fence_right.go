@@ -69,7 +69,7 @@ func (m *Machine) hasOtherSuccessor() bool {
 // otherVoter returns the second voter if this node is one of two, or else the zero value.
 func (m *Machine) otherVoter() Identity {
 	voters := m.state.Record.Voters
-	if len(voters) != 2 || m.followsTable() {
+	if len(voters) != 2 {
 		return Identity{}
 	}
 	if i := m.state.Record.find(m.me()); i >= 0 && m.peers[voters[1-i].Node] != nil {

@@ -35,7 +35,7 @@ func (f Formed) State() *State {
 
 // Message completes a message of a node of this cluster.
 func (f Formed) Message(m Message) Message {
-	m.Wire, m.Cluster = Wire2, 1
+	m.Cluster = 1
 	if m.Voter == 0 {
 		m.Voter = f.ID(m.From).Voter
 	}

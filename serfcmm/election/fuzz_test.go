@@ -49,7 +49,7 @@ func (c *choiceReader) message(now Instant) Message {
 	if flags&8 != 0 {
 		message.To = c.node()
 	}
-	message.Wire, message.Voter, message.Cluster = c.byte()%3, VoterID(c.byte()%8), ClusterID(c.byte()%8/7+1)
+	message.IsVersion1, message.Voter, message.Cluster = c.byte()%3 == 1, VoterID(c.byte()%8), ClusterID(c.byte()%8/7+1)
 	message.Record = RecordNumber{Term: message.Term, Version: uint32(c.byte() % 8)}
 	if flags&32 != 0 {
 		message.Record.Term = Term(c.number())

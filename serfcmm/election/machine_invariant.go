@@ -59,7 +59,7 @@ func (m *Machine) Check() error {
 }
 
 func (m *Machine) checkRecord(test func(name string, holds bool)) {
-	test("record-valid", m.state.Voter != 0 && (!m.hasRecord() || m.followsTable() || m.state.Cluster != 0 && m.state.Record.isValid()))
+	test("record-valid", m.state.Voter != 0 && (!m.hasRecord() || m.state.Cluster != 0 && m.state.Record.isValid()))
 	test("record-quorum", !m.isMaster() || m.lease.Until != Forever || m.isQuorum(m.ownVotes()))
 }
 

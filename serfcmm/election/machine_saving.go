@@ -36,7 +36,6 @@ type saving struct {
 // request holds what a reply needs of its request.
 type request struct {
 	from  NodeID
-	wire  uint8
 	term  Term
 	round Round
 	// echo is what the reply asks the master to return, or 0.
@@ -216,7 +215,7 @@ func (m *Machine) post(message Message) {
 
 // grantRenewal answers a renewal to which this voter has given its promise.
 func (m *Machine) grantRenewal(renewal Message) {
-	m.openRenewal = request{from: renewal.From, wire: renewal.Wire, term: renewal.Term, round: renewal.Round}
+	m.openRenewal = request{from: renewal.From, term: renewal.Term, round: renewal.Round}
 	if m.needsEcho(renewal) {
 		m.openRenewal.echo = m.echo
 	}
@@ -241,7 +240,7 @@ func (m *Machine) answerRenewal() {
 		m.openRenewal = request{}
 	}
 	m.send(Message{
-		Kind: KindPromise, Wire: r.wire, To: r.from, Term: r.term, Round: r.round, MasterTerm: m.state.Record.Term, Master: m.state.Master.Node,
+		Kind: KindPromise, To: r.from, Term: r.term, Round: r.round, MasterTerm: m.state.Record.Term, Master: m.state.Master.Node,
 		HasViceLease: m.viceLease.Valid(m.now), Echo: r.echo, Right: m.rightState(),
 	})
 }

@@ -70,7 +70,7 @@ func (m *Machine) MayClaim(id NodeID) bool {
 	votes := m.sumVotes(hears) - m.ownVotes()
 	for _, v := range m.state.Record.Voters {
 		if v.Node == id && !p.isReplaced(v.ID) { // this process may never have heard it
-			votes += m.votesOf(v)
+			votes += v.Votes
 		}
 	}
 

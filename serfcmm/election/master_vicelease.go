@@ -91,7 +91,7 @@ func (m *Machine) viceStopped() {
 func (m *Machine) grantViceLease(message *Message) {
 	message.Received = 0
 	g := &m.viceGrant
-	carriesLease := message.To == m.vice && message.Wire >= Wire2 && message.Lease == m.config.Lease
+	carriesLease := message.To == m.vice && message.Lease == m.config.Lease
 	if !carriesLease || m.mayOtherHoldViceLease(m.vice) {
 		return
 	}

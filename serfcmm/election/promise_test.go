@@ -47,13 +47,12 @@ func TestLateRenewalsKeepALongPromise(t *testing.T) {
 	}
 }
 
-// Goal: a promise without an end, which release 1 gave a master of two voters, ends after the upgrade.
-// Method: the renewal of a master with a record.
-func TestEndlessPromiseEndsAfterTheUpgrade(t *testing.T) {
+// Goal: a saved promise without an end gets one. Method: a renewal of its master.
+func TestEndlessPromiseEndsWithARenewal(t *testing.T) {
 	config := Config{Self: "n2", Nodes: []Node{{"n1", true, true}, {"n2", true, true}}, Hash: "h", Lease: 2 * time.Second, DriftPermille: 10}.DefaultTimes()
 	cluster := Formed{config, 5, "n1"}
 	state := cluster.State()
-	state.Record, state.Promised, state.PromisedTerm, state.PromiseLength = Record{RecordNumber{Term: 5}, state.Record.byName()}, Identity{Node: "n1"}, 5, Endless
+	state.Promised, state.PromisedTerm, state.PromiseLength = Identity{Node: "n1"}, 5, Endless
 	m := NewFast(Options{Config: config, State: state, Readiness: Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1})
 	m.Step(10, Received{Message: cluster.Message(Message{
 		Kind: KindRenew, From: "n1", To: "n2", Term: 5, Round: 10, Serial: 10, Hash: "h", Lease: config.Lease,

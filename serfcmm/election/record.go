@@ -21,8 +21,7 @@ type Identity struct {
 	Voter VoterID
 }
 
-// is reports whether both are the same voter. Nodes of release 1 have no VoterID, so only the names are
-// compared.
+// is reports whether both are the same voter. If one has no VoterID, as in a statement about a node, only the names are compared.
 func (i Identity) is(other Identity) bool {
 	hasOnlyNames := i.Voter == 0 || other.Voter == 0
 
@@ -48,7 +47,6 @@ func (n RecordNumber) String() string { return fmt.Sprintf("%d.%d", n.Term, n.Ve
 
 // Voter is an entry of a record.
 type Voter struct {
-	// ID is 0 in a record of version 0.
 	ID VoterID
 	// Node is empty until this node has received a message from the voter.
 	Node NodeID
@@ -58,9 +56,6 @@ type Voter struct {
 
 // Record lists the voters. Only a master changes it, by one vote at a time, so that quorums of two records
 // in use always share a voter (record_reconfigure.go).
-//
-// Version 0 is the node table of release 1, with one vote for each listed voter. It is replaced when no
-// node of that release is left (record_upgrade.go).
 type Record struct {
 	RecordNumber
 
@@ -82,13 +77,7 @@ func (r Record) String() string {
 
 // find returns the index of a voter, or -1 if it has no vote.
 func (r Record) find(id Identity) int {
-	return slices.IndexFunc(r.Voters, func(v Voter) bool {
-		if v.ID == 0 { // an entry of the node table
-			return v.Node == id.Node
-		}
-
-		return v.ID == id.Voter
-	})
+	return slices.IndexFunc(r.Voters, func(v Voter) bool { return v.ID == id.Voter })
 }
 
 // clone returns a copy that shares no memory with r.
@@ -105,9 +94,6 @@ type VoteShare struct {
 }
 
 func (r Record) shares() []VoteShare {
-	if r.Version == 0 {
-		return nil
-	}
 	shares := make([]VoteShare, len(r.Voters))
 	for i, v := range r.Voters {
 		shares[i] = VoteShare{ID: v.ID, Votes: uint8(v.Votes)}
@@ -116,7 +102,7 @@ func (r Record) shares() []VoteShare {
 	return shares
 }
 
-// isValid reports whether the record is valid. It does not apply to version 0.
+// isValid reports whether the record is valid.
 func (r Record) isValid() bool {
 	for i, v := range r.Voters {
 		isSame := func(other Voter) bool { return other.ID == v.ID }
@@ -129,13 +115,9 @@ func (r Record) isValid() bool {
 	return len(r.Voters) > 0 && len(r.Voters) <= MaxVoters
 }
 
-// hasValidRecord reports whether the message contains the voters of its record. Version 0 has none.
+// hasValidRecord reports whether the message contains the voters of its record.
 func (m Message) hasValidRecord() bool {
-	if m.Record.Version == 0 {
-		return len(m.Votes) == 0
-	}
-
-	return m.Cluster != 0 && Record{Voters: m.voters()}.isValid()
+	return m.Cluster != 0 && m.Record.Version > 0 && Record{Voters: m.voters()}.isValid()
 }
 
 // voters returns the voters of the message, without names.
@@ -148,12 +130,9 @@ func (m Message) voters() []Voter {
 	return voters
 }
 
-// hasNewerRecord reports whether the message is a rejection that contains a newer record. Version 0 is only
-// taken from a voter: a node with the state file of another cluster of release 1 could send it, too.
+// hasNewerRecord reports whether the message is a rejection that contains a newer record.
 func (m *Machine) hasNewerRecord(message Message) bool {
-	isNewer := message.Refusal == RefusalRecord && message.Record.Compare(m.state.Record.RecordNumber) > 0 && message.hasValidRecord()
-
-	return isNewer && (message.Record.Version > 0 || m.state.Record.find(message.sender()) >= 0)
+	return message.Refusal == RefusalRecord && message.Record.Compare(m.state.Record.RecordNumber) > 0 && message.hasValidRecord()
 }
 
 // isAhead reports whether another node of this cluster has a newer record, by its last message.
@@ -190,11 +169,11 @@ func (m *Machine) eachVoter(with func(id NodeID, votes int)) {
 	me := m.state.Record.find(m.me())
 	for i, v := range m.state.Record.Voters {
 		if i != me {
-			if p := m.peers[v.Node]; p == nil || v.ID != 0 && v.ID != p.voter {
+			if p := m.peers[v.Node]; p == nil || v.ID != p.voter {
 				continue
 			}
 		}
-		with(v.Node, m.votesOf(v))
+		with(v.Node, v.Votes)
 	}
 }
 
@@ -214,7 +193,7 @@ func (m *Machine) sumVotes(passes func(NodeID) bool) int {
 func (m *Machine) allVotes() int {
 	all := 0
 	for _, v := range m.state.Record.Voters {
-		all += m.votesOf(v)
+		all += v.Votes
 	}
 
 	return all
@@ -245,7 +224,7 @@ func (m *Machine) isElectorate(passes func(NodeID) bool) bool {
 	}
 	needsWitness := votes <= m.ownVotes() && m.hasOtherVoters() // else a node with two votes could return after a takeover, and lead
 
-	return !needsWitness || !m.followsTable() && slices.ContainsFunc(m.config.Nodes, isWitness)
+	return !needsWitness || slices.ContainsFunc(m.config.Nodes, isWitness)
 }
 
 // storeRecord replaces the record by a newer one and raises the term to that of the record.
@@ -254,10 +233,7 @@ func (m *Machine) storeRecord(message Message, master Identity) {
 	for i, v := range voters {
 		voters[i].Node = m.nodeOf(v.ID)
 	}
-	if message.Record.Version == 0 {
-		voters = m.state.Record.byName()
-	}
-	if m.state.Cluster == 0 || message.Record.Version == 0 {
+	if m.state.Cluster == 0 {
 		m.state.Cluster = message.Cluster
 	}
 	if master.Node == "" && message.Record.Term == m.state.Record.Term {

@@ -75,10 +75,7 @@ func (m *Machine) inquiryEnd() Instant {
 		return Instant(end)
 	}
 	end := Instant(m.absence.SilenceEnd(m.absentee()))
-	if end == 0 || m.followsTable() && m.hasOtherVoters() {
-		return 0
-	}
-	if !slices.ContainsFunc(m.config.Nodes, m.isAwaited) {
+	if end == 0 || !slices.ContainsFunc(m.config.Nodes, m.isAwaited) {
 		return 0
 	}
 
@@ -87,9 +84,9 @@ func (m *Machine) inquiryEnd() Instant {
 
 // answerProbe sends the report, with the record if the sender has an older one or none.
 func (m *Machine) answerProbe(probe Message) {
-	report := Message{Kind: KindReport, Wire: probe.Wire, Round: probe.Round, Remaining: m.masterHeardFor()}
+	report := Message{Kind: KindReport, Round: probe.Round, Remaining: m.masterHeardFor()}
 	takesRecord := probe.Record.Version > 0 || probe.Unproven && probe.Features >= featureResignation
-	if m.isOlder(probe) && takesRecord && m.state.Record.Version > 0 {
+	if m.isOlder(probe) && takesRecord {
 		report.Refusal, report.Votes = RefusalRecord, m.state.Record.shares()
 	} else if m.isFailing && !m.isStopping() && m.saved.isSameVoter(&m.state) {
 		report.Refusal = RefusalUnsaved
@@ -169,7 +166,7 @@ func (m *Machine) takeRejectersRecord(ev Rejected) {
 	switch {
 	case ev.Cluster != m.state.Cluster:
 		m.noteOtherCluster(ev.By, ev.Record.of(ev.Cluster))
-	case ev.Record.Version > 0 && m.hasNewerRecord(told) && !m.hasOtherMaster():
+	case m.hasNewerRecord(told) && !m.hasOtherMaster():
 		if m.isMaster() {
 			m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")
 		}

@@ -117,7 +117,7 @@ func TestRejectedSoleVoterDoesNotVote(t *testing.T) {
 		p.run(10 * pairLease)
 		state := p.machines["n2"].State()
 		p.mustStep("n2", election.Received{Message: election.Message{
-			Kind: election.KindVote, Wire: election.Wire2, From: "n1", To: "n2", Voter: 1, Cluster: state.Cluster, Term: state.Term + 1,
+			Kind: election.KindVote, From: "n1", To: "n2", Voter: 1, Cluster: state.Cluster, Term: state.Term + 1,
 			Round: 1, Serial: uint64(p.now), Lease: pairLease, Record: state.Record.RecordNumber, Stamp: state.Value.Stamp, Readiness: fit(),
 		}})
 		if hasVoted := p.machines["n2"].State().Vote.Node == "n1"; hasVoted == isRejected {

@@ -15,13 +15,6 @@ func (m *Machine) updateRecord() {
 	if !isOnDisk || m.ceasing || m.now < m.restartUntil {
 		return
 	}
-	if m.followsTable() {
-		if m.isStoredByQuorum() {
-			m.replaceTable()
-		}
-
-		return
-	}
 	next := nextVoters(m.state.Record.Voters, m.state.Voter, m.wishes())
 	if slices.Equal(next, m.state.Record.Voters) || len(next) > MaxVoters || !m.isStoredByQuorum() {
 		return
@@ -128,7 +121,7 @@ func (m *Machine) mayLeave(id NodeID) bool {
 		return false
 	}
 
-	return m.followsTable() || m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored))
+	return m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored))
 }
 
 // nextVoters returns the voters after the next change, or the current ones if none is possible. The goal is

@@ -35,7 +35,7 @@ func TestRefusals(t *testing.T) {
 		"a promise to another":      {change: func(a *asked) { a.promised("n4") }, want: election.RefusalPromised},
 		"a promise to the same":     {change: func(a *asked) { a.promised("n1") }},
 		"a promise to its old file": {change: func(a *asked) { a.promised("n1"); a.state.Promised.Voter = 11 }, want: election.RefusalPromised},
-		"a promise in release 1":    {change: func(a *asked) { a.promised("n1"); a.state.Promised.Voter = 0 }},
+		"a promise to its name":     {change: func(a *asked) { a.promised("n1"); a.state.Promised.Voter = 0 }},
 		"the word of a release":     {change: func(a *asked) { a.promised("n4"); a.message.Released, a.message.Master = 5, "n4" }},
 		"of another master":         {change: func(a *asked) { a.promised("n4"); a.message.Released, a.message.Master = 5, "n3" }, want: election.RefusalPromised},
 		"of another term":           {change: func(a *asked) { a.promised("n4"); a.message.Released, a.message.Master = 4, "n4" }, want: election.RefusalPromised},
@@ -45,9 +45,7 @@ func TestRefusals(t *testing.T) {
 		"a record of an older term": {change: func(a *asked) { a.state.Record.Term, a.message.Record.Version = 1, 7 }, want: election.RefusalRecord},
 		"a newer record":            {change: func(a *asked) { a.message.Record.Version = 2 }},
 		"another configuration":     {change: func(a *asked) { a.message.Hash = "b" }},
-		"another node table":        {change: func(a *asked) { a.byTable(); a.message.Hash = "b" }, want: election.RefusalHash},
-		"the same node table":       {change: func(a *asked) { a.byTable() }},
-		"release 1":                 {change: func(a *asked) { a.message.Wire = election.Wire1 }, silent: true},
+		"version 1":                 {change: func(a *asked) { a.message.IsVersion1 = true }, silent: true},
 		"another cluster":           {change: func(a *asked) { a.message.Cluster = 2 }, silent: true},
 		"no cluster yet":            {change: func(a *asked) { a.message.Cluster = 0 }},
 		"a lease without an end":    {change: func(a *asked) { a.message.Lease = election.Endless }, silent: true},
@@ -83,15 +81,6 @@ func TestRefusals(t *testing.T) {
 
 func (a *asked) promised(to election.NodeID) {
 	a.state.Promised, a.state.PromisedTerm, a.state.PromiseLength = id(to), 5, time.Minute
-}
-
-// byTable makes both nodes use the node table, like nodes of release 1.
-func (a *asked) byTable() {
-	a.state.Cluster, a.state.Record.Version = 0, 0
-	for i := range a.state.Record.Voters {
-		a.state.Record.Voters[i].ID = 0
-	}
-	a.message.Wire, a.message.Cluster, a.message.Record = election.Wire1, 0, election.RecordNumber{}
 }
 
 func askedConfig() election.Config {
@@ -155,42 +144,6 @@ func TestInvalidRecordsAreIgnored(t *testing.T) {
 		machine.Step(2*second, election.Received{Message: renewal})
 		if got := machine.View().Record.Term == 6; got != test.stored {
 			t.Errorf("%s: stored %v, want %v", name, got, test.stored)
-		}
-	}
-}
-
-// Goal: only a voter can make a node count votes by the node table again. Method: the same rejection of a
-// pre-vote, from a voter and from a listed node with the state file of another cluster.
-func TestNodeTableCountsAgainOnlyByAVoter(t *testing.T) {
-	t.Parallel()
-	config := askedConfig()
-	config.Nodes[3].Vote = true
-	for from, stored := range map[election.NodeID]bool{"n3": true, "n4": false} {
-		state := election.Formed{Config: config}.State()
-		state.Record.Voters = state.Record.Voters[:3]
-		machine := election.NewFast(election.Options{
-			KnewMaster: true,
-			Config:     config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
-		})
-		var preVote election.Message
-		for at := second; preVote.Kind != election.KindPreVote; at += second / 10 {
-			if at > 60*second {
-				t.Fatal("the node is no candidate within a minute")
-			}
-			for _, message := range sent(machine.Step(at, election.Ticked{})) {
-				if message.Kind == election.KindPreVote && message.To == from {
-					preVote = message
-				}
-			}
-		}
-		reply := election.Formed{Config: config}.Message(election.Message{
-			Kind: election.KindPreVoteReply, From: from, To: "n2", Term: preVote.Term, Round: preVote.Round, Serial: 1, Hash: "a",
-			Refusal: election.RefusalRecord,
-		})
-		reply.Cluster, reply.Record = 0, election.RecordNumber{Term: 9}
-		machine.Step(61*second, election.Received{Message: reply})
-		if got := machine.View().Record.Term == 9; got != stored {
-			t.Errorf("rejection of %s: stored %v, want %v", from, got, stored)
 		}
 	}
 }

@@ -176,9 +176,6 @@ func (m *Machine) Read() (Value, error) {
 		if old := m.nodesWithoutRegister(false); len(old) > 0 {
 			return Value{}, &OldNodesError{Nodes: old}
 		}
-		if m.followsTable() {
-			return Value{}, requestError(operation, ErrPending, "the first record of the voters")
-		}
 	case value.Stamp != m.register.confirmed && m.isFailing:
 		return Value{}, requestError(operation, ErrUnsaved, "on %s", m.config.Self)
 	case value.Stamp != m.register.confirmed:
@@ -201,8 +198,6 @@ func (m *Machine) propose(base Stamp, data string) error {
 		return requestError(operation, ErrConflict, "the change is for version %d, the cluster has version %d", base.Serial, current.Serial)
 	case m.isFailing:
 		return requestError(operation, ErrUnsaved, "on %s", m.config.Self)
-	case current.Serial == 0 && !m.isStoredByQuorum(): // else the node table of release 1, which carries no value, could count again
-		return requestError(operation, ErrPending, "the record of the voters")
 	case m.hasDraft() || m.ceasing:
 		return requestError(operation, ErrPending, "version %d", current.Serial+1)
 	}
@@ -265,7 +260,7 @@ func (m *Machine) noteStamp(message Message) {
 // never elected in a term below that of its value.
 func (m *Machine) mayAdopt(stamp Stamp) bool {
 	isNewer := stamp.Serial != 0 && stamp.Compare(m.state.Value.Stamp) > 0
-	hasItsRecord := stamp.Term <= m.state.Record.Term && m.state.Record.Version > 0
+	hasItsRecord := stamp.Term <= m.state.Record.Term && m.hasRecord()
 
 	return isNewer && hasItsRecord && !m.isMaster()
 }
@@ -313,6 +308,6 @@ func (m *Machine) reportValue() {
 	p := m.promise
 	isToMaster := p.term == m.state.Record.Term && p.to.Node == m.state.Master.Node && !p.to.is(m.me())
 	if isToMaster && p.round != 0 && m.openRenewal.from == "" {
-		m.openRenewal = request{from: p.to.Node, wire: Wire2, term: p.term, round: p.round}
+		m.openRenewal = request{from: p.to.Node, term: p.term, round: p.round}
 	}
 }

@@ -21,12 +21,12 @@ func (m *Machine) caretakerTime() Instant {
 }
 
 func (m *Machine) mayTakeCare() bool {
-	if m.isPausedAgainst(m.me()) || m.state.ReplacedBy != "" {
+	if m.isPausedAgainst(m.me()) || m.state.ReplacedBy != "" || m.hasTableMaster() {
 		return false
 	}
 
-	isIdle := !m.away && !m.isMaster() && !m.serving       // its vote would pass for evidence that its services have stopped
-	canWrite := m.state.Record.Version > 0 && !m.isFailing // else its term would only delay a node that can
+	isIdle := !m.away && !m.isMaster() && !m.serving // its vote would pass for evidence that its services have stopped
+	canWrite := m.hasRecord() && !m.isFailing        // else its term would only delay a node that can
 	isNeeded := m.needsCaretaker && !m.writesAlone()
 
 	return isNeeded && isIdle && canWrite

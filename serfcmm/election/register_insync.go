@@ -157,7 +157,7 @@ func (m *Machine) foundingLossError(operation string, gone []Identity) error {
 func (m *Machine) lacksValue() bool {
 	hasRegister := func(node Node) bool { return node.ID != m.config.Self && m.peers[node.ID].features != 0 }
 
-	if m.decoded.decode == nil || m.state.Value.Serial != 0 || m.followsTable() {
+	if m.decoded.decode == nil || m.state.Value.Serial != 0 {
 		return false
 	}
 	othersMayHaveOne := m.hasOtherVoters() && slices.ContainsFunc(m.config.Nodes, hasRegister)

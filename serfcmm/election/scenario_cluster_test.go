@@ -32,8 +32,6 @@ type cluster struct {
 	out    strings.Builder
 	loud   bool
 	quiet  bool
-	table  bool // the nodes use the node table, like release 1
-	old    map[election.NodeID]bool
 	// holders are the elected masters by term.
 	holders map[election.Term]election.NodeID
 	leaps   election.Term
@@ -254,7 +252,7 @@ func (c *cluster) send(n *member, m election.Message) {
 	c.serial++
 	p := sentMessage{at: c.now + c.delay, serial: c.serial, message: m}
 	switch {
-	case c.cuts[[2]election.NodeID{m.From, m.To}] || c.old[m.To] && m.Wire != election.Wire1:
+	case c.cuts[[2]election.NodeID{m.From, m.To}]:
 	case slices.ContainsFunc(c.keep, func(f filter) bool { return f.fits(m) }):
 		c.kept = append(c.kept, p)
 	default:

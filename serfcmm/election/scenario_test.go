@@ -68,7 +68,7 @@ func newCluster(t *testing.T) *cluster {
 
 	return &cluster{
 		t: t, delay: time.Millisecond, nodes: map[election.NodeID]*member{}, cuts: map[[2]election.NodeID]bool{},
-		holders: map[election.Term]election.NodeID{}, old: map[election.NodeID]bool{},
+		holders: map[election.Term]election.NodeID{},
 		base: election.Config{
 			Hash: "a", Lease: time.Second, DriftPermille: 10, RestartGrace: 5 * time.Second,
 			FlapWindow: time.Minute,
@@ -88,20 +88,12 @@ func (c *cluster) option(key, value string) {
 		c.base.RestartGrace = parseTime(c.t, value)
 	case "flaps":
 		c.base.FlapLimit = parseNumber(c.t, value)
-	case "hold":
-		c.base.TwoNodeHold = true
 	case "hash":
 		c.base.Hash = value
 	case "seldom": // fewer renewals while they are answered, as by default; else losses would shift the times of a case
 		c.seldom = true
-	case "table": // all nodes come from release 1
-		c.table = true
 	case "saves": // each takes this time
 		c.saveTime = parseTime(c.t, value)
-	case "old": // these nodes still run release 1
-		for id := range strings.SplitSeq(value, ",") {
-			c.old[election.NodeID(id)] = true
-		}
 	default:
 		c.t.Fatalf("unknown option %q", key)
 	}
@@ -128,23 +120,15 @@ func (c *cluster) form(first election.NodeID) {
 	c.t.Helper()
 	c.quiet = true
 	record := election.Record{RecordNumber: election.RecordNumber{Version: 1}}
-	if c.table {
-		record.Version = 0
-	}
 	disks := map[election.NodeID]election.VoterID{}
 	for _, node := range c.base.Nodes {
 		disks[node.ID] = c.newVoter()
-		if node.Vote && c.table {
-			record.Voters = append(record.Voters, election.Voter{Node: node.ID, Votes: 1})
-		} else if node.Vote {
+		if node.Vote {
 			record.Voters = append(record.Voters, election.Voter{ID: disks[node.ID], Node: node.ID, Votes: 1})
 		}
 	}
 	for _, id := range c.order {
-		c.nodes[id].disk = &election.State{Voter: disks[id], Record: record}
-		if !c.table {
-			c.nodes[id].disk.Cluster = 1
-		}
+		c.nodes[id].disk = &election.State{Voter: disks[id], Cluster: 1, Record: record}
 		if id != first && first != "" {
 			c.nodes[id].stand.Qualified = false
 		}
@@ -251,8 +235,6 @@ func (c *cluster) nodeLine(command string, n *member, named map[string]string) {
 		n.machine, n.restAt, n.knewMaster = nil, 0, n.machine != nil && n.machine.View().Master != ""
 	case "power": // the whole node
 		n.machine, n.restAt, n.record, n.serving, n.acted = nil, 0, election.Lease{}, false, false
-	case "upgrade":
-		delete(c.old, n.id)
 	case "pause":
 		n.paused = true
 	case "wake":
@@ -469,8 +451,7 @@ func (c *cluster) message(named map[string]string) {
 		Kind: parseKind(c.t, named["kind"]), From: election.NodeID(named["from"]), To: election.NodeID(named["to"]),
 		Term: election.Term(number("term")), Round: election.Round(number("round")), Released: election.Term(number("released")),
 		Hash: c.base.Hash, Readiness: election.Readiness{Qualified: true, Up: true}, Target: election.NodeID(named["target"]),
-		Serial: number("serial"), MasterTerm: election.Term(number("master")), Wire: election.Wire2,
-	}
+		Serial: number("serial"), MasterTerm: election.Term(number("master"))}
 	m.Record = election.RecordNumber{Term: max(m.Term, m.MasterTerm), Version: 1}
 	if n := c.nodes[m.From]; n != nil && n.disk != nil {
 		m.Voter, m.Cluster = n.disk.Voter, n.disk.Cluster

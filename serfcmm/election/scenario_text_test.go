@@ -42,7 +42,6 @@ func messageText(m election.Message) string {
 	add(m.Target != "", "target=%s", m.Target)
 	add(m.Vice != "", "vice=%s", m.Vice)
 	add(m.Caretaker, "as caretaker")
-	add(m.Wire == election.Wire1, "(release 1)")
 
 	return text
 }

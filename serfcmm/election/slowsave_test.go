@@ -43,36 +43,6 @@ func TestPreVoteOutlastsTheSaveOfACandidate(t *testing.T) {
 	}
 }
 
-// Goal: the first record replaces the node table only when a quorum has saved the master's term. A promise in version 1 does not say that.
-// Method: two upgraded nodes elect n1 again by the table. The disk of n2 hangs after its vote, which covers its promises.
-func TestTableStaysUntilTheTermIsSaved(t *testing.T) {
-	t.Parallel()
-	p := &smallCluster{t: t, now: 1, machines: map[election.NodeID]*election.Machine{}, isSaving: map[election.NodeID]bool{}}
-	p.config = election.Config{Nodes: []election.Node{parseNode("n1"), parseNode("n2")}, Lease: pairLease, DriftPermille: 10}.DefaultTimes()
-	for i, node := range p.config.Nodes {
-		table := election.Record{Voters: []election.Voter{{Node: "n1", Votes: 1}, {Node: "n2", Votes: 1}}}
-		table.Term = 1
-		p.start(node.ID, election.Options{NewCluster: 7, State: &election.State{
-			Voter: election.VoterID(i + 1), Term: 1, Record: table,
-			Promised: election.Identity{Node: "n1", Voter: 1}, PromisedTerm: 1, PromiseLength: pairLease,
-		}})
-	}
-	master := p.machines["n1"]
-	for end := p.now.Add(10 * pairLease); master.State().Record.Term == 1; p.run(pairTick) {
-		if p.now > end {
-			t.Fatalf("n1 is not elected:\n%s", master.Describe())
-		}
-	}
-	p.hanging = "n2"
-	if p.requireMaster("n1", 2*pairLease); master.State().Record.Version != 0 {
-		t.Errorf("the table is replaced before n2 has saved the term:\n%s", master.Describe())
-	}
-	p.hanging = ""
-	if p.requireMaster("n1", 2*pairLease); master.State().Record.Version == 0 {
-		t.Errorf("the table stays after the save:\n%s", master.Describe())
-	}
-}
-
 // Goal: a master has its value on disk. A candidate that gets a newer one gives up its ballot, although the votes then arrive.
 func TestFetchedValueEndsTheBallot(t *testing.T) {
 	t.Parallel()

@@ -9,7 +9,7 @@ import (
 
 // Goal: a node that has lost its state file neither votes nor promises until a master sends it the record,
 // and has no vote until the master adds it.
-// Method: requests for votes, and renewals with the node table and with a record.
+// Method: requests for votes, and renewals without and with a record.
 func TestLostStateFileHasNoVote(t *testing.T) {
 	t.Parallel()
 	machine := election.NewFast(election.Options{
@@ -31,9 +31,9 @@ func TestLostStateFileHasNoVote(t *testing.T) {
 		}
 	}
 	table := question(election.KindRenew, "n1", 9)
-	table.Wire, table.Record, table.Votes = election.Wire1, election.RecordNumber{}, nil
-	if got := answer(3601*second, table); got != election.RefusalUnproven {
-		t.Errorf("a renewal by the node table is answered with %v, want unproven", got)
+	table.Record.Version, table.Votes = 0, nil
+	if got := answer(3601*second, table); got != election.RefusalAway {
+		t.Errorf("a renewal without voters is answered with %v, want no answer", got)
 	}
 	renewal := question(election.KindRenew, "n1", 9)
 	renewal.Round, renewal.Serial = 2, 2
@@ -44,27 +44,6 @@ func TestLostStateFileHasNoVote(t *testing.T) {
 	renewal.Votes = append(renewal.Votes[:1:1], election.VoteShare{ID: 22, Votes: 1})
 	if got := answer(3603*second, renewal); got != election.RefusalNone || !machine.View().MayVote {
 		t.Errorf("a renewal that gives it a vote is answered with %v, and it has one: %v", got, machine.View().MayVote)
-	}
-}
-
-// Goal: a downgraded node is logged, but late messages from before its upgrade are not.
-// Method: the same probe right after a message of version 2, and three leases later.
-func TestDowngradedNodeIsReported(t *testing.T) {
-	t.Parallel()
-	machine := newVoter(t)
-	machine.Step(second, election.Received{Message: question(election.KindProbe, "n1", 9)})
-	old := question(election.KindProbe, "n1", 9)
-	old.Wire = election.Wire1
-	for _, after := range []time.Duration{0, 3 * voterConfig().Lease} {
-		notes := 0
-		for _, action := range machine.Step(second.Add(after), election.Received{Message: old}).Actions {
-			if note, is := action.(election.Log); is && note.Topic == election.TopicDropped {
-				notes++
-			}
-		}
-		if want := after > 0; (notes == 1) != want {
-			t.Errorf("a message of release 1 after %v: %d notes, want one: %v", after, notes, want)
-		}
 	}
 }
 

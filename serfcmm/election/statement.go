@@ -252,7 +252,7 @@ func (m *Machine) takeVotes(gone []Identity) error {
 	}
 	hasTaken := false
 	for _, v := range m.state.Record.Voters {
-		if p := m.peers[v.Node]; p != nil && !m.followsTable() && slices.Contains(gone, Identity{Node: v.Node}) {
+		if p := m.peers[v.Node]; p != nil && slices.Contains(gone, Identity{Node: v.Node}) {
 			p.isOff, hasTaken = true, true
 		}
 	}

@@ -66,7 +66,7 @@ func (m *Machine) missingVoterText(v Voter) string {
 	p := m.peers[v.Node]
 	var facts []string
 	switch {
-	case v.Node == m.config.Self && (v.ID == 0 || v.ID == m.state.Voter):
+	case v.Node == m.config.Self && v.ID == m.state.Voter:
 		return ""
 	case v.Node == m.config.Self, p != nil && p.isReplaced(v.ID):
 		facts = append(facts, "has lost its state file")

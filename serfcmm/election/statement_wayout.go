@@ -158,7 +158,7 @@ func (m *Machine) unansweringNodes() (nodes []NodeID) {
 // deafVoters returns the nodes that do not answer this one, if their own messages make an election look possible that is not.
 func (m *Machine) deafVoters() []NodeID {
 	answers := func(id NodeID) bool { return m.canVote(id) && m.hasReported(id) }
-	if !m.hasProbed() || m.isUnsaved() || m.followsTable() || !m.hasVotes() || m.isElectorate(answers) {
+	if !m.hasProbed() || m.isUnsaved() || !m.hasVotes() || m.isElectorate(answers) {
 		return nil
 	}
 

@@ -109,7 +109,7 @@ func (m *Machine) Twin() NodeID {
 
 // trustsProbe reports whether a probe can replace the vote of the other node.
 func (m *Machine) trustsProbe() bool {
-	if m.Twin() == "" || m.state.Record.Version == 0 {
+	if m.Twin() == "" || !m.hasRecord() {
 		return false
 	}
 	clauses := m.clauses()

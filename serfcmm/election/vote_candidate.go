@@ -115,6 +115,8 @@ func (m *Machine) ownObstacle() string {
 		return notQualified
 	case m.serving:
 		return "services of its old mastership still run"
+	case m.hasTableMaster():
+		return m.tableMasterText()
 	case m.isFailing && !m.isAlone() && m.Twin() == "":
 		return "it cannot write its state file"
 	}
@@ -340,7 +342,7 @@ func (m *Machine) decideBallot() {
 	refused := 0
 	for _, v := range m.state.Record.Voters { // a voter whose disk is lost refuses, too
 		if b.answers[v.Node].refusal != RefusalNone {
-			refused += m.votesOf(v)
+			refused += v.Votes
 		}
 	}
 	switch won := m.isElectorate(b.isGranted); {

@@ -16,7 +16,7 @@ func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
 	default:
 		return false
 	}
-	isStandby := m.self().Eligible && m.readiness.Up && m.readiness.Qualified && !m.isMaster() && !m.followsTable()
+	isStandby := m.self().Eligible && m.readiness.Up && m.readiness.Qualified && !m.isMaster()
 	switch {
 	case !isUnnoticed || !isStandby:
 		sender.unnoticedSince = 0

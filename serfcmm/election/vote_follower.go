@@ -37,6 +37,8 @@ type follower struct {
 	// unplanned reports that the newest of them began the present mastership.
 	unplanned  bool
 	loggedHash string // the last different configuration of a master that was logged
+
+	tableMaster tableMaster
 }
 
 // knowsMaster reports whether a master is known, which may be this node.
@@ -73,13 +75,10 @@ func (m *Machine) receive(message Message) {
 
 		return
 	}
-	if message.Wire == Wire1 {
-		if m.state.Record.Version > 0 {
-			m.dropOldWire(message, sender)
+	if message.IsVersion1 {
+		m.dropVersion1(message)
 
-			return
-		}
-		message = message.byTable()
+		return
 	}
 	if message.Voter == m.state.Voter {
 		m.dropMessage(message, "it has a copy of this node's voter state; stop its agent and remove there: /var/lib/cssc/vote.json")
@@ -119,7 +118,7 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 		m.noteReplacement(&message, sender)
 		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
 		sender.newestAt, sender.isUnproven = m.now, message.Unproven
-		sender.updateRegister(message)
+		sender.features, sender.record, sender.stamp, sender.isCommitted = message.Features, message.Record, message.Stamp, message.Committed
 		if replaced {
 			m.replaceVoter(sender, message.sender())
 		}
@@ -140,16 +139,10 @@ func (m *Machine) isNewestOf(sender *peer, message *Message) bool {
 	return message.Serial > sender.serial || m.now.Sub(sender.newestAt) > m.config.Lease
 }
 
-func (p *peer) updateRegister(message Message) {
-	if message.Wire >= Wire2 {
-		p.features, p.record, p.stamp, p.isCommitted = message.Features, message.Record, message.Stamp, message.Committed
-	}
-}
-
 // replaceVoter records that the node has another state file. Answers of the previous one no longer count.
 func (m *Machine) replaceVoter(sender *peer, id Identity) {
 	sender.voter, sender.reportedAt, sender.hasRecord, sender.term, sender.removed = id.Voter, 0, false, 0, false
-	sender.upgradeRound, sender.resignation, sender.hasSeenMaster = 0, ResignsNot, false
+	sender.resignation, sender.hasSeenMaster = ResignsNot, false
 	delete(m.answers, id.Node)
 	if m.ballot != nil {
 		delete(m.ballot.answers, id.Node)
@@ -189,7 +182,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 		m.recordPromise(message)
 	case KindReport:
 		m.noteReport(message)
-		if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {
+		if message.Round > m.firstRound && message.Round <= m.round {
 			sender.reportedAt, sender.mustReport = m.now, false
 			sender.hearsMasterUntil = m.now.Add(min(message.Remaining, 2*m.probeEvery()))
 		}
@@ -219,9 +212,6 @@ func (m *Machine) reportPause() time.Duration { return m.config.RenewEvery / 8 }
 // update applies what a message says about the sender's state file. Record and term only rise, so a late
 // message changes nothing.
 func (p *peer) update(message Message) {
-	if message.Voter == 0 {
-		p.hasRecord, p.term = false, 0
-	}
 	p.hasRecord = p.hasRecord || !message.Unproven
 	if message.Kind == KindReport || message.Kind == KindPreVoteReply || message.Kind == KindVoteReply {
 		p.cannotSave = message.Refusal == RefusalUnsaved

@@ -66,7 +66,7 @@ func (m *Machine) isReservedAgainst(preVote Message) bool {
 
 // hasNewerState reports whether the sender has a newer record or value than this node.
 func (m *Machine) hasNewerState(message Message) bool {
-	return message.Wire >= Wire2 && (message.Record.Compare(m.state.Record.RecordNumber) > 0 || message.Stamp.Compare(m.state.Value.Stamp) > 0)
+	return message.Record.Compare(m.state.Record.RecordNumber) > 0 || message.Stamp.Compare(m.state.Value.Stamp) > 0
 }
 
 // position returns the index of a node in the table, or -1.

@@ -1,7 +1,6 @@
 package election
 
 import (
-	"cmp"
 	"time"
 )
 
@@ -63,8 +62,7 @@ func (m *Machine) givePromise(question Message) {
 	kept := promise{round: question.Round}
 	if m.promise.to.is(to) {
 		kept = m.keptPromise(question)
-		to.Voter = cmp.Or(to.Voter, m.promise.to.Voter) // during the upgrade only requests in version 2 contain it
-		term = max(term, m.promise.term)                // else a late renewal and the release of its term would end the promise
+		term = max(term, m.promise.term) // else a late renewal and the release of its term would end the promise
 	} else {
 		m.openRenewal = request{} // its promise has ended
 	}
@@ -100,7 +98,7 @@ func (m *Machine) keptPromise(question Message) promise {
 	}
 	givenBack := question.Kind == KindRenew && question.Released == question.Term
 	switch {
-	case kept.until == Forever && question.Record.Version > 0, // release 1 gave promises without an end
+	case kept.until == Forever, // no request asks for that, but a state file may have it
 		givenBack && m.isCurrent(question):
 		kept.until, kept.firmUntil = 0, 0
 	case givenBack && m.isNewest(question):
@@ -121,10 +119,6 @@ func (m *Machine) mayBeForRestart(question Message) bool {
 
 // needsEcho reports whether this voter keeps more than the renewal, which it has granted, asks for.
 func (m *Machine) needsEcho(renewal Message) bool {
-	if m.followsTable() {
-		return false // the next renewal is in version 1, which has no echo
-	}
-
 	return renewal.Released == renewal.Term && m.promise.until > m.now.Add(m.config.promiseLength(renewal.Lease)) ||
 		m.state.ViceBound > m.viceBoundOf(renewal) || m.givesPauseBack(renewal)
 }
@@ -139,8 +133,6 @@ func (m *Machine) checkVote(message Message) (Refusal, time.Duration) {
 		return RefusalUnsaved, Endless
 	case !message.Readiness.Qualified && !message.Caretaker:
 		return RefusalCandidate, Endless
-	case m.followsTable() && message.Hash != m.config.Hash:
-		return RefusalHash, Endless
 	case m.isMaster() && !m.isStopping():
 		return RefusalPromised, m.lease.Until.Sub(m.now)
 	case m.serving:
@@ -167,7 +159,7 @@ func (m *Machine) checkObligations(message Message) (Refusal, time.Duration) {
 	if m.isPausedAgainst(message.sender()) {
 		return RefusalPromised, m.PauseLeft(m.now)
 	}
-	if m.rejecter() != "" {
+	if m.rejecter() != "" || m.hasTableMaster() {
 		return RefusalPromised, m.config.Lease / 2
 	}
 	if m.isLastMasterStopping() && message.Released != m.state.Record.Term {
@@ -193,7 +185,7 @@ func (m *Machine) checkObligations(message Message) (Refusal, time.Duration) {
 
 // isOlder reports whether the sender has an older record than this node.
 func (m *Machine) isOlder(message Message) bool {
-	return message.Wire >= Wire2 && message.Record.Compare(m.state.Record.RecordNumber) < 0
+	return message.Record.Compare(m.state.Record.RecordNumber) < 0
 }
 
 // isReleasedTo reports whether the master to which this voter is bound has released its term to the candidate.
@@ -300,9 +292,6 @@ func (m *Machine) promiseTo(message Message) (Refusal, time.Duration) {
 	if message.Record.Compare(m.state.Record.RecordNumber) > 0 {
 		m.storeRecord(message, message.sender())
 	}
-	if !m.hasRecord() {
-		return RefusalUnproven, Endless // the votes follow the node table, and this node may have forgotten a promise
-	}
 	m.followViceBound(message)
 	m.givePromise(message)
 
@@ -332,7 +321,7 @@ func (m *Machine) handleRelease(message Message) {
 // reply answers a request for a vote, or rejects a renewal. A rejection of an older record contains the newer one.
 func (m *Machine) reply(question Message, kind Kind, refusal Refusal, left time.Duration) {
 	message := Message{
-		Kind: kind, Wire: question.Wire, To: question.From, Term: question.Term, Round: question.Round,
+		Kind: kind, To: question.From, Term: question.Term, Round: question.Round,
 		Refusal: refusal, Remaining: left, MasterTerm: m.state.Record.Term, Master: m.state.Master.Node,
 	}
 	if kind != KindPromise {

@@ -47,7 +47,7 @@ func Append(dst []byte, envelope *Envelope) ([]byte, error) {
 		return dst, rangeError("origin", "zero")
 	}
 	has, begin := flagsOf(m), len(dst)
-	dst = append(dst, Mark, m.Wire)
+	dst = append(dst, Mark, Version)
 	dst = append(dst, envelope.Origin[:]...)
 	dst = append(dst, byte(m.Kind))
 	dst = binary.BigEndian.AppendUint16(dst, uint16(has))
@@ -82,15 +82,13 @@ func Append(dst []byte, envelope *Envelope) ([]byte, error) {
 			dst = binary.AppendUvarint(dst, uint64(age))
 		}
 	}
-	if m.Wire >= election.Wire2 {
-		dst = appendFields(dst, m)
-		size := len(appendLaterFields(dst, m)) - begin
-		var buffer [maxMarks]byte
-		marks := appendMarks(buffer[:0], m.Marks, MaxSize-size)
-		room := MaxSize - len(marks)
-		dst = appendLaterFields(appendSummary(dst, tagSummary, m.Summary, room-size), m)
-		dst = append(appendSummary(dst, tagCause, m.SummaryCause, room-(len(dst)-begin)), marks...)
-	}
+	dst = appendFields(dst, m)
+	size := len(appendLaterFields(dst, m)) - begin
+	var buffer [maxMarks]byte
+	marks := appendMarks(buffer[:0], m.Marks, MaxSize-size)
+	room := MaxSize - len(marks)
+	dst = appendLaterFields(appendSummary(dst, tagSummary, m.Summary, room-size), m)
+	dst = append(appendSummary(dst, tagCause, m.SummaryCause, room-(len(dst)-begin)), marks...)
 
 	return dst, nil
 }
@@ -141,8 +139,8 @@ func Decode(datagram []byte) (Envelope, error) {
 	switch {
 	case len(datagram) > 0 && datagram[0] != Mark:
 		return Envelope{}, ErrForeign
-	case len(datagram) > 1 && (datagram[1] < election.Wire1 || datagram[1] > Version):
-		return Envelope{}, fmt.Errorf("%w: %d, this node reads versions %d to %d", ErrVersion, datagram[1], election.Wire1, Version)
+	case len(datagram) > 1 && (datagram[1] < version1 || datagram[1] > Version):
+		return Envelope{}, fmt.Errorf("%w: %d, this node reads versions %d to %d", ErrVersion, datagram[1], version1, Version)
 	case len(datagram) < minDatagram || len(datagram) > MaxSize:
 		return Envelope{}, fmt.Errorf("%w: %d bytes, want %d to %d", ErrSize, len(datagram), minDatagram, MaxSize)
 	}
@@ -150,11 +148,9 @@ func Decode(datagram []byte) (Envelope, error) {
 	copy(envelope.Origin[:], datagram[2:headSize])
 	// Copy the datagram once. All names are substrings of the copy.
 	r := reader{rest: string(datagram[headSize:])}
-	envelope.Message.Wire = datagram[1]
+	envelope.Message.IsVersion1 = datagram[1] == version1
 	readMessage(&r, &envelope.Message)
-	if envelope.Message.Wire >= election.Wire2 {
-		readFields(&r, &envelope.Message)
-	}
+	readFields(&r, &envelope.Message)
 	switch {
 	case r.broken != "":
 		return Envelope{}, fmt.Errorf("%w: %s", ErrMalformed, r.broken)

@@ -10,7 +10,7 @@
 //	bytes 2-9  Origin: the machine that sent it, independent of the node name
 //	byte 10    kind
 //	bytes 11+  flags, From, To, Term, Round, Serial, then each field that a flag announces
-//	           from version 2 on, more fields, each with its tag and length (fields.go)
+//	           then more fields, each with its tag and length (fields.go)
 //
 // An RPC message has RPCMark, version, Origin, kind, ID and Session (eight bytes each), From and To. The
 // rest is data.

@@ -7,12 +7,12 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// Version 2 adds fields after those of version 1. Each has a tag, the length of its value, and the value.
+// Tagged fields follow those that the flags announce. Each has a tag, the length of its value, and the value.
 // Tags rise, and fields that are zero are omitted. A reader skips unknown tags.
 //
 // A new field needs a new tag. Older nodes ignore it, so their behavior must be safe without it. Otherwise
 // it needs a new version: nodes then send the newest version that the receiver reads, and use the field
-// when all nodes read it (serfcmm/election/record_upgrade.go).
+// when all nodes read it.
 const (
 	tagVoter     = 1  // 8 bytes
 	tagCluster   = 2  // 8 bytes

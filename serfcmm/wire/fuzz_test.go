@@ -7,13 +7,13 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// FuzzDecode: Decode rejects any input that Check rejects or that Append would encode differently.
+// FuzzDecode: Decode rejects any input that Check rejects or that Append would make longer.
 func FuzzDecode(f *testing.F) {
 	everything := full()
 	for _, envelope := range []Envelope{
 		everything,
-		{Origin: Origin{9}, Message: election.Message{Kind: election.KindProbe, Wire: election.Wire1, From: "a", To: "b"}},
-		{Origin: Origin{9}, Message: election.Message{Kind: election.KindVote, Wire: election.Wire1, From: "a", To: "b", Term: 9, Lease: election.Endless}},
+		{Origin: Origin{9}, Message: election.Message{Kind: election.KindProbe, From: "a", To: "b"}},
+		{Origin: Origin{9}, Message: election.Message{Kind: election.KindVote, From: "a", To: "b", Term: 9, Lease: election.Endless}},
 	} {
 		datagram, err := Append(nil, &envelope)
 		if err != nil {
@@ -34,7 +34,7 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("Decode(%x) accepts what Check refuses: %v", datagram, err)
 		}
 		again, err := Append(nil, &envelope)
-		if err != nil || envelope.Message.Wire == election.Wire1 && !bytes.Equal(again, datagram) {
+		if err != nil || len(again) > len(datagram) {
 			t.Errorf("Decode(%x) = %+v, which Append writes as %x, %v", datagram, envelope, again, err)
 		}
 	})

@@ -10,8 +10,10 @@ import (
 const (
 	// Mark is the first byte of every election datagram. Serf's message types begin at 0.
 	Mark = 0xC5
-	// Version is the newest version of the format. Decode reads older ones, too.
-	Version = election.Wire2
+	// Version is the version of the format that Append writes.
+	Version = 2
+	// version1 lacks the tagged fields. Decode reads it, so that the election notices a master that sends it.
+	version1 = 1
 	// MaxSize limits a datagram, so that it fits one unfragmented packet with encryption. The largest
 	// message is shorter.
 	MaxSize = 1200
@@ -40,11 +42,9 @@ type Envelope struct {
 // limit, or a number out of range.
 func Check(m *election.Message) error {
 	switch {
-	case m.Wire < election.Wire1 || m.Wire > Version:
-		return rangeError("version", m.Wire)
 	case m.Kind <= election.KindUnknown || m.Kind > election.KindReport:
 		return rangeError("kind", m.Kind)
-	case m.Refusal > election.RefusalRecord, m.Wire < election.Wire2 && m.Refusal > election.RefusalUnsaved:
+	case m.Refusal > election.RefusalRecord:
 		return rangeError("refusal", m.Refusal)
 	case m.From == "" || len(m.From) > election.MaxName:
 		return rangeError("sender name length", len(m.From))

@@ -25,7 +25,7 @@ func full() Envelope {
 			Released: 5, Target: "n3", Vice: "n2",
 			Progress:      election.Progress{Reached: 3, Started: true, Complete: true, Ready: true},
 			MasterChanges: []time.Duration{time.Second, time.Minute},
-			Wire:          election.Wire2, Voter: 0x11, Cluster: 0x22, Record: election.RecordNumber{Term: 7, Version: 300},
+			Voter:         0x11, Cluster: 0x22, Record: election.RecordNumber{Term: 7, Version: 300},
 			Votes: []election.VoteShare{{ID: 0x11, Votes: 2}, {ID: 0x33, Votes: 1}}, Leaving: true, MayLeave: true,
 			Received: 300, HasViceLease: true, ViceBound: 10 * time.Second, Echo: 7,
 			Features: 1, Stamp: election.Stamp{Term: 7, Serial: 300, Digest: 0x44}, Committed: true, Caretaker: true, Summary: "\x01text",
@@ -36,10 +36,10 @@ func full() Envelope {
 	}
 }
 
-// release1 returns the message as a node of release 1 sends it.
-func release1(envelope Envelope) Envelope {
+// untagged returns the message without its tagged fields.
+func untagged(envelope Envelope) Envelope {
 	m := &envelope.Message
-	m.Wire, m.Voter, m.Cluster, m.Record, m.Votes, m.Leaving, m.MayLeave = election.Wire1, 0, 0, election.RecordNumber{}, nil, false, false
+	m.Voter, m.Cluster, m.Record, m.Votes, m.Leaving, m.MayLeave = 0, 0, election.RecordNumber{}, nil, false, false
 	m.Received, m.HasViceLease, m.ViceBound, m.Echo, m.Summary = 0, false, 0, 0, ""
 	m.Features, m.Stamp, m.Committed, m.Caretaker, m.Readiness.Faults = 0, election.Stamp{}, false, false, 0
 	m.PauseLeft, m.MasterIsOff, m.Window, m.Extends, m.Right = 0, false, 0, 0, 0
@@ -70,23 +70,23 @@ func TestMessageBytesAreStable(t *testing.T) {
 		want     string
 	}{
 		{
-			"every field of version 1", release1(full()),
-			"c501" + "0102030405060708" + "05" + "ffff" + "026e31" + "026e32" + "07" + "ac02" + "09" +
+			"every untagged field", untagged(full()),
+			"c502" + "0102030405060708" + "05" + "ffff" + "026e31" + "026e32" + "07" + "ac02" + "09" +
 				"0461626364" + "01" + "80dea0cb05" + "06" + "026e31" + "80a8d6b907" + "05" + "026e33" + "026e32" + "06" +
 				"02" + "8094ebdc03" + "80b09dc2df01",
 		},
 		{
 			"no field",
 			Envelope{
-				Origin: Origin{255}, Message: election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "a", To: "b"},
+				Origin: Origin{255}, Message: election.Message{Kind: election.KindProbe, From: "a", To: "b"},
 			},
-			"c501" + "ff00000000000000" + "08" + "0000" + "0161" + "0162" + "00" + "00" + "00",
+			"c502" + "ff00000000000000" + "08" + "0000" + "0161" + "0162" + "00" + "00" + "00",
 		},
 		{
-			"the fields of version 2",
+			"tagged fields",
 			Envelope{
 				Origin: Origin{255}, Message: election.Message{
-					Wire: election.Wire2, Kind: election.KindProbe, From: "a", To: "b", Voter: 0x1122, Cluster: 0x3344,
+					Kind: election.KindProbe, From: "a", To: "b", Voter: 0x1122, Cluster: 0x3344,
 					Record: election.RecordNumber{Term: 7, Version: 300}, Votes: []election.VoteShare{{ID: 0x1122, Votes: 2}},
 					Leaving: true, MayLeave: true, Received: 300, HasViceLease: true,
 				},
@@ -107,12 +107,23 @@ func TestMessageBytesAreStable(t *testing.T) {
 	}
 }
 
+// Goal: the election learns of a master that sends version 1. Method: a renewal without tagged fields, in that version.
+func TestVersion1IsMarked(t *testing.T) {
+	t.Parallel()
+	want := untagged(full())
+	datagram := encode(t, want)
+	datagram[1], want.Message.IsVersion1 = 1, true
+	if got, err := Decode(datagram); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("Decode = %+v, %v; want %+v", got, err, want)
+	}
+}
+
 // Goal: a new field of election.Message must be encoded here. Method: reflection over the result of full.
 func TestEveryFieldIsEncoded(t *testing.T) {
 	t.Parallel()
 	message := reflect.ValueOf(full().Message)
 	for i := range message.NumField() {
-		if message.Field(i).IsZero() {
+		if message.Field(i).IsZero() && message.Type().Field(i).Name != "IsVersion1" {
 			t.Errorf("Message.%s: teach it to Append, Decode and full()", message.Type().Field(i).Name)
 		}
 	}
@@ -142,7 +153,6 @@ func drawEnvelope(t *rapid.T) Envelope {
 		Serial:     rapid.Uint64Range(0, maxSerial).Draw(t, "serial"),
 		Hash:       rapid.StringN(0, -1, election.MaxHash).Draw(t, "hash"),
 		Readiness:  election.Readiness{Qualified: flag.Draw(t, "qualified"), Up: flag.Draw(t, "up")},
-		Wire:       election.Wire1,
 		Refusal:    election.Refusal(rapid.IntRange(0, int(election.RefusalUnsaved)).Draw(t, "refusal")),
 		Remaining:  time.Duration(age.Draw(t, "remaining")),
 		MasterTerm: election.Term(term.Draw(t, "master term")),
@@ -160,8 +170,8 @@ func drawEnvelope(t *rapid.T) Envelope {
 	for i := range rapid.IntRange(0, election.MaxChanges).Draw(t, "changes") {
 		envelope.Message.MasterChanges = append(envelope.Message.MasterChanges, time.Duration(age.Draw(t, "age"))*time.Duration(i%2))
 	}
-	if m := &envelope.Message; flag.Draw(t, "version 2") {
-		m.Wire, m.Leaving, m.MayLeave = election.Wire2, flag.Draw(t, "leaving"), flag.Draw(t, "may leave")
+	if m := &envelope.Message; flag.Draw(t, "tagged") {
+		m.Leaving, m.MayLeave = flag.Draw(t, "leaving"), flag.Draw(t, "may leave")
 		m.Received, m.HasViceLease = rapid.Uint64Range(0, maxSerial).Draw(t, "received"), flag.Draw(t, "vice lease")
 		m.ViceBound, m.Echo = time.Duration(rapid.Int64Min(0).Draw(t, "vice bound")), rapid.Uint64().Draw(t, "echo")
 		m.Voter, m.Cluster = election.VoterID(rapid.Uint64().Draw(t, "voter")), election.ClusterID(rapid.Uint64().Draw(t, "cluster"))
@@ -192,7 +202,7 @@ func TestDecodeInvertsAppend(t *testing.T) {
 			t.Fatalf("Decode = %+v, %v; want %+v", got, err, envelope)
 		}
 		cut := rapid.IntRange(0, len(datagram)-1).Draw(t, "cut")
-		if got, err := Decode(datagram[:cut]); err == nil && (envelope.Message.Wire == election.Wire1 || reflect.DeepEqual(got, envelope)) {
+		if got, err := Decode(datagram[:cut]); err == nil && reflect.DeepEqual(got, envelope) {
 			t.Fatalf("cut to %d of %d bytes: Decode = %+v, want an error", cut, len(datagram), got)
 		}
 		if got, err := Decode(append(datagram, 0)); err == nil {
@@ -242,9 +252,6 @@ func TestValuesOutOfRangeAreRejected(t *testing.T) {
 		"no kind":           func(e *Envelope) { e.Message.Kind = 0 },
 		"unknown kind":      func(e *Envelope) { e.Message.Kind = election.KindReport + 1 },
 		"unknown refusal":   func(e *Envelope) { e.Message.Refusal = election.RefusalRecord + 1 },
-		"no version":        func(e *Envelope) { e.Message.Wire = 0 },
-		"later version":     func(e *Envelope) { e.Message.Wire = Version + 1 },
-		"refusal of later":  func(e *Envelope) { e.Message.Wire, e.Message.Refusal = election.Wire1, election.RefusalRecord },
 		"absurd record":     func(e *Envelope) { e.Message.Record.Term = MaxTerm + 1 },
 		"a voter twice":     func(e *Envelope) { e.Message.Votes[1] = e.Message.Votes[0] },
 		"a voter of zeros":  func(e *Envelope) { e.Message.Votes[0].ID = 0 },
@@ -284,7 +291,7 @@ func TestValuesOutOfRangeAreRejected(t *testing.T) {
 // Method: one modification at a time.
 func TestInvalidDatagramsAreRejected(t *testing.T) {
 	t.Parallel()
-	good := encode(t, Envelope{Origin: Origin{9}, Message: election.Message{Wire: election.Wire1, Kind: election.KindProbe, From: "a", To: "b"}})
+	good := encode(t, Envelope{Origin: Origin{9}, Message: election.Message{Kind: election.KindProbe, From: "a", To: "b"}})
 	flagged := func(high, low byte, more ...byte) []byte {
 		bad := bytes.Clone(good)
 		bad[11], bad[12] = high, low
@@ -305,6 +312,7 @@ func TestInvalidDatagramsAreRejected(t *testing.T) {
 		"one byte":            {[]byte{Mark}, ErrSize},
 		"too long":            {append(bytes.Clone(good), make([]byte, MaxSize)...), ErrSize},
 		"serf's":              {with(0, 3), ErrForeign},
+		"no version":          {with(1, 0), ErrVersion},
 		"a later version":     {with(1, Version+1), ErrVersion},
 		"kind 0":              {with(10, 0), ErrRange},
 		"kind 255":            {with(10, 255), ErrRange},
@@ -326,7 +334,6 @@ func TestInvalidDatagramsAreRejected(t *testing.T) {
 		"level 100000":        {flagged(byte(flagReached>>8), 0, 0xc0, 0x9a, 0x0c), ErrMalformed},
 	}
 	later := append(bytes.Clone(good), 1, 8, 0, 0, 0, 0, 0, 0, 0, 9)
-	later[1] = election.Wire2
 	more := func(fields ...byte) []byte { return append(bytes.Clone(later), fields...) }
 	for name, datagram := range map[string][]byte{
 		"a field twice": more(1, 0), "a field past the end": more(3, 9, 1), "a record of zeros": more(3, 2, 0, 0), "no votes": more(4, 0),

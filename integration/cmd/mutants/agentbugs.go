@@ -93,7 +93,7 @@ func otherBugs() []mutant {
 		},
 		{
 			"recovery-interruption-never-ends", levelsDir + "recovery_interruption.go",
-			"recovery.Interruption.IsActive = ev.Active", "recovery.Interruption.IsActive = ev.Active || BUG",
+			"interruption.IsActive = ev.Active", "interruption.IsActive = ev.Active || BUG",
 			"a service breaks on the master at any time after cssc service restart: the role never moves to a healthy node",
 		},
 	}

@@ -38,7 +38,11 @@ func records() []mutant {
 			"an isolated node with two votes of three is elected",
 		},
 		{
-			"record-of-old-term", "master.go", "m.state.Record.Term, m.state.Record.Version = term, min(m.state.Record.Version, 1)\n", "",
+			"table-master-ignored", "vote_version1.go", "return p != nil && m.now", "return false && m.now",
+			"upgraded voters elect a second master beside one that sends version 1 and needs no answers",
+		},
+		{
+			"record-of-old-term", "master.go", "m.state.Record.Term, m.state.Record.Version = term, 1\n", "",
 			"two successive masters each change one record, and the results share no voter",
 		},
 		{
@@ -78,7 +82,7 @@ func identities() []mutant {
 
 	return []mutant{
 		{
-			"replaced-disk-keeps-vote", "record.go", "p == nil || v.ID != 0 && v.ID != p.voter", "p == nil",
+			"replaced-disk-keeps-vote", "record.go", "p == nil || v.ID != p.voter", "p == nil",
 			"a node with a new disk, which has lost its promises, votes with the vote of the old disk",
 		},
 		{
@@ -145,42 +149,6 @@ func foundings() []mutant {
 		{
 			"reachable-node-fenced", "statement.go", "case isKnown && !m.isPresent(id):", "case isKnown:",
 			"a fencing confirmation counts for a node whose messages arrive",
-		},
-	}
-}
-
-// upgrades returns bugs in the rules that replace the node table of release 1 by the record.
-func upgrades() []mutant {
-	const file = "record_upgrade.go"
-
-	return []mutant{
-		{
-			"first-record-too-early", file, " || len(m.oldNodes()) > 0", "",
-			"nodes of release 1 get no record and elect by their table",
-		},
-		{
-			"first-record-by-old-answer", file, " && m.upgrade.askAt.Sub(m.now) >= m.config.Lease/2", "",
-			"the lease of a master that holds ends with the first record",
-		},
-		{
-			"first-record-differs", file, "Node: v.Node, Votes: 1}", "Node: v.Node, Votes: m.votesOf(v)}",
-			"the table and the first record have different quorums, which allows two masters",
-		},
-		{
-			"first-record-of-other-table", file, " || p.hash != m.config.Hash", "",
-			"the first record replaces a table that not all nodes have",
-		},
-		{
-			"lost-file-keeps-vote", file, "p.hasRecord && ", "",
-			"a node that has lost its promises votes by the first record",
-		},
-		{
-			"release-1-answered", "vote_follower.go", "if m.state.Record.Version > 0 {", "if false {",
-			"a node with a record votes for one that counts by the table",
-		},
-		{
-			"cluster-kept-with-table", "record.go", "m.state.Cluster == 0 || message.Record.Version == 0", "m.state.Cluster == 0",
-			"a node that alone had the first record cannot rejoin",
 		},
 	}
 }

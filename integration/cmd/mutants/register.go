@@ -42,10 +42,6 @@ func saves() []mutant {
 			"with slow disks, a candidate without a vote splits the votes again and again",
 		},
 		{
-			"save-assumed-by-old-wire", "master.go", "next.stored = before.stored", "",
-			"the first record is written before a quorum has saved the term",
-		},
-		{
 			"save-draft-announced-early", "register.go", "m.hasDraft() && m.isDraftSaved()", "m.hasDraft()",
 			"a restarted master makes another change under the same number",
 		},
@@ -100,10 +96,6 @@ func values() []mutant {
 			"a voter of version 0.2 is counted on to store the value",
 		},
 		{
-			"value-before-first-record", "register.go", "current.Serial == 0 && !m.isStoredByQuorum():", "false:",
-			"the node table counts again, and the value never reaches a quorum",
-		},
-		{
 			"value-blocks-master-without-one", "register.go", "m.state.Value.Serial == 0 || m.answers", "m.answers",
 			"a master without a value cannot change the voters",
 		},
@@ -137,7 +129,7 @@ func caretakers() []mutant {
 			"a command delays a takeover",
 		},
 		{
-			"second-voter-needs-a-vote", "record.go", "!m.followsTable() && slices", "false && slices",
+			"second-voter-needs-a-vote", "record.go", "!needsWitness || slices", "!needsWitness || false && slices",
 			"the last majority does not elect after its witness has returned its vote",
 		},
 	}

@@ -20,8 +20,8 @@ func inquiries() []mutant {
 			"a restart of the agent delays a failover",
 		},
 		{
-			"inquiry-never-ends-early", file, "if !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
-			"if !m.hasOtherVoters() && !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
+			"inquiry-never-ends-early", file, "|| !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
+			"|| !m.hasOtherVoters() && !slices.ContainsFunc(m.config.Nodes, m.isAwaited)",
 			"a cluster boots 2 s later although all nodes answer",
 		},
 		{
@@ -73,7 +73,7 @@ func rejections() []mutant {
 			"removed voters elect a master while the member with the new keys reboots",
 		},
 		{
-			"inquiry-rejected-node-votes", "vote_voter.go", `if m.rejecter() != "" {`, "if false {",
+			"inquiry-rejected-node-votes", "vote_voter.go", `if m.rejecter() != "" ||`, "if false ||",
 			"a removed sole voter elects another removed node",
 		},
 		{
@@ -101,7 +101,7 @@ func resignations() []mutant {
 			"a full disk ends a pause",
 		},
 		{
-			"resign-with-record-in-doubt", file, " == 0 || m.mayHaveSavedOtherVoters():", " == 0:",
+			"resign-with-record-in-doubt", file, "!m.hasRecord() || m.mayHaveSavedOtherVoters():", "!m.hasRecord():",
 			"a resigned node boots as the only voter",
 		},
 		{

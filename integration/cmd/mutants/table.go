@@ -16,7 +16,7 @@ func mutants() []mutant {
 	var all []mutant
 	for _, group := range [][]mutant{
 		arithmetic(), votes(), promises(), releases(), restarts(), leases(), vices(), viceLeases(), candidates(), records(),
-		identities(), foundings(), upgrades(), timings(), takeovers(), saves(), values(), caretakers(), holders(),
+		identities(), foundings(), timings(), takeovers(), saves(), values(), caretakers(), holders(),
 		watchdogDecisions(), watchdogEffects(), networks(), rights(), powerOffs(), pauses(), pauseEnds(),
 		inSyncSets(), inquiries(), rejections(), resignations(), retirements(), targets(), statements(),
 	} {
@@ -74,10 +74,6 @@ func votes() []mutant {
 			"a locked node that is a candidate by mistake becomes master",
 		},
 		{
-			"vote-for-other-table", file, "case m.followsTable() && message.Hash != m.config.Hash:", "case false:",
-			"in release 1 a node with another table, and so with other quorums, becomes master",
-		},
-		{
 			"master-votes", file, "case m.isMaster() && !m.isStopping():\n\t\treturn RefusalPromised, m.lease.Until.Sub(m.now)\n", "",
 			"a master votes for another node while it acts",
 		},
@@ -119,10 +115,6 @@ func promises() []mutant {
 			"a voter answers an old master while its promise to a new candidate holds",
 		},
 		{
-			"promise-without-record", file, "if !m.hasRecord() {\n\t\treturn RefusalUnproven, Endless", "if false {\n\t\treturn RefusalUnproven, Endless",
-			"a voter without its saved vote state promises at once",
-		},
-		{
 			"old-term-renewed", file, "case message.Term < known:", "case false:",
 			"a voter follows the master of an ended term",
 		},
@@ -139,8 +131,8 @@ func promises() []mutant {
 			"a voter that has promised a newer candidate answers an older master",
 		},
 		{
-			"endless-promise-stays", file, "kept.until == Forever && question.Record.Version > 0", "false",
-			"the promise of a voter of two nodes of release 1 never ends",
+			"endless-promise-stays", file, "kept.until == Forever", "false",
+			"a saved promise without an end never ends",
 		},
 		{
 			"promise-shortened", file, "until: max(asked, kept.until)", "until: asked",
@@ -166,7 +158,7 @@ func releases() []mutant {
 			"a late renewal ends the long promise early at a voter that has restarted",
 		},
 		{
-			"late-report-allows-founding", "vote_follower.go", "if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {", "if message.Round > 0 {",
+			"late-report-allows-founding", "vote_follower.go", "if message.Round > m.firstRound && message.Round <= m.round {", "if message.Round > 0 {",
 			"a report from before the replacement of a disk lets the node found a second cluster",
 		},
 		{

@@ -32,7 +32,7 @@ func recordOf(s *election.State) absence.Record {
 
 // beginInquiry follows the start of an agent. In half of the plans no question gets through, as with a closed TCP port.
 func (w *simulation) beginInquiry(n *node) {
-	if n.isHeld = false; w.plan.Seed%2 == 0 || n.old || n.isRelease2 || w.healed ||
+	if n.isHeld = false; w.plan.Seed%2 == 0 || n.isRelease2 || w.healed ||
 		!slices.ContainsFunc(w.plan.Faults, func(f Fault) bool { return f.Kind == KindTable }) {
 		return
 	}
@@ -75,13 +75,13 @@ func (w *simulation) inquire(n *node) {
 func (w *simulation) reject(n, by *node) {
 	record := by.mem.Record
 	event := election.Rejected{
-		By: by.id, Cluster: by.mem.Cluster, Record: record.RecordNumber, IsUnlisted: true, HasNoRecord: record.Term == 0 && record.Version == 0,
+		By: by.id, Cluster: by.mem.Cluster, Record: record.RecordNumber, IsUnlisted: true, HasNoRecord: len(record.Voters) == 0,
 	}
 	for _, v := range record.Voters {
 		event.Votes = append(event.Votes, election.VoteShare{ID: v.ID, Votes: uint8(v.Votes)})
 	}
 	term := n.machine.Lease().Term
-	isDeposed := term != 0 && record.Term > term && record.Version > 0 && by.mem.Cluster == n.mem.Cluster
+	isDeposed := term != 0 && record.Term > term && by.mem.Cluster == n.mem.Cluster
 	n.toldBy, n.wasRejected = by, true
 	w.rare.met(rareRejected)
 	if w.applyEvents(n, event); isDeposed && n.machine != nil && n.machine.Lease().Term == term {

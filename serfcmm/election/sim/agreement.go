@@ -21,7 +21,6 @@ func (w *simulation) checkAgreement() {
 	}
 	why := w.disagreement()
 	if why != "" && w.agreed == 0 {
-		w.upgradeRest()
 		w.allowForSoleVoters()
 		w.helpCluster()
 	}
@@ -176,10 +175,10 @@ func (w *simulation) canElect(record *election.Record) bool { return w.electable
 func (w *simulation) hasSecondVoter(n *node, record *election.Record) bool {
 	for i := range w.nodes {
 		other := &w.nodes[i]
-		isFormer := func(v election.Voter) bool { return v.Node == other.id && v.ID != 0 && v.ID != other.voter }
+		isFormer := func(v election.Voter) bool { return v.Node == other.id && v.ID != other.voter }
 		if other != n && w.isPresent(other) && other.table.Vote && len(other.mem.Record.Voters) > 0 && other.mem.Cluster == n.mem.Cluster &&
 			(other.mem.Master.Node != "" || !slices.ContainsFunc(n.mem.Record.Voters, isFormer)) {
-			return record.Version > 0 && !n.isRelease2
+			return !n.isRelease2
 		}
 	}
 
@@ -198,8 +197,8 @@ func (w *simulation) electable(record *election.Record, asMaster bool) (nodes ui
 
 			return !v.lost && w.isPresent(&w.nodes[v.node]) && int(w.nodes[v.node].voter) == id && len(w.nodes[v.node].mem.Record.Voters) > 0
 		}
-		sum, all := w.votesIn(record, i, here)
-		others, _ := w.votesIn(record, i, func(id int) bool { return here(id) && id != int(n.voter) })
+		sum, all := w.votesIn(record, here)
+		others, _ := w.votesIn(record, func(id int) bool { return here(id) && id != int(n.voter) })
 		if 2*sum > all && (others > 0 || w.hasSecondVoter(n, record) || len(record.Voters) == 1 && n.mayVote(record)) {
 			nodes |= 1 << i
 		}
@@ -225,7 +224,7 @@ func (w *simulation) disagreement() string {
 	if want.Lease.Until != election.Forever && want.Lease.From < master.clock.read(w.truth.began) {
 		return "the lease of " + string(master.id) + " rests only on the votes that have elected it"
 	}
-	if _, all := w.votesIn(&want.Record, leader, func(int) bool { return false }); all%2 == 0 && want.Record.Version > 0 {
+	if _, all := w.votesIn(&want.Record, func(int) bool { return false }); all%2 == 0 {
 		return "the master " + string(master.id) + " has not ended a change of the voters: " + want.Record.String()
 	}
 	if want.Vice == "" && w.plan.Eligible&w.table&^(1<<leader) != 0 {

@@ -145,14 +145,14 @@ func (w *simulation) isConfirmed(master *node) bool {
 
 // outdated returns the nodes that an upgrade in progress keeps from being elected.
 func (w *simulation) outdated() (nodes uint8) {
-	hasValue, hasRecord := false, false
+	hasValue := false
 	for i := range w.nodes {
 		if n := &w.nodes[i]; w.isPresent(n) {
-			hasValue, hasRecord = hasValue || n.mem.Value.Serial != 0, hasRecord || n.mem.Record.Version > 0
+			hasValue = hasValue || n.mem.Value.Serial != 0
 		}
 	}
 	for i := range w.nodes {
-		if n := &w.nodes[i]; n.isRelease2 && hasValue || hasRecord && n.machine != nil && n.mem.Record.Version == 0 {
+		if w.nodes[i].isRelease2 && hasValue {
 			nodes |= 1 << i
 		}
 	}
@@ -260,9 +260,6 @@ func (w *simulation) everVoted(record *election.Record) (voters uint64) {
 // whyOutvoted returns why the absent nodes have more votes than the node table gives them.
 func (w *simulation) whyOutvoted(record *election.Record) (RareState, bool) {
 	for _, v := range record.Voters {
-		if v.ID == 0 {
-			continue
-		}
 		if int(v.ID) >= len(w.truth.voters) || w.truth.voters[v.ID].lost {
 			return RareExceptLost, true
 		}
@@ -282,7 +279,7 @@ func (w *simulation) whyOutvoted(record *election.Record) (RareState, bool) {
 // beginWrite starts the client of L5 on a node that could be the caretaker. The first write needs every voter upgraded and present.
 func (w *simulation) beginWrite(record *election.Record) bool {
 	for i := range w.nodes {
-		if n := &w.nodes[i]; w.isPresent(n) && (n.old || n.isRelease2) {
+		if n := &w.nodes[i]; w.isPresent(n) && n.isRelease2 {
 			return false
 		}
 	}

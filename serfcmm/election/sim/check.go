@@ -129,7 +129,7 @@ func (w *simulation) checkLeaseCovered(n *node) {
 	if lease.Until == election.Forever {
 		over = math.MaxInt64
 	}
-	sum, all := w.votesIn(&n.mem.Record, n.index, func(id int) bool {
+	sum, all := w.votesIn(&n.mem.Record, func(id int) bool {
 		v := &w.truth.voters[id]
 		p := &v.promises[n.index]
 
@@ -161,8 +161,8 @@ func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool)
 		w.fail("I3", "%s is elected in term %d before the services of its old mastership have stopped", n.id, term)
 	}
 	granted, record := t.granted[n.index], &n.mem.Record
-	others, _ := w.votesIn(record, n.index, func(id int) bool { return id != int(n.voter) && granted>>id&1 == 1 })
-	sum, all := w.votesIn(record, n.index, func(id int) bool { return id == int(n.voter) || granted>>id&1 == 1 })
+	others, _ := w.votesIn(record, func(id int) bool { return id != int(n.voter) && granted>>id&1 == 1 })
+	sum, all := w.votesIn(record, func(id int) bool { return id == int(n.voter) || granted>>id&1 == 1 })
 	isWitnessed := granted&^(1<<n.voter) != 0 // a listed voter that has returned its vote counts, too
 	if 2*sum <= all || !isWitnessed && (len(record.Voters) > 1 || sum == 0) {
 		w.fail("R3", "%s is elected in term %d by %d of %d votes, of which %d are those of others", n.id, term, sum, all, others)
@@ -214,7 +214,7 @@ func votesChanged(before, after *election.Record) int {
 	for _, v := range after.Voters {
 		changed += v.Votes
 		for _, old := range before.Voters {
-			if old.ID == v.ID || old.ID == 0 && old.Node == v.Node {
+			if old.ID == v.ID {
 				changed += max(v.Votes, old.Votes) - min(v.Votes, old.Votes) - v.Votes
 			}
 		}
@@ -222,7 +222,7 @@ func votesChanged(before, after *election.Record) int {
 	for _, old := range before.Voters {
 		stays := false
 		for _, v := range after.Voters {
-			stays = stays || old.ID == v.ID || old.ID == 0 && old.Node == v.Node
+			stays = stays || old.ID == v.ID
 		}
 		if !stays {
 			changed += old.Votes
@@ -240,10 +240,10 @@ func (w *simulation) checkStep(n *node, before, after *election.Record) {
 		return // the operator's statement replaces the quorum
 	}
 	changed := votesChanged(before, after)
-	if after.Version != before.Version+1 || changed > 1 || changed == 0 && before.Version > 0 {
+	if after.Version != before.Version+1 || changed != 1 {
 		w.fail("R4", "%s changes the record from %v to %v", n.id, before, after)
 	}
-	sum, all := w.votesIn(before, n.index, func(id int) bool {
+	sum, all := w.votesIn(before, func(id int) bool {
 		v := &w.truth.voters[id]
 
 		return v.founding == n.founding && v.stored.Compare(before.RecordNumber) >= 0 ||
@@ -258,7 +258,7 @@ func (w *simulation) checkStep(n *node, before, after *election.Record) {
 // checkNewer checks R2 after a renewal.
 func (w *simulation) checkNewer(n *node, before election.RecordNumber, wasMaster bool) {
 	m := &n.question.message
-	if wasMaster && m.Kind == election.KindRenew && m.Wire >= election.Wire2 && m.Cluster == n.mem.Cluster && m.Record.Compare(before) > 0 &&
+	if wasMaster && m.Kind == election.KindRenew && m.Cluster == n.mem.Cluster && m.Record.Compare(before) > 0 &&
 		n.listed>>n.question.from&1 == 1 && n.machine.Lease().Term != 0 {
 		w.fail("R2", "%s stays master although it has received record %v of %s", n.id, m.Record, m.From)
 	}

@@ -156,7 +156,7 @@ func (w *simulation) checkCandidate(n *node, message *election.Message) {
 	if n.told {
 		w.fail("P2", "%s is a candidate while services of its old mastership run", n.id)
 	}
-	if d := n.saved; d != nil && !d.Value.IsSameWrite(message.Stamp) && message.Wire >= election.Wire2 {
+	if d := n.saved; d != nil && !d.Value.IsSameWrite(message.Stamp) {
 		w.fail("I8", "%s is a candidate with the value %v; on disk is %v", n.id, message.Stamp, d.Value.Stamp)
 	}
 	if message.Caretaker {

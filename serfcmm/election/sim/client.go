@@ -58,7 +58,7 @@ func appendMark(index int) Write {
 
 // addClient starts a client, and returns its index or -1.
 func (w *simulation) addClient(n *node, timeout time.Duration, isCommand bool) int {
-	if n.machine == nil || n.old || n.isRelease2 {
+	if n.machine == nil || n.isRelease2 {
 		return -1
 	}
 	index, newWrite := len(w.clients), w.newWrite
@@ -91,7 +91,7 @@ func (w *simulation) handleClient(m timedEvent) {
 	switch c := &w.clients[index]; {
 	case m.gen != c.attempt:
 	case m.what == eventExchange: // also after the client has ended
-		if n := c.server; n.machine != nil && !n.paused && !n.old && !n.isRelease2 {
+		if n := c.server; n.machine != nil && !n.paused && !n.isRelease2 {
 			n.waiting = append(n.waiting, exchange{index, c.attempt, c.proposal})
 			if c.proposal.Data == "" {
 				w.applyEvents(n, election.Ticked{})

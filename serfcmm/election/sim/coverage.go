@@ -32,7 +32,6 @@ const (
 	RareReleaseAfterRestart                    // a restarted node without a lease releases its old term
 	RareRefusedUnproven                        // a voter without a record rejects a request
 	RareReset                                  // an operator lets a node without a record found the cluster
-	RareRefusedHash                            // a candidate is rejected for its configuration
 	RareRefusedPromised                        // a candidate is rejected for a promise to another node
 	RareRefusedVoted                           // a candidate is rejected for a vote in the same term
 	RareRefusedTerm                            // a request of an old term is rejected
@@ -72,8 +71,6 @@ const (
 	RareRemovedByOperator                      // an operator removes a voter
 	RareSecondVote                             // the master of two voters has two votes
 	RareOwnVoteGone                            // a master without a vote changes the record
-	RareUpgraded                               // an agent of release 1 is upgraded
-	RareTableReplaced                          // the first record replaces the node table
 	RareViceLeaseMoved                         // another node gets the lease of the vice
 	RareViceLeaseKept                          // a vice keeps its lease under a new master
 	RareSaveLanded                             // a save that has failed or was interrupted is on disk
@@ -133,7 +130,7 @@ func rareNames() [rares]string {
 		"stall longer than the lease", "master isolated one way", "fenced", "promise for a restart", "role kept by that promise",
 		"within 1 % of the bound", "role kept over a restart", "lease over at the restart", "old term released at the restart",
 		"voter without a record refuses", "founded by an operator",
-		"drifted candidate refused", "candidate refused for a promise", "candidate refused for a vote",
+		"candidate refused for a promise", "candidate refused for a vote",
 		"old term refused", "refused while services run", "state file not written", "handed over", "released without a successor", "left",
 		"killed in time", "killed by the guard", "vice elected", "another than the vice elected", "change of master delayed",
 		"old message replayed", "message of an earlier process", "interrupted within a step", "master without a vote",
@@ -142,7 +139,7 @@ func rareNames() [rares]string {
 		"no quorum left", "two masters after a wrong statement", "two masters of the same term number", "cluster forgotten",
 		"boot state lost with the lease record", "long promise not needed", "left in order", "node table longer",
 		"node table shorter", "voter added", "voter removed", "voter removed by an operator", "second vote of a master",
-		"record changed by a master without a vote", "release 1 upgraded", "node table replaced by a record",
+		"record changed by a master without a vote",
 		"lease of the vice moved", "lease of the vice kept under a new master",
 		"failed or interrupted save on disk", "saved draft withdrawn", "saved draft resumed", "answer waits for a save", "caretaker elected",
 		"write committed", "write committed by a later master", "replicated write buried", "proposal too late", "older value refused",

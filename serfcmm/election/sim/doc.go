@@ -33,8 +33,7 @@
 //   - No disk returns to an older state file, because package election does not tolerate that.
 //   - A statement of an operator may be wrong. Then two masters are tolerated until they learn of each other
 //     (groundtruth.go).
-//   - Release 1 is simulated by this machine without messages of version 2, and version 0.2 by this machine without
-//     the fields of the register.
+//   - Version 0.2 is simulated by this machine without the fields of the register.
 //   - All nodes have the same keys, and no master waits for a suspect. A statement on a master is always true.
 //   - What a process has read from its state file survives a power failure.
 //   - When a frozen node continues, its guard runs before its members.

@@ -13,8 +13,8 @@ type faultProfile struct {
 	// network faults.
 	faults   int
 	atLimits bool
-	// tables changes the node table during the run. upgrade starts with nodes of release 1.
-	tables, upgrade bool
+	// tables changes the node table during the run.
+	tables bool
 }
 
 func faultProfiles() []faultProfile {
@@ -33,10 +33,7 @@ func faultProfiles() []faultProfile {
 		{kinds: []Kind{KindWreck, KindWipe, KindCrash, KindKill, KindCut, KindFence, KindReset, KindRestart}, faults: 7},
 		{kinds: []Kind{KindLeave, KindLeave, KindLeave, KindKill, KindCut, KindHandover, KindCrash}, faults: 7},
 		{kinds: []Kind{KindCut, KindCut, KindCrash, KindReset, KindFence, KindFence, KindHandover}, faults: 6},
-		{
-			kinds:  []Kind{KindUpgrade, KindCut, KindKill, KindCrash, KindHandover, KindStall, KindRestart, KindLeave, KindDrift},
-			faults: 6, upgrade: true,
-		},
+		{kinds: []Kind{KindCut, KindKill, KindCrash, KindHandover, KindStall, KindRestart, KindLeave, KindDrift}, faults: 6},
 		{kinds: []Kind{
 			KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindDrift, KindLock, KindDown,
 			KindHandover, KindRestart, KindLeave, KindUnsaved, KindReset, KindFence, KindTable, KindWipe, KindWreck, KindRemove,
@@ -70,9 +67,6 @@ func Generate(seed uint64) Plan {
 		g.operator(f, heal)
 	}
 	g.plan.Heal = heal
-	if g.theme.upgrade {
-		g.upgradeAll(heal)
-	}
 	if g.chance(250) {
 		g.plan.Settle = g.leases(1, 2)
 	}
@@ -109,7 +103,7 @@ func (g *generator) disks() {
 		}
 		p.Faults = append(p.Faults, f)
 	}
-	p.HasValue = !p.Fresh && !p.Table && g.chance(700)
+	p.HasValue = !p.Fresh && g.chance(700)
 	if p.HasValue || !g.chance(250) {
 		return
 	}
@@ -168,17 +162,13 @@ func (g *generator) cluster() {
 	if g.theme.tables {
 		p.Listed = g.table()
 	}
-	if g.theme.upgrade {
-		p.Fresh, p.Table, p.Old = false, true, uint8(g.IntN(int(all)+1))
-	}
 	p.Lease = pick(g, 250*time.Millisecond, 600*time.Millisecond, 2*time.Second, 10*time.Second)
 	p.Drift = pick(g, 10, 10, 10, 1, 50, 100)
 	p.Renew = p.Lease / pick[time.Duration](g, 4, 4, 8, 6)
 	if g.chance(400) {
 		p.Grace = g.leases(1.5, 4)
 	}
-	p.Hold = p.Table && ones(p.Voters) == 2 && g.chance(500)
-	p.Fallback = p.Seed%5 == 0 && !g.theme.upgrade
+	p.Fallback = p.Seed%5 == 0
 	if g.chance(60) {
 		p.FlapLimit, p.Window = 1+g.IntN(2), g.leases(3, 8)
 	}
@@ -201,17 +191,6 @@ func (g *generator) table() uint8 {
 		}
 		if table&able != 0 {
 			return table
-		}
-	}
-}
-
-// upgradeAll upgrades the agents of release 1 in random order, some of them only at the end.
-func (g *generator) upgradeAll(end time.Duration) {
-	for _, i := range g.Perm(g.plan.Nodes) {
-		if g.plan.Old>>i&1 == 1 && g.chance(850) {
-			g.plan.Faults = append(g.plan.Faults, Fault{
-				Kind: KindUpgrade, At: time.Duration(g.Float64() * float64(end)), For: g.leases(0.01, 1.5), Node: i, Other: NodeNone,
-			})
 		}
 	}
 }

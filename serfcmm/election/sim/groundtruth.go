@@ -2,7 +2,6 @@ package sim
 
 import (
 	"math"
-	"math/bits"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -130,42 +129,13 @@ func (g *groundTruth) loseVoter(id election.VoterID, at int64) {
 	}
 }
 
-// identities returns the voters that an entry of a record stands for. By the node table it is the node with
-// any state file.
-func (w *simulation) identities(v *election.Voter) uint64 {
-	if v.ID != 0 {
-		if int(v.ID) < len(w.truth.voters) {
-			return 1 << v.ID
-		}
-
-		return 0
-	}
-	node, all := w.index(v.Node), uint64(0)
-	for id := 1; id < len(w.truth.voters); id++ {
-		if w.truth.voters[id].node == node {
-			all |= 1 << id
-		}
-	}
-
-	return all
-}
-
 // votesIn returns the votes of the voters that pass and all votes of a record, independently of package
 // election.
-func (w *simulation) votesIn(record *election.Record, master int, passes func(id int) bool) (sum, all int) {
-	for i := range record.Voters {
-		v := &record.Voters[i]
-		votes := v.Votes
-		if record.Version == 0 && w.plan.Hold && len(record.Voters) == 2 && v.Node == w.nodes[master].id {
-			votes = 2
-		}
-		all += votes
-		for ids := w.identities(v); ids != 0; ids &= ids - 1 {
-			if passes(bits.TrailingZeros64(ids)) {
-				sum += votes
-
-				break
-			}
+func (w *simulation) votesIn(record *election.Record, passes func(id int) bool) (sum, all int) {
+	for _, v := range record.Voters {
+		all += v.Votes
+		if int(v.ID) < len(w.truth.voters) && passes(int(v.ID)) {
+			sum += v.Votes
 		}
 	}
 

@@ -23,7 +23,6 @@ func (w *simulation) heal() {
 			}
 		}
 	}
-	w.upgradeRest()
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		n.midway, n.unsaved, n.slowSave, n.failedTests, n.isStuck = midStepFault{}, 0, 0, 0, false
@@ -73,18 +72,6 @@ func (w *simulation) awaitAgreement() {
 	}
 	w.due = w.t + int64(w.recoveryLimit())
 	w.push(timedEvent{at: w.t + int64(w.plan.Renew), what: eventProbe})
-}
-
-// upgradeRest upgrades all remaining agents of release 1 if a node has a record, or has lost its disk and could not vote otherwise.
-func (w *simulation) upgradeRest() {
-	isDue := false
-	for i := range w.nodes {
-		state := w.nodes[i].state()
-		isDue = isDue || w.plan.Table && (state == nil || len(state.Record.Voters) == 0 || state.Record.Version > 0)
-	}
-	for i := range w.nodes {
-		w.nodes[i].old = w.nodes[i].old && !isDue
-	}
 }
 
 // largestCluster returns the cluster that an operator keeps if there are several.
@@ -163,13 +150,10 @@ func (w *simulation) restore(n *node) {
 
 // upgrade replaces the agent of an earlier release. A node of Plan.Release2 may go back until its file has a value.
 func (w *simulation) upgrade(n *node, f *Fault) {
-	goesBack := f.Record && !n.old && w.plan.Release2>>n.index&1 == 1
-	if !n.old && !n.wantsRelease2 && !goesBack {
+	goesBack := f.Record && w.plan.Release2>>n.index&1 == 1
+	if !n.wantsRelease2 && !goesBack {
 		return
 	}
-	if n.old {
-		w.rare.met(RareUpgraded)
-	}
 	w.killOrCrash(n, &Fault{Kind: KindKill, For: f.For, Record: true}, 0)
-	n.old, n.wantsRelease2 = false, goesBack || n.old && n.wantsRelease2
+	n.wantsRelease2 = goesBack
 }

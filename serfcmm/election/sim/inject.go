@@ -229,26 +229,9 @@ func (w *simulation) die(n *node, f *Fault) {
 		return
 	}
 	w.powerOff(n)
-	if f.Disk == DiskLost && w.mayLose(n) {
-		n.disk, n.old = nil, false
+	if f.Disk == DiskLost {
+		n.disk = nil
 	}
-}
-
-// mayLose reports whether a disk may be lost. While votes count by the node table, a majority must keep its
-// state.
-func (w *simulation) mayLose(n *node) bool {
-	state := n.state()
-	if state == nil || state.Record.Version > 0 || len(state.Record.Voters) == 0 {
-		return true
-	}
-	kept := 0
-	for i := range w.nodes {
-		if other := &w.nodes[i]; other != n && other.disk != nil && other.mayVote(&other.disk.Record) && other.saved == other.disk {
-			kept++
-		}
-	}
-
-	return 2*kept > len(state.Record.Voters)
 }
 
 // loseDisks deletes the state files of several nodes, with a power failure or while the agents run.
@@ -256,7 +239,7 @@ func (w *simulation) loseDisks(f *Fault) {
 	lost := 0
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		if f.From>>i&1 == 0 || n.disk == nil || !w.mayLose(n) {
+		if f.From>>i&1 == 0 || n.disk == nil {
 			continue
 		}
 		lost++
@@ -264,7 +247,7 @@ func (w *simulation) loseDisks(f *Fault) {
 		case f.Kind == KindWreck:
 			w.die(n, &Fault{Kind: KindCrash, For: f.For, Disk: DiskLost})
 		case n.machine != nil:
-			n.disk, n.old = nil, false
+			n.disk = nil
 			w.rare.met(RareWiped)
 		}
 	}

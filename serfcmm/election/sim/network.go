@@ -111,7 +111,6 @@ func (w *simulation) deliver(i int32) {
 	}
 	switch {
 	case n.machine == nil:
-	case n.old && l.message.Wire != election.Wire1: // release 1 drops it
 	case n.paused:
 		if len(n.inbox) < maxInbox {
 			n.inbox = append(n.inbox, l)

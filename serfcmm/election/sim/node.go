@@ -39,9 +39,8 @@ type node struct {
 	// listed are the nodes of its node table. drifting reports that it has another configuration.
 	listed   uint8
 	drifting bool
-	// old reports that it runs release 1, keptOff that an operator has fenced it, retired that it is no
-	// longer a member.
-	old, keptOff, retired bool
+	// keptOff reports that an operator has fenced it, retired that it is no longer a member.
+	keptOff, retired bool
 	// isRelease2 reports that its agent is version 0.2, wantsRelease2 that the next one is.
 	isRelease2, wantsRelease2 bool
 	// removedAfter is the number of records when an operator last removed it, or told a master that it is off; otherwise 0.
@@ -140,7 +139,7 @@ func (w *simulation) newNode(index int) node {
 	n := node{
 		index: index, id: name(index), table: plan.table(index), config: plan.config(index), listed: plan.Listed,
 		rand: newRand(plan.Seed, uint64(1000+index)), standing: election.Readiness{Qualified: true, Up: true},
-		off: true, old: plan.Old>>index&1 == 1, wantsRelease2: plan.Release2>>index&1 == 1,
+		off: true, wantsRelease2: plan.Release2>>index&1 == 1,
 	}
 	if !plan.Fresh && plan.Listed>>index&1 == 1 {
 		n.voter = w.truth.newVoter(index)
@@ -152,27 +151,20 @@ func (w *simulation) newNode(index int) node {
 
 // fillDisks writes a record in which every listed voter has a vote.
 func (w *simulation) fillDisks() {
-	var record election.Record
+	record := election.Record{RecordNumber: election.RecordNumber{Version: 1}}
 	for i := range w.nodes {
 		if n := &w.nodes[i]; n.disk != nil && n.table.Vote {
 			record.Voters = append(record.Voters, election.Voter{ID: n.voter, Node: n.id, Votes: 1})
 		}
 	}
-	cluster := election.ClusterID(0)
-	if w.plan.Table {
-		for i := range record.Voters {
-			record.Voters[i].ID = 0
-		}
-	} else {
-		record.Version, cluster = 1, w.truth.newCluster()
-	}
+	cluster := w.truth.newCluster()
 	for i := range w.nodes {
 		if n := &w.nodes[i]; n.disk != nil {
 			n.disk.Record, n.disk.Cluster = record, cluster
 			w.truth.voters[n.voter].stored = record.RecordNumber
 		}
 	}
-	if w.plan.HasValue && !w.plan.Table {
+	if w.plan.HasValue {
 		w.fillValues()
 	}
 }
@@ -231,7 +223,7 @@ func (w *simulation) start(n *node) {
 	}
 	w.restoreState(n, &options)
 	w.restoreStorage(n, &options)
-	options.KnewMaster = options.KnewMaster || n.old || n.isRelease2 // which have no inquiry
+	options.KnewMaster = options.KnewMaster || n.isRelease2 // which has no inquiry
 	n.isInformed = options.KnewMaster
 	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v",
 		n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)

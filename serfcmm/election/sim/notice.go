@@ -42,7 +42,7 @@ func (w *simulation) noteStart(n *node, options election.Options) {
 // noteReceived records a message before the machine handles it.
 func (w *simulation) noteReceived(n *node, l *packet) {
 	m := &l.message
-	if n.left || !n.knows(l.from) || m.Wire == election.Wire1 && n.mem.Record.Version > 0 {
+	if n.left || !n.knows(l.from) {
 		return
 	}
 	w.noteSender(n, l)
@@ -69,7 +69,7 @@ func (w *simulation) noteReceived(n *node, l *packet) {
 // noteSender records what a message says about its sender. A late one of another voter is no sign of life.
 func (w *simulation) noteSender(n *node, l *packet) {
 	m, h, now := &l.message, &n.heard[l.from], n.clock.read(w.t)
-	isNewest, hasVoter := m.Serial > h.serial || now.Sub(h.at) > n.loaded.Lease, m.Wire != election.Wire1 && m.Voter != 0
+	isNewest, hasVoter := m.Serial > h.serial || now.Sub(h.at) > n.loaded.Lease, m.Voter != 0
 	if isNewest {
 		h.standing, h.hash, h.serial, h.at = m.Readiness, m.Hash, m.Serial, now
 		h.hasRegister = m.Features != 0
@@ -181,15 +181,13 @@ func refusalRow(refusal election.Refusal) (RareState, bool) {
 		return RareRefusedTerm, true
 	case election.RefusalVoted:
 		return RareRefusedVoted, true
-	case election.RefusalHash:
-		return RareRefusedHash, true
 	case election.RefusalUnproven:
 		return RareRefusedUnproven, true
 	case election.RefusalServing:
 		return RareRefusedServing, true
 	case election.RefusalRecord:
 		return RareRefusedRecord, true
-	case election.RefusalNone, election.RefusalCandidate, election.RefusalAway, election.RefusalUnsaved:
+	case election.RefusalNone, election.RefusalHash, election.RefusalCandidate, election.RefusalAway, election.RefusalUnsaved:
 	}
 
 	return 0, false
@@ -284,8 +282,6 @@ func (w *simulation) viceNamed(n *node, vice election.NodeID) {
 // noteRecord records a change of the record by its master.
 func (w *simulation) noteRecord(n *node, before, after *election.Record) {
 	switch {
-	case before.Version == 0:
-		w.rare.met(RareTableReplaced)
 	case len(after.Voters) > len(before.Voters):
 		w.rare.met(RareVoterAdded)
 	case len(after.Voters) < len(before.Voters):
@@ -304,7 +300,7 @@ func (w *simulation) noteRecord(n *node, before, after *election.Record) {
 // mayVote reports whether the node has a vote in the record.
 func (n *node) mayVote(record *election.Record) bool {
 	for _, v := range record.Voters {
-		if v.ID == n.voter || v.ID == 0 && v.Node == n.id {
+		if v.ID == n.voter {
 			return true
 		}
 	}

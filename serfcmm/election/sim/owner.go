@@ -102,9 +102,6 @@ func (w *simulation) send(n *node, message election.Message, at int64) {
 
 		return
 	}
-	if n.old && message.Wire != election.Wire1 {
-		return // release 1 has no such message
-	}
 	w.checkSend(n, to, &message, at)
 	if n.isRelease2 {
 		stripRegister(&message)

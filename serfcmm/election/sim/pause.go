@@ -214,7 +214,7 @@ func (w *simulation) checkPauseCommitted(n *node) {
 	}
 	facts.isCommitted = true
 	w.rare.met(RarePaused)
-	_, all := w.votesIn(&n.mem.Record, n.index, func(int) bool { return false })
+	_, all := w.votesIn(&n.mem.Record, func(int) bool { return false })
 	changesVoters := all%2 == 0 || votesChanged(&n.before.Record, &n.mem.Record) != 0 ||
 		n.writing != nil && (votesChanged(&n.mem.Record, &n.writing.Record) != 0 || w.needsOtherVoters(n))
 	if lease := n.machine.Lease(); lease.Term != 0 && !n.hasFailed && !changesVoters && n.held == nil && w.longestLease == w.plan.Lease &&
@@ -233,7 +233,7 @@ func (w *simulation) needsOtherVoters(master *node) bool {
 			return true
 		}
 	}
-	_, all := w.votesIn(record, master.index, func(int) bool { return false })
+	_, all := w.votesIn(record, func(int) bool { return false })
 
 	return all%2 == 0 || slices.ContainsFunc(record.Voters, func(v election.Voter) bool { return v.Votes == 2 && v.ID != master.voter })
 }

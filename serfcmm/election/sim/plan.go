@@ -20,10 +20,6 @@ type Plan struct {
 	Voters, Eligible, Listed uint8
 	// Fresh reports that no node has a state file at the start.
 	Fresh bool
-	// Table reports that votes count by the node table at the start, as in release 1. Old are the nodes
-	// that still run it.
-	Table bool
-	Old   uint8
 	// Release2 are the nodes that run version 0.2, which has no register. HasValue reports that the register has a value at the start.
 	Release2 uint8
 	HasValue bool
@@ -34,7 +30,6 @@ type Plan struct {
 	Drift     int // ρ in thousandths
 	Renew     time.Duration
 	Grace     time.Duration
-	Hold      bool
 	FlapLimit int
 	Window    time.Duration
 	// Fence is the window of a successor's right, or 0. BadDevices is the share of power-offs, in thousandths, whose device is
@@ -199,7 +194,7 @@ func name(index int) election.NodeID {
 func (p *Plan) config(self int) election.Config {
 	config := election.Config{
 		Self: name(self), Lease: p.Lease, DriftPermille: p.Drift, RestartGrace: p.Grace,
-		TwoNodeHold: p.Hold, FlapLimit: p.FlapLimit, FlapWindow: p.Window, ViceFallback: p.Fallback, FallbackIfUnfit: p.Fallback,
+		FlapLimit: p.FlapLimit, FlapWindow: p.Window, ViceFallback: p.Fallback, FallbackIfUnfit: p.Fallback,
 		FenceWindow: p.Fence, Fenceable: p.fenceable(),
 	}.DefaultTimes()
 	config.RenewEvery, config.AnsweredEvery = p.Renew, election.AnsweredInterval(p.Renew, config.CeaseAfter)

@@ -128,9 +128,9 @@ func (w *simulation) checkCommitted(n *node, value election.Value) {
 		return
 	}
 	hasSaved := func(id int) bool { return write.savedBy>>id&1 == 1 }
-	sum, all := w.votesIn(&n.before.Record, n.index, hasSaved)
+	sum, all := w.votesIn(&n.before.Record, hasSaved)
 	if 2*sum <= all { // the same step may have changed the record, before or after the commit
-		sum, all = w.votesIn(&n.mem.Record, n.index, hasSaved)
+		sum, all = w.votesIn(&n.mem.Record, hasSaved)
 	}
 	if 2*sum <= all && !write.isCommitted {
 		w.fail("S3", "%s reports the value %v as committed, which %d of %d votes have saved", n.id, value.Stamp, sum, all)

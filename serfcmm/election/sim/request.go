@@ -52,9 +52,6 @@ func (w *simulation) handOver(n *node, to int) {
 // sayFenced sends an operator's statement that all other nodes are off. A careful operator sends it only if
 // that is true, and keeps these nodes off until the faults have ended.
 func (w *simulation) sayFenced(n *node, f *Fault) {
-	if n.mem.Record.Version == 0 && len(n.mem.Record.Voters) > 0 {
-		return // release 1 has other requests
-	}
 	off, careful := w.silentNodes(n)
 	if f.Kind != KindReset && n.onlyTakesVotes() { // then the statement may be wrong
 		w.applyEvents(n, election.FencingConfirmed{Nodes: off})
@@ -114,7 +111,7 @@ func (n *node) knows(other int8) bool {
 
 // hasVoters reports whether a quorum of the record still has its state files.
 func (w *simulation) hasVoters(record *election.Record) bool {
-	sum, all := w.votesIn(record, 0, func(id int) bool { return !w.truth.voters[id].lost })
+	sum, all := w.votesIn(record, func(id int) bool { return !w.truth.voters[id].lost })
 
 	return 2*sum > all
 }

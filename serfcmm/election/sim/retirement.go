@@ -116,7 +116,7 @@ func (w *simulation) returnEarly() bool {
 		return false
 	}
 	for i := range w.nodes {
-		if n := &w.nodes[i]; n.keptOff && (n.old || n.wantsRelease2 || n.disk != nil && n.disk.Cluster != member.mem.Cluster) {
+		if n := &w.nodes[i]; n.keptOff && (n.wantsRelease2 || n.disk != nil && n.disk.Cluster != member.mem.Cluster) {
 			return false
 		}
 	}

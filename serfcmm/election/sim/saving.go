@@ -192,7 +192,7 @@ func (w *simulation) noteRequest(n *node, l *packet) {
 	n.requests = append(n.requests, request{
 		at: w.t, from: l.from, kind: m.Kind, term: m.Term, round: m.Round, lease: m.Lease, founding: l.founding,
 		givesBack: m.Kind == election.KindRenew && m.Released == m.Term, isQualified: m.Readiness.Qualified,
-		hasOlderRecord: m.Wire >= election.Wire2 && m.Record.Compare(n.mem.Record.RecordNumber) < 0,
+		hasOlderRecord: m.Record.Compare(n.mem.Record.RecordNumber) < 0,
 		hasOlderValue:  m.Stamp.Compare(n.mem.Value.Stamp) < 0,
 		isCovered:      n.writing != nil && d != nil && !n.isInDoubt() && m.Kind == election.KindRenew && isCovered(d) && isCovered(n.writing),
 	})

@@ -16,10 +16,10 @@ import (
 // String returns the text that ParsePlan reads.
 func (p *Plan) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "seed=%d nodes=%d voters=%d eligible=%d listed=%d fresh=%t table=%t old=%d "+
-		"lease=%v drift=%d renew=%v grace=%v hold=%t flaps=%d window=%v wrong=%s boot=%s heal=%v settle=%v",
-		p.Seed, p.Nodes, p.Voters, p.Eligible, p.Listed, p.Fresh, p.Table, p.Old,
-		p.Lease, p.Drift, p.Renew, p.Grace, p.Hold, p.FlapLimit, p.Window,
+	fmt.Fprintf(&text, "seed=%d nodes=%d voters=%d eligible=%d listed=%d fresh=%t "+
+		"lease=%v drift=%d renew=%v grace=%v flaps=%d window=%v wrong=%s boot=%s heal=%v settle=%v",
+		p.Seed, p.Nodes, p.Voters, p.Eligible, p.Listed, p.Fresh,
+		p.Lease, p.Drift, p.Renew, p.Grace, p.FlapLimit, p.Window,
 		list(p.ClockErrors, func(v int64) string { return strconv.FormatInt(v, 10) }), list(p.Boot, time.Duration.String), p.Heal, p.Settle)
 	fmt.Fprintf(&text, " release2=%d value=%t calm=%v", p.Release2, p.HasValue, p.Calm)
 	if p.Fallback {
@@ -138,14 +138,8 @@ func (p *Plan) set(key, value string) error {
 		p.Eligible, err = parseMask(value)
 	case "listed":
 		p.Listed, err = parseMask(value)
-	case "old":
-		p.Old, err = parseMask(value)
-	case "table":
-		p.Table, err = strconv.ParseBool(value)
 	case "fresh":
 		p.Fresh, err = strconv.ParseBool(value)
-	case "hold":
-		p.Hold, err = strconv.ParseBool(value)
 	case "fallback":
 		p.Fallback, err = strconv.ParseBool(value)
 	case "drift":

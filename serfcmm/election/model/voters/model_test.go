@@ -81,7 +81,6 @@ type state struct {
 	word      record        // the record with which an operator has founded the cluster again
 	told      set           // the nodes that have reported to a replaced disk that they know no term
 	lost      set           // the disks that are lost
-	blank     set           // the disks without a node table
 	// inherited is the value with which the master of each term was elected, decided the newest committed one.
 	inherited [terms]record
 	decided   record
@@ -102,7 +101,7 @@ func (s *state) renamed(p []uint8) state {
 
 		return out
 	}
-	t.lost, t.blank = moved(s.lost), moved(s.blank)
+	t.lost = moved(s.lost)
 	for now, old := range p {
 		d := s.disk[old]
 		d.counts, d.forgot, d.acked = moved(d.counts), moved(d.forgot), moved(d.acked)
@@ -137,7 +136,7 @@ func (s *state) bytes(out []byte) []byte {
 	}
 	out = append(out, byte(s.decided), byte(s.stamps), byte(s.stamps>>8), byte(s.stamps>>16))
 
-	return append(out, byte(s.committed), s.top, byte(s.word), byte(s.told), byte(s.lost), byte(s.blank))
+	return append(out, byte(s.committed), s.top, byte(s.word), byte(s.told), byte(s.lost))
 }
 
 // weight returns a key that orders the disks in the normal form of a state.
@@ -147,7 +146,7 @@ func (s *state) weight(i int) uint64 {
 	if d.asks {
 		w |= 1 << 32
 	}
-	w |= uint64(s.lost>>i&1)<<33 | uint64(s.blank>>i&1)<<34 | uint64(d.value)<<35
+	w |= uint64(s.lost>>i&1)<<33 | uint64(d.value)<<35
 	for _, v := range s.votes {
 		if v != 0 {
 			w = w*5 + uint64(v.of(i))

@@ -30,9 +30,6 @@ func plantedBugs() []bug {
 		{"promise-to-any-term-dropped", "", 3, "a voter drops its promise to a candidate of a higher term when it receives a renewal", true},
 		{"alone-after-boot", "word", 3, "a node with two of three votes is elected by itself", false},
 		{"found-with-some", "found", 4, "a new disk founds a cluster when only some listed nodes have reported that they know no term", false},
-		{"first-record-differs", "upgrade", 4, "the first record already contains the master's second vote", false},
-		{"old-version-answered", "upgrade", 3, "a node with a record still votes for a node of the old version, which has none", false},
-		{"lost-file-votes-by-table", "lost", 4, "a node that has lost its file still votes by the node table", false},
 		{"vote-for-older-value", "value", 3, "a voter votes for a candidate with an older value", false},
 		{"step-before-value", "value", 3, "a change of the record does not wait until a quorum has saved the value", false},
 		{"keep-value-term", "value", 3, "a new master commits a value with the term of an earlier one", false},
@@ -80,7 +77,7 @@ func (m *model) freeForMaster(s *state, v, i, term int) (dropped set, free bool)
 func (m *model) stored(s *state, i int) set {
 	out := set(0)
 	for v, d := range s.disk {
-		same := d.record == s.disk[i].record && !s.blank.has(v)
+		same := d.record == s.disk[i].record
 		if m.bug == "older-answer-counts" {
 			same = d.record.term() == s.disk[i].record.term() && d.record <= s.disk[i].record
 		}
@@ -169,7 +166,7 @@ func (m *model) leased(s *state, i int) bool {
 func (m *model) elect(s *state, i int) {
 	c := s.disk[i]
 	now := s.votes[c.record]
-	if !m.free(s, i, i) || now == 0 || s.blank.has(i) {
+	if !m.free(s, i, i) || now == 0 {
 		return
 	}
 	for term := int(c.term) + 1; term <= m.maxTerm; term++ {
@@ -204,10 +201,7 @@ func (m *model) elect(s *state, i int) {
 func (m *model) votes(s *state, i, v, term int) bool {
 	c, d := s.disk[i], s.disk[v]
 	older := c.record < d.record && m.bug != "vote-for-older"
-	if m.fromTable() && (d.record.version() == 0 || m.bug == "old-version-answered" && c.record.version() == 0) {
-		older = false // the old version has no records
-	}
-	if s.blank.has(v) || c.value < d.value && m.bug != "vote-for-older-value" {
+	if c.value < d.value && m.bug != "vote-for-older-value" {
 		return false
 	}
 
@@ -233,7 +227,7 @@ func (m *model) win(s state, i, term int, others set) {
 	if alone && s.isUnheard(i) {
 		return // the operator has excluded this
 	}
-	if !alone && now.sum(others) == 0 && !m.isWitnessed(&s, i, others) && m.bug != "alone-after-boot" {
+	if !alone && now.sum(others) == 0 && !isWitnessed(&s, others) && m.bug != "alone-after-boot" {
 		return // a master needs the vote of a second node if there is another voter
 	}
 	said := ""
@@ -251,21 +245,17 @@ func (m *model) win(s state, i, term int, others set) {
 	}
 	d.term, d.counts = uint8(term), others|1<<i
 	if m.bug != "keep-record-term" {
-		version := 0
-		if m.fromTable() {
-			version = min(1, d.record.version()) // 0 is the node table while there is no record
-		}
-		d.record = number(term, version)
+		d.record = number(term, 0)
 		s.votes[d.record] = now
 	}
 	m.reach(s, said)
 }
 
 // isWitnessed reports whether a node that has a record, but no vote in it, is among those that have voted.
-func (m *model) isWitnessed(s *state, i int, others set) bool {
+func isWitnessed(s *state, others set) bool {
 	for v, d := range s.disk {
 		if others.has(v) && d.record != 0 {
-			return !m.fromTable() || s.disk[i].record.version() > 0
+			return true
 		}
 	}
 
@@ -295,14 +285,11 @@ func (m *model) renew(s *state, i, v int) {
 		if s.votes[r] == 0 || older && m.bug != needless && m.bug != "record-goes-back" {
 			continue
 		}
-		if s.blank.has(v) && r.version() == 0 {
-			continue // the node has forgotten its promises
-		}
 		t := *s
 		t.disk[i].counts |= 1 << v
 		t.disk[v].forgot = t.disk[v].forgot&^(1<<i) | dropped
 		if !older || m.bug == "record-goes-back" {
-			if s.disk[v].term >= c.term && r > s.disk[v].record && !s.blank.has(v) {
+			if s.disk[v].term >= c.term && r > s.disk[v].record {
 				m.reach(t, "") // the promise was saved with a vote, and the record follows
 			}
 			m.store(&t, v, r)
@@ -318,9 +305,6 @@ func (m *model) store(s *state, v int, r record) {
 	if m.bug != "store-keeps-term" {
 		d.term = max(d.term, uint8(r.term()))
 	}
-	if r.version() > 0 {
-		s.blank &^= 1 << v
-	}
 }
 
 // delayed delivers a renewal of a mastership that may have ended.
@@ -334,7 +318,7 @@ func (m *model) delayed(s *state, v int) {
 			continue
 		}
 		dropped, free := m.freeForMaster(s, v, v, r.term())
-		if !free && m.bug != "record-while-promised" || s.blank.has(v) && r.version() == 0 {
+		if !free && m.bug != "record-while-promised" {
 			continue
 		}
 		t := *s
@@ -352,16 +336,6 @@ func (m *model) step(s state, i int) {
 		return
 	}
 	if d.value != 0 && !now.quorum(d.acked|1<<i) && m.bug != "step-before-value" {
-		return
-	}
-	if m.fromTable() && d.record.version() == 0 { // the first record, which needs all nodes to be upgraded
-		if (d.counts|s.lost|s.blank)&(1<<m.disks-1) == 1<<m.disks-1 {
-			m.write(s, i, now) // the vote of a lost disk belongs to a voter that does not exist
-			if m.bug == "first-record-differs" {
-				m.write(s, i, now+1<<(2*i))
-			}
-		}
-
 		return
 	}
 	m.changed(now, func(one votes, v int) {
@@ -402,9 +376,6 @@ func (m *model) write(s state, i int, to votes) {
 	m.reach(s, "")
 }
 
-// fromTable reports whether the nodes come from the old version, so that version 0 is the node table.
-func (m *model) fromTable() bool { return m.start == "upgrade" || m.start == "lost" }
-
 // special performs the events that only some starts have.
 func (m *model) special(s *state) {
 	switch m.start {
@@ -418,17 +389,6 @@ func (m *model) special(s *state) {
 				t.disk[v].counts, t.disk[v].asks = 0, false
 			}
 			m.anew(t, i)
-		}
-	case "lost": // one listed disk is lost, and the last disk is its replacement
-		for i := range m.disks - 1 {
-			if s.lost == 0 {
-				t := *s
-				t.lost, t.disk[i].counts, t.disk[i].asks = 1<<i, 0, false
-				m.reach(t, "")
-			}
-			if m.bug == "lost-file-votes-by-table" && s.disk[i].record.version() == 0 {
-				m.wipe(*s, i)
-			}
 		}
 	case "found": // disk 0 is lost, and the last one is its replacement
 		m.replaced(s)

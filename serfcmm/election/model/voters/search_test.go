@@ -42,8 +42,7 @@ func (m *model) reach(s state, said string) {
 			continue
 		}
 		masters++
-		table := m.fromTable() && d.record.version() == 0
-		if table || d.record == s.committed || !s.votes[d.record].quorum(m.stored(&s, i)) {
+		if d.record == s.committed || !s.votes[d.record].quorum(m.stored(&s, i)) {
 			continue
 		}
 		r := d.record
@@ -176,19 +175,7 @@ func permutations(n int) [][]uint8 {
 // starts returns the initial states. All voters have saved their record, and the other disks are empty.
 func (m *model) starts() []state {
 	shapes := [][]int{{1}, {2, 1}, {1, 1, 1}, {1, 1}, {2, 1, 1}, {1, 1, 1, 1}, {2, 1, 1, 1}, {1, 1, 1, 1, 1}}
-	switch m.start {
-	case "upgrade", "lost": // votes count by the node table, which is the same on all nodes
-		all, voters := state{}, m.disks
-		if m.start == "lost" {
-			voters--
-			all.blank = 1 << voters
-		}
-		for i := range voters {
-			all.votes[0] |= 1 << (2 * i)
-		}
-
-		return []state{all}
-	case "found":
+	if m.start == "found" {
 		shapes = shapes[:1]
 	}
 	var out []state

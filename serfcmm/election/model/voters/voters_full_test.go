@@ -14,8 +14,6 @@ func TestModelOfVotersHolds(t *testing.T) {
 		{disks: 3, terms: 3, steps: 1, ballots: true},
 		{disks: 3, terms: 4, steps: 1, start: "word"},
 		{disks: 4, terms: 3, steps: 1, start: "found"},
-		{disks: 4, terms: 3, steps: 2, start: "upgrade"},
-		{disks: 4, terms: 3, steps: 2, start: "lost"},
 		{disks: 3, terms: 4, writes: 2, start: "value"},
 		{disks: 3, terms: 2, writes: 2, start: "value", ballots: true},
 		{disks: 3, terms: 2, steps: 1, writes: 1, start: "value", torn: true},

@@ -70,8 +70,6 @@ func TestRulesHold(t *testing.T) {
 		{disks: 3, terms: 2, steps: 1, ballots: true},
 		{disks: 3, terms: 3, steps: 1, start: "word"},
 		{disks: 3, terms: 3, steps: 1, start: "found"},
-		{disks: 3, terms: 2, steps: 2, start: "upgrade"},
-		{disks: 4, terms: 2, steps: 2, start: "lost"},
 		{disks: 3, terms: 2, writes: 2, start: "value"},
 		{disks: 2, terms: 2, steps: 2, writes: 1, start: "value"},
 	} {
@@ -86,7 +84,7 @@ func TestRulesHold(t *testing.T) {
 func TestQuickBugs(t *testing.T) {
 	t.Parallel()
 	quick := []string{
-		"step-before-stored", "two-votes-at-once", "vote-for-older", "record-goes-back", "answer-while-promised", "alone-after-boot", "lost-file-votes-by-table",
+		"step-before-stored", "two-votes-at-once", "vote-for-older", "record-goes-back", "answer-while-promised", "alone-after-boot",
 		"vote-for-older-value", "step-before-value", "commit-without-quorum", "older-value-counts", "value-goes-back",
 	}
 	for _, b := range plantedBugs() {

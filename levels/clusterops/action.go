@@ -8,8 +8,7 @@ import "github.com/cssc-ha/cssc/levels"
 type Action interface{ action() }
 
 type (
-	// BeginOperation passes an operation to the state machine of levels. The owner answers with
-	// OperationBegun or OperationRejected. Why is set if the operation begins without a permit.
+	// BeginOperation passes an operation to the state machine of levels. Why is set if the operation begins without a permit.
 	BeginOperation struct {
 		RequestID RequestID
 		Why       string
@@ -25,32 +24,6 @@ type (
 		Request   levels.OperationRequested
 	}
 
-	// RequestPermit asks the master for a permit. PermitReplied must follow within
-	// Limits.RequestTimeout.
-	RequestPermit struct {
-		RequestID RequestID
-		To        levels.NodeID
-		Kind      levels.OperationKind
-		By        string
-	}
-	// ReplyPermit answers a PermitRequested of another node.
-	ReplyPermit struct {
-		PeerRequestID PeerRequestID
-		Answer        PermitReply
-	}
-	// ReportEnd reports the end of an operation to the master. The message may be lost.
-	ReportEnd struct {
-		To     levels.NodeID
-		Permit PermitID
-		Number levels.OperationID
-	}
-	// QueryIdle asks a node for the result of Machine.Idle. IdleReplied returns it with the same
-	// Query.
-	QueryIdle struct {
-		To    levels.NodeID
-		Term  levels.Term
-		Query uint64
-	}
 	// StartItem begins an operation on a node, which may be this one. ItemReplied answers it.
 	StartItem struct {
 		ID      ItemRequestID
@@ -85,10 +58,6 @@ type (
 func (BeginOperation) action()  {}
 func (RejectOperation) action() {}
 func (AcquirePermit) action()   {}
-func (RequestPermit) action()   {}
-func (ReplyPermit) action()     {}
-func (ReportEnd) action()       {}
-func (QueryIdle) action()       {}
 func (StartItem) action()       {}
 func (RunUnit) action()         {}
 func (QueryReturn) action()     {}

@@ -60,16 +60,12 @@ type Cluster struct {
 	Nodes []Node
 	// Master is empty if no master is known.
 	Master levels.NodeID
-	Term   levels.Term
 	// IsMaster reports that this node is the master and holds a valid lease.
 	IsMaster bool
 	// Ready reports that the master's services are ready for use.
 	Ready bool
 	// Unserved says why clients cannot use the services of another master yet. Only a rolling reboot needs it.
 	Unserved string
-	// HasState reports that the cluster has an agreed state, which then holds the permit. Until all nodes are upgraded, the
-	// master grants it from its memory.
-	HasState bool
 	// HasReplicas reports that there is an in-sync set or a service of both roles, or a named group, which may have one.
 	HasReplicas bool
 	// AwaitsStandbys reports that the shutdown of this node has ended its demote and waits for the other nodes.

@@ -1,4 +1,4 @@
-// Package clusterops runs the operations on all nodes of a cluster, and grants permits until it has a cluster state.
+// Package clusterops runs the operations on all nodes of a cluster, and decides which operations need a permit.
 // See cssc(1) for the rules and docs/internals/operations.md for their reasons.
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
@@ -11,12 +11,6 @@
 //
 // A permit is the right to run an operation that affects the cluster: a switchover, a lock, an unlock
 // or a planned shutdown. The agent records it in the cluster state, see docs/internals/state.md.
-//
-// While a node runs version 0.1 or 0.2, there is no such state, and the machine of the master grants
-// one permit at a time from its memory. This comment describes those permits. [PermitID] identifies
-// one. It ends when its owner reports the end, when gossip no longer shows the operation, when the
-// owner has left or is lost, or at a time limit. A new master first finds the operations in progress
-// (takeover.go).
 //
 // A cluster-wide operation is a [Plan]. Its items form groups, which run one after the other. The
 // items of one group run in parallel. The plan holds the permit from its start to its end.
@@ -31,7 +25,6 @@
 //
 // # Guarantees
 //
-//   - A master grants one permit at a time, and none while another node shows an operation.
 //   - A rolling reboot restarts one node at a time, the master last. It restarts no node whose loss
 //     would cost the majority.
 //   - A cluster shutdown stops the master's clients before its services, and replicas after them. The master
@@ -43,12 +36,8 @@
 //
 // # What is not guaranteed
 //
-//   - A permit is not a lease. Two may exist after a change of master, if the gossip state of the first
-//     owner is later than Limits.IdleCheckTimeout, or if a node that counts as lost continues. The
-//     election still allows only one master.
 //   - A forced shutdown, and one that logind, a signal or systemd requests, needs no permit. If no
-//     master replies within Limits.RequestTimeout, a planned shutdown and an unlock begin without one.
-//     A lock and a switchover are rejected.
+//     permit can be had, a planned shutdown and an unlock begin without one, see [MayBeginWithoutPermit].
 //   - Operations of the same node are not ordered here. The machine of levels does that.
 //   - A cluster-wide operation continues after a restart of the coordinator's agent. It fails if the
 //     coordinator loses the mastership or reboots early. Items that have begun continue.

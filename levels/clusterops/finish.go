@@ -65,10 +65,6 @@ func (m *Machine) finish(result levels.OperationResult, why string) {
 	view := m.planView()
 	view.Step, view.Result, view.Error, view.Ended = "ended", result, why, m.now
 	m.plan, m.dirty = nil, true
-	if m.permit != nil && m.permit.forPlan {
-		m.permit = nil
-	}
-	m.reportEnd(PermitID{}, view.ID)
 	m.ended = append(m.ended, view)
 	if extra := len(m.ended) - maxFinishedOperations; extra > 0 {
 		m.ended = slices.Delete(m.ended, 0, extra)
@@ -187,9 +183,9 @@ func (m *Machine) planView() levels.OperationView {
 	}
 }
 
-// planWake returns the earliest time at which a limit of the plan ends.
-func (m *Machine) planWake() levels.Instant {
-	if !m.clusterKnown {
+// wake returns the earliest time at which a limit of the plan ends, or 0.
+func (m *Machine) wake() levels.Instant {
+	if m.plan == nil || !m.clusterKnown {
 		return 0
 	}
 	var earliest levels.Instant

@@ -14,12 +14,7 @@ func (m *Machine) Check() error {
 		name  string
 		holds bool
 	}{
-		{"permit-of-master: only a master grants a permit", m.permit == nil || m.cluster.IsMaster},
-		{"plan-has-permit: a cluster-wide operation holds the permit", m.permit == nil || m.permit.forPlan == (m.plan != nil)},
-		{
-			"bounded: no list grows beyond its limit",
-			len(m.ownRequests) <= maxOwnRequests && len(m.peerRequests) <= maxPeerRequests && len(m.ended) <= maxFinishedOperations,
-		},
+		{"bounded: no list grows beyond its limit", len(m.ended) <= maxFinishedOperations},
 		{"order: a group begins when the previous ones have finished", m.plan == nil || m.plan.inOrder()},
 		{
 			"one-down: a rolling reboot restarts one node at a time",

@@ -18,13 +18,10 @@ type Config struct {
 
 // Limits holds the time limits and intervals of the machine.
 type Limits struct {
-	// RequestTimeout bounds the wait for a permit, RetryInterval separates the attempts.
-	RequestTimeout, RetryInterval time.Duration
-	// IdleCheckTimeout bounds the idle check of a new master. IdleQueryInterval separates its
-	// queries.
-	IdleCheckTimeout, IdleQueryInterval time.Duration
-	// MaxUnusedPermitAge ends a permit for which no operation appears, MaxPermitAge any other one.
-	MaxUnusedPermitAge, MaxPermitAge time.Duration
+	// RetryInterval separates the attempts of an item.
+	RetryInterval time.Duration
+	// MaxPermitAge ends a permit whose end was not reported. The owner applies it.
+	MaxPermitAge time.Duration
 	// ShutdownTimeout bounds the shutdown of one node, RebootTimeout the time until it is up again.
 	ShutdownTimeout, RebootTimeout time.Duration
 	// PreconditionTimeout bounds the wait for the preconditions of an item.
@@ -37,18 +34,12 @@ type Limits struct {
 // leave.
 func DefaultLimits(leave time.Duration) Limits {
 	return Limits{
-		RequestTimeout: 5 * time.Second, RetryInterval: 500 * time.Millisecond,
-		IdleCheckTimeout: time.Second, IdleQueryInterval: 100 * time.Millisecond,
-		MaxUnusedPermitAge: 10 * time.Second, MaxPermitAge: leave + 5*time.Minute,
+		RetryInterval:   500 * time.Millisecond,
 		ShutdownTimeout: leave, RebootTimeout: 20 * time.Minute, PreconditionTimeout: 2 * time.Minute, NodeTimeout: 5 * time.Second,
 	}
 }
 
 const (
-	// maxPeerRequests limits the requests that wait for the idle check. The next one must try again.
-	maxPeerRequests = 64
-	// maxOwnRequests limits the operations of this node that wait for a permit.
-	maxOwnRequests = 64
 	// maxAttempts limits how often a StartItem without a reply is sent.
 	maxAttempts = 5
 	// maxFinishedOperations limits the ended operations that the status shows.
@@ -71,7 +62,7 @@ type Result struct {
 	Actions []Action
 	// Wake is the time of the next Ticked, or 0 if none is needed. It may be earlier than necessary.
 	Wake levels.Instant
-	// Err rejects a ClusterOperationRequested or an ApplyRequested. Then nothing has changed.
+	// Err rejects a ClusterOperationRequested. Then nothing has changed.
 	Err error
 	// Plan answers a ClusterOperationRequested with DryRun, one line for each step.
 	Plan []string
@@ -79,7 +70,7 @@ type Result struct {
 	Number levels.OperationID
 }
 
-// Machine grants permits and runs cluster-wide operations for one node. It is not safe for
+// Machine decides which operations need a permit, and runs cluster-wide operations for one node. It is not safe for
 // concurrent use.
 type Machine struct {
 	config      Config
@@ -89,23 +80,11 @@ type Machine struct {
 	clusterKnown bool
 	cluster      Cluster
 	observed     map[levels.NodeID]observedOperation
-	lastEnded    map[levels.NodeID]observedOperation
 
-	// State of this node as master: its permit and the requests that wait for the idle check.
-	masterSince  levels.Instant
-	serial       uint64
-	permit       *permit
-	peerRequests []PermitRequested
-	idleCheck
-
-	// Operations of this node that wait for a permit, and those that have one.
-	ownRequests []permitRequest
-	ownPermits  []heldPermit
 	// lastOwnEnded is the newest operation of this node that has ended.
 	lastOwnEnded OperationEnded
 
-	plan  *Plan
-	apply applying
+	plan *Plan
 	// planChecked reports that a saved plan was compared with the current boot. Until
 	// masterWaitUntil, a restarted coordinator may be without the mastership.
 	planChecked     bool
@@ -131,7 +110,7 @@ type observedOperation struct {
 func New(options Options) *Machine {
 	m := &Machine{
 		config: options.Config, incarnation: options.Incarnation,
-		observed: map[levels.NodeID]observedOperation{}, lastEnded: map[levels.NodeID]observedOperation{},
+		observed:        map[levels.NodeID]observedOperation{},
 		nextItemRequest: 1, planChecked: true,
 	}
 	if options.Plan != nil && len(options.Plan.Items) > 0 {
@@ -147,10 +126,7 @@ func (m *Machine) Step(now levels.Instant, event Event) Result {
 	m.now, m.result = now, Result{}
 	m.applyEvent(event)
 	m.resume()
-	m.reviewPermit()
-	m.retryRequests()
 	m.advance()
-	m.queryIdleNodes()
 	if m.dirty {
 		m.dirty = false
 		m.result.Actions = slices.Insert(m.result.Actions, 0, Action(PersistPlan{Plan: m.plan.clone()}))
@@ -169,20 +145,8 @@ func (m *Machine) applyEvent(event Event) {
 	case Ticked:
 	case OperationRequested:
 		m.handleOperationRequest(event)
-	case OperationBegun:
-		m.operationBegun(event)
-	case OperationRejected:
-		m.releasePermits(func(h heldPermit) bool { return h.requestID == event.RequestID }, 0)
 	case OperationEnded:
 		m.operationEnded(event)
-	case PermitRequested:
-		m.handlePermitRequest(event)
-	case PermitReplied:
-		m.handlePermitReply(event)
-	case PermitReleased:
-		m.handlePermitRelease(event)
-	case IdleReplied:
-		m.idleAnswered(event)
 	case ClusterOperationRequested:
 		m.handleClusterRequest(event)
 	case ReturnReplied:
@@ -191,10 +155,6 @@ func (m *Machine) applyEvent(event Event) {
 		m.handleItemReply(event)
 	case ItemEnded:
 		m.handleItemEnd(event)
-	case ApplyRequested:
-		m.applyRequested(event)
-	case ApplyEnded:
-		m.apply = applying{}
 	}
 }
 
@@ -202,24 +162,17 @@ func (m *Machine) emit(action Action) { m.result.Actions = append(m.result.Actio
 
 func (m *Machine) log(format string, args ...any) { m.emit(Log{Text: fmt.Sprintf(format, args...)}) }
 
-// updateCluster replaces the snapshot of the cluster and applies a change of master.
+// updateCluster replaces the snapshot of the cluster.
 func (m *Machine) updateCluster(next Cluster) {
-	before, was := m.cluster, m.clusterKnown
 	next.Nodes = slices.Clone(next.Nodes)
 	m.cluster, m.clusterKnown = next, true
 	m.trackOperations()
-	switch {
-	case next.IsMaster && (!was || !before.IsMaster || before.Term != next.Term):
-		m.beginMastership()
-		if m.permit != nil && !m.permit.forPlan {
-			m.permit = nil
-		}
-	case !next.IsMaster:
-		m.permit = nil
-		for _, request := range m.peerRequests {
-			m.emit(ReplyPermit{PeerRequestID: request.PeerRequestID, Answer: PermitReply{Outcome: PermitNotMaster}})
-		}
-		m.peerRequests = nil
+}
+
+func (m *Machine) operationEnded(ev OperationEnded) {
+	m.handleOwnItemEnd(ev)
+	if ev.Number > m.lastOwnEnded.Number {
+		m.lastOwnEnded = ev
 	}
 }
 
@@ -235,29 +188,4 @@ func (m *Machine) trackOperations() {
 			m.observed[node.Node] = observedOperation{incarnation: node.Incarnation, number: node.Number, since: m.now}
 		}
 	}
-}
-
-// wake returns the earliest time at which a time limit changes the state.
-func (m *Machine) wake() levels.Instant {
-	var at levels.Instant
-	if m.needsIdleCheck() {
-		at = m.idleCheckEnd()
-		if len(m.unqueriedNodes()) > 0 {
-			at = at.Earlier(m.nextQuery)
-		}
-	}
-	for i := range m.ownRequests {
-		at = at.Earlier(m.ownRequests[i].until)
-		if m.ownRequests[i].retryAt > m.now {
-			at = at.Earlier(m.ownRequests[i].retryAt)
-		}
-	}
-	if m.permit != nil && !m.permit.forPlan {
-		at = at.Earlier(m.permit.expiry(m.config.Limits))
-	}
-	if m.plan != nil {
-		at = at.Earlier(m.planWake())
-	}
-
-	return at
 }

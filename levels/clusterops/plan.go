@@ -2,7 +2,6 @@ package clusterops
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -159,7 +158,6 @@ func (m *Machine) handleClusterRequest(ev ClusterOperationRequested) {
 		return
 	}
 	plan, err := m.newPlan(r, cmp.Or(ev.Survey, &Survey{}))
-	m.planWaiting = errors.Is(err, levels.ErrTryAgain)
 	switch {
 	case err != nil:
 		m.result.Err = fmt.Errorf("%v: %w", r.Kind, err)
@@ -178,9 +176,6 @@ func (m *Machine) begin(plan *Plan) {
 		m.finish(levels.ResultCanceled, fmt.Sprintf("replaced by operation %d, %v by %s", plan.ID, plan.Kind, plan.By))
 	}
 	m.plan, m.planChecked, m.dirty, m.result.Number = plan, true, true, plan.ID
-	if m.cluster.IsMaster {
-		m.permit = &permit{term: m.cluster.Term, owner: m.config.Self, kind: plan.Kind, by: plan.By, since: m.now, forPlan: true}
-	}
 	m.emit(ReportStarted{Operation: m.planView()})
 }
 
@@ -197,11 +192,6 @@ func (m *Machine) newPlan(r levels.OperationRequested, survey *Survey) (*Plan, e
 		return nil, fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, m.planText())
 	case !m.cluster.IsMaster:
 		return nil, fmt.Errorf("%w: only the master runs it; the master is %s", levels.ErrRefused, m.masterName())
-	case !m.othersIdle(""):
-		return nil, fmt.Errorf("%w: %s has just become master; try again in a second", levels.ErrTryAgain, m.config.Self)
-	}
-	if others := m.conflictText(""); others != "" && !r.Force {
-		return nil, fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, others)
 	}
 	plan := &Plan{Kind: r.Kind, Mode: r.Mode, Force: r.Force, By: r.By, Reason: r.Reason}
 	if r.Kind == levels.OperationClusterShutdown {

@@ -67,10 +67,9 @@ func runCase(t *testing.T, d *datadriven.TestData) string {
 			Role: role, Qualified: true, InStep: true, Incarnation: fmt.Sprintf("n%d-1", i+1),
 		})
 	}
-	s.cluster.Master, s.cluster.Term, s.cluster.Ready = master, 1, true
+	s.cluster.Master, s.cluster.Ready = master, true
 	s.cluster.IsMaster = master == s.config.Self
 	s.begin()
-	s.now = s.now.Add(limits.IdleCheckTimeout)
 	for _, line := range scenario.Lines(d.Input) {
 		s.print("> %s", line)
 		s.line(line)
@@ -122,27 +121,8 @@ func (s *scenarioRunner) line(line string) {
 		s.step(OperationRequested{
 			RequestID: RequestID(s.number(first)), Request: s.request(plain[1], plain, named), Coordinator: levels.NodeID(named["coordinator"]),
 		})
-	case "begun":
-		s.step(OperationBegun{RequestID: RequestID(s.number(first)), Number: s.operation(named["number"])})
-	case "rejected":
-		s.step(OperationRejected{RequestID: RequestID(s.number(first))})
 	case "ended":
 		s.step(OperationEnded{Number: s.operation(first), Result: result(plain, named), Error: named["failed"]})
-	case "permit-requested":
-		kind, err := levels.ParseOperationKind(plain[2])
-		s.must(err)
-		s.step(PermitRequested{PeerRequestID: PeerRequestID(s.number(first)), From: levels.NodeID(plain[1]), Kind: kind, By: "uid 0"})
-	case "permit-replied":
-		s.step(s.permitReplied(plain, named))
-	case "permit-released":
-		s.step(PermitReleased{From: levels.NodeID(first), Permit: permitID(named["permit"]), Number: s.operation(named["number"])})
-	case "idle-replied":
-		s.step(IdleReplied{
-			From: levels.NodeID(first), Query: uint64(s.number(plain[1])), Idle: !slices.Contains(plain, "busy"), Number: s.operation(named["number"]),
-		})
-	case "idle":
-		idle, number := s.machine.Idle(levels.NodeID(first), levels.Term(s.number(plain[1])))
-		s.print("  idle: %t, newest ended operation: %d", idle, number)
 	case "cluster-shutdown", "rolling-reboot":
 		s.step(ClusterOperationRequested{Request: s.request(list[0], plain, named), Number: 100, Survey: survey(named)})
 	case "returned":
@@ -170,7 +150,6 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(ClusterObserved{s.cluster})
 	case "master":
 		s.cluster.Master = levels.NodeID(first)
-		s.cluster.Term++
 		s.cluster.IsMaster = s.cluster.Master == s.config.Self && !slices.Contains(plain, "ceasing")
 		s.cluster.Ready = !slices.Contains(plain, "unready")
 		s.cluster.Unserved = map[bool]string{true: "check web fails"}[slices.Contains(plain, "unserved")]
@@ -320,21 +299,6 @@ func result(plain []string, named map[string]string) levels.OperationResult {
 	}
 }
 
-func (s *scenarioRunner) permitReplied(plain []string, named map[string]string) PermitReplied {
-	replied := PermitReplied{RequestID: RequestID(s.number(plain[0])), From: levels.NodeID(plain[1])}
-	replied.Answer.Permit, replied.Answer.Text = permitID(named["granted"]), named["in-progress"]
-	switch {
-	case named["granted"] != "":
-		replied.Answer.Outcome = PermitGranted
-	case named["in-progress"] != "":
-		replied.Answer.Outcome = PermitDenied
-	case slices.Contains(plain, "not-master"):
-		replied.Answer.Outcome = PermitNotMaster
-	}
-
-	return replied
-}
-
 func (s *scenarioRunner) itemReplied(plain []string, named map[string]string) ItemReplied {
 	replied := ItemReplied{ID: ItemRequestID(s.number(plain[0])), Number: s.operation(named["accepted"]), Incarnation: named["boot"]}
 	switch {
@@ -345,13 +309,6 @@ func (s *scenarioRunner) itemReplied(plain []string, named map[string]string) It
 	}
 
 	return replied
-}
-
-func permitID(text string) PermitID {
-	var id PermitID
-	_, _ = fmt.Sscanf(text, "%d.%d", &id.Term, &id.Serial)
-
-	return id
 }
 
 // step applies one event, prints the actions and checks the invariants.

@@ -14,22 +14,8 @@ func actionText(action Action) string {
 		return strings.TrimSuffix(fmt.Sprintf("begin %d, without a permit: %s", a.RequestID, a.Why), ", without a permit: ")
 	case RejectOperation:
 		return fmt.Sprintf("reject %d: %v", a.RequestID, a.Err)
-	case RequestPermit:
-		return fmt.Sprintf("request a permit from %s: request %d, %v by %s", a.To, a.RequestID, a.Kind, a.By)
-	case ReplyPermit:
-		text := fmt.Sprintf("reply to %d: %v", a.PeerRequestID, a.Answer.Outcome)
-		if a.Answer.Permit != (PermitID{}) {
-			text += fmt.Sprintf(" %d.%d", a.Answer.Permit.Term, a.Answer.Permit.Serial)
-		}
-		if a.Answer.Text != "" {
-			text += ": " + a.Answer.Text
-		}
-
-		return text
-	case ReportEnd:
-		return fmt.Sprintf("report to %s: end of permit %d.%d, operation %d", a.To, a.Permit.Term, a.Permit.Serial, a.Number)
-	case QueryIdle:
-		return fmt.Sprintf("query whether %s is idle: term %d, query %d", a.To, a.Term, a.Query)
+	case AcquirePermit:
+		return fmt.Sprintf("acquire a permit: request %d, %v by %s", a.RequestID, a.Request.Kind, a.Request.By)
 	case StartItem:
 		text := fmt.Sprintf("start item %d on %s: %v", a.ID, a.Node, a.Request.Kind)
 		if a.Request.Mode != levels.ModeNone {

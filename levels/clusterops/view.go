@@ -31,18 +31,6 @@ func (m *Machine) Describe() string {
 		text.WriteString(", with a valid lease")
 	}
 	text.WriteString("\n")
-	if t := m.permit; t != nil {
-		fmt.Fprintf(&text, "  permit of term %d, grants %v: %v of %s by %s\n", t.term, t.serials, t.kind, t.owner, t.by)
-	}
-	for _, request := range m.peerRequests {
-		fmt.Fprintf(&text, "  %s waits for a reply: %v\n", request.From, request.Kind)
-	}
-	for _, a := range m.ownRequests {
-		fmt.Fprintf(&text, "  request %d waits for a permit: %v\n", a.id, a.request.Kind)
-	}
-	for _, h := range m.ownPermits {
-		fmt.Fprintf(&text, "  request %d has permit %d.%d, operation %d\n", h.requestID, h.permit.Term, h.permit.Serial, h.number)
-	}
 	if m.plan != nil {
 		fmt.Fprintf(&text, "  operation %d: %v, %s\n", m.plan.ID, m.plan.Kind, m.planStep())
 		for i := range m.plan.Items {

@@ -60,7 +60,6 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 	master := levels.NodeID(seen.Master)
 	cluster := clusterops.Cluster{
 		Master: master, IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
-		HasState:     true,
 		Unserved:     f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
 		HasLeftovers: f.Role.HasLeftovers(), StillRunning: f.Role.StillRunning(),
 		HasReplicas: f.hasReplicas(),

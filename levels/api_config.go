@@ -21,18 +21,24 @@ type Config struct {
 	TakeoverLimit time.Duration `json:"TakeOver"`
 	// OnMemberFailure says what follows if a member fails after its start. The entry of the vice applies to every node but the master.
 	OnMemberFailure map[Role]FailureAction `json:",omitempty"`
-	Recovery        RecoveryConfig         `json:",omitzero"`
-	// Compat lists the behaviors of earlier releases that this node keeps.
-	Compat Compat `json:",omitempty"`
+	Recovery        RecoveryConfig
 	// RegistrationTimeout bounds the wait of a level for its required components.
 	RegistrationTimeout time.Duration
-	// TracksCallbacks turns on the rules of callback.go. A configuration that version 0.6 has saved lacks it, so that the replay of its
-	// events decides as it did then.
-	TracksCallbacks bool `json:",omitempty"`
+	// TracksCallbacks is only saved. Without it, release 0.7 would resume by the rules of 0.6.
+	TracksCallbacks savedAsTrue
 	// MaxRegistrations applies to the node, MaxRegistrationsPerClient to each connection.
 	MaxRegistrations          int
 	MaxRegistrationsPerClient int
 }
+
+// savedAsTrue is a setting that release 0.7 reads from the saved configuration, and that is always on here.
+type savedAsTrue struct{}
+
+// MarshalJSON returns true.
+func (savedAsTrue) MarshalJSON() ([]byte, error) { return []byte("true"), nil }
+
+// UnmarshalJSON ignores the saved value.
+func (*savedAsTrue) UnmarshalJSON([]byte) error { return nil }
 
 // SequenceConfig holds the settings of one sequence.
 type SequenceConfig struct {
@@ -74,9 +80,8 @@ func DefaultConfig(node NodeID) Config {
 		Eligible:                  true,
 		Components:                map[string]ComponentConfig{},
 		OnMemberFailure:           map[Role]FailureAction{RoleMaster: FailureSwitchover, RoleVice: FailureRestart},
-		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute, KeepsStops: true},
+		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute},
 		RegistrationTimeout:       90 * time.Second,
-		TracksCallbacks:           true,
 		MaxRegistrations:          4096,
 		MaxRegistrationsPerClient: 1024,
 	}

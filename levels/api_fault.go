@@ -131,6 +131,4 @@ func (p PackedFaults) Unpack() []Fault {
 }
 
 // KnownFaults returns the faults that the node has published.
-func (s *GossipState) KnownFaults() []Fault {
-	return s.Faults.Unpack()
-}
+func (s *GossipState) KnownFaults() []Fault { return s.Faults.Unpack() }

@@ -20,7 +20,6 @@ const (
 	ProblemNotJoined      ProblemKind = "not-joined"      // the node has no vote, and is off or has never joined
 	ProblemUnlistedVoter  ProblemKind = "unlisted-voter"  // the node has a vote but is not in the configuration
 	ProblemOtherCluster   ProblemKind = "other-cluster"   // the node belongs to another cluster
-	ProblemOldRelease     ProblemKind = "old-release"     // a node runs a release without the record of voters
 	ProblemNodeTooOld     ProblemKind = "node-too-old"    // the node runs a release before 0.7, and must be upgraded to 0.7 first
 	ProblemConfigDiffers  ProblemKind = "config-differs"  // the configurations of two nodes differ
 	ProblemServiceDown    ProblemKind = "service-down"    // a service of the master does not run, or a check of the master fails
@@ -61,7 +60,6 @@ const (
 
 // Problems of the units, the configuration and the host of a node.
 const (
-	ProblemRoleGivenUp        ProblemKind = "role-given-up"        // a node of version 0.2 has given up the master role for a failed member
 	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
 	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
 	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address, a route or a resource reports a warning, or a job has failed
@@ -130,14 +128,14 @@ const (
 	ProblemInhibited       ProblemKind = "inhibited"        // a process holds a shutdown inhibitor
 	ProblemNoSoftReboot    ProblemKind = "no-soft-reboot"   // the systemd of a node has no soft reboot
 	ProblemUnknownRequest  ProblemKind = "unknown-request"  // the release of the node does not know the request
-	ProblemOther           ProblemKind = "other"            // anything else, such as a text of an earlier release
+	ProblemOther           ProblemKind = "other"            // anything else
 )
 
 // Severity returns the severity of the problems of this kind. A kind that is not listed here is a warning.
 func (k ProblemKind) Severity() Severity {
 	if slices.Contains([]ProblemKind{
 		ProblemNoMaster, ProblemNoQuorum, ProblemMastershipLost, ProblemOtherCluster, ProblemHeld, ProblemPromoteFailed,
-		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
+		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
 		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed, ProblemPortRefused, ProblemNodeTooOld,

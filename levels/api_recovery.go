@@ -42,15 +42,8 @@ type RecoveryConfig struct {
 	HasShutdownTimeout bool `json:",omitempty"`
 	// ShutdownTimeout is its value, also if that is the default.
 	ShutdownTimeout time.Duration `json:",omitempty"`
-	// HasStopTimeout means that the Timeout of demote is not the default. Only version 0.5 decides by it.
-	HasStopTimeout bool `json:",omitempty"`
-	// KeepsPolicies gives on_failure its meaning of version 0.4: continue makes the units of a whole sequence optional too, and a promote
-	// that is held or retried keeps the role.
-	KeepsPolicies bool `json:",omitempty"`
-	// ForgetsFailedStarts lets a boot end the marks of failed starts, as in version 0.5.
-	ForgetsFailedStarts bool `json:",omitempty"`
-	// KeepsStops means that keep_stopped_units is not set to false.
-	KeepsStops bool `json:",omitempty"`
+	// KeepsStops is only saved. Without it, release 0.7 would resume by starting the units that an operator has stopped.
+	KeepsStops savedAsTrue
 	// Listed are the units of the [[service]] entries.
 	Listed map[Target][]string `json:",omitempty"`
 	// Stopped are the services that no node may run. They are not in Listed.

@@ -49,8 +49,6 @@ type View struct {
 	Recovery RecoveryView `json:"-"`
 	// NodeHealth is that of the last ChecksObserved.
 	NodeHealth NodeHealth `json:"-"`
-	// Compat lists the behaviors of earlier releases that this node keeps.
-	Compat Compat `json:"compat,omitempty"`
 }
 
 // Phase says what a run is doing. The zero value is unknown.

@@ -236,15 +236,20 @@ func (r *randomHistory) clusterSummary() *ClusterSummary {
 
 // roleHolders returns a random gossip state of the master and the vice.
 func (r *randomHistory) roleHolders() Event {
-	holder := func(role Role) RoleHolder {
-		return RoleHolder{
+	draw := func(role Role) RoleHolder {
+		holder := RoleHolder{
 			Node: rapid.SampledFrom([]NodeID{"n2", "n3"}).Draw(r.t, "holder"), Role: role, State: StateUp,
 			RunningLevel: rapid.SampledFrom([]Position{{}, {}, {Promote, 0}}).Draw(r.t, "running"),
 			Problem:      rapid.SampledFrom([]string{"", "held: naming failed"}).Draw(r.t, "problem"),
 		}
+		if holder.Problem != "" {
+			holder.ProblemKind = ProblemHeld
+		}
+
+		return holder
 	}
 
-	return RoleHoldersObserved{Master: holder(RoleMaster), Vice: holder(RoleVice)}
+	return RoleHoldersObserved{Master: draw(RoleMaster), Vice: draw(RoleVice)}
 }
 
 func (r *randomHistory) rare() Event {

@@ -24,11 +24,6 @@ type PromoteBackoff struct {
 	LastUntil Instant `json:"last_until,omitempty"`
 }
 
-// Bar is the former name of PromoteBackoff.
-//
-// Deprecated: use PromoteBackoff.
-type Bar = PromoteBackoff
-
 // ResetsCounted reports that so many boots in a row have ended while the node's hardware watchdog was armed. The node has a minor fault
 // before Until. So it goes after every node that could serve, but does not leave clients without one.
 type ResetsCounted struct {

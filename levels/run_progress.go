@@ -22,8 +22,6 @@ type TaskProgressed struct {
 	Overdue []string `json:",omitempty"`
 	// Endless are those of InTime whose start has no limit, although they do not ask for that: oneshot services.
 	Endless []string `json:",omitempty"`
-	// Deprecated: only version 0.5 uses it.
-	Busy []BusyUnit `json:",omitempty"`
 	// Queued are the units of the task whose jobs wait for other jobs, or whose results wait for the end of the task.
 	Queued []string `json:",omitempty"`
 	// ShutdownTimeout bounds all extensions in a shutdown, from its start on.
@@ -39,15 +37,6 @@ type UnitProgress struct {
 	Timeout time.Duration
 	// HasNewStatus means that it has sent another STATUS= since the last event.
 	HasNewStatus bool `json:",omitempty"`
-}
-
-// BusyUnit describes a unit that is at work while it stops.
-//
-// Deprecated: a stop has the time that its unit asks for, whether it works or not.
-type BusyUnit struct {
-	Unit string
-	// IsEndless means that systemd sets no limit to this work.
-	IsEndless bool `json:",omitempty"`
 }
 
 func (TaskProgressed) event() {}

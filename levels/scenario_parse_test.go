@@ -276,8 +276,9 @@ func (s *scenarioRunner) addObstacle(node *NodeView, word string) {
 		node.InStep, node.Differs = false, []string{"mastership.lease"}
 	case "backoff":
 		node.Barred, node.Trouble = true, "promote failed, no role until 14:03:22: web failed: no database"
+		node.TroubleKind = ProblemPromoteFailed
 	case "held":
-		node.Trouble = "held: web failed: no database"
+		node.Trouble, node.TroubleKind = "held: web failed: no database", ProblemHeld
 	default:
 		s.t.Fatalf("unknown obstacle %q", word)
 	}

@@ -129,6 +129,3 @@ func (p PackedFaults) Unpack() []Fault {
 
 	return faults
 }
-
-// KnownFaults returns the faults that the node has published.
-func (s *GossipState) KnownFaults() []Fault { return s.Faults.Unpack() }

@@ -7,7 +7,7 @@
 //
 // Every node has a [Machine]. [Machine.Step] takes one [Event] and the time, and returns the [Action]
 // values that the caller must perform. The machine of the master coordinates the cluster-wide
-// operations. The machines of the other nodes send requests to it.
+// operations.
 //
 // A permit is the right to run an operation that affects the cluster: a switchover, a lock, an unlock
 // or a planned shutdown. The agent records it in the cluster state, see docs/internals/state.md.

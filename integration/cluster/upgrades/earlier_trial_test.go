@@ -50,7 +50,7 @@ func TestTrialStoredClustersBoot(t *testing.T) {
 					t.Errorf("%s has lost its history", node.Name)
 				}
 			}
-			c.Expect(first.Master, 0, "cssc log --limit 0", "demote") // only the old version has demoted
+			c.Expect(first.Master, 0, "cssc history", "demote") // only the old version has demoted
 
 			c.RequireSuccess(locked, "cssc", "unlock")
 			c.WaitCheck(0, "")

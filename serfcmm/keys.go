@@ -158,12 +158,3 @@ func (n *Node) ownKeys(s *session) keyReply {
 
 	return keyReply{Keys: s.file.Fingerprints()}
 }
-
-// KeysList is the verb of Keys.
-const KeysList = "list"
-
-// Keys is ListKeys.
-func (n *Node) Keys(ctx context.Context, _, _ string) (KeyReport, error) { return n.ListKeys(ctx) }
-
-// RefuseKeyCommands has no effect.
-func (*Node) RefuseKeyCommands(bool) {}

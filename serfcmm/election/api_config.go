@@ -55,7 +55,7 @@ type Config struct {
 	FallbackIfUnfit bool
 	// FlapLimit delays no election. It delays takeovers by a power-off, and the recovery policy applies it to moves between running nodes.
 	FlapLimit int
-	// FlapWindow is how long a mastership must last to end the back-off of earlier releases without a successor.
+	// FlapWindow is how long a mastership must last to end the back-off after releases without a successor.
 	FlapWindow time.Duration
 }
 

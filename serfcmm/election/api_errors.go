@@ -32,7 +32,7 @@ var (
 	ErrTooLarge = errors.New("the cluster state is too large")
 )
 
-// OldNodesError rejects the first read or proposal while nodes of an earlier release may remain.
+// OldNodesError rejects the first read or proposal while a node has not stated that it can store the value.
 type OldNodesError struct{ Nodes []NodeID }
 
 // Error names the nodes.

@@ -92,11 +92,6 @@ func (m *Machine) dropDraft() {
 // hasDraft reports whether this node is saving a change that no other node knows yet.
 func (m *Machine) hasDraft() bool { return m.register.draft.isSet() }
 
-// hasOpenWrite reports whether the writer has a change that it has not seen on a quorum.
-func (m *Machine) hasOpenWrite() bool {
-	return m.hasDraft() || m.state.Value.Stamp != m.register.confirmed
-}
-
 // forgetRegister discards what this node knows about the values of its former cluster.
 func (m *Machine) forgetRegister() { m.register = register{} }
 

@@ -13,7 +13,9 @@ import (
 func besideVersion1(t *testing.T) *smallCluster {
 	t.Helper()
 	p := &smallCluster{t: t, now: 1, machines: map[election.NodeID]*election.Machine{}, config: election.Config{
-		Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Vote: true, Eligible: true}, {ID: "n3", Vote: true, Eligible: true}},
+		Nodes: []election.Node{
+			{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Vote: true, Eligible: true}, {ID: "n3", Vote: true, Eligible: true},
+		},
 		Lease: pairLease, DriftPermille: 10,
 	}.DefaultTimes()}
 	for _, node := range p.config.Nodes {

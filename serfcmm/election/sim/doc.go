@@ -14,7 +14,7 @@
 // (calm.go). Then all nodes must agree on the master and the value.
 //
 // Faults also change node tables and timing settings, lose disks and restart agents. A cluster begins without state, with a
-// record, or with nodes of versions 0.1 and 0.2.
+// record, or with nodes of version 0.2.
 //
 // After every event the invariants of check.go are checked. If no quorum is left after the faults, for one of the
 // reasons that calm.go names, a simulated operator founds the cluster again (agreement.go).

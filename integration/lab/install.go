@@ -68,10 +68,11 @@ const (
 	LastRelease = "95210172"
 )
 
-// CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.
+// CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache. Its programs have the version of
+// the packages, by which an agent knows a node that is too old.
 func CommitTree(commit string) (string, error) {
-	return buildCommit(commit, "cssc", func(source, into string) []string {
-		return []string{"make", "-s", "-C", source, "build", "install", "VERSION=" + commit, "DESTDIR=" + into}
+	return buildCommit(commit, "tree", func(source, into string) []string {
+		return []string{"make", "-s", "-C", source, "build", "install", "VERSION=" + PackageVersion(commit), "DESTDIR=" + into}
 	})
 }
 

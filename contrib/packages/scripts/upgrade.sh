@@ -1,7 +1,7 @@
-# is_too_old succeeds if the version $1 of a package or a program is before 0.7. A program may be named after its commit.
+# is_too_old succeeds if the version $1 of a package or a program is before 0.7. Programs of 0.1 and 0.2 may have no number.
 is_too_old() {
 	case $1 in
-	0.[0-6][-.+~]* | e0a7443* | c99776e* | 31f96ba* | fc79fd5* | 74ed70d* | 9a996ca*) return 0 ;;
+	0.[0-6][-.+~]* | e0a7443* | c99776e* | devel) return 0 ;;
 	*) return 1 ;;
 	esac
 }

@@ -78,7 +78,9 @@ func TestTrialNodeThatIsTooOld(t *testing.T) {
 	before := c.WaitStable()
 	c.WatchAddress(harness.SharedAddress)
 	old, upgraded := before.Master, before.Vice
+	recorders := c.RecorderProcesses()
 	requireInstallationRefused(t, old)
+	c.RequireUnchanged(before, recorders)
 
 	c.Fault("%s is upgraded while its agent is stopped", upgraded.Name)
 	upgraded.Run(t, "systemctl", "stop", harness.AgentUnit)
@@ -111,11 +113,12 @@ func TestTrialNodeThatIsTooOld(t *testing.T) {
 	c.CheckAnswers(harness.SharedAddress)
 }
 
-// requireInstallationRefused tries the packages of this version on a node whose agent is too old.
+// requireInstallationRefused tries the packages of this version on a node whose agent is too old. After the refusal, dpkg runs the
+// postinst of the installed package, which restarts that agent.
 func requireInstallationRefused(t *testing.T, node *lab.Node) {
 	t.Helper()
 	const state = "dpkg-query -W -f '${db:Status-Status} ${Package} ${Version}\\n' cssc cssc-agent; dpkg --verify cssc cssc-agent; " +
-		"ls -A /etc/cssc /etc/apt/apt.conf.d; systemctl show -p MainPID cssc-agent cssc-guard"
+		"ls -A /etc/cssc /etc/apt/apt.conf.d"
 	before := node.Run(t, "sh", "-c", state)
 	output, code, err := node.Exec(node.CopyPackages(t, lab.NewerVersion, "cssc", "cssc-agent")...)
 	if err != nil || code == 0 || !strings.Contains(output, "Upgrade this node to 0.7 first") {

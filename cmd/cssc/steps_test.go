@@ -79,10 +79,7 @@ func (f *fakeAgent) shutSteps(operation levels.OperationView) []step {
 // remoteSteps is an operation on another node. An unlock fails because the node is lost.
 func (f *fakeAgent) remoteSteps(operation levels.OperationView) []step {
 	at := func(text string) step {
-		return step{change: func(status *levels.Status) {
-			last := &status.Operations[len(status.Operations)-1]
-			last.Step, last.Waiting = text, true
-		}}
+		return step{change: func(status *levels.Status) { status.Operations[len(status.Operations)-1].Step = text }}
 	}
 	if operation.Kind == levels.OperationQualify {
 		return []step{at("qualify level 0"), finish(operation, levels.ResultFailed,
@@ -121,7 +118,10 @@ func (f *fakeAgent) clusterSteps(operation levels.OperationView) []step {
 // waitSteps is a switchover that waits for the new master, and has no levels.
 func (f *fakeAgent) waitSteps(operation levels.OperationView) []step {
 	waits := func(text string) step {
-		return step{change: func(status *levels.Status) { status.Operations[len(status.Operations)-1].Step = text }}
+		return step{change: func(status *levels.Status) {
+			last := &status.Operations[len(status.Operations)-1]
+			last.Step, last.Waiting = text, true
+		}}
 	}
 
 	return []step{

@@ -345,7 +345,7 @@ func (f *follower) draw(status *levels.Status, operation levels.OperationView) (
 	}
 	f.wait.Set(awaitedByOperation(status, operation))
 	step := cli.Printable(operation.Step)
-	if operation.IsWaiting() {
+	if operation.Waiting {
 		f.printStep("", operation)
 	} else if run := status.Run; run != nil {
 		step = render.LevelText(run) + ", " + run.Phase.String()
@@ -389,7 +389,7 @@ func field(happened cli.Event, name string) string {
 // awaitedByOperation says what an operation waits for. status is that of its node, as far as it is known.
 func awaitedByOperation(status *levels.Status, operation levels.OperationView) string {
 	what := operation.Kind.String() + " on " + string(operation.Node)
-	if operation.IsWaiting() && status.Master != "" {
+	if operation.Waiting && status.Master != "" {
 		return what + ", which is " + operation.Step
 	}
 

@@ -260,7 +260,6 @@ const (
 	OldTextLoaded       = "[config-differs] this node has loaded the text of generation %d, which generation %d has replaced; to return to the agreed text: {cssc config show | cssc apply -}; to go back on all nodes: cssc config rollback %[1]d"
 	EditLoaded          = "[config-differs] this node has loaded an edited cssc.toml, not generation %d of the cluster; load the same text on the other nodes, or run: {cssc apply /etc/cssc/cssc.toml}; to discard the edit: {cssc config show | cssc apply -}"
 	UnknownVoters       = "[unlisted-voter] %s: has a vote but is not in the configuration; to remove the vote: {cssc apply /etc/cssc/cssc.toml}"
-	CompatDiffers       = "[config-differs] the nodes differ in the behavior of earlier releases; make %s in %s the same on all nodes, and run there: {cssc reload}; or end that behavior on all nodes: {cssc config end-compat}"
 	HolderUnrecorded    = "[holder-unrecorded] %s: %s; details: {cssc doctor}"
 	MayStillRun         = " answers that they may still run, so look there at: cssc status"
 	AwaitsStop          = "[awaits-stop] %s; %s, run: {%[3]s}"
@@ -320,9 +319,6 @@ const (
 	JoinerUnlisted      = "no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again"
 	MasterUnlisted      = "%w: the file does not list %s, which is the master; first run: cssc switchover"
 	EditedSince         = "it has loaded an edited cssc.toml since; to make that the agreed one, run there: cssc apply /etc/cssc/cssc.toml"
-	EditNotLoaded       = "%w: %s has an edit that is not loaded; undo it, or run: cssc reload"
-	CompatForbidden     = `%w: remote_operations of %s lacks "apply"; delete %s/compat*.toml on every node, and run there: cssc reload`
-	CompatStillLoaded   = "%w: the cluster has agreed, but the files are still loaded on %s; to see why, run there: cssc status"
 	EncryptionChanges   = `%w: the file turns encryption on or off, which would split the cluster; run "cssc shutdown --all --noboot", put the file on every node, and run there: cssc reload; cssc start`
 	KeyringDiffers      = "%w: %s has other keys than the cluster uses, which would split it; put the keys in use into that file; to change the keys: cssc keys rotate"
 	AwaitOperation      = "%w: %s on %s; wait for its end, see: cssc status"
@@ -393,17 +389,14 @@ const (
 	LogGap = "what only %s has seen until %s is missing: %s; to see only the time after that: cssc log --since %s"
 )
 
-// Advice about services, and obstacles to a downgrade.
+// Advice about services.
 const (
-	StopInPause         = "; to stop it without a failover: cssc pause && systemctl stop "
-	StopMount           = "; to stop the use of the disk, stop its services and then its mount: cssc service stop UNIT"
-	StopService         = "cssc service stop "
-	RemoveService       = "cssc service remove "
-	RestartService      = "cssc service restart "
-	EndCompat           = "cssc config end-compat"
-	DowngradeCheckpoint = "%s has a checkpoint, which it could neither read nor save; stop that service, then run on the master: cssc checkpoint delete %[1]s"
-	DowngradeInPause    = "the cluster is paused; end the pause: cssc resume"
-	DowngradeSet        = "%s has an in-sync set, without which any node could be promoted; stop that service, then see: cssc insync delete --help"
+	StopInPause    = "; to stop it without a failover: cssc pause && systemctl stop "
+	StopMount      = "; to stop the use of the disk, stop its services and then its mount: cssc service stop UNIT"
+	StopService    = "cssc service stop "
+	RemoveService  = "cssc service remove "
+	RestartService = "cssc service restart "
+	EndCompat      = "cssc config end-compat"
 )
 
 // Advice about the configuration and about units.

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/wire/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -161,29 +160,20 @@ func TestJoinIgnoresALockOnTheDirectory(t *testing.T) {
 	}
 }
 
-// TestJoinAdoptsTheCompatFilesOfTheMember has a number that convert_numbers reads in another way.
 func TestJoinAdoptsTheCompatFilesOfTheMember(t *testing.T) {
 	t.Parallel()
-	const converting = "[compat]\nconvert_numbers = true\n"
-	for _, c := range []struct{ member, own string }{{member: converting}, {own: converting}} {
-		m, member := newTestMachine(t), newTestMachine(t)
-		m.file += "[[resource]]\nname = \"r\"\nagent = \"ocf:test:Dummy\"\nparameters = { version = 1.10 }\n"
-		member.write("etc/compat.toml", c.member)
-		wanted, err := config.Check(member.path("etc"), m.file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.hash, m.compat = wanted.Hash, map[string]string{"compat.toml": c.member, "../other": "x"}
-		m.write("etc/compat.toml", c.own)
-		before := m.files()
-		var got config.Config
-		m.atStart = func() { got, err = config.Load(m.path("etc")) }
-		m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`)
-		if err != nil || got.Hash != wanted.Hash {
-			t.Errorf("%+v: the agent would start with the hash %q and %v, want %q", c, got.Hash, err, wanted.Hash)
-		}
-		if after := m.files(); !maps.Equal(after, before) {
-			t.Errorf("%+v: the join is undone with the files %v, want %v", c, after, before)
-		}
+	const setting = "[role.vice]\non_member_failure = \"report\"\n"
+	m := newTestMachine(t)
+	m.compat = map[string]string{"compat.toml": setting, "compat-0.4.toml": "", "../other": "x"}
+	m.write("etc/compat-0.4.toml", "[role.master]\non_member_failure = \"report\"\n")
+	before := m.files()
+	var atStart map[string]string
+	m.atStart = func() { atStart = m.files() }
+	m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`)
+	if atStart["etc/compat.toml"] != setting || atStart["etc/compat-0.4.toml"] != "" || atStart["other"] != "" {
+		t.Errorf("the agent would start with the files %v, want only the compat.toml of the member", atStart)
+	}
+	if after := m.files(); !maps.Equal(after, before) {
+		t.Errorf("the join is undone with the files %v, want %v", after, before)
 	}
 }

@@ -2,7 +2,6 @@ package install
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,9 +48,8 @@ type testMachine struct {
 	asked         []string
 	// mode is that of the member's file.
 	mode fs.FileMode
-	// compat has the compat files of the member. hash, unless empty, is that of its settings.
+	// compat has the compat files of the member.
 	compat map[string]string
-	hash   string
 }
 
 func newTestMachine(t *testing.T) *testMachine {
@@ -145,7 +143,7 @@ func (m *testMachine) answer(_ context.Context, address string, keys keyring.Rin
 		return nil, serfcmm.ErrNoAnswer
 	}
 	c, _ := config.Check(m.path("etc"), m.file) // a test may give it a file that this machine refuses
-	answer := peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: cmp.Or(m.hash, c.Hash), Mode: m.mode, Compat: m.compat}
+	answer := peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Mode: m.mode, Compat: m.compat}
 
 	return json.Marshal(map[string]any{"body": answer})
 }

@@ -122,7 +122,6 @@ const (
 // Other refusals of the machines, and the results of their operations.
 const (
 	UpWithoutShutdown    = "is up again without a shutdown; for the reason: cssc log"
-	NoPermit             = `%v: %w: %s; try again when "cssc status" shows a master`
 	AbortShut            = "abort shut: %w: shut cannot be undone; run: cssc sequence retry, or: cssc sequence skip"
 	AbortDemote          = "abort demote: %w: the node has already lost the role; run: cssc sequence retry, or: cssc sequence skip"
 	ShutdownEndedEarly   = "the shutdown of all nodes has ended early; for the reason, run: cssc operations"
@@ -392,7 +391,6 @@ const (
 	StopService    = "cssc service stop "
 	RemoveService  = "cssc service remove "
 	RestartService = "cssc service restart "
-	EndCompat      = "cssc config end-compat"
 )
 
 // Advice about the configuration and about units.

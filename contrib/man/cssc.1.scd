@@ -318,8 +318,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	first.
 
 *cssc config end-compat*
-	Change nothing, and name each file /etc/cssc/compat\*.toml of this node that still has a setting with an effect; see _upgrade.md_. It
-	accepts *--dry-run* and *--yes*.
+	Name each file /etc/cssc/compat\*.toml of this node that still has a setting with an effect; see _upgrade.md_. The command changes
+	nothing, needs no agent, and accepts *--dry-run* and *--yes*.
 
 *cssc verify* [_FILE_|_DIR_]
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents

@@ -641,6 +641,7 @@ no-vote             warning  the node has no vote yet
 no-witness          warning  a node does not reach the witness, although another one does
 node-left           warning  the node has left the cluster
 node-silent         warning  the node is down or unreachable
+node-too-old        error    the node runs a release before 0.7, and must be upgraded to 0.7 first
 node-unfit          warning  the node has a fault
 node-unseen         warning  the node has not been seen since the agent started
 not-eligible        warning  the configuration allows the node no role
@@ -649,8 +650,7 @@ not-joined          warning  the node has no vote, and is off or has never joine
 not-listed          error    the other nodes reject this one, because their node table lacks it
 not-master          warning  only the master performs the operation
 not-ready           warning  the node takes no role now, for a reason that is not known yet
-old-release         warning  a node runs a release without the record of voters
-other               warning  anything else, such as a text of an earlier release
+other               warning  anything else
 other-cluster       error    the node belongs to another cluster
 paused              warning  the cluster is paused for maintenance
 peer-rejected       warning  a host is not in the node table, or uses the name of another
@@ -664,7 +664,6 @@ promote-failed      error    promote has failed on the node
 reload-needed       warning  the configuration files differ from the active configuration
 replica-stale       warning  the node's copy is too old for readers
 replica-unfit       warning  a replicated service reports an obstacle on the node
-role-given-up       error    a node of version 0.2 has given up the master role for a failed member
 rolling-stopped     warning  a rolling reboot that runs a unit has failed, and has left a node locked
 service-down        error    a service of the master does not run, or a check of the master fails
 service-stopped     warning  a service is stopped on all nodes by "cssc service stop"

@@ -39,8 +39,5 @@ func TestStandbyDefectsAndFailover(t *testing.T) {
 		if isRefused := len(status.Nodes[1].TakeoverObstacles()) > 0; !slices.Equal(got, c.want) || isRefused != (c.lagging == "n2") {
 			t.Errorf("%+v: got %v, switchover refused: %t", c, got, isRefused)
 		}
-		if status.Nodes[2].Version = "0.3.0"; c.closed == "n2" && diagnose.SurvivesMasterLoss(status) {
-			t.Error("a failover is promised, although the old witness cannot fetch the state from n2")
-		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
+	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -55,6 +56,10 @@ func (f etcFiles) CheckReplace(string) (err error) {
 	})
 
 	return err
+}
+
+func (f etcFiles) AdoptCompatFiles(texts map[string]string) error {
+	return nodecheck.AdoptCompatFiles(f.w.etc, texts)
 }
 
 func (f etcFiles) KeepEdit(text string) (string, error) {

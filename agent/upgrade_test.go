@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -92,7 +92,7 @@ func TestJournalNamesIgnoredKeysOnce(t *testing.T) {
 			keys    string
 			entries int
 		}{{"skip_probes = true\n", 1}, {"skip_probes = true\nunlimited_arp = true\n", 2}, {"", 2}} {
-			w.writeCompat(names.CompatName, "[compat]\n"+step.keys)
+			w.writeCompat("compat.toml", "[compat]\n"+step.keys)
 			if err := w.agent.Reload(c.t.Context()); err != nil {
 				c.t.Fatal(err)
 			}
@@ -110,7 +110,7 @@ func TestJournalNamesIgnoredKeysOnce(t *testing.T) {
 				}
 			}
 		}
-	}, withFiles, func(c *cluster) { c.nodes["n2"].writeCompat(names.CompatName, "[compat]\nskip_probes = true\n") })
+	}, withFiles, func(c *cluster) { c.nodes["n2"].writeCompat("compat.toml", "[compat]\nskip_probes = true\n") })
 }
 
 // TestJoinerGetsAnEntryForEachCompatFile checks the answer from which a node of 0.7 writes its files.
@@ -126,12 +126,44 @@ func TestJoinerGetsAnEntryForEachCompatFile(t *testing.T) {
 			c.t.Fatal(err)
 		}
 		answer, err := peer.DecodeResponse[peerwire.FileResponse]("n1", data)
-		want := map[string]string{names.CompatName: settings, names.Compat04Name: "", names.Compat05Name: "", names.Compat06Name: ""}
+		want := map[string]string{"compat.toml": settings, "compat-0.4.toml": "", "compat-0.5.toml": "", "compat-0.6.toml": ""}
 		if err != nil || !maps.Equal(answer.Compat, want) {
 			t.Errorf("got %q, %v; want %q", answer.Compat, err, want)
 		}
 	}, withFiles, func(c *cluster) {
-		c.nodes["n1"].writeCompat(names.CompatName, settings)
-		c.nodes["n1"].writeCompat(names.Compat05Name, "[compat]\nhold_shutdowns = true\n")
+		c.nodes["n1"].writeCompat("compat.toml", settings)
+		c.nodes["n1"].writeCompat("compat-0.5.toml", "[compat]\nhold_shutdowns = true\n")
+	})
+}
+
+func TestJoinerTakesTheSettingsOfTheCompatFiles(t *testing.T) {
+	const settings = "[role.vice]\non_member_failure = 'report'\n"
+	runClusterTest(t, func(c *cluster) {
+		joiner := c.nodes["n2"]
+		c.waitRole("n1", levels.RoleMaster)
+		c.waitRole("n2", levels.RoleMaster)
+		if _, err := c.apply("n1", tableOf("", "n1", "n2", "n3")); err != nil {
+			t.Fatal(err)
+		}
+		c.restarted("n1")
+		c.waitRole("n1", levels.RoleMaster)
+		shutdown := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}
+		if _, _, err := joiner.agent.Operation(c.t.Context(), shutdown); err != nil {
+			t.Fatal(err)
+		}
+		joiner.waitStatus("it is down", func(s *levels.Status) bool { return s.State == levels.StateDown })
+		if _, err := joiner.agent.Join(c.t.Context(), levels.JoinRequest{Address: "n1", By: "test"}); err != nil {
+			t.Fatal(err)
+		}
+		c.restarted("n2")
+		if got, err := config.Load(joiner.etc); err != nil || !maps.Equal(got.CompatFiles, map[string]string{"compat.toml": settings}) {
+			t.Errorf("the joiner has the compat files %q, %v; want only that of the member", got.CompatFiles, err)
+		}
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.write("")
+		}
+		c.nodes["n1"].writeCompat("compat.toml", settings)
+		c.nodes["n2"].writeCompat("compat-0.6.toml", "[mastership]\nstray = 'report'\n")
 	})
 }

@@ -91,6 +91,11 @@ func (f configFiles) Restrict(member fs.FileMode) error {
 	return errors.Join(file.Chmod(mode), file.Close())
 }
 
+// AdoptCompatFiles replaces the compat files by those of a member.
+func (f configFiles) AdoptCompatFiles(texts map[string]string) error {
+	return nodecheck.AdoptCompatFiles(f.dir, texts)
+}
+
 // Mode returns the permissions of cssc.toml.
 func (f configFiles) Mode() os.FileMode {
 	if info, err := os.Stat(f.main()); err == nil {

@@ -67,6 +67,8 @@ type ConfigFiles interface {
 	// Mode returns the permissions of cssc.toml. Restrict takes away those that the file of a member lacks.
 	Mode() fs.FileMode
 	Restrict(member fs.FileMode) error
+	// AdoptCompatFiles replaces the compat files by those of a member, given by name.
+	AdoptCompatFiles(texts map[string]string) error
 	// MissingAddresses returns the addresses of this node that the machine does not have.
 	MissingAddresses(ctx context.Context, c config.Config) []string
 	// MissingNames returns the needs of a configuration that this machine does not meet.

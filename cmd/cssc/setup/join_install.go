@@ -113,26 +113,12 @@ func (e *enrollment) writeFiles() error {
 		return err
 	}
 	for _, name := range upgrade.CompatFiles() {
-		if err := e.adoptCompatFile(name); err != nil {
+		if err := e.remember(filepath.Join(e.Machine.ConfigDir, name)); err != nil {
 			return err
 		}
 	}
 
-	return nil
-}
-
-// adoptCompatFile writes the member's file, whose settings must hold on every node. If the member has none, it removes the file that a
-// former cluster has left.
-func (e *enrollment) adoptCompatFile(name string) error {
-	path := filepath.Join(e.Machine.ConfigDir, name)
-	if text := e.compat[name]; text != "" {
-		return e.replace(path, text, 0o644)
-	}
-	if err := e.remember(path); err != nil {
-		return err
-	}
-
-	return os.RemoveAll(path)
+	return nodecheck.AdoptCompatFiles(e.Machine.ConfigDir, e.compat)
 }
 
 // remember notes how to return a file to its present state.

@@ -19,7 +19,7 @@ func TestHashIsComparedWithTheCompatFilesOfTheMember(t *testing.T) {
 	)
 	dirWith := func(compat string) string {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, names.CompatName), []byte(compat), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "compat.toml"), []byte(compat), 0o600); err != nil {
 			t.Fatal(err)
 		}
 
@@ -31,7 +31,7 @@ func TestHashIsComparedWithTheCompatFilesOfTheMember(t *testing.T) {
 			t.Fatal(err)
 		}
 		e := &enrollment{Setup: &Setup{Machine: Machine{ConfigDir: dirWith(c.own)}}, text: text}
-		e.compat = map[string]string{names.CompatName: c.member}
+		e.compat = map[string]string{"compat.toml": c.member}
 		if err := e.checkHash(member.Hash); err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -139,6 +139,9 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	if err := cmp.Or(f.Election.WaitSaved(ctx), f.Family.Forget(ctx, request.By)); err != nil {
 		return nil, err
 	}
+	if err := f.ports.Files.AdoptCompatFiles(answer.Compat); err != nil {
+		return nil, fmt.Errorf("%w: the compat files of that cluster cannot be written: %s", levels.ErrRefused, err.Error())
+	}
 
 	return steps, f.installJoined(ctx, answer)
 }

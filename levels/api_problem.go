@@ -99,7 +99,7 @@ func ObstaclesOf(err error) []Problem {
 func plainObstacle(text string) Problem {
 	obstacle := NewProblem(ProblemOther, text)
 	obstacle.Forceable = strings.Contains(text, "--force")
-	for _, command := range []string{"cssc start", "cssc sync", "cssc reload", "cssc sequence retry promote", "cssc unlock"} {
+	for _, command := range advice.PlainRemedies() {
 		if strings.Contains(text, command) {
 			obstacle.Commands = append(obstacle.Commands, command)
 		}

@@ -19,8 +19,6 @@ import (
 // KeyHolder is the reply of one node.
 type KeyHolder struct {
 	Node levels.NodeID
-	// Answered reports that the node has replied.
-	Answered bool
 	// Problem explains why the node has not listed its keys.
 	Problem string
 	// Keys are the fingerprints of its keyring, the encrypting key first.
@@ -120,7 +118,7 @@ func (n *Node) keyReport(replies map[levels.NodeID]keyReply) (KeyReport, error) 
 	var problems []string
 	for _, peer := range n.table.Load().peers {
 		reply, answered := replies[peer.Name]
-		holder := KeyHolder{Node: peer.Name, Answered: answered, Keys: reply.Keys, Problem: printable(reply.Problem)}
+		holder := KeyHolder{Node: peer.Name, Keys: reply.Keys, Problem: printable(reply.Problem)}
 		if !answered {
 			holder.Problem = "did not reply"
 		}

@@ -31,7 +31,7 @@ func TestFencesAreRead(t *testing.T) {
 		t.Errorf("methods, options and time: %s", got)
 	}
 	m := c.Mastership
-	if c.Fencing != (Fencing{83 * time.Second, true}) || !m.RequireStopped || m.WatchdogTimeout != 10*time.Second || !c.Election().TwoNodeHold || len(c.Warnings) > 0 {
+	if c.Fencing != (Fencing{83 * time.Second, true}) || !m.RequireStopped || m.WatchdogTimeout != 10*time.Second || len(c.Warnings) > 0 {
 		t.Errorf("got %+v, %+v, warnings %v; want a window that covers both methods, and no warning", c.Fencing, m, c.Warnings)
 	}
 	if got := loaded(t, fenced+fenceN1+fenceN2).Fencing.Window; got != time.Minute {

@@ -13,10 +13,10 @@ import (
 // halfRotated is the report of a key rotation during which n3 was off.
 func halfRotated() serfcmm.KeyReport {
 	return serfcmm.KeyReport{Nodes: []serfcmm.KeyHolder{
-		{Node: "n2", Answered: true, Keys: []string{"new", "old"}},
-		{Node: "n1", Answered: true, Keys: []string{"new", "old"}},
+		{Node: "n2", Keys: []string{"new", "old"}},
+		{Node: "n1", Keys: []string{"new", "old"}},
 		{Node: "n3", Problem: "did not answer"},
-		{Node: "n4", Answered: true, Keys: []string{"old"}, Problem: "has no room"},
+		{Node: "n4", Keys: []string{"old"}, Problem: "has no room"},
 	}}
 }
 

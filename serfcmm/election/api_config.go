@@ -41,8 +41,6 @@ type Config struct {
 	Stagger time.Duration
 	// RestartGrace is the length of the promise for a planned restart, or 0.
 	RestartGrace time.Duration
-	// TwoNodeHold has no effect.
-	TwoNodeHold bool
 	// Available lets one of two nodes take over from a silent other one if nobody answers for the master's addresses (vacancy.go).
 	Available bool
 	// FenceWindow, unless it is 0, lets the other one of two voters power off a silent master and take over. It is the length of

@@ -62,7 +62,7 @@ func (k Key) String() string {
 func ParseKey(text string) (Key, error) {
 	key, err := base64.StdEncoding.Strict().DecodeString(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: not base64; copy the line from the keyring of another node", ErrKeyring)
+		return nil, fmt.Errorf("%w: not base64; copy the line from the keyring of another node, and save the file as UTF-8", ErrKeyring)
 	}
 	if size := len(key); size != 16 && size != 24 && size != 32 {
 		return nil, fmt.Errorf("%w: a key of %d bytes, want 32 (or 16, or 24)", ErrKeyring, size)
@@ -73,13 +73,9 @@ func ParseKey(text string) (Key, error) {
 
 // Parse parses the text of a keyring file.
 func Parse(text string) (Ring, error) {
-	text, err := textfile.Text([]byte(text))
-	if err != nil && strings.Contains(text, "\x00") { // a comment may have any other encoding
-		return nil, fmt.Errorf("%w: %w", ErrKeyring, err)
-	}
 	var ring Ring
 	number := 0
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(textfile.Normalize([]byte(text))) {
 		number++
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {

@@ -28,7 +28,7 @@ func TestInvalidKeyringsAreRejected(t *testing.T) {
 		"empty":          {"", 0o600, "ring: keyring: it contains no key"},
 		"only comments":  {"# nothing\n\n", 0o600, "ring: keyring: it contains no key"},
 		"not base64":     {good + "\n!!\n", 0o600, "ring: line 2: keyring: not base64"},
-		"big-endian":     {"\x00" + strings.Join(strings.Split(good, ""), "\x00"), 0o600, "like UTF-16 without a byte-order mark; save"},
+		"big-endian":     {"\x00" + strings.Join(strings.Split(good, ""), "\x00"), 0o600, "save the file as UTF-8"},
 		"short":          {"c2hvcnQ=\n", 0o600, "ring: line 1: keyring: a key of 5 bytes, want 32"},
 		"twice":          {good + "\n\n" + good, 0o600, "ring: line 3: keyring: the same key twice"},
 		"too many":       {many.String(), 0o600, "keyring: more than 8 keys"},

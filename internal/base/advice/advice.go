@@ -42,3 +42,8 @@ func Fact(message string) string {
 
 	return fact
 }
+
+// PlainRemedies returns the commands that a client is offered if a refusal without a kind names them.
+func PlainRemedies() []string {
+	return []string{Start, Sync, "cssc reload", Retry + " promote", "cssc unlock"}
+}

@@ -11,11 +11,6 @@ const (
 	DropInName = "conf.d"
 	ConfigFile = ConfigDir + "/" + ConfigName
 	Keyring    = ConfigDir + "/keyring"
-	// CompatName and the next three are optional files whose settings cssc.toml overrides.
-	CompatName   = "compat.toml"
-	Compat04Name = "compat-0.4.toml"
-	Compat05Name = "compat-0.5.toml"
-	Compat06Name = "compat-0.6.toml"
 )
 
 // The state of a node.

@@ -61,7 +61,7 @@ func TestOnlyTheTableWordsAdvice(t *testing.T) {
 	noCommand := regexp.MustCompile(`cssc (still has|runs one|(election|outside|witness) 1|(key|notice|origin) "|apply keeps it)|^"cssc (attach|service add|address add) ("$|%s --role)`)
 	ofAgent := regexp.MustCompile(`^(agent|levels|serfcmm|internal|units|dbusapi|cmd/cssc-[a-z]+/[a-z]+)(/|$)`)
 	for _, s := range sources(t) {
-		isReader := strings.HasPrefix(s.folder, "integration") || matches("internal/simulation/...", s.folder) || s.String() == "levels/api_compat.go"
+		isReader := strings.HasPrefix(s.folder, "integration") || matches("internal/simulation/...", s.folder)
 		definesThem := matches("cmd/cssc/commands/...", s.folder) && (s.name == "failover.go" || s.name == "voter.go")
 		if s.isTest() || s.folder == adviceFolder || isReader || definesThem {
 			continue

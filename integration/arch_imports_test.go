@@ -23,7 +23,7 @@ const families = "cmd/cssc/commands/"
 
 // everywhere returns the small packages that any package may import.
 func everywhere() []string {
-	return []string{"internal/base/advice", "internal/base/shell", "internal/base/names", "internal/base/plaintext", "internal/base/lists", "internal/base/async"}
+	return []string{"internal/base/advice", "internal/base/shell", "internal/base/names", "internal/base/plaintext", "internal/base/lists", "internal/base/async", "internal/base/textfile"}
 }
 
 // matches reports whether a pattern of rules names the package.
@@ -35,6 +35,9 @@ func matches(pattern, name string) bool {
 
 // ruleFor returns the rule of a package or its wing, or else that of the nearest tree that has one.
 func ruleFor(folder string) (rule, bool) {
+	if own, exists := rules()[folder]; exists {
+		return own, true
+	}
 	if name := memberOf("internal/", folder); name != "" {
 		wing, exists := wings()[name]
 		wing.imports = append(wing.imports, "internal/"+name+"/...")
@@ -75,17 +78,17 @@ func wings() map[string]rule {
 	pure := append(pureLibrary(), "bytes", "compress/gzip", "encoding/json", "hash/fnv", "io", "math", "net/netip", "reflect", "unicode")
 
 	return map[string]rule{
-		"base":    {imports: []string{"toml"}},
+		"base":    {imports: []string{"toml", "x/text"}},
 		"wire":    {imports: []string{base, "levels", "agent/config", "agent/store", "serfcmm/keyring"}},
 		"decide":  {std: pure, imports: []string{"levels", "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
 		"explain": {std: pure, imports: []string{"levels", "internal/decide/...", "internal/wire/serviceunit"}},
 		"linux": {imports: []string{
-			base, wire, "levels", "units", "agent/config", "agent/resource", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",
+			base, wire, "levels", "units", "agent/config", "agent/resource", "internal/upgrade", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",
 		}},
 		"move":    {imports: []string{base, "internal/decide/migration", "go-systemd"}},
-		"upgrade": {imports: []string{base, wire, "levels", "agent/config", "serfcmm/keyring", "internal/decide/agreed", "procfs"}},
+		"upgrade": {imports: []string{base, wire, "levels", "agent/config", "procfs"}},
 		"port": {imports: []string{
-			wire, "levels", "serfcmm/election", "agent/config", "agent/store", "internal/upgrade/compatfiles", "internal/linux/needs",
+			wire, "levels", "serfcmm/election", "agent/config", "agent/store", "internal/linux/needs",
 		}},
 		"witness":    {imports: []string{base, "serfcmm/election", "serfcmm/wire", "serfcmm/keyring", "internal/linux/ifaddr"}},
 		"replicated": {imports: []string{base, "levels", "dbusapi", "units", "cobra", "x/term"}},
@@ -93,7 +96,7 @@ func wings() map[string]rule {
 	}
 }
 
-// rules covers the packages outside of internal.
+// rules covers the packages outside of internal, and one that is stricter than its wing.
 func rules() map[string]rule {
 	pure := pureLibrary()
 	ofCommands := []string{"levels", "dbusapi", "cmd/cssc/cli", "internal/explain/diagnose", "cobra"}
@@ -101,14 +104,14 @@ func rules() map[string]rule {
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/decide/...", "internal/explain/...", "internal/wire/...", "internal/port", "internal/witness",
 		"internal/base/atomicfile", "internal/linux/fence", "internal/linux/needs", "internal/linux/watchdog",
-		"internal/upgrade/compatfiles", "internal/upgrade/outdated", "x/sys",
+		"internal/upgrade", "internal/upgrade/outdated", "x/sys",
 	}
 
 	return map[string]rule{
 		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/clientnet"}},
 		"units":   {imports: []string{"levels", "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
-		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "internal/port/busport", "godbus"}},
+		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "godbus"}},
 
 		"agent":              {imports: ofAgent},
 		"agent/internal/...": {imports: ofAgent},
@@ -118,17 +121,18 @@ func rules() map[string]rule {
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/absence"}},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election", "internal/decide/absence"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
-		"serfcmm/keyring":      {imports: []string{"internal/base/atomicfile", "internal/base/textfile"}},
+		"serfcmm/keyring":      {imports: []string{"internal/base/atomicfile"}},
 		"serfcmm/wire": {
 			std:     slices.Concat(pure, []string{"encoding/binary"}),
 			imports: []string{"serfcmm/election"},
 		},
 
 		"levels/clusterops": {std: pure, imports: []string{"levels", "internal/decide/takeover"}},
-		"levels/timeline":   {std: pure, imports: []string{"levels"}},
+		"levels/timeline":   {std: slices.Concat(pure, []string{"html"}), imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/base/textfile", "internal/base/tomltext", "toml"}},
-		"agent/lease":  {imports: []string{"x/sys"}},
+		"agent/config":     {imports: []string{"levels", "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/upgrade", "internal/base/tomltext", "toml"}},
+		"internal/upgrade": {std: slices.Concat(pure, []string{"encoding/json"}), imports: []string{"serfcmm/election"}},
+		"agent/lease":      {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},
 
@@ -137,7 +141,7 @@ func rules() map[string]rule {
 
 		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/decide/mastership", "internal/decide/standby", "internal/decide/takeover"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/base/atomicfile", "internal/linux/fileid", "internal/linux/freespace", "x/sys"}},
+		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/upgrade", "internal/base/atomicfile", "internal/linux/fileid", "internal/linux/freespace", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 
@@ -146,7 +150,7 @@ func rules() map[string]rule {
 		families + "...": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/...", "units", "agent/...", "internal/...", "levels/timeline", "serfcmm/election", "serfcmm/keyring", "go-systemd", "x/sys", "x/term",
 		})},
-		families + "doctor/checks": {std: pure, imports: []string{"levels", "agent/config", "internal/upgrade/compatfiles", "internal/explain/diagnose", "internal/linux/freespace", "internal/decide/takeover"}},
+		families + "doctor/checks": {std: pure, imports: []string{"levels", "agent/config", "internal/explain/diagnose", "internal/linux/freespace", "internal/decide/takeover"}},
 
 		"cmd/cssc/cli": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/base/release", "internal/wire/serviceunit", "x/sys", "x/term",
@@ -168,7 +172,7 @@ func rules() map[string]rule {
 		}},
 		"cmd/cssc/setup": {imports: []string{
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
-			"internal/wire/activeconfig", "internal/base/atomicfile", "internal/upgrade/compatfiles", "internal/explain/diagnose", "internal/linux/needs", "internal/linux/nodecheck", "internal/wire/peerwire", "internal/wire/token", "toml",
+			"internal/wire/activeconfig", "internal/base/atomicfile", "internal/upgrade", "internal/explain/diagnose", "internal/linux/needs", "internal/linux/nodecheck", "internal/wire/peerwire", "internal/wire/token", "toml",
 		}},
 		families + "migrate/importer": {imports: []string{"agent/config", "internal/base/tomltext", "toml"}},
 
@@ -199,6 +203,7 @@ func libraries() map[string]string {
 		"github.com/hashicorp/memberlist":     "memberlist",
 		"github.com/hashicorp/serf":           "serf",
 		"golang.org/x/sys":                    "x/sys",
+		"golang.org/x/text":                   "x/text",
 		"github.com/BurntSushi/toml":          "toml",
 		"github.com/vishvananda/netlink":      "netlink",
 		"github.com/spf13":                    "cobra",

@@ -60,6 +60,8 @@ func textSearches() map[string]string {
 		"cmd/cssc/internal/wording Change":          plan,
 		"internal/explain/eventlog OfConfiguration": "takes the name of a command, which is stable, from a command line",
 		"internal/base/advice InGroup":              "finds the names of commands, which are stable",
+		"levels ClusterOperation":                   "the first word of the reason is a part of the protocol",
+		"cmd/cssc/commands/migrate isFailureOf":     "compares with the function that words the step",
 		"cmd/cssc/cli Why":                          doubled,
 		"cmd/cssc/configure Refusal":                doubled,
 		"agent probeCause":                          program,
@@ -69,13 +71,13 @@ func textSearches() map[string]string {
 }
 
 // TestDecisionsDoNotSearchMessages finds code that searches for a phrase, or in a field that holds a message. Such code breaks
-// when the message is reworded. Only the compat.go of a package does that, for the texts of earlier releases.
+// when the message is reworded.
 func TestDecisionsDoNotSearchMessages(t *testing.T) {
 	t.Parallel()
 	exceptions, unused := textSearches(), textSearches()
 	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/.*)?)$`)
 	for _, s := range sources(t) {
-		if s.isTest() || !checked.MatchString(s.folder) || strings.TrimPrefix(s.name, "api_") == "compat.go" || strings.Contains(s.folder, "/importer") {
+		if s.isTest() || !checked.MatchString(s.folder) || strings.Contains(s.folder, "/importer") {
 			continue
 		}
 		if matches("internal/simulation/...", s.folder) { // its operator reads the advice, as a person does

@@ -38,10 +38,6 @@ func records() []mutant {
 			"an isolated node with two votes of three is elected",
 		},
 		{
-			"table-master-ignored", "vote_version1.go", "return p != nil && m.now", "return false && m.now",
-			"upgraded voters elect a second master beside one that sends version 1 and needs no answers",
-		},
-		{
 			"record-of-old-term", "master.go", "m.state.Record.Term, m.state.Record.Version = term, 1\n", "",
 			"two successive masters each change one record, and the results share no voter",
 		},

@@ -58,6 +58,10 @@ func votes() []mutant {
 			"a voter votes twice in a term",
 		},
 		{
+			"table-master-ignored", "vote_version1.go", "return p != nil && m.now", "return false && m.now",
+			"upgraded voters elect a second master beside one that sends version 1 and needs no answers",
+		},
+		{
 			"second-vote-in-term", file, "case message.Term == m.state.Term && !again:", "case false && !again:",
 			"a voter that has voted in a term votes for another candidate in it",
 		},

@@ -1,4 +1,4 @@
-// Stored records the files that a release stores, for the tests of internal/upgrade. As root:
+// Command stored records the files that a release stores, for the tests of internal/upgrade. As root:
 //
 //	go run ./integration/cmd/stored COMMIT internal/upgrade/testdata/0.8.zip
 //

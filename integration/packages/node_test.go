@@ -83,7 +83,7 @@ func checkPurgeOfAnImage(n *harness.Node) {
 	n.T.Helper()
 	const files = "etc/cssc/keyring var/lib/cssc etc/systemd/system/plain.service.d/50-cssc.conf"
 	harness.Shell(n.T, n.Node, `set -e; cd /; mkdir /run/image; cp -a --parents `+files+` /run/image
-		DPKG_ROOT=/run/image DPKG_MAINTSCRIPT_PACKAGE=cssc-agent /var/lib/dpkg/info/cssc-agent.postrm purge
+		DPKG_ROOT=/run/image DPKG_MAINTSCRIPT_PACKAGE=cssc-agent DPKG_MAINTSCRIPT_NAME=postrm /var/lib/dpkg/info/cssc-agent.postrm purge
 		for file in `+files+`; do ls -d "/$file"; test ! -e "/run/image/$file"; done
 		test -L /run/image/etc/systemd/system/multi-user.target.wants/plain.service
 		test ! -L /etc/systemd/system/multi-user.target.wants/plain.service; rm -r /run/image`)

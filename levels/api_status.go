@@ -42,10 +42,8 @@ type Status struct {
 	Votes int `json:"votes,omitempty"`
 	// Generation is the number of the configuration file that "cssc apply" has activated, or 0.
 	Generation uint64 `json:"config_generation,omitempty"`
-	// MessageVersion is the lowest version of election messages in use. OldNodes are the nodes that
-	// need it, as far as this node is the master.
-	MessageVersion int      `json:"message_version,omitempty"`
-	OldNodes       []NodeID `json:"old_nodes,omitempty"`
+	// MessageVersion is the lowest version of election messages in use.
+	MessageVersion int `json:"message_version,omitempty"`
 	// PortUnconfirmed means that this node follows a master, and has accepted no TCP connection since it opened its port.
 	PortUnconfirmed bool `json:"port_unconfirmed,omitempty"`
 	// Clusters is set only if the listed nodes form several clusters by mistake. The one to keep comes first.
@@ -128,8 +126,7 @@ func (n *NodeView) Votes() int {
 	}
 }
 
-// StatusDocument is the JSON document of GetStatus and NodeStatus. The
-// entries for Reconnect and NodeChange have their own lists.
+// StatusDocument is the JSON document of GetStatus and NodeStatus. The entries for Reconnect and NodeChange have their own lists.
 type StatusDocument struct {
 	Status
 

@@ -44,13 +44,7 @@ func (m *Machine) Describe() string {
 		fmt.Fprintf(&text, "  back-off until %v, after failure %d of promote to %v: %s\n",
 			time.Duration(backoff.Until), backoff.Failures, backoff.Role, backoff.Reason)
 	}
-	if f := m.gaveUp(); f != nil {
-		member := MemberView{Unit: f.Unit, Reason: f.Fault.Text}
-		if f.Fault.Kind == FaultComponent {
-			member.Component = f.Fault.Name
-		}
-		fmt.Fprintf(&text, "  gave up the master role: %s\n", member.FailureText())
-	}
+	m.describeGivingUp(&text)
 	if until := view.Recovery.DampedUntil; until != 0 {
 		fmt.Fprintf(&text, "  no move to %s until %v\n", view.Recovery.DampedTarget, time.Duration(until))
 	}
@@ -107,4 +101,16 @@ func (m *Machine) describeRun(text *strings.Builder, run *RunView) {
 			fmt.Fprintf(text, "    task %d: %s\n", task.ID, task.verb())
 		}
 	}
+}
+
+func (m *Machine) describeGivingUp(text *strings.Builder) {
+	f := m.gaveUp()
+	if f == nil {
+		return
+	}
+	member := MemberView{Unit: f.Unit, Reason: f.Fault.Text}
+	if f.Fault.Kind == FaultComponent {
+		member.Component = f.Fault.Name
+	}
+	fmt.Fprintf(text, "  gave up the master role: %s\n", member.FailureText())
 }

@@ -192,8 +192,6 @@ func (m *Machine) setMemberOutcome(target Target, member Member) {
 	}
 }
 
-// finishTask applies the results of a task. Units without a result have failed. All results are
-// recorded before any policy is applied, so that an abort does not stop units that have finished.
 // skipUnknownTask keeps the numbers of the tasks in step during a replay. An agent of another release may have restarted a unit that
 // this machine leaves alone, and the results of all later tasks would otherwise be lost.
 func (m *Machine) skipUnknownTask(id TaskID) {
@@ -202,6 +200,8 @@ func (m *Machine) skipUnknownTask(id TaskID) {
 	}
 }
 
+// finishTask applies the results of a task. Units without a result have failed. All results are
+// recorded before any policy is applied, so that an abort does not stop units that have finished.
 func (m *Machine) finishTask(ev TaskFinished) {
 	if m.recovery().selectSync(hasTask(ev.Task)) {
 		m.recovery().syncFinished(ev)

@@ -192,7 +192,7 @@ func TestCheckGraphReportsEachKind(t *testing.T) {
 		"/run/systemd/system/db.service.d/zz-cssc-role.conf": "-> /dev/null",
 		etc + "off.service.d/50-cssc.conf":                   "[Install]\nWantedBy=\nWantedBy=cssc-master-3.target\n",
 	})
-	findings := CheckGraph(root, defaultLevelRanges())
+	findings := (Listed{}).CheckGraph(root, defaultLevelRanges())
 	for _, want := range []string{
 		"cycle: five.service: ", "five.service → mid.service → two.service", "cycle: boot.service: ",
 		"double: twice.service: also enabled in multi-user.target",
@@ -215,7 +215,7 @@ func TestCheckGraphReportsEachKind(t *testing.T) {
 	if !strings.Contains(text, "# WARNING: Before=five.service is left out") || slices.Contains(namesIn(text, "Before"), "five.service") {
 		t.Errorf("cssc-init-2.target:\n%s", text)
 	}
-	if got := CheckGraph(t.TempDir(), defaultLevelRanges()); len(got) != 0 {
+	if got := (Listed{}).CheckGraph(t.TempDir(), defaultLevelRanges()); len(got) != 0 {
 		t.Errorf("findings without any unit: %v", got)
 	}
 }

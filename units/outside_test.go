@@ -40,7 +40,7 @@ func TestOutsideCommandsAreReported(t *testing.T) {
 
 func outsideText(t *testing.T, files map[string]string) string {
 	t.Helper()
-	for _, finding := range CheckGraph(writeTree(t, files), defaultLevelRanges()) {
+	for _, finding := range (Listed{}).CheckGraph(writeTree(t, files), defaultLevelRanges()) {
 		if finding.Kind == FindingOutside {
 			return finding.Text
 		}

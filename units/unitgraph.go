@@ -44,11 +44,6 @@ func (f Finding) String() string { return string(f.Kind) + ": " + f.Unit + ": " 
 
 // CheckGraph checks the units installed below root, or those of this system if root is empty. It
 // reports what breaks the order of the levels, sorted by kind and unit.
-func CheckGraph(root string, ranges LevelRanges) []Finding {
-	return activeListed(root, "").CheckGraph(root, ranges)
-}
-
-// CheckGraph is [CheckGraph] with the listed units in place of the active ones.
 func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
 	installed, loaded := l.Scan(root), l.open(root, loadPath())
 	out := append(Generate(ranges, installed).Findings, loaded.listedFindings()...)

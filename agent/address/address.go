@@ -13,14 +13,10 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
-	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // forever is the lifetime of an address that does not end. netlink stores it in an int, where it is -1 on a 32-bit machine.
 const forever = math.MaxUint32
-
-// OfUnit returns the address that a unit such as "cssc-address@192.0.2.100.service" adds.
-func OfUnit(unit string) (ip netip.Addr, ok bool) { return addressunit.Parse(unit) }
 
 // Entry is an entry of an address on one interface.
 type Entry struct{ netlink.Addr }

@@ -107,7 +107,8 @@ func parseSecrets(data []byte) (map[string]string, error) {
 	malformed := func(offset int) error {
 		line, _ := file.place(offset)
 
-		return fmt.Errorf("line %d is not valid; want name = 'value' in UTF-8 with straight quotes and plain spaces, each name once, no [table]", line)
+		return fmt.Errorf("line %d is not valid; want name = 'value' in UTF-8 with straight quotes and plain spaces, "+
+			"each name once, no [table]", line)
 	}
 	if offset, deep := tomltext.FindDeepKey(text); deep {
 		return nil, malformed(offset)

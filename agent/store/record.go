@@ -81,7 +81,7 @@ func readRecordFile(path string, known int) ([]byte, error) {
 }
 
 // loadRecordFile decodes a file with exactly one record, whose format is at most known.
-func loadRecordFile(path string, known int, into any) error {
+func loadRecordFile(path string, known int, into any) error { //nolint:unparam // each file has a format of its own
 	body, err := readRecordFile(path, known)
 	if err == nil && json.Unmarshal(body, into) != nil {
 		err = &damage{cause: unexpectedContent}

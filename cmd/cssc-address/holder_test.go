@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/address"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // node simulates a node with one address. The kernel removes it as late as it may.
@@ -275,12 +275,12 @@ func TestUnitNamesTheAddress(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"192.0.2.100/24", "2001:db8::100/64"} {
 		ip := netip.MustParsePrefix(text)
-		if got, ok := address.OfUnit(config.Address{IP: ip}.Unit()); !ok || got != ip.Addr() {
+		if got, ok := addressunit.Parse(config.Address{IP: ip}.Unit()); !ok || got != ip.Addr() {
 			t.Errorf("%s: got %v, %v", text, got, ok)
 		}
 	}
 	for _, unit := range []string{"db.service", "cssc-address@db.service", "db@192.0.2.100.service"} {
-		if ip, ok := address.OfUnit(unit); ok {
+		if ip, ok := addressunit.Parse(unit); ok {
 			t.Errorf("%s has the address %s", unit, ip)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/address"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -82,7 +82,7 @@ func (w *fakeHost) lastError() string                { return w.refusal }
 func (w *fakeHost) ping()                            { w.pings++ }
 func (w *fakeHost) removeAddresses(names []string) {
 	for _, name := range names {
-		if ip, ok := address.OfUnit(name); ok && w.addresses[ip.String()] {
+		if ip, ok := addressunit.Parse(name); ok && w.addresses[ip.String()] {
 			w.recordCall("remove %s", ip)
 			delete(w.addresses, ip.String())
 		}

@@ -124,7 +124,7 @@ func TestAttachAndDetach(t *testing.T) {
 			// systemctl disable and reenable take the level away, and cssc attach repairs it.
 			for _, verb := range []string{"disable", "reenable"} {
 				n.Run(t, "systemctl", verb, "plain.service")
-				findings := units.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("")))
+				findings := units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("")))
 				disabled := slices.ContainsFunc(findings, func(f units.Finding) bool {
 					return f.Unit == "plain.service" && strings.Contains(f.Text, "run: cssc attach plain.service --init 3")
 				})

@@ -123,7 +123,7 @@ func TestContradictingOrderIsReportedAndDropped(t *testing.T) {
 			if got := n.ReadFile(t, "/proc/1/root/run/systemd/generator/cssc-init-2.target") + n.Run(t, "cat", "/run/systemd/generator/cssc-init-2.target"); !strings.Contains(got, "WARNING") {
 				t.Errorf("cssc-init-2.target has no warning: %s", got)
 			}
-			findings := units.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("")))
+			findings := units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("")))
 			if len(findings) == 0 || findings[0].Kind != units.FindingCycle || !strings.Contains(findings[0].Text, "between.service") {
 				t.Errorf("findings: got %v, want a cycle through between.service first", findings)
 			}

@@ -79,7 +79,8 @@ func px(length float64) string { return strings.TrimSuffix(fmt.Sprintf("%.1f", l
 
 // text writes one line. The caller ensures that it fits.
 func (d *drawing) text(class string, x, y, size float64, text string) {
-	fmt.Fprintf(&d.front, `<text class="%s" x="%s" y="%s" font-size="%s">%s</text>`+"\n", class, px(x), px(y), px(size), html.EscapeString(text))
+	fmt.Fprintf(&d.front, `<text class="%s" x="%s" y="%s" font-size="%s">%s</text>`+"\n",
+		class, px(x), px(y), px(size), html.EscapeString(text))
 }
 
 func (d *drawing) head() {

@@ -451,7 +451,8 @@ func (c *cluster) message(named map[string]string) {
 		Kind: parseKind(c.t, named["kind"]), From: election.NodeID(named["from"]), To: election.NodeID(named["to"]),
 		Term: election.Term(number("term")), Round: election.Round(number("round")), Released: election.Term(number("released")),
 		Hash: c.base.Hash, Readiness: election.Readiness{Qualified: true, Up: true}, Target: election.NodeID(named["target"]),
-		Serial: number("serial"), MasterTerm: election.Term(number("master"))}
+		Serial: number("serial"), MasterTerm: election.Term(number("master")),
+	}
 	m.Record = election.RecordNumber{Term: max(m.Term, m.MasterTerm), Version: 1}
 	if n := c.nodes[m.From]; n != nil && n.disk != nil {
 		m.Voter, m.Cluster = n.disk.Voter, n.disk.Cluster

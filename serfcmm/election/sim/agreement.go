@@ -172,7 +172,7 @@ func (w *simulation) canElect(record *election.Record) bool { return w.electable
 
 // hasSecondVoter reports whether another listed voter with a record is present, which confirms a candidate even without a vote. One
 // that has replaced a voter of the record must have seen a master, because it may have forgotten its own takeover.
-func (w *simulation) hasSecondVoter(n *node, record *election.Record) bool {
+func (w *simulation) hasSecondVoter(n *node) bool {
 	for i := range w.nodes {
 		other := &w.nodes[i]
 		isFormer := func(v election.Voter) bool { return v.Node == other.id && v.ID != other.voter }
@@ -199,7 +199,7 @@ func (w *simulation) electable(record *election.Record, asMaster bool) (nodes ui
 		}
 		sum, all := w.votesIn(record, here)
 		others, _ := w.votesIn(record, func(id int) bool { return here(id) && id != int(n.voter) })
-		if 2*sum > all && (others > 0 || w.hasSecondVoter(n, record) || len(record.Voters) == 1 && n.mayVote(record)) {
+		if 2*sum > all && (others > 0 || w.hasSecondVoter(n) || len(record.Voters) == 1 && n.mayVote(record)) {
 			nodes |= 1 << i
 		}
 	}

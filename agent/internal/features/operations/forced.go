@@ -32,7 +32,7 @@ func (f *Feature) forceShutdown(ctx context.Context, operation levels.OperationR
 		id, plan, err := f.forward(asking, tried, operation)
 		cancel()
 		if err == nil {
-			return id, plan, err
+			return id, plan, nil
 		}
 	}
 

@@ -14,8 +14,8 @@ import (
 func TestEndCompatNamesTheFileAndKeepsIt(t *testing.T) {
 	t.Parallel()
 	for text, isNamed := range map[string]bool{
-		"[compat]\nignore_links = true\n":              false,
-		"[compat]\nconvert_numbers = true\n":           true,
+		"[compat]\nignore_links = true\n":               false,
+		"[compat]\nconvert_numbers = true\n":            true,
 		"[role.vice]\non_member_failure = \"report\"\n": true,
 		"not TOML": false,
 	} {

@@ -34,7 +34,7 @@ type Limits struct {
 // leave.
 func DefaultLimits(leave time.Duration) Limits {
 	return Limits{
-		RetryInterval:   500 * time.Millisecond,
+		RetryInterval: 500 * time.Millisecond, MaxPermitAge: leave + 5*time.Minute,
 		ShutdownTimeout: leave, RebootTimeout: 20 * time.Minute, PreconditionTimeout: 2 * time.Minute, NodeTimeout: 5 * time.Second,
 	}
 }

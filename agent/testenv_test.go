@@ -246,6 +246,7 @@ type faultyStore struct {
 func (t *testEnv) newStore() *faultyStore {
 	return &faultyStore{w: t, Store: store.New(store.Options{
 		RunDir: filepath.Join(t.dir, "run"), StateDir: filepath.Join(t.dir, "var"), Incarnation: t.incarnation(), HistoryRuns: 50,
+		Node: string(t.config.Levels.Node),
 	})}
 }
 

@@ -18,7 +18,7 @@ func storedTypes() map[string]any {
 	return values
 }
 
-// TestStoredNamesMatchRelease compares every type that is saved, except the vote state.
+// TestStoredNamesMatchRelease compares every type that is saved, except the vote state. 0.7 reads and writes the same bytes.
 func TestStoredNamesMatchRelease(t *testing.T) {
-	releasetest.Compare(t, "testdata/e0a7443/values.jsonl", storedTypes())
+	releasetest.Compare(t, "testdata/0.7/values.jsonl", storedTypes())
 }

@@ -48,7 +48,7 @@ func HasEffect(file map[string]any) bool {
 }
 
 // ConvertNumbers returns the parameters of a resource with each number as the text that 0.2 has passed to its agent, such as "1.1" for
-// 1.10. A running resource would otherwise restart with other parameters.
+// 1.10. The resource would otherwise get other parameters at its next start, and the hash of the configuration would change.
 func ConvertNumbers(parameters map[string]any) map[string]any {
 	converted := maps.Clone(parameters)
 	for name, value := range parameters {

@@ -335,11 +335,10 @@ func TestRestrictedCalls(t *testing.T) {
 			strings.TrimPrefix(s.folder, families)+"/"+s.name) ||
 			s.folder == "agent/resource" || s.folder == "internal/linux/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
 			s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-drbd" ||
-			(s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go" ||
 			s.folder == "cmd/cssc-agent" && s.name == "outdated.go"
 		if execs && !starts {
 			t.Errorf("%s imports os/exec: only cssc run-callback, the journals of cssc report (journalctl), resource agents, checks, "+
-				"the query of a CIB, the preparation of a downgrade, cssc-agent outdated and the lab start processes", s)
+				"the query of a CIB, cssc-agent outdated and the lab start processes", s)
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {
 			switch node := node.(type) {

@@ -78,7 +78,7 @@ func wings() map[string]rule {
 	pure := append(pureLibrary(), "bytes", "compress/gzip", "encoding/json", "hash/fnv", "io", "math", "net/netip", "reflect", "unicode")
 
 	return map[string]rule{
-		"base":    {imports: []string{"toml", "x/text"}},
+		"base":    {imports: []string{"toml", "x/text", "x/term"}},
 		"wire":    {imports: []string{base, "levels", "agent/config", "agent/store", "serfcmm/keyring"}},
 		"decide":  {std: pure, imports: []string{"levels", "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
 		"explain": {std: pure, imports: []string{"levels", "internal/decide/...", "internal/wire/serviceunit"}},
@@ -91,7 +91,7 @@ func wings() map[string]rule {
 			wire, "levels", "serfcmm/election", "agent/config", "agent/store", "internal/linux/needs",
 		}},
 		"witness":    {imports: []string{base, "serfcmm/election", "serfcmm/wire", "serfcmm/keyring", "internal/linux/ifaddr"}},
-		"replicated": {imports: []string{base, "levels", "dbusapi", "units", "cobra", "x/term"}},
+		"replicated": {imports: []string{base, "levels", "dbusapi", "units", "cobra"}},
 		"simulation": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
 	}
 }
@@ -164,6 +164,7 @@ func rules() map[string]rule {
 		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},
 		"cmd/cssc/configure": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/edit", "cmd/cssc/follow", "cmd/cssc/nodeaddr", "agent/config", "internal/decide/membership", "internal/base/tomltext",
+			"internal/base/secretarg",
 		})},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{

@@ -60,6 +60,7 @@ func textSearches() map[string]string {
 		"cmd/cssc/internal/wording Change":          plan,
 		"internal/explain/eventlog OfConfiguration": "takes the name of a command, which is stable, from a command line",
 		"internal/base/advice InGroup":              "finds the names of commands, which are stable",
+		"internal/base/secretarg Show":              "finds the flag in a command line, which is stable",
 		"levels ClusterOperation":                   "the first word of the reason is a part of the protocol",
 		"cmd/cssc/commands/migrate isFailureOf":     "compares with the function that words the step",
 		"cmd/cssc/cli Why":                          doubled,

@@ -17,11 +17,15 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/program"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
-func main() { os.Exit(program.Run(run)) }
+func main() {
+	secretarg.Hide("token")
+	os.Exit(program.Run(run))
+}
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := &cobra.Command{Use: "cssc-drbd", Short: "Replicate a file system between two nodes of a cssc cluster; see cssc-drbd(8)"}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
@@ -98,7 +99,7 @@ func (s *session) setUp(ctx context.Context, d *newDisk) error {
 	text, err := s.token(ctx, d.config)
 	if err == nil {
 		s.say("%s is mounted on %s. No other node can be master until it has a copy. On %s, run:", d.Name, d.Mount, d.Peer)
-		s.say("  cssc-drbd join DEVICE --token %s", text)
+		replicated.SayJoin(s.command, "cssc-drbd join DEVICE", text)
 		s.say("Keep the token secret. To print it again: cssc-drbd token %s", d.Name)
 	}
 
@@ -275,7 +276,7 @@ func joinCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "join DEVICE", Short: "Keep the second copy on a device of this node", Args: cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
-			if text == "" {
+			if text == "" || text == secretarg.StandardInput {
 				text = replicated.AskToken(command.InOrStdin(), command.ErrOrStderr())
 			}
 			t, err := decodeToken(text)
@@ -288,7 +289,7 @@ func joinCommand() *cobra.Command {
 		},
 	}
 	target.addFlags(command.Flags())
-	command.Flags().StringVar(&text, "token", "", "the token that setup has printed (default: read it from standard input)")
+	command.Flags().StringVar(&text, "token", "", "the token that setup has printed (default or -: read it from standard input)")
 
 	return command
 }

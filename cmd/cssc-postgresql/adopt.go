@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -89,7 +90,8 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 		return nil
 	}
 	text, err := (&token{i.shared, i.password}).encode()
-	s.say("On each standby, run:\n  cssc-postgresql join --token %s", text)
+	s.say("On each standby, run:")
+	replicated.SayJoin(s.command, "cssc-postgresql join", text)
 
 	return err
 }

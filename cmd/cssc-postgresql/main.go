@@ -12,10 +12,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/internal/base/program"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
-func main() { os.Exit(program.Run(run)) }
+func main() {
+	secretarg.Hide("token")
+	os.Exit(program.Run(run))
+}
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := &cobra.Command{Use: "cssc-postgresql", Short: "Run PostgreSQL with standbys in a cssc cluster; see cssc-postgresql(8)"}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -55,7 +56,7 @@ func joinCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "join", Short: "Run a standby on this node", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			if text == "" {
+			if text == "" || text == secretarg.StandardInput {
 				text = replicated.AskToken(command.InOrStdin(), command.ErrOrStderr())
 			}
 			t, err := decodeToken(text)
@@ -69,7 +70,7 @@ func joinCommand() *cobra.Command {
 	where.addFlags(command.Flags())
 	command.Flags().BoolVar(&options.IsExcluded, "excluded", false, "never join the in-sync set: no commit waits for this standby")
 	command.Flags().DurationVar(&options.MaxReadLag, "max-read-lag", 0, "the age at which its data are too old for readers (default 5s)")
-	command.Flags().StringVar(&text, "token", "", "the token that init has printed (default: read it from standard input)")
+	command.Flags().StringVar(&text, "token", "", "the token that init has printed (default or -: read it from standard input)")
 
 	return command
 }
@@ -131,7 +132,7 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	}
 	text, err := (&token{i.shared, i.password}).encode()
 	s.say("PostgreSQL %d runs on %s, port %d. On each standby, run:", i.Version, self, i.Port)
-	s.say("  cssc-postgresql join --token %s", text)
+	replicated.SayJoin(s.command, "cssc-postgresql join", text)
 	s.say("Keep the token secret: it contains the password for replication. To print it again: cssc-postgresql token")
 	if i.Group != "" {
 		s.say("Add its address with --group %s, so that it moves with the primary.", i.Group)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/witness"
 )
 
@@ -21,8 +22,10 @@ import (
 const maxTokenInput = 4 << 10
 
 // add stores a token. The vote of a cluster that is known already stays.
-func add(s settings, in io.Reader, out io.Writer) error {
-	if s.token == "-" {
+func add(s settings, in io.Reader, out, prompt io.Writer) error {
+	if s.token == secretarg.StandardInput && secretarg.IsTerminal(in) {
+		s.token = secretarg.Ask(prompt)
+	} else if s.token == secretarg.StandardInput {
 		text, err := io.ReadAll(io.LimitReader(in, maxTokenInput))
 		if err != nil {
 			return fmt.Errorf("read the token: %w", err)

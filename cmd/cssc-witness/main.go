@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/program"
 	"github.com/cssc-ha/cssc/internal/base/release"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 )
 
 var version = release.Version()
@@ -31,6 +32,7 @@ DIR is ` + names.WitnessDir + ` by default. To get a token, run on a node: cssc 
 const gcPercent = 40
 
 func main() {
+	secretarg.Hide("token")
 	debug.SetGCPercent(gcPercent)
 	runtime.GOMAXPROCS(1) // each message takes microseconds, and waking a second thread costs more
 	os.Exit(program.Run(func(ctx context.Context, args []string, out, errOut io.Writer) int {
@@ -60,7 +62,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer
 	case "serve":
 		err = serve(ctx, s, errOut)
 	case "add":
-		err = add(s, in, out)
+		err = add(s, in, out, errOut)
 	case "list":
 		err = list(s, out)
 	case "remove":

@@ -32,8 +32,8 @@ const (
 	installation = "both# apt-get install -y postgresql\n"
 
 	// The commands of the page that make the cluster.
-	founding     = "n1# cssc init shop n1=192.0.2.1 n2=192.0.2.2\nn2# cssc join 192.0.2.1 --token …\n"
-	witnessSetup = "w# systemctl enable --now cssc-witness\nn1# cssc witness add w=192.0.2.3\nw# cssc-witness add --token …\n"
+	founding     = "n1# cssc init shop n1=192.0.2.1 n2=192.0.2.2\nn2# cssc join 192.0.2.1 --token -\n"
+	witnessSetup = "w# systemctl enable --now cssc-witness\nn1# cssc witness add w=192.0.2.3\nw# cssc-witness add --token -\n"
 
 	// HostNames are lines of /etc/hosts.
 	HostNames = "192.0.2.1 n1.example\n192.0.2.2 n2.example\n192.0.2.3 n3.example"
@@ -174,7 +174,7 @@ func (d *Database) typePage(config Config) {
 	}
 	if config.HasThreeServers {
 		d.Servers = d.Nodes()
-		const join = "# cssc-postgresql join --token …\n"
+		const join = "# cssc-postgresql join --token -\n"
 		replacements = append(replacements, "both# echo", "all# echo", "n2"+join, "n3"+join+map[bool]string{true: "n2", false: "n1"}[config.Group == ""]+join)
 	}
 	if config.UsesHostNames {
@@ -218,7 +218,7 @@ func foundingOfThree(config Config) string {
 		arguments += " --witness n3" // the other spelling of --voting-only
 	}
 
-	return "n1# cssc init shop " + arguments + "\nn2# cssc join 192.0.2.1 --token …\nn3# cssc join 192.0.2.1 --token …\n"
+	return "n1# cssc init shop " + arguments + "\nn2# cssc join 192.0.2.1 --token -\nn3# cssc join 192.0.2.1 --token -\n"
 }
 
 // TypeTest types the commands of the page that write a row, switch over to n2, and read the row.

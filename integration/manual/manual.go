@@ -31,6 +31,8 @@ type Reader struct {
 	lab      *lab.Lab
 	commands []command // those not typed yet
 	token    string    // the last one that a command has printed
+	// isTokenArgument means that the last release has printed the token, whose programs do not all prompt.
+	isTokenArgument bool
 }
 
 // Open returns a reader at the top of the page. The pairs of old and new texts replace what the lab does not have.
@@ -182,23 +184,28 @@ func (r *Reader) try(c command, node *lab.Node) {
 	r.t.Logf("%s# %s (%v)\n%s", node.Name, c.command, time.Since(begin).Round(time.Millisecond), output)
 }
 
-// run runs a command with the token in the place of "--token …", and keeps a token that the command prints.
+// run runs a command, which may ask for the last printed token, and keeps a token that the command prints.
 func (r *Reader) run(node *lab.Node, command string, confirms bool) (string, error) {
-	output, err := onTerminal(node, strings.Replace(command, "--token …", "--token "+r.token, 1), confirms)
-	if printed := regexp.MustCompile(`(?m)cssc(?: join \S+|-postgresql join|-drbd join DEVICE|-witness add) --token (\S{20,})$`).FindStringSubmatch(output); printed != nil {
-		r.token = printed[1]
+	if r.isTokenArgument {
+		command = strings.Replace(command, "--token -", "--token "+r.token, 1)
+	}
+	output, err := onTerminal(node, command, r.token, confirms)
+	if printed := regexp.MustCompile(`(?m)^It asks for this token:\s+(\S{20,})$|cssc.* --token (\S{20,})$`).FindStringSubmatch(output); printed != nil {
+		r.token, r.isTokenArgument = printed[1]+printed[2], printed[2] != ""
 	}
 
 	return output, err
 }
 
-// onTerminal runs a command on a terminal in root's home directory, and answers a question of cssc.
-func onTerminal(node *lab.Node, command string, confirms bool) (string, error) {
+// onTerminal runs a command on a terminal in root's home directory, and answers a question of cssc and the prompt for a token.
+func onTerminal(node *lab.Node, command, token string, confirms bool) (string, error) {
 	answer := "n\n"
 	if confirms {
 		answer = "y\n"
 	}
 	if vm := node.VM(); vm != nil {
+		command = strings.Replace(command, "--token -", "--token "+token, 1) // this terminal answers only one question
+
 		return vm.ExecOnTerminal("export NO_COLOR=1; cd; "+command, question, answer)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -211,12 +218,16 @@ func onTerminal(node *lab.Node, command string, confirms bool) (string, error) {
 	}
 	defer func() { _ = terminal.Close() }()
 	var output strings.Builder
+	prompt := regexp.MustCompile(`Token( \(.*\))?: $`)
 	for buffer := make([]byte, 4096); err == nil; {
 		var count int
 		count, err = terminal.Read(buffer)
 		output.Write(buffer[:count])
 		if err == nil && strings.HasSuffix(output.String(), question) {
 			_, err = terminal.WriteString(answer)
+		}
+		if err == nil && prompt.MatchString(output.String()) {
+			_, err = terminal.WriteString(token + "\n")
 		}
 	}
 	if errors.Is(err, syscall.EIO) { // the last process on the terminal has ended

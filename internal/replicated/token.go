@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"os"
 	"regexp"
 	"strings"
 
-	"golang.org/x/term"
+	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
@@ -38,14 +38,16 @@ var tokenEndPattern = regexp.MustCompile(`\.(\s*\w){8}.*\n$`)
 
 // AskToken reads a token without echo. It returns "" after an error, which is then an invalid token.
 func AskToken(in io.Reader, prompt io.Writer) string {
-	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return readToken(in)
+	if secretarg.IsTerminal(in) {
+		return secretarg.Ask(prompt)
 	}
-	_, _ = fmt.Fprint(prompt, "Token: ")
-	line, _ := term.ReadPassword(int(os.Stdin.Fd()))
-	_, _ = fmt.Fprintln(prompt)
 
-	return string(line)
+	return readToken(in)
+}
+
+// SayJoin prints the line with which another node joins.
+func SayJoin(command *cobra.Command, join, token string) {
+	Say(command, "%s", secretarg.Show(join+" --token "+token, "  ", secretarg.IsTerminal(command.OutOrStdout())))
 }
 
 // readToken reads up to the end of a token, which a mail program may have wrapped. It does not wait for the end of the input.

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -136,7 +137,7 @@ func (f *rolloutFollower) resultLine(last rollout) string {
 func (f *rolloutFollower) printDocument(document Document, text string) error {
 	if f.invite != nil {
 		if command, purpose := f.invite(); command != "" {
-			document.Join, text = command, text+purpose+":\n  "+cli.Printable(command)+"\n"
+			document.Join, text = command, text+purpose+":\n"+secretarg.Show(cli.Printable(command), "  ", f.TerminalOut)+"\n"
 		}
 	}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 )
 
 // twoNodeChoices follows the warning that two nodes do not fail over.
@@ -75,11 +76,11 @@ func showInit(a *cli.App, result setup.InitResult, isPlan bool) error {
 	case !result.IsNew:
 		text = fmt.Sprintf("%s is a member of the cluster %s; its agent is now enabled and runs\n", document.Node, document.Cluster)
 	}
-	switch {
+	switch join := secretarg.Show(document.Command, "  ", a.TerminalOut); {
 	case document.Command != "" && !result.IsNew:
-		text += "A node that has not joined yet needs this command:\n\n  " + document.Command + "\n\n"
+		text += "A node that has not joined yet needs this command:\n\n" + join + "\n\n"
 	case document.Command != "":
-		text += fmt.Sprintf("Run this as root on %s:\n\n  %s\n\n", result.Others, document.Command)
+		text += fmt.Sprintf("Run this as root on %s:\n\n%s\n\n", result.Others, join)
 	case !isPlan:
 		text += "add nodes with: cssc node add NODE=ADDRESS\n"
 	}

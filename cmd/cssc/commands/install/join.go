@@ -35,7 +35,7 @@ func (a installer) joinCommand() *cobra.Command {
 			"and start the agent, and wait until this machine is a member. The cluster must list it: see " +
 			"cssc init and cssc node add. cssc token on a member prints the whole command. Without a token, " +
 			"the key comes from the keyring file, or from a prompt.",
-		Example: "  cssc join 192.0.2.1 --token TOKEN\n  cssc join 192.0.2.1\n  ssh n1 cssc token | cssc join 192.0.2.1 --token -",
+		Example: "  cssc join 192.0.2.1 --token -\n  cssc join 192.0.2.1\n  ssh n1 cssc token | cssc join 192.0.2.1 --token -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if slices.ContainsFunc(append([]string{flags.tokenFile, flags.keyring}, args...), token.IsIn) {
 				return cli.Misuse(cmd, "the token must follow --token", "usage: cssc join ADDRESS --token TOKEN")

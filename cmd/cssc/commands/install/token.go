@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/wire/token"
 )
@@ -32,7 +33,7 @@ func (a installer) tokenCommand() *cobra.Command {
 				return err
 			}
 
-			return a.PrintResult(invited, "%s\n", invited.Command)
+			return a.PrintResult(invited, "%s\n", secretarg.Show(invited.Command, "", a.TerminalOut))
 		},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/witness"
@@ -93,7 +94,7 @@ func witnessTokenCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 
-			return a.PrintResult(invited, "%s\n", invited.Command)
+			return a.PrintResult(invited, "%s\n", secretarg.Show(invited.Command, "", a.TerminalOut))
 		},
 	}
 }

@@ -18,7 +18,7 @@ const (
 	somePrimary  = "PRIMARY"
 	someStandby  = "STANDBY"
 	addressOf    = "ADDRESS_OF_"
-	printedToken = "--token …"
+	printedToken = "--token -"
 )
 
 const commandsHeading = "to move the replicated data, settle all other losses, then type these commands in order, and stop if one fails"

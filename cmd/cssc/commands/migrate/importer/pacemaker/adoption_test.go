@@ -55,7 +55,7 @@ func TestServicesOnDRBDWaitForItsAdoption(t *testing.T) {
 	const want = `n2# cssc switchover --to n2 --yes
 w# systemctl enable --now cssc-witness
 n2# cssc witness add w=ADDRESS_OF_w --yes
-w# cssc-witness add --token …
+w# cssc-witness add --token -
 n2# crm_resource --resource m --meta --set-parameter maintenance --parameter-value true
 n2# crm_resource --wait
 n1# systemctl disable --now pacemaker

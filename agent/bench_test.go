@@ -246,3 +246,7 @@ func BenchmarkLevelOfAThousand(b *testing.B) {
 	b.ReportMetric(float64(writes)/float64(b.N), "writes/op")
 	b.ReportMetric(float64(publications)/float64(b.N), "publications/op")
 }
+
+func (idleUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {
+	return nil, nil
+}

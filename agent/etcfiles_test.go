@@ -82,6 +82,10 @@ func (etcFiles) Findings(_ context.Context, c *config.Config, group string) []se
 	own, _ := c.OfGroup(group)
 
 	return lists.FilterMap(own.Services, func(s config.Service) (serviceunit.Finding, bool) {
+		if s.Unit == "compose.service" {
+			return serviceunit.Finding{Kind: serviceunit.FindingOutside, Subject: s.Unit, Text: "works outside"}, true
+		}
+
 		return serviceunit.Finding{Kind: serviceunit.FindingData, Subject: s.Unit, Text: "own data"}, strings.HasPrefix(s.Unit, "db") && !s.Stopped
 	})
 }

@@ -157,6 +157,13 @@ func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsu
 
 func (*fakeUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 
+func (f *fakeUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return f.sliceUses, nil
+}
+
 func (f *fakeUnits) Unanswered() []serviceunit.Unanswered {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -43,6 +43,7 @@ type testEnv struct {
 	inspectTime time.Duration
 	// unanswered are the active units that accept no connections.
 	unanswered []serviceunit.Unanswered
+	sliceUses  []serviceunit.SliceUse
 	// unstartable maps units without a usable file to the reason.
 	unstartable map[string]string
 	// roleFiles are the files of the roles; nil before an agent has created their folder.

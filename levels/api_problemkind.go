@@ -66,6 +66,7 @@ const (
 	ProblemCallbackUnreached  ProblemKind = "callback-unreached"   // a callback is never called, because its unit does not run at that level
 	ProblemUnitSlow           ProblemKind = "unit-slow"            // the node waits for a unit that takes long to start or stop
 	ProblemUnitUnanswered     ProblemKind = "unit-unanswered"      // an active unit accepts no connections, or has lost its port
+	ProblemSliceEmpty         ProblemKind = "slice-empty"          // a service is active, but the slice for its containers has no process
 	ProblemProbeFailed        ProblemKind = "probe-failed"         // a resource cannot be probed
 	ProblemStartBlocked       ProblemKind = "start-blocked"        // a start waits until a resource has stopped on another node
 	ProblemHolderUnrecorded   ProblemKind = "holder-unrecorded"    // require_stopped is set, and the cluster state does not name the master

@@ -47,7 +47,7 @@ func (i *Installed) outsideStarts() []Finding {
 	var out []Finding
 	for _, service := range sortedUnits(services) {
 		role, command, kind := services[service], i.tree.outsideCommand(service), FindingOutside
-		if command == "" || len(slicesOf[role]) > 0 {
+		if command == "" || len(slicesOf[role]) > 0 || i.tree.runsCallback(service) {
 			command, kind = cmp.Or(command, i.tree.dockerClient(service)), FindingMaybeOutside
 		}
 		if command != "" && !slices.ContainsFunc(slicesOf[role], func(slice string) bool { return i.tree.usesSlice(service, slice) }) {
@@ -127,4 +127,11 @@ func (t *tree) outsideCommand(name string) string {
 	}
 
 	return ""
+}
+
+// runsCallback reports whether a service is cssc run-callback, whose demote command ends what its promote command starts.
+func (t *tree) runsCallback(service string) bool {
+	return slices.ContainsFunc(t.options(service), func(option *unit.UnitOption) bool {
+		return option.Name == "ExecStart" && strings.Contains(option.Value, " run-callback ")
+	})
 }

@@ -19,6 +19,7 @@ func TestOutsideCommandsAreReported(t *testing.T) {
 		"/usr/bin/systemd-run --scope /usr/bin/shop":        "systemd-run",
 		"/usr/bin/docker-proxy run":                         "",
 		"/usr/bin/shop --engine docker":                     "",
+		"cssc run-callback promote:0 -- docker start shop":  "",
 		"/usr/lib/shop/start":                               "",
 		"/usr/bin/incus start shop":                         "incus start",
 		"/usr/bin/systemd-nspawn --keep-unit --machine=old": "",

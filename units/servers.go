@@ -35,6 +35,7 @@ type serverWatch struct {
 	known serviceunit.Servers
 	// createdAt is when the agent began.
 	createdAt monotonic
+	slices    sliceWatch
 }
 
 type server struct {
@@ -59,7 +60,7 @@ type server struct {
 // watchServers runs until ctx ends.
 func (d *Driver) watchServers(ctx context.Context) {
 	for async.Sleep(ctx, listening.Interval) {
-		if hasStarted := d.findGroups(ctx); d.servers.look(monotonicNow().since(0)) || hasStarted {
+		if hasStarted := d.findGroups(ctx); d.servers.look(monotonicNow().since(0)) || hasStarted || d.servers.slices.look() {
 			d.notifyChanged()
 		}
 	}

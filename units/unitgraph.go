@@ -3,6 +3,8 @@ package units
 import (
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
 
 // FindingKind is the kind of a finding.
@@ -25,7 +27,7 @@ const (
 	// FindingMasked: a unit of a role may start without the role, because its condition is masked.
 	FindingMasked FindingKind = "masked"
 	// FindingOutside: a unit of a role starts processes that do not stop with it.
-	FindingOutside FindingKind = "outside"
+	FindingOutside FindingKind = serviceunit.FindingOutside
 	// FindingMaybeOutside: it seems to, but its files do not prove that.
 	FindingMaybeOutside FindingKind = "maybe-outside"
 	// FindingGroups: a unit is in two groups, depends on one of another group, or lacks the [[service]] that its group needs.

@@ -670,6 +670,7 @@ service-stopped     warning  a service is stopped on all nodes by "cssc service 
 set-aside           warning  a service has set data aside, which may be the only copy of some writes
 set-aside-old       warning  an earlier release of a service has set data aside
 shutdown-canceled   error    the operating system canceled its shutdown after the node had left
+slice-empty         warning  a service is active, but the slice for its containers has no process
 stand-in-stopped    error    a script or an operator has stopped the dummy process for keepalived
 start-blocked       error    a start waits until a resource has stopped on another node
 state-damaged       warning  a state file was damaged and is not used, or was restored

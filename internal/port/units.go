@@ -36,6 +36,7 @@ type Units interface {
 	// Ended returns those of the units that have ended and that systemd will not start again. See levels.MembersEnded.
 	Ended(ctx context.Context, units []string) ([]levels.Member, error)
 	Unanswered() []serviceunit.Unanswered
+	SliceUses(ctx context.Context, members []string) ([]serviceunit.SliceUse, error)
 	ShareServers(known serviceunit.Servers) map[string]serviceunit.Server
 	// StatusTexts returns what those of the services that are active have reported by STATUS=, see sd_notify(3).
 	StatusTexts(ctx context.Context, services []string) (map[string]string, error)

@@ -251,6 +251,11 @@ func (f unitsPort) Restart(ctx context.Context, name string) error {
 	})
 }
 
+// SliceUses finds nothing, because the simulation has no slices.
+func (unitsPort) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {
+	return nil, nil
+}
+
 // Unanswered finds nothing, because the simulated units have no sockets.
 func (unitsPort) Unanswered() []serviceunit.Unanswered { return nil }
 

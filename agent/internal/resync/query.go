@@ -39,6 +39,8 @@ type Query struct {
 	Ended    []levels.Member
 	// Unanswered are those that are active, but leave their clients without an answer.
 	Unanswered []serviceunit.Unanswered
+	// SliceUses are the members whose work belongs in a slice.
+	SliceUses []serviceunit.SliceUse
 	// KnownServers is the argument of ShareServers, and OwnServers its result.
 	KnownServers serviceunit.Servers
 	OwnServers   map[string]serviceunit.Server
@@ -103,6 +105,9 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 		q.Unanswered = units.Unanswered()
 		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })
 		q.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Observed, m.Unit) })
+	}
+	if q.Err == nil {
+		q.SliceUses, q.Err = units.SliceUses(ctx, MemberUnits(q.Members))
 	}
 	if q.Err == nil && len(q.Reporters) > 0 {
 		q.Reported, _ = units.StatusTexts(ctx, q.Reporters) // the next resync tries again

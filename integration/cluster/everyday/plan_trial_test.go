@@ -54,7 +54,7 @@ func (c *unitsCluster) planChecks() {
 // planWorkOutsideTheUnit needs no Docker, because the plan reads only the unit.
 func (c *unitsCluster) planWorkOutsideTheUnit() {
 	c.writeUnit("shop.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/docker compose up -d\n")
-	c.answer("n", "cssc service add shop", "not in its control group", `cgroup_parent: shop.slice and restart: "no"`,
+	c.Require(c.master, "cssc service add shop --yes", 4, "not in its control group", `cgroup_parent: shop.slice and restart: "no"`,
 		"cssc service add shop.slice --role master --level 1")
 	c.requireNoQuestion("cssc service add shop.slice --role master --level 1")
 	c.Require(c.master, "cssc service add shop --dry-run | grep 'control group'", 1)

@@ -204,6 +204,7 @@ const (
 	StepKeepsRunning levels.ConfigStepKind = "keeps-running"
 	StepStartsAtBoot levels.ConfigStepKind = "starts-at-boot"
 	StepMissingName  levels.ConfigStepKind = "missing-name"
+	StepOutsideWork  levels.ConfigStepKind = "outside-work"
 )
 
 // EditNotice follows the name of a node in the line of a plan that announces FileKeepEdit.

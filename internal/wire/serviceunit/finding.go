@@ -15,6 +15,9 @@ const (
 	FindingCheck   = "check"   // the check of a unit asks another machine
 )
 
+// FindingOutside is units.FindingOutside: the work of a service does not stop with its unit.
+const FindingOutside = "outside"
+
 // Finding is something that keeps the cluster from protecting a service on one node.
 type Finding struct {
 	Kind string `json:"kind"`

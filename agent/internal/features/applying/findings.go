@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -30,6 +31,9 @@ func (f *Feature) newFindings(ctx context.Context, next *config.Config) (added [
 			continue
 		}
 		known := f.ports.Files.Findings(ctx, now, own.Group)
+		if !now.CanFailOver() && next.CanFailOver() { // only the second node makes it a risk
+			known = lists.Filter(known, func(finding serviceunit.Finding) bool { return finding.Kind != serviceunit.FindingOutside })
+		}
 		for _, finding := range found {
 			if !slices.Contains(known, finding) && finding.Holds(configchange.StatusOf(f.Host, own)) {
 				finding.Text = advice.InGroup(own.Group, finding.Text)
@@ -63,7 +67,12 @@ func (r *run) findingSteps() []levels.ConfigStep {
 	}
 	slices.SortStableFunc(found, func(a, b serviceunit.Finding) int { return cmp.Compare(a.Subject, b.Subject) })
 
-	return warningSteps(lists.Map(found, func(finding serviceunit.Finding) string {
-		return finding.Subject + " on " + sortedNames(nodesOf[finding]) + ": " + finding.Text
-	})...)
+	return lists.Map(found, func(finding serviceunit.Finding) levels.ConfigStep {
+		kind := levels.ConfigStepOther
+		if finding.Kind == serviceunit.FindingOutside && r.next.CanFailOver() {
+			kind = agreed.StepOutsideWork
+		}
+
+		return warningStep(kind, finding.Subject+" on "+sortedNames(nodesOf[finding])+": "+finding.Text)
+	})
 }

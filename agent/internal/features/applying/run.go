@@ -169,6 +169,9 @@ func (r *run) perform(ctx context.Context) (result outcome, err error) {
 	if err := r.checkMembers(ctx); err != nil {
 		return result, err
 	}
+	if err := r.checkOutsideWork(); err != nil {
+		return result, err
+	}
 	named, err := r.reviewNames()
 	if err != nil {
 		return result, err

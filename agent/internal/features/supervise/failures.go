@@ -40,6 +40,8 @@ type failures struct {
 	Wait   unitwork.Wait `json:"wait,omitzero"`
 
 	Unanswered serviceunit.Unanswered `json:"unanswered,omitzero"`
+	// EmptySlice is a service that runs although its slice has no process.
+	EmptySlice serviceunit.SliceUse `json:"empty_slice,omitzero"`
 }
 
 // marks returns a mark for each text, and a digest by which the other nodes notice a change. Gossip may cut off the end.
@@ -53,7 +55,7 @@ func (f failures) marks() (marks string) {
 	if f.Routes != "" {
 		marks += routesMark
 	}
-	if f.Unit != "" || f.Wait.Unit != "" || f.Unanswered.Unit != "" {
+	if f.Unit != "" || f.Wait.Unit != "" || f.Unanswered.Unit != "" || f.EmptySlice.Unit != "" {
 		marks += unitMark
 	}
 	digest := fnv.New32a()
@@ -64,6 +66,7 @@ func (f failures) marks() (marks string) {
 	if f.Unanswered.Unit != "" {
 		_, _ = fmt.Fprint(digest, f.Unanswered)
 	}
+	_, _ = fmt.Fprint(digest, f.EmptySlice.Unit, f.EmptySlice.Slice)
 
 	return fmt.Sprintf("%s%08x", marks, digest.Sum32())
 }
@@ -193,7 +196,9 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 				return
 			}
 			other.failures = answer
-			for _, text := range []*string{&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.Unanswered.Unit} {
+			for _, text := range []*string{
+				&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.Unanswered.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice,
+			} {
 				*text = peer.Clean(*text)
 			}
 		}
@@ -226,6 +231,9 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 			problem = problems.Of(advice.ListensNotYet, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		}
 		found.Put("port on "+string(node), problem.WithNode(node).WithUnit(u.Unit))
+	}
+	if use := f.EmptySlice; use.Unit != "" {
+		found.Put("slice on "+string(node), problems.Of(advice.SliceEmpty, node, use.Unit, use.Slice).WithNode(node).WithUnit(use.Unit))
 	}
 	if unit := f.Wait.Unit; unit != "" {
 		var problem levels.Problem

@@ -3,6 +3,7 @@
 package supervise
 
 import (
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
@@ -37,7 +39,8 @@ type feature struct {
 	failures  failurePart
 	probe     peer.Method[probeRequest, probeResponse]
 	// reported are the status texts of addresses and monitors, by unit.
-	reported map[string]string
+	reported  map[string]string
+	sliceUses []serviceunit.SliceUse
 }
 
 // Add adds the feature. Without dial, no check runs.
@@ -54,6 +57,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{Deadline: f.checks.silenceDeadline, Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
+	h.Add(host.Hooks{Describe: f.describeSlices})
 	h.Add(host.Hooks{Deadline: f.added.deadline, Follow: f.added.follow})
 	servers := &serverPart{feature: f, writer: h.Register.NewKeeper("servers", register.RetryInterval)}
 	h.Add(host.Hooks{Resync: servers.joinResync, Deadline: servers.deadline, Follow: servers.follow})
@@ -81,7 +85,8 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 			f.Problems.ApplyUnstartable(query.Unstartable)
 			f.failures.take(query.Reported)
 			f.failures.takeUnanswered(query.Unanswered)
-			f.reported = query.Reported
+			f.reported, f.sliceUses = query.Reported, query.SliceUses
+			f.failures.own.EmptySlice, _ = lists.Find(f.sliceUses, func(use serviceunit.SliceUse) bool { return use.IsOverdue })
 			f.Problems.ApplyReported(withoutHealthyMonitors(query.Reported))
 			f.strays.apply(query, len(f.Queue) > 0 || f.Facts.StopsServices)
 			f.probes.schedule()
@@ -99,6 +104,20 @@ func (f *feature) describeAddresses(report *host.Report) {
 		ip, _ := netip.ParsePrefix(s.Name)
 		if reason := addressunit.Missing(f.reported[s.Unit], ip.Addr()); reason != "" {
 			s.State, s.Reason = levels.ServiceFailed, reason
+		}
+	}
+}
+
+// describeSlices corrects the active services whose slice is empty. They are no fault, because a failover would not end their work.
+func (f *feature) describeSlices(report *host.Report) {
+	for _, use := range f.sliceUses {
+		s := lists.FindPointer(report.Services, func(s *levels.ServiceView) bool { return s.Unit == use.Unit })
+		switch {
+		case s == nil, s.State != levels.ServiceRunning:
+		case use.IsOverdue:
+			s.State, s.Reason = levels.ServiceFailed, fmt.Sprintf(advice.SliceHasNoProcess, use.Slice)
+		case use.IsEmpty:
+			s.State, s.Reason = levels.ServiceStarting, ""
 		}
 	}
 }

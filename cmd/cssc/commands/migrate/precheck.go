@@ -181,7 +181,7 @@ func reviewApply(plan *migration.Plan, reports migration.Reports, steps []levels
 		}
 		switch {
 		case isHeld, step.Kind == agreed.StepKeepsRunning && plan.RunsServices():
-		case !isForced && (isInUse || step.Kind == agreed.StepMissingName || failsOnHolder(plan, step)):
+		case !isForced && (isInUse || step.Kind == agreed.StepMissingName || step.Kind == agreed.StepOutsideWork || failsOnHolder(plan, step)):
 			return nil, refuse("fix that, or proceed with --force", "%s", strings.TrimPrefix(step.Text, levels.PlanWarning))
 		default:
 			lines = append(lines, step.Text)

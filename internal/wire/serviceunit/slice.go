@@ -1,0 +1,10 @@
+package serviceunit
+
+// SliceUse is a service that should start its work in a slice, as one that runs Docker Compose does.
+type SliceUse struct {
+	Unit  string `json:"unit"`
+	Slice string `json:"slice"`
+	// IsEmpty means that the slice has no process. IsOverdue means that it has stayed so for long, although the service is active.
+	IsEmpty   bool `json:"-"`
+	IsOverdue bool `json:"-"`
+}

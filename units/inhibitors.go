@@ -16,6 +16,9 @@ type inhibitor struct {
 	UID, PID             uint32
 }
 
+// isOfAgent also requires root, because the caller chooses Who, and logind sets UID.
+func (i inhibitor) isOfAgent() bool { return i.Who == inhibitorOwner && i.UID == 0 }
+
 // Inhibitors returns who forbids a shutdown now and why, such as a package manager at work. logind itself lets root
 // ignore them.
 func (s *System) Inhibitors(ctx context.Context) ([]string, error) { return s.inhibitors(ctx, "block") }
@@ -30,7 +33,7 @@ func (s *System) inhibitors(ctx context.Context, mode string) ([]string, error) 
 	}
 	var out []string
 	for _, i := range list {
-		if i.Mode == mode && i.Who != inhibitorOwner && slices.Contains(strings.Split(i.What, ":"), "shutdown") {
+		if i.Mode == mode && !i.isOfAgent() && slices.Contains(strings.Split(i.What, ":"), "shutdown") {
 			out = append(out, fmt.Sprintf("%s (process %d): %s", i.Who, i.PID, i.Why))
 		}
 	}

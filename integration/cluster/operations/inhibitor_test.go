@@ -34,3 +34,22 @@ func TestForeignInhibitorIsNamedAndForceEndsTheWait(t *testing.T) {
 		}
 	}
 }
+
+// TestInhibitorOfAUserIsNotTakenForOurs
+//
+// Goal: doctor names a user's inhibitor that has the name of the agent's, and a forced shutdown does not wait for it.
+func TestInhibitorOfAUserIsNotTakenForOurs(t *testing.T) {
+	t.Parallel()
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2, Extra: lab.WithPolkit}, harness.CalmLease)
+	c.Boot(t)
+	vice := c.WaitRoles().Vice
+	vice.Run(t, "sh", "-c", "! cssc doctor | grep 'inhibitor of cssc'")
+	vice.Run(t, "systemd-run", "--uid=nobody", "systemd-inhibit", "--what=shutdown", "--mode=delay", "--who=cssc", "sleep", "infinity")
+	harness.AwaitSuccess(t, vice, "cssc doctor | grep 'inhibitor of cssc'")
+	_, _, _ = vice.Exec("cssc", "shutdown", "--all", "--poweroff", "--force", "--yes") // the node may end first
+	for _, node := range c.Members() {
+		if exit := node.WaitExitWithin(t, harness.SettleLimit); exit != lab.PoweredOff {
+			t.Errorf("%s %v, want it powered off", node.Name, exit)
+		}
+	}
+}

@@ -75,6 +75,22 @@ func (i *installation) spoolUnarchived(ctx context.Context, fork replica.Positio
 	return nil
 }
 
+// countUnarchived returns the number of log files that a former primary has yet to archive. Without a mark for the archiver, the
+// archive is off or complete.
+func (i *installation) countUnarchived(fork replica.Position) (count int) {
+	if isStandby, _ := exists(i.path("standby.signal")); isStandby {
+		return 0
+	}
+	files, _ := listData(i.path("pg_wal")) // data without a log have none to lose
+	for _, file := range files {
+		if mayExist(i.archiveStatus(file.Name()+".ready")) && i.needsArchive(file, fork) {
+			count++
+		}
+	}
+
+	return count
+}
+
 func (i *installation) archiveStatus(name string) string {
 	return i.path("pg_wal", "archive_status", name)
 }
@@ -250,7 +266,8 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 		return err
 	}
 	if text == "" {
-		return errors.New("the archive is off; set archive_mode and archive_command, or empty " + s.spoolDirectory())
+		return errors.New("the archive is off; set archive_mode and archive_command, or empty " + s.spoolDirectory() +
+			", which leaves a gap in the archive that no restore can cross")
 	}
 	link, err := s.link()
 	if err != nil {

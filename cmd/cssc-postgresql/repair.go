@@ -165,7 +165,7 @@ func (s *server) copyData(ctx context.Context, task *replica.Action) error {
 	if err != nil {
 		return fmt.Errorf("list the tablespaces on %s: %w", task.Node, err)
 	}
-	if err = s.checkSpace(); err != nil {
+	if err = s.checkSpace(task); err != nil {
 		return err
 	}
 	if task.Fork.LSN != 0 {
@@ -218,18 +218,34 @@ func (s *server) completeRepair(task *replica.Action) error {
 }
 
 // checkSpace leaves the data in place if a second copy cannot fit beside them.
-func (i *installation) checkSpace() error {
+func (i *installation) checkSpace(task *replica.Action) error {
 	r, err := loadRecord()
 	free, isKnown := freeSpace(filepath.Dir(i.DataDirectory)) // the old data move there
 	if err != nil || slices.Contains(r.Cleared, i.DataDirectory) || !isKnown {
 		return err
 	}
 	if size, _ := survey(i.path("base")); free < uint64(size) {
-		return fmt.Errorf("a new copy needs %d MB beside %s, but %d MB are free; make room, or delete these data",
-			size/megabyte, i.DataDirectory, free/megabyte)
+		return fmt.Errorf("a new copy needs %d MB beside %s, but %d MB are free; %s",
+			size/megabyte, i.DataDirectory, free/megabyte, spaceAdvice(task, i.countUnarchived(task.Fork)))
 	}
 
 	return nil
+}
+
+// spaceAdvice suggests a deletion only for data that the copy would delete too, and otherwise says what a deletion would lose.
+func spaceAdvice(task *replica.Action, unarchived int) string {
+	var losses []string
+	if task.Keep {
+		losses = append(losses, "commits that the primary lacks")
+	}
+	if unarchived > 0 {
+		losses = append(losses, fmt.Sprintf("log files that the archive lacks (%d)", unarchived))
+	}
+	if len(losses) == 0 {
+		return "make room, or delete these data"
+	}
+
+	return "these data may have the only copy of " + strings.Join(losses, ", and of ") + "; make room, or move them to another disk"
 }
 
 // clear empties the directories that a copy fills. It deletes what an earlier attempt has copied, and moves all else aside. The status

@@ -374,7 +374,15 @@ func (s *story) splitBrain() {
 	s.standby.Run(s.t, "cssc failover --accept-data-loss --yes")
 	s.AwaitWrites("after the accepted loss", s.standby)
 	s.master.PowerOn(s.t)
+	s.giveUpCopy(s.master)
 	s.master.Await(s.t, "dmesg | grep 'Split-Brain detected, manually solved'")
+}
+
+// giveUpCopy requires that the copy of a server is kept, and types what the status names.
+func (s *story) giveUpCopy(server *drbd.Server) {
+	const mark = "/var/lib/cssc-drbd/" + drbd.Name + ".unshared"
+	server.Await(s.t, "cssc status | grep 'its disk is kept.*rm "+mark+"'")
+	server.Run(s.t, "rm "+mark)
 }
 
 // refuse runs a command that must fail with the text.

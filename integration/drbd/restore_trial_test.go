@@ -95,6 +95,7 @@ func (s *story) restoredMaster() {
 	s.standby.Await(s.t, "cssc failover --accept-data-loss --yes --timeout 2m") // the lease is longer than the default limit
 	s.AwaitWrites("after the accepted loss", s.standby)
 	s.master.PowerOn(s.t)
+	s.giveUpCopy(s.master)
 	s.Logf("DRBD's own verdict: %s", s.master.Await(s.t, "dmesg | grep uuid_compare"))
 	s.master.Run(s.t, "! journalctl -q -b -u "+adapterUnit+" | grep 'full resync'")
 }

@@ -96,4 +96,5 @@ func (s *story) halfCopy() {
 	})
 	s.AwaitWrites("from the salvaged copy", s.standby)
 	s.master.PowerOn(s.t)
+	s.giveUpCopy(s.master)
 }

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -61,19 +59,6 @@ func (n diskName) unflushedPath() string { return names.DRBDStateDir + "/" + str
 
 // unsharedPath exists while this copy may have writes that the peer lacks. It has the count of accepted losses at the time of those writes.
 func (n diskName) unsharedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unshared" }
-
-// unshared takes a damaged file for one of the latest loss.
-func (n diskName) unshared() (isUnshared bool, losses uint64) {
-	text, err := os.ReadFile(n.unsharedPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, 0
-	}
-	if losses, err = strconv.ParseUint(string(text), 10, 64); err != nil {
-		return true, math.MaxUint64
-	}
-
-	return true, losses
-}
 
 // keepPeerPath exists on a restored master until an operator gives up the peer's copy.
 func (n diskName) keepPeerPath() string { return names.DRBDStateDir + "/" + string(n) + ".keep-peer" }

@@ -63,7 +63,8 @@ func (s *supervisor) halfCopy() string {
 
 // keptCopy describes a copy that is not overwritten while the node has the mark.
 func keptCopy(reason string, node levels.NodeID, mark string) string {
-	return "its disk is kept, because " + reason + "; save it as cssc-drbd(8) says, then run on " + string(node) + ": rm " + shell.Quote(mark)
+	return "its disk is kept, because " + reason + "; save it as cssc-drbd(8) says; to let the master overwrite it, run on " + string(node) +
+		": rm " + shell.Quote(mark)
 }
 
 // obstacle says why no switchover should go to this node, or what impairs it as master.

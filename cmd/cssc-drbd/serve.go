@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -203,8 +202,8 @@ func (s *supervisor) observe(ctx context.Context, call *dbusapi.Invocation, stat
 		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: s.name.isMarked(), IsUnsafe: s.found.Load().unsafe != "",
 		IsUnflushed: mayExist(s.name.unflushedPath()), IsReleasing: s.followRelease(ctx),
 		IsRestored: s.origin.isRestored(status.ReplicationOf(s.name.component())), IsPeerKept: mayExist(s.name.keepPeerPath()),
+		IsUnshared: mayExist(s.name.unsharedPath()),
 	}
-	facts.IsUnshared, facts.UnsharedAt = s.name.unshared()
 	facts.IsHandover, facts.MustRelease = s.isHandover && s.calledTerm == facts.Term, s.mustRelease(call, status)
 	kernel, err := readState(s.resource.minor)
 	facts.Kernel, facts.IsDiskBusy, facts.DiskProgress = kernel.Kernel, kernel.isBusy, kernel.counters
@@ -225,7 +224,7 @@ func viewOf(status *levels.Status, c *config) mirror.View {
 	}
 	if replication := status.ReplicationOf(c.Name.component()); replication != nil {
 		view.Set = setOf(replication.Members(), status.Node, c.Peer)
-		view.Losses, view.IsRestoredMaster = replication.AcceptedLosses, replication.RestoredMaster
+		view.IsRestoredMaster = replication.RestoredMaster
 		for _, replica := range replication.Replicas {
 			if replica.Node == c.Peer {
 				view.IsPeerSetUp, view.IsPeerDamaged = replica.State != "", strings.HasSuffix(replica.State, damagedSuffix)
@@ -258,7 +257,7 @@ func (s *supervisor) perform(
 	case mirror.Remove:
 		return set, s.agent.RemoveInSync(ctx, term, s.config.Peer)
 	case mirror.MarkUnshared:
-		return set, writeFile(s.name.unsharedPath(), strconv.FormatUint(view.Losses, 10), publicMode)
+		return set, writeFile(s.name.unsharedPath(), "", publicMode)
 	case mirror.Attach, mirror.Connect, mirror.ConnectAndYield:
 		// The file may have changed. A later Disconnect needs the addresses that the kernel has.
 		r, err := s.audit(ctx)

@@ -180,12 +180,12 @@ its services again.
 	*cssc failover --last-resort* there, which accepts a loss of data.
 
 *You accept a loss of data*
-	The other copy is *overwritten* when its node returns. To save it first, boot that node with the kernel parameter _cssc.standalone_.
+	If the other node has served alone, its copy is kept when it returns; see A COPY THAT IS KEPT.
 
 # A COPY THAT IS KEPT
 
-A standby is not overwritten if it may have acknowledged writes that the master lacks, and no operator has accepted their loss. That happens
-when both nodes have served alone, or when a restored node has become master. The standby stays out of sync, and *cssc status* gives the
+A standby is not overwritten if it may have acknowledged writes that the master lacks. That happens when both nodes have served alone, as
+after an accepted loss of data, or when a restored node has become master. The standby stays out of sync, and *cssc status* gives the
 reason. To save its data, run there:
 
 	# *systemctl stop cssc-drbd@data*++

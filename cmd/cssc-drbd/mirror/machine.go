@@ -77,7 +77,7 @@ func (m *Machine) sharing(f *Facts) Action {
 	switch {
 	case f.hasCompletePeer() && (f.IsUnshared || f.IsPeerKept):
 		return MarkShared
-	case !f.hasCompletePeer() && m.isAlone && (!f.IsUnshared || f.UnsharedAt != f.Losses):
+	case !f.hasCompletePeer() && m.isAlone && !f.IsUnshared:
 		return MarkUnshared
 	default:
 		return Idle
@@ -249,7 +249,7 @@ func (m *Machine) follow(f *Facts) Action {
 // A stale copy waits for a primary, which DRBD never overwrites. A restored one gives itself up first, and only for a sound primary.
 func connection(f *Facts, set Set) Action {
 	switch {
-	case !set.HasSelf && f.mayHaveOnlyCopy():
+	case !set.HasSelf && f.IsUnshared:
 		return Idle
 	case f.IsRestored && set.HasPeer && !set.HasSelf && f.IsPeerServing && !f.IsPeerDamaged:
 		return Invalidate
@@ -309,7 +309,7 @@ func (m *Machine) IsRefused() bool { return m.connects > maxRefusals }
 func (m *Machine) IsKept() bool {
 	f := &m.facts
 
-	return f.Term == 0 && f.Set == Set{HasPeer: true} && f.Link == LinkOff && f.mayHaveOnlyCopy()
+	return f.Term == 0 && f.Set == Set{HasPeer: true} && f.Link == LinkOff && f.IsUnshared
 }
 
 // IsPeerKept reports whether this master stays away from the peer's copy until an operator gives that up.

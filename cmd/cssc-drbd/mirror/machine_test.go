@@ -134,16 +134,15 @@ func TestAnIncompleteCopyReplacesNoLostSet(t *testing.T) {
 	}
 }
 
-func TestOnlyALaterLossGivesUpUnsharedWrites(t *testing.T) {
+func TestOnlyAnOperatorGivesUpUnsharedWrites(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		losses     uint64
-		isRestored bool
-		want       Action
-	}{{0, false, Idle}, {1, false, Idle}, {2, false, ConnectAndYield}, {2, true, Idle}} {
+		isUnshared, isRestored bool
+		want                   Action
+	}{{true, false, Idle}, {true, true, Idle}, {false, false, ConnectAndYield}, {false, true, Invalidate}} {
 		var m Machine
-		view := View{HasMaster: true, Set: Set{HasPeer: true}, IsPeerSetUp: true, IsPeerServing: true, Losses: c.losses}
-		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: view, IsUnshared: true, UnsharedAt: 1, IsRestored: c.isRestored}
+		view := View{HasMaster: true, Set: Set{HasPeer: true}, IsPeerSetUp: true, IsPeerServing: true}
+		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: view, IsUnshared: c.isUnshared, IsRestored: c.isRestored}
 		m.Done(time.Minute, m.Next(time.Minute, facts), Result{Set: view.Set})
 		if got := m.Next(time.Minute, facts); got != c.want || m.IsKept() != (c.want == Idle) {
 			t.Errorf("%+v: got %v; kept: %t", c, got, m.IsKept())

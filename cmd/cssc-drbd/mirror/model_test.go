@@ -16,10 +16,9 @@ type copyOnDisk struct {
 	isUnflushed bool
 	// isRestored is the adapter's finding, and hasFullBitmap means that the next resync copies every block.
 	isRestored, hasFullBitmap bool
-	// isUnshared and unsharedAt are the adapter's mark. hasOnlyCopy means that the cluster lacks writes of this copy, and that nobody
+	// isUnshared is the adapter's mark. hasOnlyCopy means that the cluster lacks writes of this copy, and that nobody
 	// has given them up.
 	isUnshared, hasOnlyCopy bool
-	unsharedAt              uint64
 }
 
 type host struct {

@@ -51,7 +51,6 @@ type world struct {
 	// The agents: master is an index or -1.
 	master     int
 	term       uint64
-	losses     uint64
 	isReady    bool
 	isMember   [2]bool
 	isIsolated [2]bool
@@ -62,8 +61,8 @@ type world struct {
 	// isPlanned lasts from the handover of a whole pair until the next fault.
 	isPlanned bool
 	trace     *strings.Builder
-	// servedAt is one more than the count of losses at which a node has gone on alone, until the peer is complete.
-	servedAt [2]uint64
+	// hasServedAlone lasts until the peer is complete.
+	hasServedAlone [2]bool
 	// snapshots are of the last time at which the pair was whole.
 	snapshots [2]copyOnDisk
 }
@@ -158,8 +157,7 @@ func (w *world) fault(i int) {
 	w.note(i, kind)
 }
 
-// acceptLoss is "cssc failover --accept-data-loss". A node that has missed the peer's accepted loss arrives at the same count, and its
-// operator knows nothing of the writes since.
+// acceptLoss is "cssc failover --accept-data-loss". Its operator may not know what the peer has written alone.
 func (w *world) acceptLoss(i int) {
 	h, a := w.hosts[i], &w.adapters[i]
 	if h.isRestored && (a.view.IsPeerServing || a.pending == Invalidate) {
@@ -169,13 +167,10 @@ func (w *world) acceptLoss(i int) {
 		return
 	}
 	h.hasOnlyCopy = false
-	h.peer.hasOnlyCopy = w.servedAt[1-i] == w.losses+1 && w.oneIn(2)
-	if !h.peer.hasOnlyCopy {
-		w.losses++
-	}
+	h.peer.hasOnlyCopy = w.hasServedAlone[1-i] || h.peer.isUnshared && h.peer.state != Inconsistent
 	w.term++
 	w.master, w.isMember[i], w.isMember[1-i], h.isComplete, h.isCached = i, true, false, true, false
-	h.peer.isComplete, w.servedAt = h.peer.isComplete && h.base == 0, [2]uint64{}
+	h.peer.isComplete, w.hasServedAlone = h.peer.isComplete && h.base == 0, [2]bool{}
 }
 
 // giveUp is the operator who follows the status. A copy that is kept without a cause stays out of sync.
@@ -247,14 +242,13 @@ func (w *world) runAgent(i int) error {
 
 func (w *world) refresh(i int) {
 	a := &w.adapters[i]
-	a.hasView, a.view, a.isDemoting = true, View{Set: a.view.Set, Losses: a.view.Losses}, w.master == i && w.isDemoting
+	a.hasView, a.view, a.isDemoting = true, View{Set: a.view.Set}, w.master == i && w.isDemoting
 	if w.master == i {
 		a.view.Term = w.term
 	} else if w.isIsolated[i] {
 		return
 	}
 	a.view.HasMaster, a.view.IsMasterReady, a.view.Set = w.master >= 0, w.isReady, w.set(i)
-	a.view.Losses = w.losses
 	a.view.IsPeerAlive, a.view.IsPeerSetUp = w.hosts[1-i].isOn && !w.isIsolated[1-i], w.adapters[1-i].now != 0
 	a.view.IsPeerServing, a.view.IsPeerDamaged = w.adapters[1-i].facts.IsPrimary, w.adapters[1-i].facts.IsDamaged()
 }
@@ -267,7 +261,7 @@ func (w *world) runAdapter(i int) {
 	if a.pending <= Wait {
 		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
 		facts.IsHandover, facts.IsReleasing, facts.MustRelease = w.isHandover, h.isReleasing, a.isDemoting || a.view.Term == 0
-		facts.IsUnshared, facts.UnsharedAt = h.isUnshared, h.unsharedAt
+		facts.IsUnshared = h.isUnshared
 		if facts.IsRestored = h.isRestored; a.isDemoting {
 			facts.CalledTerm = 0
 		}
@@ -289,10 +283,10 @@ func (w *world) runAdapter(i int) {
 		result = w.call(i, action)
 	}
 	if action == MarkUnshared {
-		h.isUnshared, h.unsharedAt = true, a.facts.Losses
+		h.isUnshared = true
 	}
 	if (action == Resume || action == PromoteAlone) && !result.HasFailed && w.master == i && a.facts.Term == w.term {
-		w.servedAt[i] = w.losses + 1
+		w.hasServedAlone[i] = true
 	}
 	if (a.pending == Invalidate || a.pending == InvalidatePeer) && !result.HasFailed {
 		h.isRestored = !w.isCalm && w.oneIn(4) // the process may end before it has saved the voter
@@ -328,7 +322,7 @@ func (w *world) step(faultOneIn int) error {
 	}
 	for i, h := range w.hosts {
 		if h.hasCompletePeer() {
-			w.servedAt[i] = 0
+			w.hasServedAlone[i] = false
 		}
 	}
 	i := w.random.IntN(2)
@@ -446,7 +440,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
 		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},
 		"a standby's cache is trusted": {facts: func(f *Facts) { f.IsUnflushed = f.IsUnflushed && f.Disk == UpToDate }},
-		"every former master yields":   {facts: func(f *Facts) { f.Losses += 1 - min(f.Term, 1) }},
+		"every former master yields":   {facts: func(f *Facts) { f.IsUnshared = f.IsUnshared && f.Term != 0 }},
 		"a restored standby's bitmap":  replace(Invalidate, Idle),
 		"a restored master's bitmap":   replace(InvalidatePeer, Idle),
 		"a failed disk removes the peer": {action: func(a Action, f *Facts) Action {

@@ -55,8 +55,7 @@ type View struct {
 	IsPeerAlive              bool
 	// IsDataChosen means that an operator has chosen the data of this master, even if others are newer.
 	IsDataChosen bool
-	// Losses is the set's count of accepted losses. IsRestoredMaster means that this node has learned of its restore only as master.
-	Losses           uint64
+	// IsRestoredMaster means that this node has learned of its restore only as master.
 	IsRestoredMaster bool
 	// IsPeerSetUp means that the peer runs this program, and so would mount the file system as master.
 	IsPeerSetUp bool
@@ -81,9 +80,9 @@ type Facts struct {
 	IsUnflushed bool
 	// IsRestored means that this copy may have gone back in time. It then differs from the peer's in blocks that no bitmap of DRBD lists.
 	IsRestored bool
-	// IsUnshared means that this node has served alone, and that the peer has not caught up since. UnsharedAt is View.Losses of that time.
+	// IsUnshared means that this node has served alone, and that the peer has not caught up since. Only an operator gives up
+	// such a copy. An accepted loss does not, because this node may have served after it.
 	IsUnshared bool
-	UnsharedAt uint64
 	// IsPeerKept means that the peer has writes that this copy has lost in a restore, and that no operator has given them up.
 	IsPeerKept bool
 	// IsUnsafe means that a setting of DRBD voids the guarantee.
@@ -96,12 +95,6 @@ type Facts struct {
 // IsDamaged reports whether the copy may lack writes although the node is a member, and no resync is repairing it.
 func (f *Facts) IsDamaged() bool {
 	return f.IsMarked || f.Link != LinkUp && (f.Disk == Inconsistent || f.Disk == Outdated)
-}
-
-// mayHaveOnlyCopy reports whether this copy may have writes that the peer lacks, and whose loss nobody has accepted. The count of a
-// restored node is too old to tell.
-func (f *Facts) mayHaveOnlyCopy() bool {
-	return f.IsUnshared && (f.Losses <= f.UnsharedAt || f.IsRestored)
 }
 
 // isPeerSecondary needs a report. A copy that connects after a boot thaws a frozen primary, whose writes it then lacks.

@@ -30,7 +30,9 @@ const (
   (select string_agg(slot_name, ', ' order by slot_name) from pg_replication_slots s
     where not temporary and not starts_with(slot_name, 'cssc_') and to_jsonb(s) ->> 'failover' is distinct from 'true'),
   (select string_agg(distinct application_name, ', ') from pg_stat_replication where state = 'streaming' and usename <> 'cssc' and
-    not exists (select from pg_replication_slots where active_pid = pid and not temporary))`
+    not exists (select from pg_replication_slots where active_pid = pid and not temporary)),
+  (select string_agg(distinct host(client_addr), ', ') from pg_stat_replication join pg_stat_ssl using (pid) join pg_stat_gssapi using (pid)
+    where usename = 'cssc' and not ssl and not encrypted)`
 	// protectedLevels are the values of synchronous_commit with which a commit waits until the standbys have flushed it.
 	protectedLevels = "on,true,yes,1,remote_apply"
 )
@@ -52,7 +54,7 @@ func isUnprotected(synchronousCommit string) bool {
 
 // checkRisks renews the result when that is due.
 func (s *server) checkRisks(ctx context.Context) error {
-	const columns = 10
+	const columns = 11
 	if time.Since(s.risks.checkedAt) < fileCheckInterval {
 		return nil
 	}
@@ -64,7 +66,7 @@ func (s *server) checkRisks(ctx context.Context) error {
 	failedFile, commit, ofRoles, pending := row[2], row[3], strings.Fields(row[4]), row[5]
 	r := risks{checkedAt: time.Now(), waitsForReplay: commit == "remote_apply" || slices.Contains(ofRoles, "remote_apply")}
 	r.archive = replica.Archive{IsOn: row[0] == "t", IsTimed: row[0] == "t" && row[1] == "t"}
-	namesake, subscription := row[6], row[7]
+	namesake, subscription, unencrypted := row[6], row[7], row[10]
 	r.slots, r.receivers = row[8], row[9]
 	isSynchronous := s.Mode != replica.Asynchronous
 	switch {
@@ -78,6 +80,9 @@ func (s *server) checkRisks(ctx context.Context) error {
 			" SET (synchronous_commit = on)"
 	case failedFile != "":
 		r.ofPrimary = "the archiving of " + failedFile + " fails; see: journalctl -u 'cssc-postgresql*'"
+	case unencrypted != "" && !allowsClearText():
+		r.ofPrimary = "it replicates to " + unencrypted + " in clear text; turn on TLS as cssc-postgresql(8) says, " +
+			`or set sslmode = "disable" in ` + configPath + " on each server"
 	}
 	if pending != "" {
 		r.note = "a restart is pending for " + pending

@@ -33,6 +33,9 @@ func initCommand() *cobra.Command {
 			if !command.Flags().Changed("group") {
 				settings.Group = cmp.Or(savedGroup(), unitGroup())
 			}
+			if saved, _, err := loadConfig(); err == nil && !command.Flags().Changed("sslmode") {
+				settings.SSLMode = saved.SSLMode
+			}
 
 			return withSetup(command, settings.Group, func(s *setup) error { return s.initialize(command.Context(), &where, settings) })
 		},
@@ -190,7 +193,8 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		return err
 	}
 	i.shared, i.standbyOptions, i.password = t.shared, s.keepOptions(options), t.Password
-	if err = errors.Join(i.validateLag(), s.checkExclusion(i), checkUnits(ctx, i.Group), i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
+	err = errors.Join(i.validateLag(), s.checkExclusion(i), checkUnits(ctx, i.Group), i.checkStandbyTLS(ctx), i.checkStoppable(ctx))
+	if err != nil {
 		return err
 	}
 	if err = s.reachPrimary(ctx, i); err != nil {

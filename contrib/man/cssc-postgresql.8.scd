@@ -128,8 +128,8 @@ A change takes effect when the unit restarts.
 
 *sslmode*, *sslrootcert*
 	_require_, _verify-ca_ or _verify-full_, as in libpq. The servers then connect to each other only with TLS, and reject the role
-	_cssc_ without it. The last two check the primary's certificate against the authority in the file *sslrootcert*. By default, TLS
-	is used if the primary offers it.
+	_cssc_ without it. The last two check the primary's certificate against the authority in the file *sslrootcert*. *init* sets _require_.
+	_disable_ chooses clear text. Without the key, TLS is used if the primary offers it, and the status fails if it does not.
 
 *sslcert*, *sslkey*
 	The files of a certificate and its key, which this node shows to the primary. As a primary, it then requires one that the
@@ -296,6 +296,8 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 
 *TLS*
 	A hostnossl rule in pg_hba.conf does not force replication to use TLS, because the program's own rules precede yours. Set *sslmode*.
+	To turn TLS on, give each server a certificate, set ssl = on in postgresql.conf, and run *cssc-postgresql reload*. Then restart
+	cssc-postgresql.service on one standby at a time, so that it connects again.
 
 *A new copy*
 	The old data stay in _DIRECTORY_.old-_TIME_ until the copy is complete. While a rewind or a copy is unfinished, the node has no

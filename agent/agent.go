@@ -41,6 +41,8 @@ type Ports struct {
 	AskAt func(ctx context.Context, keyring, address string, from levels.NodeID, request []byte) ([]byte, error)
 	// DialChecker connects to cssc-check.service. If it is nil, no check runs.
 	DialChecker func(ctx context.Context) (net.Conn, error)
+	// DialObserver connects to the same service, for the files that services write. If it is nil, nobody looks at those.
+	DialObserver func(ctx context.Context) (net.Conn, error)
 	// Endpoints can be nil.
 	Endpoints Endpoints
 	// Connect tries a TCP port for cssc migrate and cssc drill. It can be nil.

@@ -55,7 +55,7 @@ func addFeatures(h *host.Host, ports *Ports, options *Options) (f features) {
 	})
 	f.applying = applying.New(h, applying.Ports{Files: ports.Files, Dial: ports.DialChecker}, f.configuring)
 	f.inquiring = inquiring.New(h, inquiring.Ports{Files: ports.Files, TryJoin: f.configuring.TryJoin})
-	f.replication = replication.New(h, ports.Store)
+	f.replication = replication.New(h, ports.Store, ports.DialObserver)
 	f.checkpoints = checkpoints.New(h) // after replication, for whose writes the clients of a database wait
 	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})
 	f.operations = operations.New(h, ports.System, ports.Addresses)

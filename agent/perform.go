@@ -60,7 +60,7 @@ func (l *loop) startParticipants(actions []levels.Action) {
 func (l *loop) performNodeActions(now levels.Instant, actions []levels.Action) {
 	for _, action := range actions {
 		if release, ok := action.(levels.ReleaseRole); ok {
-			l.Role.GiveBack(release.To)
+			l.releaseRole(release.To)
 		}
 		for i := range l.Hooks {
 			if perform := l.Hooks[i].Perform; perform != nil {
@@ -68,6 +68,16 @@ func (l *loop) performNodeActions(now levels.Instant, actions []levels.Action) {
 			}
 		}
 	}
+}
+
+func (l *loop) releaseRole(to levels.NodeID) {
+	proceed := func(objection string) { l.Role.GiveBackUnless(objection, to) }
+	for i := range l.Hooks {
+		if guard := l.Hooks[i].GuardRelease; guard != nil && guard(proceed) {
+			return
+		}
+	}
+	l.Role.GiveBack(to)
 }
 
 // invoke sends a callback. If the bus refuses it, it has failed at once.

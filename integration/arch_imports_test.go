@@ -187,6 +187,7 @@ func rules() map[string]rule {
 
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
 		"cmd/cssc-drbd/mirror":        {std: pure},
+		"cmd/cssc-check/written":      {imports: []string{"internal/decide/localdata", "internal/linux/process", "internal/wire/..."}},
 
 		"contrib/dist/dbus-1/interfaces": {std: []string{"embed"}},
 

@@ -31,6 +31,8 @@ const (
 	ProblemUnitStopped    ProblemKind = "unit-stopped"    // a unit was stopped, but not by the agent
 	ProblemServiceStopped ProblemKind = "service-stopped" // a service is stopped on all nodes by "cssc service stop"
 	ProblemNotInSync      ProblemKind = "not-in-sync"     // the node is outside an in-sync set, so it is not promoted
+	ProblemLocalData      ProblemKind = "local-data"      // a service has written files on one node, so no other node takes over
+	ProblemDataUnseen     ProblemKind = "data-unseen"     // the master cannot observe which files its services write
 	ProblemReplicaUnfit   ProblemKind = "replica-unfit"   // a replicated service reports an obstacle on the node
 	ProblemSetStalled     ProblemKind = "insync-stalled"  // no majority saves a change of an in-sync set, so writes may wait
 	ProblemReplicaStale   ProblemKind = "replica-stale"   // the node's copy is too old for readers
@@ -140,6 +142,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
 		ProblemAwaitsStop, ProblemNotListed, ProblemStandInStopped, ProblemGroupFailed, ProblemPortRefused, ProblemNodeTooOld,
+		ProblemLocalData,
 	}, k) {
 		return SeverityError
 	}

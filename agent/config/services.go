@@ -33,15 +33,24 @@ type Service struct {
 	Target levels.Target
 	// Stopped means that the unit runs on no node. All entries of a unit have the same value.
 	Stopped bool `json:",omitempty"`
+	// Data is one of [DataKinds], or empty if cssc is to observe what the service writes.
+	Data string `json:",omitempty"`
 }
+
+// DataKinds returns the values of the key data. With either, the role may move to a node that lacks the files of the service.
+func DataKinds() []string { return []string{"replicated", "disposable"} }
 
 // String returns the form that released versions hash. A key that they do not know counts only if it is set.
 func (s Service) String() string {
+	text := fmt.Sprintf("%s %v", s.Unit, s.Target)
 	if s.Stopped {
-		return fmt.Sprintf("{%s %v stopped}", s.Unit, s.Target)
+		text += " stopped"
+	}
+	if s.Data != "" {
+		text += " data=" + s.Data
 	}
 
-	return fmt.Sprintf("{%s %v}", s.Unit, s.Target)
+	return "{" + text + "}"
 }
 
 // IsStopped reports whether a unit is listed as stopped.
@@ -86,6 +95,8 @@ func ServicesOf(services []Service, unit string) []Service {
 
 // ChangedServices returns the units that are added, removed, stopped or started, or get another role or level, sorted.
 func ChangedServices(now, next []Service) []string {
+	withoutData := func(s Service) Service { return Service{Unit: s.Unit, Target: s.Target, Stopped: s.Stopped} }
+	now, next = lists.Map(now, withoutData), lists.Map(next, withoutData)
 	units := lists.FilterMap(slices.Concat(now, next), func(s Service) (string, bool) {
 		return s.Unit, !slices.Contains(now, s) || !slices.Contains(next, s)
 	})
@@ -119,8 +130,24 @@ func serviceChanges(from, to []Service) []string {
 			lines = append(lines, fmt.Sprintf("service %s: %s → %s", unit, before, after))
 		}
 	}
+	for _, unit := range ChangedServices(nil, to) {
+		switch before, after := DataOf(from, unit), DataOf(to, unit); {
+		case before == after:
+		case after == "":
+			lines = append(lines, fmt.Sprintf("service %s: its data are no longer declared %s", unit, before))
+		default:
+			lines = append(lines, fmt.Sprintf("service %s: its data are declared %s, so a failover does not wait for its files", unit, after))
+		}
+	}
 
 	return lines
+}
+
+// DataOf returns the value of the key data in any entry of a unit.
+func DataOf(services []Service, unit string) string {
+	found, _ := lists.Find(services, func(s Service) bool { return s.Unit == unit && s.Data != "" })
+
+	return found.Data
 }
 
 func places(services []Service) string {
@@ -179,6 +206,7 @@ func (r *reader) service(t *table) {
 		t.check("unit", err)
 	}
 	t.flag("stopped", &entry.Stopped)
+	t.choice("data", DataKinds(), &entry.Data)
 	if entry.Target = t.serviceTarget(); entry.Unit == "" {
 		return
 	}

@@ -250,7 +250,8 @@ func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (ag
 		Ports: agent.Ports{
 			Units: driver{n.driver, n.machine}, RoleFiles: files, System: n.system, Store: state,
 			NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, FenceRight: fenceRight, Pause: pause, Bus: n.server,
-			DialChecker: dialChecker, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
+			DialChecker: dialChecker, DialObserver: dialChecker,
+			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
 			Alerts: alerts, Addresses: addressProber{n.system}, Witness: n.witness, OwnAddresses: nodecheck.OwnAddresses,
 		},
 		Version: version, Incarnation: incarnation, FirstTag: firstTag(), BusReady: n.server.Ready(),

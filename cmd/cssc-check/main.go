@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -82,6 +83,9 @@ func serveSocket(ctx context.Context, log io.Writer) error {
 		startUnit: func(ctx context.Context, name string) error { return system().StartService(ctx, name) },
 		groups:    confine, portDir: names.PortDir, rateDir: names.AddressRunDir,
 		unit: func(ctx context.Context, name string) (units.Activity, error) { return system().Activity(ctx, name) },
+	}
+	h.files.settings = func(ctx context.Context, order *checkwire.DataOrder) (serviceunit.Writer, error) {
+		return system().Writer(ctx, order.Unit, order.Others)
 	}
 	if confine != nil {
 		h.scripts = &scriptGroups{dir: filepath.Join(filepath.Dir(confine.dir), names.ScriptsUnit), startUnit: h.startUnit}

@@ -42,6 +42,7 @@ type host struct {
 	authorities systemAuthorities
 	listeners   listeners
 	ports       sharedPorts
+	files       fileWatches
 }
 
 // repeat runs a check until ctx ends, and reports the result after each attempt. Attempts never overlap.

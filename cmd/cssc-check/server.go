@@ -106,6 +106,8 @@ func serveClient(ctx context.Context, conn net.Conn, h *host) {
 					case checkwire.KindListener:
 						c.set(h.listeners.find(order))
 						<-checkCtx.Done()
+					case checkwire.KindData:
+						h.files.run(checkCtx, order, c.set)
 					case config.CheckPort:
 						h.ports.run(checkCtx, order, c.set, h.watchPort)
 					case config.CheckStandIn:

@@ -604,6 +604,7 @@ config-differs      warning  the configurations of two nodes differ
 config-edit-saved   warning  an edit or a lost change was replaced, and a copy is kept
 config-not-installed error    a node could not install the agreed configuration
 config-rejected     warning  the configuration files cannot be used
+data-unseen         warning  the master cannot observe which files its services write
 disk-slow           warning  a voter takes too long to save a vote
 endpoints-failed    warning  health checks and metrics cannot be served
 fence-device        warning  a node cannot use a fence device
@@ -621,6 +622,7 @@ insync-stalled      warning  no majority saves a change of an in-sync set, so wr
 keys-differ         warning  another host uses different keys
 keys-incomplete     warning  a change of keys has not reached all nodes
 leftover-units      error    units of an ended mastership could not be stopped
+local-data          error    a service has written files on one node, so no other node takes over
 locked              warning  the node is locked
 logind-delay-short  warning  InhibitDelayMaxSec= is too short for a shutdown
 logind-failed       warning  logind does not answer or grants no inhibitor

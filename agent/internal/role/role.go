@@ -223,6 +223,17 @@ func (r *Role) GiveBack(to levels.NodeID) {
 	r.Push(levels.RoleReleased{Err: problems.Text(err)})
 }
 
+// GiveBackUnless is GiveBack after a delay. An objection fails an operation that needs a successor, and the node promotes again.
+func (r *Role) GiveBackUnless(objection string, to levels.NodeID) {
+	switch {
+	case r.Levels.Save().Release == nil: // the levels no longer wait
+	case objection != "" && r.election.HasLease() && r.needsSuccessor():
+		r.Push(levels.RoleReleased{Err: objection})
+	default:
+		r.GiveBack(to)
+	}
+}
+
 // needsSuccessor reports whether the operation in progress was accepted because another node could take over.
 func (r *Role) needsSuccessor() bool {
 	op := r.Levels.Save().Operation

@@ -35,8 +35,8 @@ var quadletFile = regexp.MustCompile(`^(.+)\.(container|kube|pod)$`)
 
 // ServiceFlags are the flags of cssc service add. Those that are not given are nil.
 type ServiceFlags struct {
-	Roles                     []string
-	Level, Check, StartPeriod *string
+	Roles                           []string
+	Level, Check, StartPeriod, Data *string
 	// Group is that of a new service. IsGroupNamed keeps one of all nodes from counting for the other groups.
 	Group        string
 	IsGroupNamed bool
@@ -93,9 +93,9 @@ func StopService(name string, stops bool) (Edit, error) {
 type serviceOptions struct {
 	unit, group string
 	// namedGroup is "default" if a new entry must say so.
-	namedGroup string
-	roles      []string
-	level      []tomltext.Field
+	namedGroup  string
+	roles       []string
+	level, data []tomltext.Field
 	// check is the kind of the check with its target, or nil. Without a key it stands for no check.
 	check *tomltext.Field
 	// startPeriod is for all checks of the unit, or nil.
@@ -170,6 +170,12 @@ func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
 	if o.level, err = levelFields(flags.Level); err != nil {
 		return nil, err
 	}
+	if flags.Data != nil {
+		if *flags.Data != "" && !slices.Contains(config.DataKinds(), *flags.Data) {
+			return nil, cli.Usagef("--data %.20s: want %s", *flags.Data, cli.OneOf(config.DataKinds()))
+		}
+		o.data = []tomltext.Field{unlessEmpty("data", *flags.Data)}
+	}
 	if flags.StartPeriod != nil {
 		if o.startPeriod, err = parseStartPeriod(strings.TrimSpace(*flags.StartPeriod)); err != nil {
 			return nil, err
@@ -241,7 +247,7 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 			fields = append(slices.Insert(fields, 0, setting("unit", o.unit)), unlessEmpty(groupKey, cmp.Or(group, o.namedGroup)),
 				unlessEmpty("stopped", isStopped))
 		}
-		if err := putEntry(text, ServiceArray, target, append(fields, o.levelOf(role)...)...); err != nil {
+		if err := putEntry(text, ServiceArray, target, slices.Concat(fields, o.levelOf(role), o.data)...); err != nil {
 			return err
 		}
 	}

@@ -450,3 +450,10 @@ const (
 	CallbackUnreached   = "[callback-unreached] the callback of %s at %v is never called: %s"
 	StrayPrimary        = "[stray-units] %s may still be primary: its demote has not succeeded, and the agent has not ended it; restart or end that program%s"
 )
+
+// The messages about a service whose files stay on one node. The command among their arguments begins with AddService.
+const (
+	AddService = "cssc service add "
+	LocalData  = "[local-data] %s has written %s, which is only on %s, so no other node takes over; move its files to replicated storage, or if it copies them itself, run: {%[4]s --data replicated}; or if it may lose them: %[4]s --data disposable"
+	DataUnseen = "[data-unseen] cannot tell whether a service writes local files, which a failover would leave behind: %v; see: {journalctl -u cssc-check}"
+)

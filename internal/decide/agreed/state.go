@@ -52,6 +52,9 @@ type State struct {
 	// InSync says which nodes have the data of the replicated services.
 	InSync InSyncSets `json:"in_sync,omitempty"`
 
+	// LocalData has the services of the master that have written files on one node, by unit.
+	LocalData map[string]LocalData `json:"local_data,omitempty"`
+
 	// Checkpoints holds that of each component.
 	Checkpoints map[string]levels.Checkpoint `json:"checkpoints,omitempty"`
 

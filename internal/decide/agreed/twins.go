@@ -43,7 +43,7 @@ var ErrSetOfTwins = errors.New(`two_node = "available" allows two masters in a s
 func (s *State) SetAvailable(isAvailable bool) error {
 	if !isAvailable {
 		s.Probe = Probe{}
-	} else if len(s.InSync) > 0 {
+	} else if s.InSync.hasServiceSet() {
 		return fmt.Errorf(advice.SetOfPair, levels.ErrRefused, ErrSetOfTwins)
 	} else if len(s.Checkpoints) > 0 {
 		return fmt.Errorf(advice.CheckpointsOfPair, levels.ErrRefused)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -21,6 +22,7 @@ func replicationProblems(status *levels.Status) []levels.Problem {
 			hasCopy := node.Node == status.Vice || replica.IsReported() && !replica.IsExcluded || status.Master == ""
 			switch {
 			case !node.Alive || !node.Qualified:
+			case agreed.IsLocalSet(view.Component) && status.Master != "": // the agent reports the file
 			case view.HasSet && !replica.InSync && hasCopy:
 				list = append(list, advise(advice.NotInSync, outOfSyncText(status, &view, replica)).WithNode(node.Node))
 			case replica.Obstacle != "" && node.Node == status.Master:

@@ -30,6 +30,8 @@ type Order struct {
 	// ID is unique on the connection. A check continues while each request has its ID; the other fields are read only once.
 	ID    uint64
 	Check config.HealthCheck
+	// Data belongs to a check of [KindData].
+	Data *DataOrder `json:",omitempty"`
 	// IsMember means that the unit of the check belongs to a level, so that the agent itself notices its failure.
 	IsMember bool
 	// IsTrial means that the configuration of the check is not active yet.
@@ -80,4 +82,6 @@ type Result struct {
 	Interface string `json:",omitempty"`
 	// Owner is the unit of the process that an order of [KindListener] has found.
 	Owner string `json:",omitempty"`
+	// Data answers Order.Data.
+	Data DataResult `json:",omitzero"`
 }

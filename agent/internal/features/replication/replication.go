@@ -1,11 +1,13 @@
 // Package replication serves services that replicate their data: it writes their in-sync sets, keeps a node without the data from
-// starting as master, keeps readers from a stale one, and passes on what they report about their copies.
+// starting as master, keeps readers from a stale one, and passes on what they report about their copies. A service that writes local
+// files instead gets a set of its node alone.
 package replication
 
 import (
 	"fmt"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
@@ -25,8 +27,8 @@ type Feature struct {
 	report   peer.Method[replicasRequest, struct{}]
 }
 
-// New adds the feature.
-func New(h *host.Host, saved port.Store) *Feature {
+// New adds the feature. Without dial, it does not observe what services write.
+func New(h *host.Host, saved port.Store, dial checker.Dialer) *Feature {
 	f := &Feature{Host: h}
 	f.inSync.Feature, f.replicas.Feature, f.standby.Feature = f, f, f
 	f.replicas.reports = map[clusterview.ReplicaSource][]levels.ReplicaReport{}
@@ -35,6 +37,7 @@ func New(h *host.Host, saved port.Store) *Feature {
 	f.standby.store = saved
 	spec := peer.Spec{Name: "replicas", Access: peer.Members(), Timeout: replicaMinInterval}
 	f.report = peer.Register(h.Peers, spec, f.handleReplicas)
+	addLocalData(f, dial) // first, so that its writes begin in the same batch
 	h.Add(host.Hooks{Follow: f.inSync.serve, Hold: f.inSync.hold, Elected: func(election.Event, error) bool { return f.inSync.isWaiting() }})
 	h.Add(host.Hooks{Start: f.standby.restore, Follow: f.standby.follow, Deadline: f.standby.deadline, Hold: f.standby.hold})
 	h.Add(host.Hooks{Follow: f.replicas.follow, Deadline: f.replicas.deadline, Describe: f.describe, Annotate: f.annotate})

@@ -22,17 +22,18 @@ func Command(a *cli.App) *cobra.Command {
 
 func serviceAddCommand(a *cli.App) *cobra.Command {
 	var (
-		roles                     []string
-		level, check, startPeriod string
+		roles                           []string
+		level, check, startPeriod, data string
 	)
 	cmd := &cobra.Command{
 		Use:   "add UNIT",
 		Short: "Let the cluster run a systemd unit, by default on the master",
 		Long: "Add a [[service]] to the agreed cssc.toml, and apply it as cssc apply does. The unit must be " +
 			"installed on every node that can run it. If the service exists, the given options replace its " +
-			"settings, and an empty --level, --check or --start-period removes that setting. The command " +
+			"settings, and an empty --level, --check, --start-period or --data removes that setting. The command " +
 			"waits until the unit runs and its checks pass. " +
-			"cssc moves services, not their files. Before you add a database or a container, follow postgresql.md, " +
+			"A service of the master that writes local files keeps the role on its node, unless --data says otherwise. " +
+			"Before you add a database or a container, follow postgresql.md, " +
 			"mariadb-redis.md, containers.md or drbd.md of the manual (package cssc-doc).",
 		Example: "  cssc service add nginx --role all --check http://localhost/\n" +
 			"  cssc service add haproxy --role all --check tcp://localhost:443\n" +
@@ -46,12 +47,15 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&check, "check", "", "check it at this `URL` of localhost: http://…, https://… or tcp://localhost:PORT")
 	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start "+
 		"(default: the level's time limit or 90s, but 10s for a check that has never passed)")
+	cmd.Flags().StringVar(&data, "data", "", "fail over without its local files, which are of this `KIND`: "+cli.OneOf(config.DataKinds()))
+	cli.SetCompletion(cmd, "data", cli.CompleteFixed(config.DataKinds()...))
 	cli.SetCompletion(cmd, "role", cli.CompleteFixed(config.ServiceRoles()...))
 	cli.SetCompletion(cmd, "level", cli.CompleteLevel(a, levels.Init, levels.Promote))
 
 	return configure.EditCommand(a, "the check fails, or ", cmd, func(args []string) (edit.Edit, error) {
 		wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}
 		wanted.Group, wanted.IsGroupNamed, wanted.StartPeriod = a.Group, a.IsGroupNamed, cli.IfGiven(cmd, "start-period", startPeriod)
+		wanted.Data = cli.IfGiven(cmd, "data", data)
 
 		return edit.AddService(args[0], wanted)
 	})

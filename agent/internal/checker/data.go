@@ -1,0 +1,93 @@
+package checker
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// DataOrders returns an order for each unit that runs on the master alone and has no key data, sorted. attached are the members of the
+// targets, which count for the units that the configuration does not list.
+func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders []checkwire.DataOrder) {
+	roles := map[string][]string{}
+	for target, members := range attached {
+		for _, unit := range members {
+			if !target.Momentary() && len(config.ServicesOf(c.Services, unit)) == 0 {
+				roles[unit] = lists.AppendNew(roles[unit], target.Group)
+			}
+		}
+	}
+	for _, service := range c.Services {
+		roles[service.Unit] = lists.AppendNew(roles[service.Unit], service.Target.Group)
+	}
+	var common checkwire.DataOrder
+	for unit := range roles {
+		if !strings.HasPrefix(unit, names.UnitPrefix) {
+			common.Others = append(common.Others, unit)
+		}
+	}
+	slices.Sort(common.Others)
+	ofMaster := lists.Filter(common.Others, func(unit string) bool { return slices.Equal(roles[unit], []string{levels.RoleMaster.String()}) })
+	common.Folders = lists.FilterMap(ofMaster, localdata.MountFolder)
+	for _, r := range c.Resources {
+		if folder := r.Parameters["directory"]; folder != "" && r.Disk() != "" && r.Target.Group == levels.RoleMaster.String() {
+			common.Folders = append(common.Folders, strings.TrimSuffix(folder, "/"))
+		} else if pool := r.Parameters["pool"]; pool != "" {
+			common.Pools = append(common.Pools, pool)
+		}
+	}
+	for _, unit := range ofMaster {
+		if serviceunit.MayWrite(unit) && config.DataOf(c.Services, unit) == "" {
+			common.Unit = unit
+			orders = append(orders, common)
+		}
+	}
+
+	return orders
+}
+
+// DataRequest returns the request for some orders, whose IDs begin with first.
+func DataRequest(orders []checkwire.DataOrder, first uint64) (request checkwire.Request) {
+	for i := range orders {
+		request.Orders = append(request.Orders, checkwire.Order{ID: first, Check: config.HealthCheck{Kind: checkwire.KindData}, Data: &orders[i]})
+		first++
+	}
+
+	return request
+}
+
+// LookAtData takes one full look for each order. The results have the same order.
+func LookAtData(ctx context.Context, dial Dialer, units *unitwork.Units, orders []checkwire.DataOrder) ([]checkwire.DataResult, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	attempts, err := OpenAttempts(ctx, dial, units)
+	if err != nil {
+		return nil, err
+	}
+	var report checkwire.Report
+	err = json.NewEncoder(attempts.conn).Encode(DataRequest(orders, 0))
+	for err == nil && len(report.Results) < len(orders) {
+		report = checkwire.Report{}
+		err = attempts.reports.Decode(&report)
+	}
+	if failed, hasFailed := lists.Find(report.Results, func(r checkwire.Result) bool { return r.State != levels.CheckPassing }); hasFailed {
+		err = errors.New(failed.Output)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", checkwire.Service, err)
+	}
+
+	return lists.Map(report.Results, func(r checkwire.Result) checkwire.DataResult { return r.Data }), nil
+}

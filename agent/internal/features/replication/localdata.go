@@ -1,0 +1,324 @@
+package replication
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// lastLookTimeout bounds the look after the stop, and again the write of its result. Both must end before the levels give up the release.
+	lastLookTimeout = 10 * time.Second
+	// blindDelay is how long the observation may fail before the status says so. A restart of the checker takes less.
+	blindDelay = 5 * time.Second
+)
+
+// localDataPart observes what the services of the master alone write, and gives one with local files an in-sync set of this node.
+type localDataPart struct {
+	*Feature
+
+	dial checker.Dialer
+	// all are the orders that follow from source and members.
+	all     []checkwire.DataOrder
+	source  *config.Config
+	members map[levels.Target][]string
+	// watch is nil while this node observes nothing.
+	watch *dataWatch
+	// seen has the last result for each unit, and blind why there is no newer one. Both are from the term seenIn.
+	seen       map[string]checkwire.DataResult
+	seenIn     levels.Term
+	blind      error
+	blindSince levels.Instant
+	// isWriting is set while a write is queued. writeAt is the earliest time of the next one.
+	isWriting bool
+	writeAt   levels.Instant
+	// last is set while the release of the role waits for this part.
+	last *lastLook
+}
+
+type dataWatch struct {
+	orders []checkwire.DataOrder
+	stop   context.CancelFunc
+}
+
+type lastLook struct {
+	proceed func(objection string)
+	// writeUntil is set when the look has ended, with the error err.
+	writeUntil levels.Instant
+	err        error
+}
+
+func addLocalData(f *Feature, dial checker.Dialer) {
+	p := &localDataPart{Feature: f, dial: dial, seen: map[string]checkwire.DataResult{}}
+	if dial != nil {
+		f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Describe: p.describe, GuardRelease: p.guardRelease})
+	}
+}
+
+// orders returns one for each unit that is left to the observation.
+func (p *localDataPart) orders() []checkwire.DataOrder {
+	if c := p.Config(); c != p.source || !maps.EqualFunc(p.members, p.Units.Members, slices.Equal) {
+		p.source, p.members = c, maps.Clone(p.Units.Members)
+		p.all = checker.DataOrders(c, p.members)
+	}
+
+	return p.all
+}
+
+// wanted returns the orders that must run now. They last from the promote to the release, because a service also writes as it stops.
+func (p *localDataPart) wanted() []checkwire.DataOrder {
+	isAtWork := p.View.Role == levels.RoleMaster || p.watch != nil
+	if p.inSync.term() == 0 || !isAtWork || p.Units.IsLeftToSystemd || !p.Config().CanFailOver() {
+		return nil
+	}
+
+	return lists.Map(p.orders(), func(order checkwire.DataOrder) checkwire.DataOrder {
+		order.Known = p.Register.Stored().LocalData[order.Unit].File
+
+		return order
+	})
+}
+
+func (p *localDataPart) deadline() levels.Instant {
+	found, ended := p.changes()
+	deadline := timers.If(len(found)+len(ended) > 0 && !p.isWriting, p.writeAt)
+	if p.last != nil && p.last.writeUntil != 0 {
+		deadline = min(deadline, p.last.writeUntil)
+	}
+
+	return min(deadline, timers.If(p.blind != nil && p.blindSince != 0, p.blindSince.Add(blindDelay)))
+}
+
+func (p *localDataPart) follow(now levels.Instant) {
+	if term := p.inSync.term(); term != p.seenIn {
+		p.seenIn = term
+		p.setWatch(nil)
+		clear(p.seen)
+	}
+	if orders := p.wanted(); p.watch == nil && len(orders) > 0 || p.watch != nil && !reflect.DeepEqual(orders, p.watch.orders) {
+		p.setWatch(orders)
+	}
+	if p.blind != nil && p.blindSince != 0 && now >= p.blindSince.Add(blindDelay) {
+		p.blindSince = 0
+		p.Publisher.NoteChange(true)
+	}
+	found, ended := p.changes()
+	if len(found)+len(ended) > 0 && !p.isWriting && now >= p.writeAt {
+		p.write(found, ended)
+	}
+	if last := p.last; last != nil && last.writeUntil != 0 && (len(found) == 0 && !p.isWriting || now >= last.writeUntil) {
+		p.last = nil
+		last.proceed(p.objection(last.err))
+	}
+}
+
+// setWatch ends the former watch only when the new one reports, so that the checker keeps what it knows about the units.
+func (p *localDataPart) setWatch(orders []checkwire.DataOrder) {
+	endFormer := func() {}
+	if p.watch != nil {
+		endFormer = p.watch.stop
+	}
+	p.watch = nil
+	maps.DeleteFunc(p.seen, func(unit string, _ checkwire.DataResult) bool {
+		return !slices.ContainsFunc(orders, func(order checkwire.DataOrder) bool { return order.Unit == unit })
+	})
+	if len(orders) == 0 {
+		p.setBlind(nil)
+		endFormer()
+
+		return
+	}
+	ctx, stop := context.WithCancel(p.Tasks.Context())
+	watch := &dataWatch{orders, stop}
+	p.watch = watch
+	observe := func(results []checkwire.Result, err error) {
+		if len(results) == len(orders) {
+			endFormer()
+		}
+		p.Tasks.Send(ctx, func() { p.observe(watch, results, err) })
+	}
+	p.Tasks.Go(func(context.Context) {
+		defer endFormer()
+		for isFirst := true; isFirst || async.Sleep(ctx, time.Second); isFirst = false {
+			conn, err := checker.Connect(ctx, p.dial, p.Units)
+			if err == nil {
+				err = checker.Session{Observe: observe}.Run(ctx, conn, checker.DataRequest(orders, 0))
+			}
+			observe(nil, fmt.Errorf("%s: %w", checkwire.Service, err))
+		}
+	})
+}
+
+func (p *localDataPart) observe(watch *dataWatch, results []checkwire.Result, err error) {
+	if watch != p.watch {
+		return
+	}
+	for _, result := range results {
+		if result.State != levels.CheckPassing {
+			err = errors.New(result.Output)
+		} else if result.ID < uint64(len(watch.orders)) {
+			p.note(watch.orders[result.ID], result.Data)
+		}
+	}
+	if err != nil || len(results) == len(watch.orders) {
+		p.setBlind(err)
+	}
+}
+
+func (p *localDataPart) note(order checkwire.DataOrder, result checkwire.DataResult) {
+	result.File = peer.Clean(result.File)
+	p.seen[order.Unit] = result
+}
+
+func (p *localDataPart) setBlind(err error) {
+	if (err == nil) != (p.blind == nil) {
+		p.blindSince = p.Clock()
+		p.Publisher.NoteChange(true)
+	}
+	p.blind = err
+}
+
+// changes ends nothing while the units or the configuration of this node may be behind.
+func (p *localDataPart) changes() (found map[string]agreed.LocalData, ended []string) {
+	stored := p.Register.Stored()
+	if len(p.seen)+len(stored.LocalData) == 0 || p.inSync.term() == 0 || p.inSync.holdsMaster() {
+		return nil, nil
+	}
+	services := map[string]localdata.Service{}
+	for _, order := range p.orders() {
+		_, isKnown := stored.LocalData[order.Unit]
+		seen := p.seen[order.Unit]
+		services[order.Unit] = localdata.Service{Seen: seen, IsOptional: (isKnown || seen.File != "") && p.Levels.IsOptionalOnMaster(order.Unit)}
+	}
+	found, ended = localdata.Changes(stored, services)
+	if p.Units.Members == nil || !p.Facts.HasCurrentUnits || p.Facts.AwaitsConfiguration || p.View.Role != levels.RoleMaster {
+		maps.DeleteFunc(found, func(_ string, record agreed.LocalData) bool { return record.Node != "" })
+		ended = nil
+	}
+
+	return found, ended
+}
+
+func (p *localDataPart) write(found map[string]agreed.LocalData, ended []string) {
+	p.isWriting = true
+	master := p.inSync.self()
+	p.inSync.add(p.inSync.term(), nil, func(_ agreed.State, err error) {
+		p.isWriting = false
+		p.Publisher.NoteChange(true)
+		p.Tasks.Go(func(ctx context.Context) { p.Tasks.Send(ctx, func() {}) }) // follow has run in this batch already
+		if err != nil {
+			p.writeAt = p.Clock().Add(register.RetryInterval)
+
+			return
+		}
+		for _, unit := range slices.Sorted(maps.Keys(found)) {
+			p.seen[unit] = checkwire.DataResult{File: found[unit].File, ReadsTerm: p.seen[unit].ReadsTerm}
+			p.inSync.log(fmt.Sprintf("%s has written %s, which no other node has", unit, found[unit].File))
+		}
+		for _, unit := range ended {
+			p.inSync.log(fmt.Sprintf("the files of %s no longer keep the role on one node", unit))
+		}
+	}).Edit = func(state *agreed.State) error {
+		state.ChangeLocalData(found, ended, master)
+
+		return nil
+	}
+}
+
+// guardRelease looks once more, because many services save their data only when they stop.
+func (p *localDataPart) guardRelease(proceed func(objection string)) (delays bool) {
+	orders, term := p.wanted(), p.inSync.term()
+	if len(orders) == 0 {
+		return false
+	}
+	last := &lastLook{proceed: proceed}
+	p.last = last
+	p.Tasks.Run(lastLookTimeout, func(ctx context.Context) tasks.Result {
+		results, err := checker.LookAtData(ctx, p.dial, p.Units, orders)
+
+		return func() {
+			last.writeUntil, last.err = p.Clock().Add(lastLookTimeout), err
+			for i := 0; i < len(results) && term == p.inSync.term(); i++ {
+				p.note(orders[i], results[i])
+			}
+		}
+	})
+
+	return true
+}
+
+// objection says why no other node may take over after the last look, or is empty.
+func (p *localDataPart) objection(lookErr error) string {
+	if held := p.held(); len(held) > 0 {
+		return held[0].Text
+	}
+	if lookErr != nil {
+		return problems.Of(advice.DataUnseen, lookErr).Text
+	}
+
+	return ""
+}
+
+// held returns a problem for each service that keeps the role on one node, or is about to.
+func (p *localDataPart) held() (list []levels.Problem) {
+	stored := p.Register.Stored()
+	records, _ := p.changes()
+	for _, unit := range lists.Union(slices.Collect(maps.Keys(records)), slices.Collect(maps.Keys(stored.LocalData))) {
+		record, isNew := records[unit]
+		nodes := []levels.NodeID{p.Self()}
+		if !isNew {
+			record, nodes = stored.LocalData[unit], stored.InSync[agreed.LocalSet(unit)].Nodes()
+		}
+		if len(nodes) > 0 && !record.IsOptional {
+			list = append(list, problems.Of(advice.LocalData, unit, record.File, problems.Names(nodes), p.addCommand(unit)).WithUnit(unit))
+		}
+	}
+
+	return list
+}
+
+// addCommand keeps the level of a unit that is only attached.
+func (p *localDataPart) addCommand(unit string) string {
+	level := levels.Last
+	for target, members := range p.Units.Members {
+		isLevel := !target.Plain && !target.Momentary()
+		if isLevel && slices.Contains(members, unit) && len(config.ServicesOf(p.Config().Services, unit)) == 0 {
+			level = target.Level
+		}
+	}
+
+	return serviceunit.AddCommand(unit, level)
+}
+
+func (p *localDataPart) describe(report *host.Report) {
+	if !p.Config().CanFailOver() {
+		return
+	}
+	for _, problem := range p.held() {
+		report.Found.Put("local data "+problem.Unit, problem)
+	}
+	if p.blind != nil && p.blindSince == 0 {
+		report.Found.Put("local data", problems.Of(advice.DataUnseen, p.blind))
+	}
+}

@@ -1,0 +1,99 @@
+package written
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+)
+
+const (
+	// namesPerStep is the number of names whose reading costs as much as a system call.
+	namesPerStep = 8
+	folderSteps  = 4
+)
+
+func (w *Watch) beginFolders() {
+	w.since = cmp.Or(w.nextSince, w.unit.Started)
+	w.nextSince = cmp.Or(w.unit.Started, w.since) // systemd forgets a unit that has stopped
+	if w.since.IsZero() {
+		return
+	}
+	folders := lists.Union(lists.Map(w.folders, w.resolve))
+	for _, folder := range folders {
+		if w.node.StorageOf(folder) == localdata.Moving {
+			w.noteMove(folder)
+		} else if !slices.ContainsFunc(folders, func(outer string) bool { return outer != folder && localdata.IsBelow(folder, outer) }) {
+			w.changed.add(func() int { return w.visit(folder) })
+		}
+	}
+}
+
+// noteMove finds the known file in a folder of the service that moves, as after a change of its data directory.
+func (w *Watch) noteMove(folder string) {
+	if w.order.Known != "" && !w.result.HasMoved && w.unit.IsActive {
+		w.result.HasMoved = isRegular(folder + "/" + filepath.Base(w.order.Known))
+	}
+}
+
+func (w *Watch) visit(path string) (cost int) {
+	if w.node.StorageOf(path) != localdata.Local {
+		return 1
+	}
+	info, err := os.Lstat(path)
+	switch {
+	case err != nil: // it has been deleted
+	case info.IsDir() && localdata.MayHaveData(path):
+		names := readNames(path)
+		w.addNames(path, names, !info.ModTime().Before(w.since))
+
+		return folderSteps + len(names)/namesPerStep
+	case hasContent(info) && w.isWritten(info) && localdata.MayBeData(path):
+		w.addCandidate(path)
+	}
+
+	return 1
+}
+
+// addNames puts a folder that has got or lost a file before the others, since a pass through a large tree takes many looks.
+func (w *Watch) addNames(folder string, names []string, isChanged bool) {
+	var next func() int
+	next = func() int {
+		name := names[0]
+		if names = names[1:]; len(names) > 0 {
+			w.changed.push(next, isChanged)
+		}
+
+		return w.visit(folder + "/" + name)
+	}
+	if len(names) > 0 {
+		w.changed.push(next, isChanged)
+	}
+}
+
+// isWritten leaves out what the service cannot have written, such as a program that root has deployed. It goes by the time of the
+// last change of the status, which a rename sets too, and a program cannot set back.
+func (w *Watch) isWritten(info fs.FileInfo) bool {
+	const othersWrite = 0o022
+	stat, _ := info.Sys().(*syscall.Stat_t)
+	mayWrite := slices.Contains(w.users, stat.Uid) || slices.Contains(w.users, 0) || info.Mode()&othersWrite != 0
+
+	return mayWrite && time.Unix(stat.Ctim.Unix()).After(w.since)
+}
+
+func readNames(folder string) []string {
+	file, err := os.OpenFile(folder, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = file.Close() }()
+	names, _ := file.Readdirnames(0) // the next pass reads the rest
+
+	return names
+}

@@ -1,0 +1,110 @@
+package written
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+)
+
+// A process may end at any time, so an error in this file only means that there is nothing to see.
+
+// processSteps is the cost of a process without its descriptors.
+const processSteps = 10
+
+func (w *Watch) beginProcesses() {
+	pids, _ := w.group.Processes()
+	before := w.known
+	w.known = make(map[int]bool, len(pids))
+	for _, pid := range pids {
+		w.known[pid] = true
+		w.open.add(func() int { return w.visitProcess("/proc/"+strconv.Itoa(pid), !before[pid]) })
+	}
+}
+
+func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
+	status, _ := os.ReadFile(dir + "/status")
+	_, line, _ := strings.Cut(string(status), "\nUid:\t")
+	realID, _, _ := strings.Cut(line, "\t")
+	if id, err := strconv.ParseUint(realID, 10, 32); err == nil {
+		w.users = lists.AppendNew(w.users, uint32(id))
+	}
+	if link, err := os.Readlink(dir + "/cwd"); err == nil && !localdata.IsCommon(link) && localdata.MayHaveData(link) {
+		folder, _ := w.locate(dir, dir+"/cwd", link)
+		w.addFolder(folder)
+	}
+	if isNew {
+		w.addVolumes(dir)
+	}
+	descriptors := readNames(dir + "/fd")
+	for _, number := range descriptors {
+		if number != "1" && number != "2" { // its output is a log
+			w.open.add(func() int { return w.visitDescriptor(dir, dir+"/fd/"+number) })
+		}
+	}
+
+	return processSteps + len(descriptors)/namesPerStep
+}
+
+// addVolumes adds the folders that a container has mounted.
+func (w *Watch) addVolumes(dir string) {
+	if isSameFile("/", dir+"/root") {
+		return
+	}
+	mounts := mountsOf(dir)
+	for _, mount := range mounts {
+		if mount.Folder != "/" && !mount.IsReadOnly && localdata.MayHaveData(mount.Folder) {
+			w.addFolder(mounts.Outside(w.node.Mounts, mount.Folder))
+		}
+	}
+}
+
+func (w *Watch) visitDescriptor(dir, descriptor string) (cost int) {
+	const ownerWrites, fileSteps = 0o200, 4
+	link, _ := os.Readlink(descriptor)
+	if !filepath.IsAbs(link) || strings.HasSuffix(link, " (deleted)") || !localdata.MayBeData(link) {
+		return 1
+	}
+	if info, err := os.Lstat(descriptor); err != nil || info.Mode()&ownerWrites == 0 { // the mode of the link is that of the open
+		return 2
+	}
+	switch path, storage := w.locate(dir, descriptor, link); {
+	case storage == localdata.Local && localdata.MayBeData(path) && isRegular(path):
+		w.addCandidate(path)
+	case storage == localdata.Moving && filepath.Base(path) == filepath.Base(w.order.Known):
+		w.result.HasMoved = true
+	}
+
+	return fileSteps
+}
+
+// locate returns the host's path for a link of a process, whose text is a path in the mount namespace of that process.
+func (w *Watch) locate(dir, link, text string) (path string, _ localdata.Storage) {
+	if storage := w.node.StorageOf(text); storage == localdata.Moving || isSameFile(text, link) {
+		return text, storage
+	}
+	if path = mountsOf(dir).Outside(w.node.Mounts, text); path == "" {
+		return "", localdata.Volatile
+	}
+
+	return path, w.node.StorageOf(path)
+}
+
+func mountsOf(dir string) localdata.Mounts {
+	text, _ := os.ReadFile(dir + "/mountinfo")
+
+	return localdata.ParseMounts(string(text))
+}
+
+func isSameFile(first, second string) bool {
+	a, err := os.Stat(first)
+	if err != nil {
+		return false
+	}
+	b, err := os.Stat(second)
+
+	return err == nil && os.SameFile(a, b)
+}

@@ -1,0 +1,299 @@
+// Package written looks for the files that a unit writes. It needs root's view of the system.
+package written
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+	"github.com/cssc-ha/cssc/internal/linux/process"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
+)
+
+const (
+	// Interval is the time between two looks.
+	Interval = 3 * time.Second
+	// idleSteps is the work of a look at an idle service, for its open files and again for its folders. A step is about one system call.
+	// A busy service gets one more step for each stepTime that it has used itself, up to busySteps.
+	idleSteps = 300
+	busySteps = 20_000
+	stepTime  = 100 * time.Microsecond
+	// fullSteps is the work of a look that begins anew.
+	fullSteps = 200_000
+	// settingsInterval is the age at which the settings of a running unit are read again.
+	settingsInterval = 5 * time.Minute
+	// confirmDelay outlasts a temporary file that is deleted right after its creation.
+	confirmDelay = 50 * time.Millisecond
+	// maxFolders bounds the folders that a unit's processes can add.
+	maxFolders = 256
+)
+
+// Watch follows one unit. It is not safe for concurrent use.
+type Watch struct {
+	// Settings asks systemd about the unit.
+	Settings func(context.Context) (serviceunit.Writer, error)
+
+	order  checkwire.DataOrder
+	unit   serviceunit.Writer
+	readAt time.Time
+	// group is that of the last look, when it had used cpuTime. isQuiet means that it has not run since the present pass began.
+	group   process.Group
+	cpuTime time.Duration
+	isQuiet bool
+	// runs are the inodes of the control groups of the unit, which each start creates anew.
+	runs []uint64
+
+	node      localdata.Node
+	mountText string
+	// since is the start after which a change counts. It follows a restart one pass later, so that the last writes before it count.
+	since, nextSince time.Time
+	// earlierStart is that of a run which had ended before the first look. Its files may be from before a move to the master's storage.
+	earlierStart time.Time
+	hasSettings  bool
+	// users and folders are those of the unit and of the processes that it has had.
+	users   []uint32
+	folders []string
+	// known are the processes of the last pass that have been asked for their volumes.
+	known map[int]bool
+
+	open, changed queue
+	result        checkwire.DataResult
+	// candidates are checked again at the end of the look.
+	candidates []string
+}
+
+// queue is the rest of a pass. Each step returns its cost, and may add steps.
+type queue struct {
+	// urgent go before steps, the last one first.
+	steps, urgent []func() int
+	debt          int
+}
+
+func (q *queue) add(step func() int) { q.push(step, false) }
+
+func (q *queue) push(step func() int, isUrgent bool) {
+	if isUrgent {
+		q.urgent = append(q.urgent, step)
+	} else {
+		q.steps = append(q.steps, step)
+	}
+}
+
+func (q *queue) isEmpty() bool { return len(q.steps)+len(q.urgent) == 0 }
+
+func (q *queue) pop() (step func() int) {
+	if last := len(q.urgent) - 1; last >= 0 {
+		step, q.urgent = q.urgent[last], q.urgent[:last]
+	} else {
+		step, q.steps = q.steps[0], q.steps[1:]
+	}
+
+	return step
+}
+
+func (q *queue) run(ctx context.Context, budget int) {
+	for q.debt -= budget; q.debt < 0 && !q.isEmpty() && ctx.Err() == nil; {
+		cost := q.pop()()
+		q.debt += cost
+	}
+	q.debt = max(q.debt, 0)
+}
+
+// Look continues the search by a bounded amount of work. With isFull it begins anew, and goes through all but the largest folders.
+func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool) (checkwire.DataResult, error) {
+	before, usedBefore := w.runs, w.cpuTime
+	w.findGroup()
+	isRestarted := !slices.Equal(before, w.runs) || w.unit.IsPreparing
+	isNew := isFull || isRestarted || time.Since(w.readAt) >= settingsInterval
+	w.order, w.node.Folders, w.node.Pools = order, order.Folders, order.Pools
+	if isNew {
+		if err := w.readSettings(ctx); err != nil || w.unit.IsPreparing {
+			return checkwire.DataResult{}, err
+		}
+	}
+	w.cpuTime = w.group.CPUTime()
+	w.isQuiet = w.isQuiet && !isNew && w.cpuTime == usedBefore && (w.cpuTime > 0 || len(w.group) == 0)
+	isDone := w.isQuiet && w.open.isEmpty() && w.changed.isEmpty()
+	if isDone || !isNew && w.result.File != "" && isRegular(w.result.File) {
+		return w.result, nil
+	}
+	if err := w.readMounts(); err != nil {
+		return checkwire.DataResult{}, err
+	}
+	budget := min(idleSteps+int(max(w.cpuTime-usedBefore, 0)/stepTime), busySteps)
+	if isFull || isRestarted {
+		budget, w.open, w.changed, w.result = fullSteps, queue{}, queue{}, checkwire.DataResult{}
+	}
+	w.search(ctx, budget, isNew)
+
+	return w.result, ctx.Err()
+}
+
+func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
+	w.result.File, w.result.ReadsTerm, w.candidates = "", w.unit.ReadsTerm, nil
+	beginsBoth := w.open.isEmpty() && w.changed.isEmpty()
+	users := len(w.users)
+	if w.open.isEmpty() && !w.isQuiet {
+		w.beginProcesses()
+	}
+	w.open.run(ctx, budget)
+	if isNew || len(w.users) > users {
+		w.findUserFolders()
+	}
+	if w.changed.isEmpty() && !w.isQuiet {
+		w.beginFolders()
+	}
+	w.changed.run(ctx, budget)
+	w.isQuiet = w.isQuiet || beginsBoth
+	if known := w.order.Known; known != "" && w.unit.IsActive && w.storageBehindLinks(known) == localdata.Moving {
+		w.result.HasMoved = true
+	}
+	if len(w.candidates) > 0 && async.Sleep(ctx, confirmDelay) {
+		w.result.File, _ = lists.Find(w.candidates, isRegular)
+		w.isQuiet = false
+	}
+}
+
+func (w *Watch) findGroup() {
+	w.group, w.runs = process.Group{}, nil
+	for _, folder := range w.unit.Groups {
+		for inode, path := range process.FindGroup(folder) {
+			w.group[inode] = path
+			if path == folder {
+				w.runs = append(w.runs, inode)
+			}
+		}
+	}
+}
+
+func (w *Watch) readSettings(ctx context.Context) error {
+	unit, err := w.Settings(ctx)
+	if err != nil {
+		w.readAt = time.Time{}
+
+		return err
+	}
+	hasStorage := len(w.order.Folders)+len(w.order.Pools) > 0
+	if !w.hasSettings && !unit.IsActive && (hasStorage || !w.order.IsNew) {
+		w.earlierStart = unit.Started
+	}
+	if unit.Started.Equal(w.earlierStart) {
+		unit.Started = time.Time{}
+	}
+	w.hasSettings = true
+	w.unit, w.readAt, w.known = unit, time.Now(), nil
+	w.findGroup()
+	for _, name := range unit.Users {
+		if found, err := user.Lookup(name); err == nil {
+			name = found.Uid
+		}
+		if id, err := strconv.ParseUint(name, 10, 32); err == nil { // the processes show a user that /etc/passwd lacks
+			w.users = lists.AppendNew(w.users, uint32(id))
+		}
+	}
+	for _, folder := range unit.Folders {
+		w.addFolder(folder)
+	}
+
+	return nil
+}
+
+func (w *Watch) readMounts() error {
+	text, err := os.ReadFile("/proc/self/mountinfo")
+	if err == nil && string(text) != w.mountText {
+		w.mountText, w.node.Mounts = string(text), localdata.ParseMounts(string(text))
+	}
+
+	return err
+}
+
+func (w *Watch) addFolder(folder string) {
+	if folder != "" && !localdata.IsCommon(folder) && localdata.MayHaveData(folder) && len(w.folders) < maxFolders {
+		w.folders = lists.AppendNew(w.folders, folder)
+	}
+}
+
+// findUserFolders leaves out root, whose folders are those of the whole system.
+func (w *Watch) findUserFolders() {
+	if !slices.ContainsFunc(w.users, func(id uint32) bool { return id != 0 }) {
+		return
+	}
+	left := busySteps
+	var visit func(folder string, depth int)
+	visit = func(folder string, depth int) {
+		if left--; left < 0 || !localdata.MayHaveData(folder) || w.node.StorageOf(folder) != localdata.Local {
+			return
+		}
+		if info, err := os.Lstat(folder); err == nil && owner(info) != 0 && slices.Contains(w.users, owner(info)) {
+			w.addFolder(folder)
+		} else if depth > 0 {
+			entries, _ := os.ReadDir(folder) // most roots do not exist
+			for _, entry := range lists.Filter(entries, fs.DirEntry.IsDir) {
+				visit(folder+"/"+entry.Name(), depth-1)
+			}
+		}
+	}
+	for _, root := range localdata.UserRoots() {
+		visit(w.resolve(root), 2)
+	}
+}
+
+// resolve follows symbolic links, but touches no storage that moves: that could hang, or keep it from being unmounted.
+func (w *Watch) resolve(path string) string {
+	const maxLinks = 16
+	resolved, rest := "/", strings.Split(path, "/")
+	for links := 0; len(rest) > 0 && links < maxLinks; {
+		parent := resolved
+		resolved, rest = filepath.Join(parent, rest[0]), rest[1:]
+		if w.node.StorageOf(resolved) == localdata.Moving {
+			break
+		}
+		if target, err := os.Readlink(resolved); err == nil {
+			links, resolved, rest = links+1, parent, append(strings.Split(target, "/"), rest...)
+			if filepath.IsAbs(target) {
+				resolved = "/"
+			}
+		}
+	}
+
+	return filepath.Join(append([]string{resolved}, rest...)...)
+}
+
+func (w *Watch) storageBehindLinks(path string) localdata.Storage {
+	return w.node.StorageOf(w.resolve(path))
+}
+
+func (w *Watch) addCandidate(path string) {
+	const maxCandidates = 16
+	if len(w.candidates) < maxCandidates {
+		w.candidates = append(w.candidates, path)
+	} else {
+		w.open, w.changed = queue{}, queue{}
+	}
+}
+
+func isRegular(path string) bool {
+	info, err := os.Lstat(path)
+
+	return err == nil && hasContent(info)
+}
+
+// hasContent leaves out an empty file, which is a lock or a mark.
+func hasContent(info fs.FileInfo) bool { return info.Mode().IsRegular() && info.Size() > 0 }
+
+func owner(info fs.FileInfo) uint32 {
+	stat, _ := info.Sys().(*syscall.Stat_t)
+
+	return stat.Uid
+}

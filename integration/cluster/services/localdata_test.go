@@ -1,0 +1,75 @@
+//go:build integration
+
+package services_test
+
+import (
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// storeUnit saves what a client writes into /run/store/in, and closes the file. It saves /run/store/unsaved when it stops. Its log and
+// its PID file are beside the data.
+const storeUnit = `[Service]
+StateDirectory=store
+RuntimeDirectory=store
+WorkingDirectory=/var/lib/store
+ExecStartPre=/usr/bin/mkfifo /run/store/in
+ExecStart=/bin/sh -c 'exec 3>>store.log; echo up >&3; echo 1 >store.pid; while read -r line </run/store/in; do echo $$line >>rows; done'
+ExecStopPost=-/bin/cp /run/store/unsaved /var/lib/store/dump
+`
+
+func newStoreCluster(t *testing.T, config lab.ClusterConfig) (*harness.Cluster, harness.Roles) {
+	c := harness.NewStoppedCluster(t, config, harness.CalmLease)
+	for _, node := range c.Members() {
+		node.WriteFile(t, "/etc/systemd/system/store.service", storeUnit)
+	}
+	c.Boot(t)
+	roles := c.WaitStable()
+	c.WaitVotes(roles.Master)
+
+	return c, roles
+}
+
+// TestServiceStaysWithItsData
+//
+// Goal: no node serves without a row that the service has saved, until the operator allows it.
+// Method: a switchover before the first row, one that a save at the stop undoes, a power cut, and each end of the hold.
+func TestServiceStaysWithItsData(t *testing.T) {
+	t.Parallel()
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 3})
+	c.Expect(roles.Master, 0, "cssc service add store --yes")
+	c.Expect(roles.Master, 0, "cssc switchover --yes")
+	roles = c.WaitStable()
+	master, other := roles.Master, roles.Vice
+
+	c.Expect(master, 1, "echo 1 >/run/store/unsaved; cssc switchover --yes", "/var/lib/store/dump")
+	harness.AwaitSuccess(t, master, "systemctl is-active store")
+	c.WaitCheck(2, "store.service has written /var/lib/store/dump, which is only on "+master.Name)
+	c.Expect(master, 4, "cssc switchover --yes")
+
+	c.Fault("the power of %s fails", master.Name)
+	master.PowerCut(t)
+	harness.AwaitOutput(t, other, "the data is on "+master.Name, "sh", "-c", "cssc status | tr -s ' \n' ' '")
+	c.SleepLeases(2)
+	for _, node := range c.Without(master) {
+		harness.Shell(t, node, "! systemctl is-active store")
+	}
+	c.Boot(t, master)
+	harness.AwaitSuccess(t, master, "systemctl is-active store")
+	c.WaitStable()
+
+	before := harness.MainPIDs(t, master, "store.service")
+	c.Expect(other, 0, "cssc service add store --data disposable --yes")
+	c.WaitCheck(0, "")
+	if after := harness.MainPIDs(t, master, "store.service"); after != before {
+		t.Errorf("the key data has restarted the service: process %s, before %s", after, before)
+	}
+	c.Expect(other, 0, "cssc service add store --data '' --yes")
+	harness.Shell(t, master, "echo 2 >/run/store/in")
+	c.WaitCheck(2, "/var/lib/store/rows")
+	c.Expect(master, 0, "cssc insync delete files:store --yes")
+	c.WaitCheck(0, "")
+	c.Expect(master, 0, "cssc switchover --yes")
+}

@@ -1,0 +1,57 @@
+package localdata
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+)
+
+// Service is a unit that runs on the master alone, and about whose data the operator has said nothing.
+type Service struct {
+	IsOptional bool
+	// Seen is the result of the last look at it.
+	Seen checkwire.DataResult
+}
+
+// Changes returns what the master must write into the cluster state: the new records, and the units whose records end. services has all
+// that the configuration leaves to the observation, whether they run or not.
+func Changes(state *agreed.State, services map[string]Service) (found map[string]agreed.LocalData, ended []string) {
+	found = map[string]agreed.LocalData{}
+	for unit, service := range services {
+		record, isKnown := state.LocalData[unit]
+		switch {
+		case HasOwnSet(state.InSync, unit, service.Seen.ReadsTerm):
+			if isKnown {
+				ended = append(ended, unit)
+			}
+		case service.Seen.File != "" && (!isKnown || service.Seen.HasMoved && service.Seen.File != record.File):
+			found[unit] = agreed.LocalData{File: service.Seen.File, IsOptional: service.IsOptional}
+		case isKnown && service.Seen.HasMoved && service.Seen.File == "":
+			ended = append(ended, unit)
+		case isKnown && record.IsOptional != service.IsOptional:
+			record.IsOptional = service.IsOptional
+			found[unit] = record
+		}
+	}
+	for unit := range state.LocalData {
+		if _, isObserved := services[unit]; !isObserved {
+			ended = append(ended, unit)
+		}
+	}
+	slices.Sort(ended)
+
+	return found, ended
+}
+
+// HasOwnSet reports whether a service keeps an in-sync set itself. A set does not name its unit, so it must have the unit's name, or the
+// unit must read the term. The sets of cssc's PostgreSQL and of a replicated disk cover no files beside them.
+func HasOwnSet(sets agreed.InSyncSets, unit string, readsTerm bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(sets)), func(set string) bool {
+		isOfCSSC := set == "postgresql" || strings.HasPrefix(set, "drbd-") || agreed.IsLocalSet(set)
+
+		return !isOfCSSC && (readsTerm || set == unit || set+".service" == unit)
+	})
+}

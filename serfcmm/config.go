@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
 
@@ -53,6 +54,8 @@ type Options struct {
 	// Insecure.
 	KeyringFile string
 	Insecure    bool
+	// KeyMemory, unless empty, protects against an old KeyringFile. A named group has none.
+	KeyMemory keyring.Memory
 	// ListensAlone keeps the port open if the table has only this node, for the requests of AskAt. It needs a keyring or Insecure.
 	ListensAlone bool
 	// StateFile stores the last known addresses of nodes that are configured by host name. If it is empty, they

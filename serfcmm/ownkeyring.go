@@ -52,7 +52,7 @@ func (n *Node) ChangeKeyring(offered keyring.Key, plan func(keys []string, offer
 // checkKeyringFile returns an error if a person has changed the file: a write would overwrite the edit, and a restart would bring other
 // keys. The file has the next keys already if a write has failed after the rename.
 func (n *Node) checkKeyringFile(inUse, next keyring.Ring) error {
-	file, err := keyring.Load(n.options.KeyringFile)
+	file, err := n.loadKeyringFile()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -83,6 +83,7 @@ func (n *Node) editKeyring(s *session, edit func(keyring.Ring) (keyring.Ring, er
 	}
 	// Save first: a node that has confirmed a key must still have it after a crash.
 	if err = next.Save(n.options.KeyringFile); err == nil {
+		n.noteKeys(s.file, next)
 		err = s.install(next)
 	}
 	if err == nil {
@@ -93,8 +94,12 @@ func (n *Node) editKeyring(s *session, edit func(keyring.Ring) (keyring.Ring, er
 }
 
 // HasKeys reports whether the node uses exactly these keys, and encrypts with the first one. A node that is away
-// reads its keyring when it joins.
+// reads its keyring when it joins. Keys from before a rotation stand for their successors, which the file then gets back.
 func (n *Node) HasKeys(file keyring.Ring) bool {
+	if current := n.options.KeyMemory.Successor(file); current != nil {
+		n.RestoreKeyring()
+		file = current
+	}
 	s := n.session.Load()
 	if s == nil || s.ring == nil {
 		return true
@@ -137,7 +142,7 @@ func (s *session) install(next keyring.Ring) error {
 
 // readKeyring returns the keys of the node's group. They differ from those of all others, because nothing authenticates a label.
 func (n *Node) readKeyring() (keyring.Ring, error) {
-	ring, err := keyring.Load(n.options.KeyringFile)
+	ring, err := n.loadKeyringFile()
 	for i := 0; err == nil && n.options.Group != "" && i < len(ring); i++ {
 		ring[i], err = hkdf.Key(sha256.New, ring[i], nil, "cssc-group 1 "+n.options.Group, len(ring[i]))
 	}
@@ -158,4 +163,38 @@ func (n *Node) FollowKeyring() error {
 	}
 
 	return n.keyed.install(next)
+}
+
+// RestoreKeyring puts the keys in use back into the file, if that has the keys from before a rotation.
+func (n *Node) RestoreKeyring() {
+	n.keyringMutex.Lock()
+	defer n.keyringMutex.Unlock()
+	_, _ = n.loadKeyringFile() // each reader of the file reports its faults
+}
+
+// loadKeyringFile is RestoreKeyring for a caller that has the mutex. It returns the restored keys even if it cannot write them.
+func (n *Node) loadKeyringFile() (keyring.Ring, error) {
+	path := n.options.KeyringFile
+	file, err := keyring.Load(path)
+	if err != nil {
+		return nil, err
+	}
+	current := n.options.KeyMemory.Successor(file)
+	if current == nil {
+		return file, nil
+	}
+	n.log.to.Warn("the keyring has a key from before a rotation, and gets the keys in use back; update the copy that was deployed",
+		"file", path, "from", string(n.options.KeyMemory))
+	if err := current.Save(path); err != nil {
+		n.log.to.Warn("the keyring was not restored", "cause", err)
+	}
+
+	return current, nil
+}
+
+// noteKeys only logs a failure, because a full disk must not stop a rotation or a start.
+func (n *Node) noteKeys(previous, inUse keyring.Ring) {
+	if err := n.options.KeyMemory.Note(previous, inUse); err != nil {
+		n.log.to.Warn("an old keyring would cut this node off", "cause", err)
+	}
 }

@@ -176,6 +176,7 @@ func (n *Node) loadKeyring(s *session) error {
 	}
 	keys := lists.Map(file, func(key keyring.Key) []byte { return key })
 	s.file = file
+	n.noteKeys(nil, file)
 	if s.ring, err = memberlist.NewKeyring(keys, file[0]); err != nil {
 		return err
 	}

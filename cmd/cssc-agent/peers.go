@@ -55,15 +55,20 @@ func (n *node) newPeers(s settings) func(c config.Config) (port.Peers, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the machine ID: %w", err)
 		}
+		var memory keyring.Memory
+		if n.group == "" {
+			memory = keyring.Memory(filepath.Join(s.stateDir, "keys.json"))
+		}
 		made, err := serfcmm.New(serfcmm.Options{
 			Self: c.Levels.Node, Peers: peerTable(c), Origin: serfcmm.OriginOf(string(id)),
-			KeyringFile: c.Security.Keyring, Insecure: c.Security.Insecure, ListensAlone: true,
+			KeyringFile: c.Security.Keyring, KeyMemory: memory, Insecure: c.Security.Insecure, ListensAlone: true,
 			StateFile: filepath.Join(s.stateDir, "peers.json"), Log: n.log, Port: &n.machine.port, Group: n.group,
 		})
 		if err != nil {
 			return nil, err
 		}
 
+		made.RestoreKeyring()
 		n.peerNode.Store(made)
 		keys := witnessKeys{n.witness, c.Security.Keyring}
 		keys.load(nil)

@@ -32,7 +32,7 @@ func awaitStatusMatch(t *testing.T, node *lab.Node, pattern string) (output stri
 	return output
 }
 
-// TestTrialRemovedNodesStayQuietAfterARotation follows the advice of cssc node remove for two of three nodes that are off. They return,
+// TestTrialRemovedNodesStayQuietAfterARotation removes two of three nodes that are off, and rotates the keys. They return,
 // and must start nothing of the master, also after a blackout from which they boot first.
 func TestTrialRemovedNodesStayQuietAfterARotation(t *testing.T) {
 	t.Parallel()

@@ -384,8 +384,8 @@ func (r *randomSite) remove() bool {
 	if m == nil {
 		m = r.pick(func(m *machine) bool { return m != master })
 	}
-	r.fault("on %s: cssc node remove %s", master.Name, m.Name)
-	if r.removed = m; master.try("cssc node remove --yes " + m.Name) {
+	r.fault("on %s: cssc node remove %s", master.Name, m.Name) // it is listed again without a join
+	if r.removed = m; master.try("cssc node remove --yes --keep-keys " + m.Name) {
 		m.setUnable(&m.isRemoved, true)
 	}
 

@@ -25,7 +25,9 @@ type rolloutRow struct {
 	Detail      string
 }
 
-func configurationOptions() []option { return []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}} }
+func configurationOptions() []option {
+	return []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}, {"rotate-keys", "b"}}
+}
 
 func (s *Server) prepareApplyConfiguration(c *call) (preparedCall, error) {
 	return prepareApplyWith(c, configurationOptions(), func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
@@ -113,7 +115,7 @@ func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeR
 
 // applyOptions returns the options of Apply and ApplyConfiguration. Apply rejects a base, so that it is never ignored.
 func applyOptions(request levels.ApplyRequest) map[string]dbus.Variant {
-	options := givenOptions(map[string]any{"reason": request.Reason, "force": request.Force})
+	options := givenOptions(map[string]any{"reason": request.Reason, "force": request.Force, "rotate-keys": request.RotateKeys})
 	if request.Base != nil {
 		options["base"] = dbus.MakeVariant(*request.Base)
 	}

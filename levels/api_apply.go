@@ -18,6 +18,8 @@ type ApplyRequest struct {
 	// Force accepts a new name that a node lacks, a new or changed check that fails on a node without a fault, and a removal that leaves
 	// the master without a successor.
 	Force bool
+	// RotateKeys makes the master rotate the keys if the change removes a node, as soon as all remaining nodes answer.
+	RotateKeys bool
 }
 
 // ApplyResult is the answer to an ApplyRequest.

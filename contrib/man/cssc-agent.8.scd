@@ -184,8 +184,11 @@ slow disk, so that these arrive once. _group-failed_ is an event only when a gro
 
 # SECURITY
 
-Root on any node is root on every node; _SECURITY.md_ lists who can do what. Rotate the key after you have removed a node. If only one node
-is left, rotate it when you have added a node again.
+Root on any node is root on every node; _SECURITY.md_ lists who can do what. *cssc node remove* rotates the keys. If only one node is
+left, that happens when another one has joined.
+
+If the first key of the keyring is one that a rotation has dropped, the agent puts the keys in use back at its start, at a reload and at a
+rotation. It keeps them in /var/lib/cssc/keys.json. To load such a keyring all the same, delete that file first.
 
 To replace the keys by hand, make three passes over the nodes, so that they always share a key. Add the new key as the second line of the
 keyring, then move it to the first line, and then delete the old key. Run *cssc reload* after each edit. The agent keeps such a file, unless

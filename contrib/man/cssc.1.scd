@@ -224,7 +224,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc node remove* _NAME_
 	Remove a _[[node]]_, its vote, its lock, its _[[fence]]_ entries, and *prefer* of the groups that name it.
-	The command is refused for this node and for a master.
+	The command is refused for this node and for a master. The master then rotates the keys. If a remaining node does not answer, the
+	command succeeds, and the status shows the rotation as owed until that node is back.
+
+	*--keep-keys*
+		Do not rotate the keys. The removed machine keeps root access to every node, and can be listed again without a join.
 
 *cssc witness add* _NAME_=_ADDRESS_
 	Add a tiebreaker, *cssc-witness*(8), or change its address, and print the command that gives it its token. It gets its vote when it

@@ -51,6 +51,8 @@ type Change struct {
 	isEdit bool
 	// isQuiet means that even the plain output has no steps.
 	isQuiet bool
+	// rotatesKeys is levels.ApplyRequest.RotateKeys.
+	rotatesKeys bool
 }
 
 // AddBaseFlag adds --base. Without it, base stays nil.
@@ -152,6 +154,7 @@ func (c changer) planChange(ctx context.Context, change Change, before *levels.S
 	p := &plannedChange{Change: change, follower: rolloutFollower{App: c.App, action: change.Action, before: before}}
 	p.follower.isQuiet = change.isQuiet || c.IsBrief()
 	p.request = levels.ApplyRequest{File: change.Text, Reason: c.flags.Reason, DryRun: true, Base: change.Base, Force: c.flags.Force}
+	p.request.RotateKeys = change.rotatesKeys
 	var err error
 	if p.plan, err = c.agent.PlanConfiguration(ctx, p.request); err != nil {
 		return nil, change.Refusal(err)

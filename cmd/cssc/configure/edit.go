@@ -102,7 +102,9 @@ func (c editor) attempt(ctx context.Context, retrying *cli.Wait) (mayRetry bool,
 			c.PrintErrorf("note: %s\n", note)
 		}
 		c.flags.Yes = c.flags.Yes || !needsConfirmation(planned)
-		err = c.carryOut(ctx, planned)
+		if err = c.carryOut(ctx, planned); err == nil {
+			c.awaitRotation(ctx, planned)
+		}
 	} else {
 		err = BeforeChange(err)
 	}
@@ -137,6 +139,7 @@ func (c editor) plan(ctx context.Context, base levels.ConfigEntry) (*plannedChan
 		return nil, c.edit.Wrap(err)
 	}
 	change := Change{Action: c.edit.Action, Source: c.edit.Subject, Text: []byte(text.String()), Base: &base.Generation, isEdit: true}
+	change.rotatesKeys = c.edit.RotatesKeys
 	change.isQuiet = c.edit.IsQuiet && !c.IsVerbose
 	if c.base != nil && *c.base < base.Generation {
 		change.Base = c.base // the agent refuses it, unless the same text has got its first number since
@@ -181,8 +184,12 @@ func CheckHandEdits(plan levels.ConfigPlan) error {
 		"to keep the edit, run on "+string(nodes[0])+": cssc apply "+names.ConfigFile, "to discard it: cssc config show | cssc apply -")
 }
 
-// needsConfirmation reports whether a plan stops a node or warns of anything but the trial of a check.
+// needsConfirmation reports whether a plan stops or removes a node, or warns of anything but the trial of a check.
 func needsConfirmation(p *plannedChange) bool {
+	if p.Action == "node remove" {
+		return true
+	}
+
 	return len(p.plan.Nodes(levels.ConfigStepStop)) > 0 || slices.ContainsFunc(p.plan.Steps, func(step levels.ConfigStep) bool {
 		return step.IsWarning() && !step.IsTrial()
 	})

@@ -87,8 +87,8 @@ func TestReviewOfANodeRemoval(t *testing.T) {
 			}
 		}
 		document, _ := tomltext.Parse(text)
-		warnings, err := RemoveNode(c.node).Review(status, document)
-		got := strings.Join(warnings[:max(len(warnings)-1, 0)], "") // the last one is about the key
+		warnings, err := RemoveNode(c.node, false).Review(status, document)
+		got := strings.Join(warnings, "")
 		if err != nil {
 			got = err.Error()
 		}
@@ -102,7 +102,7 @@ func TestNodeRemovalTakesItsFenceDevices(t *testing.T) {
 	const kept = "[[node]]\nname = \"n1\"\n\n[[fence]]\nnode = \"n1\"\n"
 	text, err := tomltext.Parse(kept + "\n[[fence]]\nnode = \"n2\"\n[fence.options]\nip = \"b\"\n\n[[node]]\nname = \"n2\"\n\n[[fence]]\nnode = \"n2\"\n")
 	if err == nil {
-		err = RemoveNode("n2").change(text, []int{1})
+		err = RemoveNode("n2", false).change(text, []int{1})
 	}
 	if err != nil || strings.TrimSpace(text.String()) != strings.TrimSpace(kept) {
 		t.Errorf("got %v and\n%s\nwant\n%s", err, text, kept)

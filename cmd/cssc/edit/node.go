@@ -173,8 +173,9 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 }
 
 // RemoveNode returns the edit that removes a node, its fence devices, and the preference of groups for it.
-func RemoveNode(name levels.NodeID) Edit {
+func RemoveNode(name levels.NodeID, keepsKeys bool) Edit {
 	e := nodeEdit("node remove", string(name))
+	e.RotatesKeys = !keepsKeys
 	prefers := func(group tomltext.Entry) bool { return group["prefer"] == string(name) }
 	e.notes = func(text *tomltext.Document) []string {
 		return append(unknownSubject(e)(text), lists.FilterMap(text.Entries(groupKey), func(group tomltext.Entry) (string, bool) {
@@ -194,13 +195,8 @@ func RemoveNode(name levels.NodeID) Edit {
 		if err := checkRemovable(status, name); err != nil {
 			return nil, err
 		}
-		when := "afterwards"
-		if len(text.Entries("node")) == 1 {
-			when = "when you have added a node again,"
-		}
 
-		return append(VoterWarnings(status, Voters(text)),
-			string(name)+" keeps the key of the cluster, and with it root access to every node; "+when+" run: cssc keys rotate"), nil
+		return VoterWarnings(status, Voters(text)), nil
 	}
 	// A node that was removed from the files by hand keeps its vote until an apply.
 	e.isUnfinished = func(status *levels.Status) bool {

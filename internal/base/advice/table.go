@@ -269,6 +269,7 @@ const (
 	FenceLeftOff        = "[fence-left-off] %s\n{cssc fence on %[2]s}"
 	KeysStuck           = "[keys-incomplete] this node cannot follow a change of the keys: %v\n{cssc keys list}"
 	KeysIncomplete      = "[keys-incomplete] a change of the keys is incomplete: %v; it ends when every node has confirmed\n{cssc keys list}"
+	RotationOwed        = "[keys-incomplete] a rotation of the keys is owed, because the removed %s can still get root access to every node; %s\n{cssc keys rotate}"
 	ShutdownCanceled    = "[shutdown-canceled] %s, but this node has left the cluster; to return and to start its services: {cssc start}"
 	MigrationOpen       = "[migration-open] a migration is unfinished; to end it: {cssc migrate %[1]s}"
 	InitWaits           = "[locked] this node is locked and there is no master: init waits; to unlock: {cssc unlock}"

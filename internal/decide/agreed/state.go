@@ -47,7 +47,8 @@ type State struct {
 	// Holder is the last machine that was allowed to start the master's role under require_stopped.
 	Holder holder.Entry `json:"holder,omitzero"`
 
-	Keys Keys `json:"keys,omitzero"`
+	Keys         Keys         `json:"keys,omitzero"`
+	OwedRotation OwedRotation `json:"owed_rotation,omitzero"`
 
 	// InSync says which nodes have the data of the replicated services.
 	InSync InSyncSets `json:"in_sync,omitempty"`

@@ -184,7 +184,7 @@ func (r *run) perform(ctx context.Context) (result outcome, err error) {
 	if r.trial = slices.Concat(named, tried, probed); err != nil {
 		return result, err
 	}
-	if result.Steps = r.plan(); r.asked.DryRun || len(result.Steps) == 0 {
+	if result.Steps = append(r.plan(), r.rotationSteps()...); r.asked.DryRun || len(result.Steps) == 0 {
 		return result, nil
 	}
 	if err := r.checkMove(); err != nil {
@@ -284,6 +284,9 @@ func (r *run) write(ctx context.Context) (uint64, error) {
 
 		state.Released, state.Dormant = r.released(), configchange.DormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
+		if r.asked.RotateKeys {
+			state.OweRotation(r.removed)
+		}
 
 		return state.Replace(change)
 	})

@@ -90,6 +90,11 @@ func (f *Feature) changeKeys(ctx context.Context, keyring port.Keyring, request 
 		return err
 	}
 	defer release()
+	state, err := f.Register.ReadUnderMaster(ctx)
+	if err != nil {
+		return err
+	}
+	command.Base = state.Keys // an operator's command overtakes any other
 	err = f.runKeyCommand(ctx, &command, secret)
 	_, isUnconfirmed := errors.AsType[*unconfirmedError](err)
 	switch hasTakenEffect := command.IsEffective() || command.New != "" && command.Base.Active == command.New; {
@@ -133,8 +138,7 @@ func (f *Feature) recordKeys(ctx context.Context, keys agreed.Keys) error {
 	if isRecorded(keys) == nil {
 		return nil
 	}
-	away := lists.FilterMap(f.GossipStates(), func(node levels.GossipState) (levels.NodeID, bool) { return node.Node, !node.Alive })
-	if len(away) > 0 {
+	if away := f.unreachableNodes(); len(away) > 0 {
 		return fmt.Errorf("not reachable: %s", problems.Names(away))
 	}
 	command := agreed.KeyCommand{Base: keys}
@@ -150,9 +154,6 @@ func (f *Feature) runKeyCommand(ctx context.Context, command *agreed.KeyCommand,
 	state, err := f.Register.ReadUnderMaster(ctx)
 	if err != nil {
 		return err
-	}
-	if command.New+command.Remove != "" { // a command without a verb must not end a command that has just begun
-		command.Base = state.Keys
 	}
 	for {
 		var isDone bool
@@ -196,7 +197,7 @@ func (f *Feature) writeKeyStep(ctx context.Context, command *agreed.KeyCommand, 
 			return errOvertaken
 		}
 		next.Version = state.Version
-		state.Keys = next
+		state.SetKeys(next)
 
 		return nil
 	})

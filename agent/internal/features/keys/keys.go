@@ -1,5 +1,5 @@
 // Package keys makes the keyring follow the cluster state, and runs the commands that change the keys. On the master, it also makes the
-// state follow keyrings that a person has replaced.
+// state follow keyrings that a person has replaced, and rotates the keys after the removal of a node.
 package keys
 
 import (
@@ -50,6 +50,7 @@ type Feature struct {
 	seen uint64
 	// following changes the keyring, one task at a time, so that it takes the states in their order. recording changes the state.
 	following, recording keyTask
+	rotating             owedRotation
 }
 
 // New adds the feature.
@@ -119,10 +120,16 @@ func (f *Feature) deadline() levels.Instant {
 		return timers.Never
 	}
 
-	return min(f.following.deadline(f.Register.Committed().Keys.IsChanging()), f.recording.deadline(f.Election.HasLease()))
+	return min(f.following.deadline(f.Register.Committed().Keys.IsChanging()), f.recording.deadline(f.Election.HasLease()),
+		f.rotating.deadline(f.rotating.isDue))
 }
 
 func (f *Feature) follow(now levels.Instant) {
+	f.followKeys(now)
+	f.followRotation(now)
+}
+
+func (f *Feature) followKeys(now levels.Instant) {
 	f.waiting = slices.DeleteFunc(f.waiting, func(w waitingConfirmation) bool { return tasks.IsClosed(w.canceled) })
 	if !f.isActive() || f.Register.Committed().Keys.Version != f.seen {
 		f.Problems.Clear(topicKeyring)

@@ -57,20 +57,23 @@ func nodeAddCommand(a *cli.App) *cobra.Command {
 }
 
 func nodeRemoveCommand(a *cli.App) *cobra.Command {
+	var keepsKeys bool
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Stop a node's services and remove it from the cluster",
 		Long: "Remove a [[node]] from the agreed cssc.toml, and apply it as cssc apply does. A running node first " +
 			"stops its services in order; the machine stays up. Run the command on a node that stays. To " +
-			"remove the master, first run cssc switchover.",
+			"remove the master, first run cssc switchover. The master then rotates the keys, as soon as all " +
+			"remaining nodes answer.",
 		Example: "  cssc node remove n4",
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, func(status *levels.Status, node levels.NodeView) bool {
 			return !node.Self && node.Node != status.Master
 		})),
 	}
+	cmd.Flags().BoolVar(&keepsKeys, "keep-keys", false, "do not rotate the keys; the machine keeps root access to every node")
 
 	return configure.EditCommand(a, "most of the remaining voters are unreachable, or ", cmd, func(args []string) (edit.Edit, error) {
-		return edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0]))), nil
+		return edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0])), keepsKeys), nil
 	})
 }

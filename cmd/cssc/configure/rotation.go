@@ -1,0 +1,35 @@
+package configure
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// awaitRotation waits until the master has rotated the keys, so that a token of the next command stays valid. The removal has succeeded
+// even if the rotation remains owed.
+func (c editor) awaitRotation(ctx context.Context, p *plannedChange) {
+	if !p.rotatesKeys || len(p.plan.Steps) == 0 || c.flags.DryRun || c.flags.NoWait {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, cli.KeysTimeout)
+	defer cancel()
+	read := func(ctx context.Context) (*levels.Status, error) {
+		return cli.Ask(ctx, c.App, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) { return agent.Status(ctx) })
+	}
+	warning := "it is not known whether the keys are rotated; see: cssc status"
+	_ = cli.PollStatus(ctx, "the rotation of the keys", read, func(status *levels.Status) bool { // the warning describes a failure
+		at := slices.IndexFunc(status.Diagnosis, func(problem levels.Problem) bool { return problem.Kind == levels.ProblemKeysIncomplete })
+		if warning = ""; at >= 0 {
+			warning = status.Diagnosis[at].Text
+		}
+		isAway := func(node levels.NodeView) bool { return !node.Alive && !node.Unlisted && !node.Witness }
+
+		return at < 0 || slices.ContainsFunc(status.Nodes, isAway)
+	})
+	if warning != "" {
+		c.PrintWarning(warning)
+	}
+}

@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/alert"
 )
 
@@ -49,23 +52,43 @@ func (r AlertRunner) Run(ctx context.Context, action alert.Action, environment [
 	}
 	defer func() { _ = conn.Close() }() // ends the reference that keeps the result of the unit
 	s := &session{address: address, conn: conn, callSlots: make(chan struct{}, maxCallSlots)}
+	path := filepath.Join(cmp.Or(r.RunDir, names.RunDir), "alerts", action.Name)
 	if action.Unit != "" {
-		return s.runAlertUnit(ctx, action, filepath.Join(cmp.Or(r.RunDir, names.RunDir), "alerts", action.Name+".env"), environment)
+		return s.runAlertUnit(ctx, action, path+".env", environment)
 	}
 
-	return s.runAlertCommand(ctx, action, environment)
+	return s.runAlertCommand(ctx, action, path+".arguments", environment)
+}
+
+// hideArguments replaces the arguments of a command by variables that systemd expands, each to one word. Every user can read the
+// properties of a unit, and they then show only the program.
+func hideArguments(command []string) (arguments, variables []string) {
+	words, variables := shell.HideText(command)
+	arguments = []string{strings.ReplaceAll(words[0], "$", "$$")}
+	for i, word := range words[1:] {
+		name := "CSSC_ARGUMENT_" + strconv.Itoa(i+1)
+		arguments = append(arguments, "${"+name+"}")
+		variables = append(variables, name+"="+word)
+	}
+
+	return arguments, variables
 }
 
 // runAlertCommand runs a transient unit. Its name is fixed, so that an agent that restarts cannot pile up commands.
-func (s *session) runAlertCommand(ctx context.Context, action alert.Action, environment []string) error {
-	type command struct {
-		Path             string
-		Arguments, Flags []string
+func (s *session) runAlertCommand(ctx context.Context, action alert.Action, path string, environment []string) error {
+	type environmentFile struct {
+		Path       string
+		IsOptional bool
+	}
+	arguments, variables := hideArguments(action.Command)
+	if err := writeEnvironmentFile(path, variables); err != nil {
+		return err
 	}
 	properties := []unitProperty{
 		{"Description", "Alert " + action.Name + " of cssc"},
 		{"Type", "exec"}, // the job of a oneshot service would delay the end of the boot
-		{"ExecStartEx", []command{{action.Command[0], action.Command, []string{"no-env-expand"}}}},
+		{"ExecStart", []execCommand{{Path: action.Command[0], Arguments: arguments}}},
+		{"EnvironmentFiles", []environmentFile{{Path: path}}},
 		{"Environment", environment},
 		{"User", action.User},
 		{"RuntimeMaxUSec", uint64(action.Timeout.Microseconds())},
@@ -206,9 +229,5 @@ func pollAlert(ctx context.Context, check func() (isDone bool, err error)) error
 
 // writeEnvironmentFile writes the variables of an alert, for root only.
 func writeEnvironmentFile(path string, environment []string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-
-	return os.WriteFile(path, []byte(environmentText(environment)), 0o600)
+	return atomicfile.Write(path, []byte(environmentText(environment)), atomicfile.Options{Mode: 0o600, DirectoryMode: 0o700})
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -36,7 +37,7 @@ const (
 	portInterval = 600 * time.Millisecond
 	portShare    = 200 * time.Millisecond
 
-	checkShell = "/bin/sh"
+	checkShell = shell.Program
 )
 
 // The kinds of checks, which are also their keys in the file.

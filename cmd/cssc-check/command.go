@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
 const (
@@ -70,6 +71,10 @@ func checkCommand(ctx context.Context, check config.HealthCheck, groups *control
 		err = fmt.Errorf("%w of %s", errCommandTimeout, check.Timeout)
 	}
 	if text := strings.TrimSpace(<-text); err != nil && text != "" {
+		if isPrivileged(check) {
+			text = keepOutput(outputDir, check.Name, text)
+		}
+
 		return fmt.Errorf("%w: %s", err, text)
 	}
 
@@ -151,9 +156,10 @@ func prepareCommand(check config.HealthCheck) (*exec.Cmd, error) {
 	if check.Group != "" {
 		env = append(env, names.GroupVariable+"="+check.Group)
 	}
+	arguments, hidden := shell.HideText(check.Command)
 
 	return &exec.Cmd{
-		Path: program, Args: check.Command, Dir: "/", Env: env,
+		Path: program, Args: arguments, Dir: "/", Env: append(env, hidden...),
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Credential: credentialOf(account)},
 	}, nil
 }

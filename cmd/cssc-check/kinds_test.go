@@ -129,6 +129,9 @@ func shellCheck(t *testing.T, script string) config.HealthCheck {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if self.Uid == "0" { // the result lacks the output of root
+		self.Username = "nobody"
+	}
 
 	return config.HealthCheck{Name: "c", Kind: config.CheckCommand, Command: []string{"sh", "-c", script}, User: self.Username, Timeout: time.Minute}
 }

@@ -101,7 +101,7 @@ func checkScript(ctx context.Context, check config.HealthCheck, groups *scriptGr
 		return err
 	}
 	// The shell sets the mask for this process alone, and interprets a script without #!.
-	cmd.Args = append([]string{"sh", "-c", fmt.Sprintf(`umask %03o; exec "$@"`, scriptenv.Umask), "sh", cmd.Path}, check.Command[1:]...)
+	cmd.Args = append([]string{"sh", "-c", fmt.Sprintf(`umask %03o; exec "$@"`, scriptenv.Umask), "sh", cmd.Path}, cmd.Args[1:]...)
 	cmd.Path, cmd.SysProcAttr.Pdeathsig = "/bin/sh", syscall.SIGTERM
 	cmd.Env = scriptenv.With(slices.DeleteFunc(cmd.Env, func(variable string) bool { return variable == commandLanguage })...)
 	if err := groups.start(ctx, check.Name, cmd); err != nil {

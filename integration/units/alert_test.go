@@ -4,6 +4,8 @@ package units_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -43,17 +45,22 @@ func (n *unitsNode) runAlert(t *testing.T, action alert.Action) error {
 	if action.Name = "a"; action.Timeout == 0 {
 		action.Timeout = unitsLimit
 	}
-	runner := units.AlertRunner{Address: n.bus(), RunDir: fmt.Sprintf("/proc/%d/root/run/cssc", n.PID())}
+	runDir := filepath.Join(t.TempDir(), "run") // leads to the node's /run/cssc, here and for its systemd
+	n.Run(t, "sh", "-ec", `mkdir -p /run/cssc "${0%/*}"; ln -s /run/cssc "$0"`, runDir)
+	if err := os.Symlink(fmt.Sprintf("/proc/%d/root/run/cssc", n.PID()), runDir); err != nil {
+		t.Fatal(err)
+	}
+	runner := units.AlertRunner{Address: n.bus(), RunDir: runDir}
 
 	return runner.Run(t.Context(), action, []string{"CSSC_TEXT=" + alertText, "CSSC_UNIT="})
 }
 
 func checkAlertText(t *testing.T, n *unitsNode) {
 	t.Helper()
-	if err := n.runAlert(t, alert.Action{Command: []string{"record", alertText, "$CSSC_TEXT", ";"}, User: "nobody"}); err != nil {
+	if err := n.runAlert(t, alert.Action{Command: []string{"record", alertText, "$CSSC_TEXT", "", ";"}, User: "nobody"}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := n.ReadFile(t, "/tmp/record-nobody"), "nobody|"+alertText+"|"+alertText+"|$CSSC_TEXT|;|"; got != want {
+	if got, want := n.ReadFile(t, "/tmp/record-nobody"), "nobody|"+alertText+"|"+alertText+"|$CSSC_TEXT||;|"; got != want {
 		t.Errorf("the command got %q, want %q", got, want)
 	}
 	for range 6 { // more than the default of StartLimitBurst=

@@ -48,7 +48,7 @@ func TestTrialOrdinaryUserHoldsUpNothing(t *testing.T) {
 	f.Expect(n3, 0, `umask 077; cssc config show >/run/next; printf '[[check]]\nname = "who"\ncommand = "id -un"\nuser = "root"\n' >>/run/next
 		cssc apply --yes /run/next && cssc config rollback --yes && cssc alert test own`)
 	for _, node := range f.Members() {
-		f.Expect(node, 0, "journalctl -o cat CSSC_BY='uid 0 on n3'", `trial of check who.*user=root command=.*id -un`)
+		f.Expect(node, 0, "journalctl -o cat CSSC_BY='uid 0 on n3'", `trial of check who.*user=root target=.*id …`)
 	}
 	f.Expect(n3, 0, "journalctl -o cat CSSC_BY='uid 0 on n3'", `^test of alert own`)
 

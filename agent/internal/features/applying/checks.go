@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -191,7 +190,7 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 	}
 	for _, order := range request.Orders {
 		f.LogRun(ctx, "trial of check "+order.Check.Name, "kind", order.Check.Kind, "user", order.Check.User,
-			"command", strings.Join(order.Check.Command, " "))
+			"target", order.Check.PublicTarget())
 	}
 	limit := peer.WorkTime(ctx, trialTime(request.Orders))
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/move/scriptenv"
 )
 
@@ -77,11 +78,13 @@ func start(words []string, hook config.Hook, output *os.File) (*exec.Cmd, error)
 	if err != nil {
 		return nil, err
 	}
+	words, hidden := shell.HideText(words)
 	command := exec.Command(words[0], words[1:]...) //nolint:gosec,noctx // the configuration names it, and it is never killed
 	command.Dir, command.Stdout, command.Stderr = "/", output, output
 	command.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name,
 	}
+	command.Env = append(command.Env, hidden...)
 	if group := names.OwnGroup(); group != "" {
 		command.Env = append(command.Env, names.GroupVariable+"="+group)
 	}

@@ -69,8 +69,7 @@ func (f etcFiles) KeepEdit(text string) (string, error) {
 }
 
 func (f etcFiles) KeepLost(text string) (string, error)                   { return f.KeepEdit(text) }
-func (etcFiles) Mode() os.FileMode                                        { return 0o600 }
-func (etcFiles) Restrict(os.FileMode) error                               { return nil }
+func (etcFiles) MakePrivate() error                                       { return nil }
 func (etcFiles) MissingAddresses(context.Context, config.Config) []string { return nil }
 
 func (etcFiles) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {

@@ -157,7 +157,7 @@ func readFenceAgent(t *table, agent *string) {
 
 // readFenceOptions reads the options of an agent. All values become text.
 func readFenceOptions(t *table, entry *Fence) {
-	const secret = "this is a secret, and every user can read the configuration; " +
+	const secret = "this is a secret, which the options cannot have; " +
 		`move it to a file with mode 0600, and name that in secrets = "/etc/cssc/fence/NODE"`
 	entry.Options = map[string]string{}
 	for _, name := range t.known {

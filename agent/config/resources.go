@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -159,18 +158,8 @@ func (r *reader) parameters(t *table, entry *Resource) {
 			r.config.Settings[tomltext.KeyPath(tomltext.KeyPath("resource", entry.Name)+".parameters", name)] = text
 		}
 		t.check(name, checkParameter(name, text))
-		if text != "" && entry.IsSecret(name) && isWorldReadable(t.source.name) {
-			t.warn(name, "this looks like a secret, and every user can read the file; move it to a secrets_file, see cssc.toml(5)")
-		}
 		entry.Parameters[name] = text
 	}
-}
-
-// isWorldReadable is also true for a missing file, which "cssc apply" creates with mode 0644.
-func isWorldReadable(path string) bool {
-	info, err := os.Stat(path)
-
-	return err != nil || info.Mode().Perm()&0o004 != 0
 }
 
 // checkParameter returns an error if a parameter cannot be an environment variable.

@@ -77,18 +77,16 @@ func (f configFiles) HasNewKeys(path string) (bool, error) {
 
 // Replace keeps the permissions of the file.
 func (f configFiles) Replace(text string) error {
-	return keyring.ReplaceFile(f.main(), []byte(text), f.Mode())
+	return keyring.ReplaceFile(f.main(), []byte(text), f.mode())
 }
 
-// Restrict prepares the file for the text of a member. It creates a missing file, which is the same as an empty one.
-func (f configFiles) Restrict(member fs.FileMode) error {
-	mode := nodecheck.JoinedMode(f.main(), member)
-	file, err := os.OpenFile(f.main(), os.O_RDONLY|os.O_CREATE, mode)
-	if err != nil {
+// MakePrivate prepares the file for the text of a member. Replace creates a missing one with that mode.
+func (f configFiles) MakePrivate() error {
+	if err := os.Chmod(f.main(), configMode); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 
-	return errors.Join(file.Chmod(mode), file.Close())
+	return nil
 }
 
 // AdoptCompatFiles replaces the compat files by those of a member.
@@ -96,13 +94,13 @@ func (f configFiles) AdoptCompatFiles(texts map[string]string) error {
 	return nodecheck.AdoptCompatFiles(f.dir, texts)
 }
 
-// Mode returns the permissions of cssc.toml.
-func (f configFiles) Mode() os.FileMode {
+// mode returns the permissions of cssc.toml.
+func (f configFiles) mode() os.FileMode {
 	if info, err := os.Stat(f.main()); err == nil {
 		return info.Mode().Perm()
 	}
 
-	return 0o644
+	return configMode
 }
 
 // Read returns the text of cssc.toml. A missing file is empty.
@@ -148,7 +146,7 @@ func (f configFiles) keep(suffix, text string) (string, error) {
 	sum := sha256.Sum256([]byte(text))
 	path := f.main() + suffix + hex.EncodeToString(sum[:4])
 
-	return path, keyring.ReplaceFile(path, []byte(text), f.Mode())
+	return path, keyring.ReplaceFile(path, []byte(text), configMode)
 }
 
 // KeptEdits returns the files of KeepEdit and KeepLost.

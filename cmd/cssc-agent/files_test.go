@@ -61,10 +61,10 @@ func TestJoinedFileStaysPrivate(t *testing.T) {
 		files := configFiles{dir: t.TempDir()}
 		var err error
 		if exists {
-			err = files.Replace("")
+			err = errors.Join(files.Replace(""), os.Chmod(files.main(), 0o644))
 		}
-		if err = errors.Join(err, files.Restrict(0o640), files.Replace("# secret\n")); err != nil || files.Mode() != 0o640 {
-			t.Errorf("with a former file %v: the mode is %v (%v), want that of the member", exists, files.Mode(), err)
+		if err = errors.Join(err, files.MakePrivate(), files.Replace("# secret\n")); err != nil || files.mode() != 0o600 {
+			t.Errorf("with a former file %v: the mode is %v (%v), want 0600", exists, files.mode(), err)
 		}
 	}
 }

@@ -171,6 +171,9 @@ func (n *node) end() {
 // wire creates the agent, its D-Bus server and its HTTP endpoints.
 func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level *slog.LevelVar, incarnation string) (*store.Store, error) {
 	load := func() (config.Config, error) {
+		if err := protectNewFiles(s.configDir); err != nil {
+			n.log.WarnContext(ctx, "every user can read the configuration; give it the mode 0600", "error", err)
+		}
 		c, err := config.Load(s.configDir)
 		if err == nil {
 			_ = level.UnmarshalText([]byte(c.Local.LogLevel)) // config.Load has checked the value

@@ -38,6 +38,9 @@ func TestProcessOfAScriptLivesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	check := shellCheck(t, "(exec 3>"+fifo+"; echo log && echo alive >&3) &")
+	if os.Geteuid() == 0 { // the owner of the FIFO
+		check.User = "root"
+	}
 	check.Keepalived = true
 	requireResult(t, check, "")
 	if text, err := os.ReadFile(fifo); string(text) != "alive\n" {

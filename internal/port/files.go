@@ -2,7 +2,6 @@ package port
 
 import (
 	"context"
-	"io/fs"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
@@ -64,9 +63,8 @@ type ConfigFiles interface {
 	// KeepLost is KeepEdit for a change that the cluster has acknowledged and then lost. KeptEdits also returns those copies, whose
 	// names contain names.LostConfigSuffix.
 	KeepLost(text string) (string, error)
-	// Mode returns the permissions of cssc.toml. Restrict takes away those that the file of a member lacks.
-	Mode() fs.FileMode
-	Restrict(member fs.FileMode) error
+	// MakePrivate gives cssc.toml the mode 0600.
+	MakePrivate() error
 	// AdoptCompatFiles replaces the compat files by those of a member, given by name.
 	AdoptCompatFiles(texts map[string]string) error
 	// MissingAddresses returns the addresses of this node that the machine does not have.

@@ -3,7 +3,6 @@ package simulation
 import (
 	"context"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
 
@@ -86,9 +85,8 @@ func (f filesPort) Read() (string, error) { return read(f.p, func() string { ret
 
 // A simulated node has no permissions, and it has its addresses and what its resources need.
 func (filesPort) CheckReplace(string) error                                { return nil }
-func (filesPort) Mode() fs.FileMode                                        { return 0 }
 func (filesPort) AdoptCompatFiles(map[string]string) error                 { return nil }
-func (filesPort) Restrict(fs.FileMode) error                               { return nil }
+func (filesPort) MakePrivate() error                                       { return nil }
 func (filesPort) MissingAddresses(context.Context, config.Config) []string { return nil }
 
 func (filesPort) ValidateResources(context.Context, config.Config, []string) ([]config.Problem, error) {

@@ -20,7 +20,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
-	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -274,7 +273,7 @@ func (f *founding) perform(ctx context.Context) error {
 	}
 	if f.before.isShortened {
 		path := f.Machine.configFile()
-		options := atomicfile.Options{Mode: nodecheck.JoinedMode(path, 0o644), IgnoreUmask: true, Durability: atomicfile.Whole}
+		options := atomicfile.Options{Mode: 0o600, Durability: atomicfile.Whole}
 		if err := atomicfile.Write(path, []byte(f.before.text), options); err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -74,8 +73,6 @@ type enrollment struct {
 	// text is the next cssc.toml, or empty if the file stays. config is the result.
 	text   string
 	config config.Config
-	// mode is that of the member's file, or 0 if that is unknown.
-	mode fs.FileMode
 	// compat has the texts of the member's compat files by their names.
 	compat map[string]string
 	// needsKeys reports that the keyring file must be written.
@@ -163,7 +160,7 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	e.compat = answer.Compat
 	if len(answer.File) > 0 {
 		_, local := config.SplitLocal(e.before.text)
-		e.text, e.mode = config.JoinLocal(string(answer.File), local), answer.Mode
+		e.text = config.JoinLocal(string(answer.File), local)
 		if err := e.checkFile(ctx, answer.Hash); err != nil {
 			return err
 		}

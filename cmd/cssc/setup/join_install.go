@@ -101,13 +101,13 @@ func (e *enrollment) forgetTerms() error {
 func (e *enrollment) writeFiles() error {
 	var err error
 	if e.needsKeys {
-		err = e.replace(e.config.Security.Keyring, e.keys.Text(), 0o600)
+		err = e.replace(e.config.Security.Keyring, e.keys.Text())
 	}
 	if err == nil && e.keepsFormerFile() {
-		err = e.replace(e.Machine.configFile()+formerSuffix, e.before.text, 0o600)
+		err = e.replace(e.Machine.configFile()+formerSuffix, e.before.text)
 	}
 	if err == nil && e.text != "" {
-		err = e.replace(e.Machine.configFile(), e.text, nodecheck.JoinedMode(e.Machine.configFile(), e.mode))
+		err = e.replace(e.Machine.configFile(), e.text)
 	}
 	if err != nil || e.isOwnCluster {
 		return err
@@ -136,10 +136,10 @@ func (e *enrollment) remember(path string) error {
 	return nil
 }
 
-func (e *enrollment) replace(path, text string, mode fs.FileMode) error {
+func (e *enrollment) replace(path, text string) error {
 	err := e.remember(path)
 	if err == nil {
-		err = keyring.ReplaceFile(path, []byte(text), mode)
+		err = keyring.ReplaceFile(path, []byte(text), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)

@@ -28,7 +28,7 @@ func TestInitAndJoin(t *testing.T) {
 	fixture.ExpectNoChange(f, n2, 0, "hostname n2; "+join+token+" --dry-run", `^enable cssc-agent.service$`)
 	f.Expect(n3, 0, "echo '"+join+token+"' | "+join+"-", `^n3 has joined the cluster web`)
 	f.Expect(n1, 0, "cssc status", `voters=2 voters_heard=2`)
-	f.Expect(n3, 0, "stat -c %a "+harness.ConfigPath, `^644$`)
+	f.Expect(n3, 0, "stat -c %a "+harness.ConfigPath, `^600$`)
 	f.Expect(n2, 0, "cssc join "+n3.Address+" --json --token "+token, `"changed": true`)
 	f.Expect(n2, 0, "cssc status && systemctl is-enabled cssc-agent cssc-leave", `master=n1 `, `voters=3 voters_heard=3`)
 

@@ -3,7 +3,6 @@ package peerwire
 
 import (
 	"encoding/json"
-	"io/fs"
 
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
@@ -59,8 +58,6 @@ type FileResponse struct {
 	// File is empty if the sender has it already.
 	File []byte `json:"file,omitempty"`
 	Hash string `json:"hash,omitempty"`
-	// Mode has the permissions of cssc.toml.
-	Mode fs.FileMode `json:"mode,omitempty"`
 	// Compat has an entry for each compat file if the sender is joining. A node of 0.7 would write a default for a missing entry.
 	Compat map[string]string `json:"compat,omitempty"`
 }

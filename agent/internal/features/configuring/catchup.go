@@ -186,9 +186,6 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 		return peerwire.FileResponse{}, fmt.Errorf("%w: the cluster has continued without %s, and has other keys; join with the token of %s",
 			levels.ErrRefused, f.Config().Levels.Node, outdatedBy)
 	}
-	if files := f.ports.Files; files != nil {
-		answer.Mode = files.Mode()
-	}
 	if request.Joining {
 		if err := checkJoiner(f.Status(), from); err != nil {
 			return peerwire.FileResponse{}, err

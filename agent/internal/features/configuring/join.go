@@ -152,8 +152,8 @@ func clusterName(c *config.Config) string {
 
 // installJoined installs the file of a join. The installation continues if ctx ends first.
 func (f *Feature) installJoined(ctx context.Context, answer peerwire.FileResponse) error {
-	if err := f.ports.Files.Restrict(answer.Mode); err != nil {
-		return fmt.Errorf("%w: cssc.toml cannot get the mode of the member's file: %s", levels.ErrRefused, err.Error())
+	if err := f.ports.Files.MakePrivate(); err != nil {
+		return fmt.Errorf("%w: cssc.toml cannot get the mode 0600: %s", levels.ErrRefused, err.Error())
 	}
 	failure, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) {
 		work := f.files.newInstallation(configurationOf(answer), election.ClusterID(answer.Cluster))

@@ -116,14 +116,11 @@ func TestMemberKeepsItsVoteInAJoin(t *testing.T) {
 
 func TestJoinKeepsTheFilePrivate(t *testing.T) {
 	t.Parallel()
-	// A member may tell no mode, and a new machine may have no file.
-	for _, c := range []struct{ member, own, want fs.FileMode }{
-		{0o600, 0, 0o600}, {0o600, 0o644, 0o600}, {0o640, 0o644, 0o640}, {0o644, 0, 0o644}, {0o644, 0o600, 0o600}, {0, 0o644, 0o600}, {0o777, 0, 0o644},
-	} {
+	for _, own := range []fs.FileMode{0, 0o644} { // a new machine may have no file
 		m := newTestMachine(t)
-		if m.mode = c.member; c.own != 0 {
+		if own != 0 {
 			m.write("etc/cssc.toml", "")
-			if err := os.Chmod(m.path("etc/cssc.toml"), c.own); err != nil {
+			if err := os.Chmod(m.path("etc/cssc.toml"), own); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -133,8 +130,8 @@ func TestJoinKeepsTheFilePrivate(t *testing.T) {
 				got = info.Mode().Perm()
 			}
 		}
-		if m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`); got != c.want {
-			t.Errorf("the member has %v and this machine %v: got %v, want %v", c.member, c.own, got, c.want)
+		if m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`); got != 0o600 {
+			t.Errorf("the former file has %v: got %v, want 0600", own, got)
 		}
 	}
 }

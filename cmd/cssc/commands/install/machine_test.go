@@ -46,8 +46,6 @@ type testMachine struct {
 	keys          keyring.Ring
 	file, address string
 	asked         []string
-	// mode is that of the member's file.
-	mode fs.FileMode
 	// compat has the compat files of the member.
 	compat map[string]string
 }
@@ -143,7 +141,7 @@ func (m *testMachine) answer(_ context.Context, address string, keys keyring.Rin
 		return nil, serfcmm.ErrNoAnswer
 	}
 	c, _ := config.Check(m.path("etc"), m.file) // a test may give it a file that this machine refuses
-	answer := peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Mode: m.mode, Compat: m.compat}
+	answer := peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Compat: m.compat}
 
 	return json.Marshal(map[string]any{"body": answer})
 }

@@ -45,7 +45,7 @@ func (t *translation) isPortable(s script) bool {
 	}
 	text := strings.Join(s.command, " ")
 	if passwordPattern.MatchString(text) {
-		t.Notef(importer.Lost, s.Place, "the command seems to contain a password, and every user can read cssc.toml; move it into a script")
+		t.Notef(importer.Lost, s.Place, "the command seems to contain a password, which an import does not print; move it into a script")
 
 		return false
 	}

@@ -92,7 +92,7 @@ For *init*:
 For *join*:
 
 *--token* _TOKEN_
-	What *init* has printed. Without this option, *join* reads it from standard input.
+	What *init* has printed. With *-* or without this option, *join* reads it from standard input.
 
 *--excluded*, *--max-read-lag* _TIME_
 	The values of *excluded* and *max_read_lag*, see below. A repeated *join* keeps those that it does not name.

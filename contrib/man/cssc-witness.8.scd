@@ -47,7 +47,7 @@ Root runs each command as the owner of _DIR_.
 	The address and port, by default :7948, which means all addresses.
 
 *--token* _TOKEN_
-	With *-*, the token is read from standard input, which keeps it out of the list of processes.
+	With *-*, the token is read from standard input, or from a prompt on a terminal.
 
 *--version*
 	Prints the version.

@@ -60,6 +60,7 @@ func newLoop(options Options, group string, family *host.Family) *loop {
 	l.Restart = restart.New(l.Election, l.Role, l.restartPorts(), func() bool { return l.Facts.HasLeft && !l.Facts.IsLeaving })
 	l.Add(host.Hooks{Hold: l.Restart.Hold})
 	l.ApplyConfig = l.applyConfig
+	l.Work = ports.Files
 	l.ServeStatus()
 	l.features = addFeatures(l.Host, ports, &options)
 

@@ -153,6 +153,8 @@ type Mastership struct {
 	Stray string `json:",omitempty"`
 	// RequireStopped makes a new master wait for a proof that the services of the previous one have stopped.
 	RequireStopped bool `json:",omitempty"`
+	// TrustsLease is require_stopped = false. It is not in the hash, which is the same as without the key; see InfersRequireStopped.
+	TrustsLease bool `json:",omitempty"`
 	// Watchdog is the path of the hardware watchdog that cssc-guard arms, or "". Nodes may have different values.
 	Watchdog string `json:",omitempty"`
 	// WatchdogTimeout is the timeout to request from its driver, in whole seconds. The default is 10 s with a

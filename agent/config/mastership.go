@@ -50,7 +50,9 @@ func (r *reader) mastership(t *table) {
 	if m.TwoNode != twoNode {
 		t.recordPlace("two_node")
 	}
-	t.flag("require_stopped", &m.RequireStopped)
+	if isOn, isSet := typedValue[bool](t, "require_stopped", "true or false"); isSet {
+		m.RequireStopped, m.TrustsLease = isOn, !isOn
+	}
 	if t.text("watchdog", &m.Watchdog) && m.Watchdog != "" && !regexp.MustCompile(`^/dev(/\w[\w.:+-]*)+$`).MatchString(m.Watchdog) {
 		t.problem("watchdog", `%.80q is not the path of a device, like "/dev/watchdog0"`, m.Watchdog)
 	}

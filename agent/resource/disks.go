@@ -3,7 +3,6 @@ package resource
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -13,42 +12,40 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
 	// exclusiveOption is exclusive_disk for a mount unit. mount(8) does not pass options with x- to the kernel.
 	exclusiveOption = "x-cssc.exclusive"
+	// typeVolumes is the type of a volume group, a RAID array or a pool.
+	typeVolumes = "volumes"
 	// diskTimeout limits the reading of all superblocks. A disk without a path to its storage blocks the reader.
 	diskTimeout = 2 * time.Second
 
-	sharedDiskText = "if its disk is shared, two nodes can write to it after a lost lease and destroy the data; " +
-		"set require_stopped = true in [mastership], or %s; if each node has its own disk, or only one can write to it, %s; see cssc-safety(7)"
-	storageAdvice = "restrict the storage to one node at a time"
+	viceDiskText = "if its disk is shared, two nodes can write to it after a lost lease and destroy the data, because no node waits for " +
+		"the stop of the vice; give it to the master; if each node has its own disk, or only one can write to it, %s"
 )
 
 // Mount is a file system that a unit of a role mounts.
-type Mount struct{ Unit, What, Type, Options string }
+type Mount struct {
+	Unit, What, Type, Options string
+	IsOfVice                  bool
+}
 
-// SharedDisks returns a warning for each resource and mount whose disk may be shared and has no known protection against a
-// second node. A node cannot tell whether others see the same disk, so every disk counts as shared. require_stopped
-// protects all of them.
-func SharedDisks(ctx context.Context, c config.Config, mounts []Mount) []config.Problem {
-	eligible := slices.DeleteFunc(slices.Clone(c.Nodes), func(n config.Node) bool { return !n.Eligible })
-	if !c.Levels.Eligible || len(eligible) < 2 || c.Mastership.RequireStopped {
+// ViceDisks returns a warning for each resource and mount of the vice whose disk may be shared. require_stopped covers only the master's.
+func ViceDisks(ctx context.Context, c config.Config, mounts []Mount) (warnings []config.Problem) {
+	if !c.Levels.Eligible || !c.CanFailOver() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, diskTimeout, errors.New("the disk is not responding"))
-	defer cancel()
-	var warnings []config.Problem
 	for _, r := range c.Resources {
-		if advice := diskAdvice(ctx, r); advice != "" {
-			warnings = append(warnings, problem(r, "disk", sharedDiskText, advice, "set exclusive_disk = true"))
+		if r.Role() == levels.RoleVice.String() && mayShareDisk(ctx, r) {
+			warnings = append(warnings, problem(r, "disk", viceDiskText, "set exclusive_disk = true"))
 		}
 	}
 	for _, m := range mounts {
-		if advice := m.advice(ctx); advice != "" {
-			text := fmt.Sprintf(sharedDiskText, advice, "add the mount option "+exclusiveOption)
-			warnings = append(warnings, config.Problem{Key: m.Unit, Text: text})
+		if m.IsOfVice && m.mayBeShared(ctx) {
+			warnings = append(warnings, config.Problem{Key: m.Unit, Text: fmt.Sprintf(viceDiskText, "add the mount option "+exclusiveOption)})
 		}
 	}
 
@@ -57,53 +54,55 @@ func SharedDisks(ctx context.Context, c config.Config, mounts []Mount) []config.
 
 // sharesDiskWithAllNodes reports whether every node would use a disk that may be shared. require_stopped does not prevent that.
 func sharesDiskWithAllNodes(ctx context.Context, r config.Resource) bool {
-	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
-	defer cancel()
-
-	return r.IsOfAllNodes() && diskAdvice(ctx, r) != ""
+	return r.IsOfAllNodes() && mayShareDisk(ctx, r)
 }
 
-// diskAdvice says how to protect the disk of a resource, or returns "" if that is not needed.
-func diskAdvice(ctx context.Context, r config.Resource) string {
-	if r.ExclusiveDisk {
-		return ""
-	}
+func mayShareDisk(ctx context.Context, r config.Resource) bool {
+	m, isDisk := diskOf(r)
+
+	return isDisk && !r.ExclusiveDisk && m.mayBeShared(ctx)
+}
+
+// diskOf describes the storage of a resource as a mount, if its agent manages any.
+func diskOf(r config.Resource) (_ Mount, isDisk bool) {
 	switch agentKind(r) {
 	case "Filesystem":
-		return Mount{What: r.Parameters["device"], Type: r.Parameters["fstype"], Options: r.Parameters["options"]}.advice(ctx)
+		return Mount{What: r.Parameters["device"], Type: r.Parameters["fstype"], Options: r.Parameters["options"]}, true
 	case "LVM", "LVM-activate", "Raid1", "mdraid", "ZFS":
-		return storageAdvice
+		return Mount{Type: typeVolumes}, true
 	default:
-		return ""
+		return Mount{}, false
 	}
 }
 
-// advice says how to protect the disk of a mount, or returns "" if that is not needed.
-func (m Mount) advice(ctx context.Context) string {
+func (m Mount) mayBeShared(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
+	defer cancel()
+	isOpen, _ := m.admitsTwoWriters(ctx)
+
+	return isOpen
+}
+
+// admitsTwoWriters reports whether nothing is known to keep a second node from the disk. isKnown is false if the disk cannot be read.
+func (m Mount) admitsTwoWriters(ctx context.Context) (isOpen, isKnown bool) {
 	device, options := devicePath(m.What), strings.Split(m.Options, ",")
 	switch {
 	case slices.Contains(options, "bind"), slices.Contains(options, "rbind"), slices.Contains(options, exclusiveOption):
-		return ""
-	case m.Type == "zfs": // its source is a dataset, not a path
-		return storageAdvice
+		return false, true
+	case m.Type == "zfs", m.Type == typeVolumes: // the source is no path
+		return true, true
 	case !strings.HasPrefix(device, "/"), strings.HasPrefix(device, "//"): // a server, or no storage at all
-		return ""
-	case strings.HasPrefix(device, "/dev/drbd"): // each node has its own copy
-		return ""
+		return false, true
+	case strings.HasPrefix(device, drbdPrefix): // each node has its own copy
+		return false, true
 	case slices.Contains([]string{"gfs2", "ocfs2", "gpfs", "cvfs", "iso9660", "squashfs", "erofs", "tmpfs"}, m.Type):
-		return ""
+		return false, true
 	case !slices.Contains([]string{"", "auto", "ext4"}, m.Type):
-		return storageAdvice
+		return true, true
 	}
-	const advice = storageAdvice + ", or enable ext4's multi-mount protection (tune2fs -O mmp)"
-	switch isProtected, err := hasMMP(ctx, device); {
-	case err != nil:
-		return fmt.Sprintf("%s, which cannot be checked here: %v", advice, causeOf(err))
-	case isProtected:
-		return ""
-	default:
-		return advice
-	}
+	isProtected, err := hasMMP(ctx, device)
+
+	return !isProtected || err != nil, err == nil
 }
 
 // devicePath resolves the labels and UUIDs that mount(8) and Filesystem accept to the links of udev.

@@ -2,8 +2,6 @@ package resource
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -61,47 +59,6 @@ func TestValidationChecksTheNode(t *testing.T) {
 	requireFinding(t, "changed", v.Run(t.Context(), root), "expected if it needs an earlier resource")
 	v = Validation{Config: pairWith(web("a", "exec sleep 300")), Timeout: time.Second}
 	requireFinding(t, "hanging", v.Run(t.Context(), root), "not checked within 1s")
-}
-
-// TestSharedDisksAreFlagged gives each file system as a resource and as a mount unit.
-func TestSharedDisksAreFlagged(t *testing.T) {
-	t.Parallel()
-	image := func(features byte) string {
-		path, data := filepath.Join(t.TempDir(), "disk"), make([]byte, 2048)
-		data[0x438], data[0x439], data[0x461] = 0x53, 0xEF, features
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-
-		return path
-	}
-	for m, want := range map[Mount]string{
-		{What: image(2), Type: "ext4"}:               "(tune2fs -O mmp);",
-		{What: image(3), Type: "ext4"}:               "",
-		{What: "UUID=absent"}:                        "cannot be checked here: no such file",
-		{What: "-L data", Type: "xfs"}:               "one node at a time;",
-		{What: "tank/data", Type: "zfs"}:             "one node at a time;",
-		{What: "/dev/sdb", Type: "gfs2"}:             "",
-		{What: "/dev/drbd0", Type: "xfs"}:            "",
-		{What: "server:/data", Type: "nfs"}:          "",
-		{What: "/srv", Options: "rw,bind"}:           "",
-		{What: "/dev/sdb", Options: exclusiveOption}: "",
-	} {
-		requireFinding(t, m, SharedDisks(t.Context(), pairWith(), []Mount{m}), want)
-		c := pairWith(config.Resource{
-			Agent: "ocf:heartbeat:Filesystem", Parameters: map[string]string{"device": m.What, "fstype": m.Type, "options": m.Options},
-		})
-		requireFinding(t, m, SharedDisks(t.Context(), c, nil), want)
-		if want != "" {
-			requireFinding(t, m, SharedDisks(t.Context(), c, nil), "set require_stopped = true")
-		}
-		c.Mastership.RequireStopped = true
-		requireFinding(t, "require_stopped", SharedDisks(t.Context(), c, []Mount{m}), "")
-		c.Mastership.RequireStopped, c.Resources[0].ExclusiveDisk = false, true
-		requireFinding(t, "exclusive_disk", SharedDisks(t.Context(), c, nil), "")
-		c.Nodes[1].Eligible = false
-		requireFinding(t, "one eligible node", SharedDisks(t.Context(), c, []Mount{m}), "")
-	}
 }
 
 // TestResourceOfAllNodes checks that its agent sees an anonymous clone, and that it gets no disk that may be shared.

@@ -37,6 +37,8 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	switch {
 	case flags.NArg() == 1 && flags.Arg(0) == "validate":
 		return validate(ctx, c.root, os.Stdin, out, errOut)
+	case flags.NArg() == 1 && flags.Arg(0) == "disks":
+		return judgeDisks(ctx, os.Stdin, out, errOut)
 	case flags.NArg() == 1 && flags.Arg(0) == "fence":
 		return runFenceAgent(ctx, os.Stdin, out, errOut)
 	}

@@ -15,7 +15,7 @@ func validate(ctx context.Context, root string, in io.Reader, out, errOut io.Wri
 	var request resource.Validation
 	err := json.NewDecoder(in).Decode(&request)
 	if err == nil {
-		disks := resource.SharedDisks(ctx, request.Config, nil)
+		disks := resource.ViceDisks(ctx, request.Config, nil)
 		err = json.NewEncoder(out).Encode(append(request.Run(ctx, root), disks...))
 	}
 	if err != nil {

@@ -43,8 +43,18 @@ type Store interface {
 	SetReserve(isHeld bool)
 }
 
+// Work looks at what the master would mount and run on this machine.
+type Work interface {
+	// StopRisks returns the work of a group that may outlast a lost lease.
+	StopRisks(ctx context.Context, c *config.Config) []serviceunit.StopRisk
+	// KeepsProcess reports whether the unit of a resource has started, and has a process.
+	KeepsProcess(ctx context.Context, unit string) bool
+}
+
 // ConfigFiles are the configuration files of a node.
 type ConfigFiles interface {
+	Work
+
 	// Check returns the configuration that results from a new text of cssc.toml. It returns an error if the agent could
 	// not start with it.
 	Check(ctx context.Context, text string) (config.Config, error)

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/absence"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/grouping"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -34,6 +35,8 @@ type Host struct {
 	Units    *unitwork.Units
 	Restart  *restart.Restart
 	Facts    Facts
+	// Work looks at the master's disks and resources. It is for tasks, and can be nil.
+	Work port.Work
 	// Operations is provided by one feature for the others.
 	Operations Operations
 	// ApplyConfig makes a configuration the active one. The loop provides it.

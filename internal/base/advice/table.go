@@ -30,6 +30,7 @@ const (
 	ResetIfLast              = "; if no other node is left, run: " + ResetVoter
 	ResetIfOff               = "; if they are off and stay off, run: " + ResetVoter
 	OnlyOperatorProvesStop   = `if %[1]s fails as master, no node takes over until it returns, or until you run "cssc failover --fenced %[1]s"; for an automatic takeover, add a [[fence]] entry for it or set watchdog`
+	StopNeedsOperator        = `a dead master then needs a fence device, a watchdog, or "cssc failover --fenced NODE"`
 	ApplyWithoutPausedMaster = "%w: the cluster is paused, and its master %s does not answer; bring it back, or only if it is off and stays off, run: cssc failover --fenced %[2]s"
 	PausedMasterSilent       = "%w: the master %s does not answer; start its agent or repair the network; only if it is off and stays off, run: cssc failover --fenced %[2]s"
 	TwinLags                 = "%w, and %[2]s has not saved the cluster state; bring it back, or only if %[2]s is off and stays off until it reaches this cluster, run on the master: cssc failover --fenced %[2]s"

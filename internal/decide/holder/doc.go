@@ -5,7 +5,8 @@
 //
 // The cluster state names the holder: the last machine that was allowed to start the role, with its term. A new master
 // inherits that [Entry]. It replaces the entry by its own when the election has retired the holder, and starts when a
-// quorum has saved that. Without an entry, every other eligible node may have been master, and each must be retired.
+// quorum has saved that. Without an entry, every other eligible node may have been master, and each must be retired,
+// unless [Situation.TrustsMissingEntry] is set.
 //
 // # Guarantees
 //

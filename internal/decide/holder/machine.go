@@ -12,6 +12,8 @@ type Situation struct {
 	Self Entry
 	// IsRequired is require_stopped. HasWatchdog reports that a watchdog is configured.
 	IsRequired, HasWatchdog bool
+	// TrustsMissingEntry reports that only a running master can tell whether its work needs a proof. No entry then means that it does not.
+	TrustsMissingEntry bool
 	// HasWatchdogFailed reports that its last check has found a fault. It then proves nothing, even if it was armed.
 	HasWatchdogFailed bool
 	// IsServing reports that the role has begun in this term.

@@ -44,7 +44,8 @@ func (m *Machine) entries(s *Situation) []Entry {
 	if s.Stored.Node != "" {
 		list = append(list, s.Stored)
 	}
-	if s.IsRequired && (s.Stored.Node == "" || s.Stored.Term <= m.foundedIn) {
+	isTrusted := s.Stored.Node == "" && s.TrustsMissingEntry
+	if s.IsRequired && (s.Stored.Node == "" || s.Stored.Term <= m.foundedIn) && !isTrusted {
 		term := m.foundedIn
 		if term == 0 {
 			term = s.Self.Term - 1

@@ -61,10 +61,9 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	if !c.Levels.Eligible || lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible }) < 2 {
 		return found
 	}
-	mounts := lists.Map(listed.RoleMounts(root), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
 	withoutResources := *c
 	withoutResources.Resources = nil // their agents check them
-	add(serviceunit.FindingDisk, resource.SharedDisks(ctx, withoutResources, mounts)...)
+	add(serviceunit.FindingDisk, resource.ViceDisks(ctx, withoutResources, RoleMounts(root, c))...)
 	for _, data := range listed.LocalData(root, storageFolders(c.Resources)) {
 		found = append(found, serviceunit.Finding{Kind: serviceunit.FindingData, Subject: data.Unit, Text: localDataText(data), Path: data.Path})
 	}

@@ -72,6 +72,7 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 		answer.Services = append(answer.Services, effects...)
 	}
 	answer.Warnings, answer.Findings = serviceWarnings(f.Config(), &p.Next), f.newFindings(ctx, &p.Next)
+	answer.Findings = append(answer.Findings, f.newStopRisks(ctx, &p.Next)...)
 	answer.Names = f.findNames(ctx, new(p.Next.Merged()))
 
 	return answer, nil

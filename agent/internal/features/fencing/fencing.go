@@ -40,6 +40,7 @@ type Feature struct {
 
 	ports      Ports
 	holder     holderPart
+	risks      riskPart
 	watchdog   watchdogPart
 	fence      fencePart
 	successor  successorPart
@@ -59,6 +60,7 @@ type Feature struct {
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports}
 	f.holder = holderPart{Feature: f, proofs: holder.New()}
+	f.risks = riskPart{Feature: f}
 	f.watchdog = watchdogPart{Feature: f}
 	f.fence = fencePart{Feature: f, running: map[*fenceAttempt]bool{}}
 	f.successor = successorPart{Feature: f, writer: h.Register.NewKeeper("successor", successorInterval)}
@@ -67,6 +69,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.registerMethods()
 	h.Add(host.Hooks{
 		Follow: f.holder.follow, Deadline: f.holder.deadline, Hold: f.holder.hold, Elected: f.holder.noteEvent, Describe: f.holder.describe,
+		Resync: f.risks.joinResync,
 	})
 	h.Add(host.Hooks{Start: f.watchdog.countBoot, Follow: f.watchdog.follow, Deadline: f.watchdog.deadline, Stepped: f.watchdog.noteUnlock})
 	h.Add(host.Hooks{

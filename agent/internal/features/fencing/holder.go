@@ -57,11 +57,16 @@ type holderPart struct {
 // route leads to a suspect, directly or through another node.
 type route struct{ to, via levels.NodeID }
 
-// isConfigured reports whether the setting applies. A single node has no other master to wait for.
+// isConfigured reports whether the setting applies, by a file or by default. A single node has no other master to wait for.
 func (p *holderPart) isConfigured() bool {
 	c := p.Config()
 
-	return c.Mastership.RequireStopped && !c.ClusterOfOne()
+	return c.Mastership.RequireStopped && !c.ClusterOfOne() || p.risks.hasAny()
+}
+
+// isCertain reports whether every master would apply the setting, whatever only it can see.
+func (p *holderPart) isCertain() bool {
+	return p.isConfigured() && (p.Config().Mastership.RequireStopped || p.risks.hasCertain())
 }
 
 // isInUse reports whether the setting applies, or an entry remains from it.
@@ -72,7 +77,7 @@ func (p *holderPart) isInUse() bool { return p.isConfigured() || p.Register.Stor
 func (p *holderPart) hold() mastership.Hold {
 	s, hold := &p.situation, mastership.Hold{Yields: mastership.YieldsIfUnable, Problem: p.peerProblem()}
 	isCurrent := levels.Term(s.Self.Term) == p.Role.Decision().Term && (s.IsRequired == p.isConfigured() || p.oldNodes() != nil)
-	if p.isInUse() && (!isCurrent || !p.plan.MayStart) {
+	if p.isInUse() && (!isCurrent || !p.plan.MayStart) || p.risks.isOutdated() {
 		hold.Blocks |= mastership.Start
 	}
 	if isCurrent && p.mustYield {
@@ -153,9 +158,10 @@ func (p *holderPart) step() {
 	p.situation = holder.Situation{
 		Self:       holder.Entry{Node: election.NodeID(c.Levels.Node), Identity: p.identity(), Term: term},
 		IsRequired: p.isConfigured() && p.oldNodes() == nil, HasWatchdog: c.Mastership.Watchdog != "",
-		HasWatchdogFailed: p.watchdog.hasFailed,
-		IsServing:         p.View.Role == levels.RoleMaster || p.Role.HasAccepted(levels.Term(term)),
-		Stored:            stored, IsCommitted: p.obstacle == nil, Voters: e.State().Record.Voters,
+		TrustsMissingEntry: !p.isCertain(),
+		HasWatchdogFailed:  p.watchdog.hasFailed,
+		IsServing:          p.View.Role == levels.RoleMaster || p.Role.HasAccepted(levels.Term(term)),
+		Stored:             stored, IsCommitted: p.obstacle == nil, Voters: e.State().Record.Voters,
 		Retirement: e.Retirement, DriftPermille: c.Mastership.ClockErrorPermille,
 	}
 	if !p.situation.IsServing {

@@ -168,10 +168,10 @@ func (p *holderPart) describe(report *host.Report) {
 
 // complete adds the holder to a status. A node that waits shows itself as the master, as the other nodes do.
 func (p *holderPart) complete(status *levels.Status) {
-	if !p.isInUse() {
+	entry := p.Register.Stored().Holder
+	if !p.isInUse() || entry.Node == "" && !p.isCertain() && p.situation.Self.Term == 0 { // the master may know better than a standby
 		return
 	}
-	entry := p.Register.Stored().Holder
 	status.Holder = &levels.HolderView{
 		Node: levels.NodeID(entry.Node), Term: levels.Term(entry.Term), HasFenceDevice: p.fence.hasDevice(levels.NodeID(entry.Node)),
 		WatchdogWait: uint64(holder.WatchdogWait(entry.Watchdog, p.Config().Mastership.ClockErrorPermille).Microseconds()),

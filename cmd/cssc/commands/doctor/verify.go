@@ -180,7 +180,7 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 		warnings = append(warnings, resource.Validate(ctx, resource.Root, loaded)...)
 	}
 
-	return agentFindings(problems, append(warnings, resource.SharedDisks(ctx, loaded, nil)...))
+	return agentFindings(problems, append(warnings, resource.ViceDisks(ctx, loaded, nil)...))
 }
 
 // agentFindings converts the result of a comparison with the metadata of resource or fence agents.

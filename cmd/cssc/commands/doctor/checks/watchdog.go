@@ -47,7 +47,7 @@ func guardWatchdog(f Facts) []Result {
 		results = append(results, warn(settings.Watchdog+" cannot be stopped (nowayout): whatever its role, "+
 			"this node is reset up to 10 minutes after cssc-guard.service has stopped", "load the driver with nowayout=0, then reboot"))
 	}
-	if !settings.RequireStopped {
+	if !settings.RequireStopped && f.Agent.Value.Holder == nil {
 		results = append(results, warn("the watchdog resets a stuck master, but the next master does not wait for that",
 			"set require_stopped = true in [mastership]"))
 	}

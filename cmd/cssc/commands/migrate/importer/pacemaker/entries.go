@@ -154,7 +154,7 @@ func (t *translation) writeResource(p *primitive, times operations) {
 	case p.name == "ldirectord":
 		t.notef(importer.Differs, p.element, "%s keeps programming IPVS, which cssc itself does not", p.id)
 	case isAmong(p.name, "VirtualDomain Xen docker podman lxc"):
-		t.notef(importer.Differs, p.element, "the end of a lease does not kill what %s starts; if it has data, set require_stopped", p.id)
+		t.notef(importer.Differs, p.element, "the end of a lease does not kill what %s starts, so require_stopped is on by default", p.id)
 	}
 }
 

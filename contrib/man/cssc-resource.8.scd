@@ -129,8 +129,9 @@ systemd calls these.
 *relay*
 	Copy a daemon's output to the journal, without secrets.
 
-*validate*, *fence*
-	For *cssc-agent*(8), in transient units: run validate-all of resources, or a fence agent. The format of the input is internal. The journal
+*validate*, *disks*, *fence*
+	For *cssc-agent*(8), in transient units: run validate-all of resources, look for shared disks, or run a fence agent.
+	The format of the input is internal. The journal
 	of cssc-fence-\*.service has the fence agent's output, without secrets.
 
 # OPTIONS

@@ -27,8 +27,8 @@ The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happe
 - No other cluster manager takes the master's addresses. If a backup brings back the one from before a migration, the agent stops it when it
   reaches another node.
 - What an operator or a fence device states about a machine is true.
-- The master's work runs in its units or in system services with a _demote_ callback, and ends when they are killed. For mounts and other
-  work that may not, set *require_stopped*.
+- The master's work runs in its units or in system services with a _demote_ callback, and ends when they are killed. Shared disks and
+  resources that work outside their units turn *require_stopped* on. Set it for other work that may not end.
 - A service with data acknowledges only what its standbys have, and a service that can hang has a check.
 - Only the nodes have the cluster's key.
 - With *two_node = "available"*, the clients' network does not separate the nodes.
@@ -48,7 +48,7 @@ healthy. Whatever outlasts a lease ends by the *retirement* of that voter. _inte
 protocol and its proof.
 
 The exception by default is *a stop that outlasts a lost lease on an unreachable node*: the next master starts when the lease has ended.
-With *require_stopped = true* it waits for the retirement instead.
+With *require_stopped*, which a shared disk turns on, it waits for the retirement instead.
 
 Each _[[group]]_ has its own master, voters and lease, and this page applies to each of them. *cssc apply* gives a service, an address or a
 disk to another group only when no node can still have it in the former one. Links cannot give a unit to two groups, but its unlisted
@@ -169,7 +169,7 @@ strip of a physical machine switches it on. A hypervisor, or a fence agent that 
 
 ## Waiting for the last master
 
-With *require_stopped = true*, a new master starts nothing until the *last active node* is retired. That is the last machine that was
+With *require_stopped*, set or by default, a new master starts nothing until the *last active node* is retired. That is the last machine that was
 allowed to start the master's units. The setting takes effect when the running master has recorded itself as the last active node. *cssc
 status* reports that, and each wait with the command that ends it.
 
@@ -347,8 +347,9 @@ shuts down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. N
 _Do:_ set require_stopped = true, or let the storage check the term.
 
 *A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin late and never
-finish. If the node is unreachable, the next master may mount the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
-late. Network file systems and local disks are not affected. _Do:_ set require_stopped = true. Or let the file system refuse a second mount
+finish. So such a disk turns *require_stopped* on. If you turn it off and the node is unreachable, the next master may mount
+the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
+late. Network file systems and local disks are not affected. _Do:_ leave it on. Or let the file system refuse a second mount
 (ext4: *tune2fs -O mmp*), or revoke the old node's
 access at a lower level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need Pacemaker.
 

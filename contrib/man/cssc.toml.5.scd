@@ -274,9 +274,8 @@ further changed one. Those failures are only warnings; read them first with *css
 	next start.
 
 *exclusive_disk*
-	True states that each node has its own disk, or that the storage admits one node at a time. It protects nothing, and only silences the
-	warning that two nodes could write to a file system, volume group, RAID array or ZFS pool, see *cssc-safety*(7). There is no warning with
-	*require_stopped*, nor for network and cluster file systems, bind mounts, DRBD, and ext4 with multi-mount protection. A mount unit takes
+	True states that each node has its own disk, or that the storage admits one node at a time. The resource then does not turn
+	*require_stopped* on, which is a risk if the statement is false, see *cssc-safety*(7). A mount unit takes
 	the option x-cssc.exclusive instead. Default: false.
 
 *role*
@@ -540,8 +539,10 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 	master before any service, and is refused with a third node, a witness, or data that cssc knows of.
 
 *require_stopped*
-	If true, a new master starts its services only after a proof that those of the previous one have stopped, see *cssc-safety*(7). Set it if
-	the nodes share a disk. Turning it off does not end a wait in progress. Default: false.
+	If true, a new master starts its services only after a proof that those of the previous one have stopped, see *cssc-safety*(7). Turning it off
+	does not end a wait in progress. By default it is on in a group whose master has a file system on a disk, a volume group, a RAID array
+	or a ZFS pool, or a resource that may hold data and works outside its unit. Network and cluster file systems, bind mounts, NFS exports,
+	cloud addresses, ext4 with multi-mount protection, and DRBD with what lies on it do not count. False accepts the risk of two writers.
 
 *watchdog*
 	The hardware watchdog that resets a master whose services outlast its lease, such as "/dev/watchdog0", see

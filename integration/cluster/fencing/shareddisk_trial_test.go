@@ -17,7 +17,7 @@ import (
 )
 
 // TestTrialSharedDiskPage types the section "Shared disk" of docs/fencing.md. A container cannot mount a disk, so a bind
-// mount of a shared folder takes its place.
+// mount of a shared folder takes its place. That is no shared disk, so the test sets require_stopped.
 func TestTrialSharedDiskPage(t *testing.T) {
 	t.Parallel()
 	const disk = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
@@ -25,7 +25,8 @@ func TestTrialSharedDiskPage(t *testing.T) {
 	manual.Boot(t, l, []lab.NodeConfig{{Extra: lab.WithAgents}, {Extra: lab.WithAgents}, {Name: "w"}})
 	n1, n2 := l.Nodes()[0], l.Nodes()[1]
 	reader := manual.OpenSection(t, l, "docs/fencing.md", "Shared disk", "n1# mkfs.ext4 -q "+disk, "n1# mkdir /lab/disk",
-		disk, "/lab/disk", `fstype = "ext4"`, `fstype = "none", options = "bind"`)
+		disk, "/lab/disk", `fstype = "ext4"`, `fstype = "none", options = "bind"`,
+		"[[resource]]\nname", "[mastership]\nrequire_stopped = true\n[[resource]]\nname")
 	reader.TypeUntil("When the master is lost")
 	n2.PowerCut(t)
 	reader.TypeRest()
@@ -141,7 +142,7 @@ func newDiskCluster(t *testing.T) *diskCluster {
 		"stop_timeout = \"60s\"\nparameters = { device = %q, directory = \"/srv/data\", fstype = \"ext4\" }\n", lab.SharedDiskPath)
 	c := &diskCluster{t: t, vms: map[*lab.Node]*lab.VM{}, Cluster: lab.NewCluster(t, lab.ClusterConfig{
 		Size: 3, Witnesses: []string{"n3"}, Suite: lab.Trixie, Extra: lab.WithAgents, More: more.String(),
-		Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\nrequire_stopped = true", vmLease),
+		Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0", vmLease),
 	})}
 	c.image, c.witness = c.NewDisk(t, "data"), c.Member(t, "n3")
 	c.HostAddress(t)
@@ -225,7 +226,7 @@ func (c *diskCluster) takeOver(master, next *lab.Node, round int, usesWatchdog b
 		t.Fatalf("round %d: %s has become master without a fault", round, now.Name)
 	}
 	if usesWatchdog {
-		vm.Run(t, `sed -i '/^require_stopped/a watchdog = "`+lab.WatchdogPath+`"' /etc/cssc/cssc.toml; cssc reload || true`)
+		vm.Run(t, `sed -i '/^flap_limit/a watchdog = "`+lab.WatchdogPath+`"' /etc/cssc/cssc.toml; cssc reload || true`)
 		c.await("the watchdog in the entry", func() bool { return tryScript(c.witness, "cssc status --json | grep watchdog_wait_usec") == nil })
 	}
 	c.synced = append(c.synced, 0)

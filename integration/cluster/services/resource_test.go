@@ -24,6 +24,7 @@ parameters = { device = "/lab/disk", directory = "/srv/data", fstype = "none", o
 [[resource]]
 name = "odd"
 agent = "ocf:cssc:Odd"
+exclusive_disk = true
 parameters = { place = "/run/odd" }
 `
 

@@ -75,7 +75,7 @@ func TestResourceChecksAndSecrets(t *testing.T) {
 
 	propose(doubtfulResources)
 	expect(vice, apply+" --dry-run", "warning: n1, n2: resource data parameters: the device does not exist",
-		"n1, n2: resource data disk: if its disk is shared", "Stateful can call Pacemaker")
+		"resource data on n1, n2: its disk may be shared, so require_stopped is on", "Stateful can call Pacemaker")
 	propose(strings.Replace(doubtfulResources, `"yes"`, `"Yes"`, 1))
 	expect(vice, "! "+apply, "write fast_stop = true")
 
@@ -96,7 +96,7 @@ func TestResourceChecksAndSecrets(t *testing.T) {
 	expect(master, "setpriv --reuid=65534 --regid=65534 --clear-groups cssc doctor", "may not read /etc/cssc/cssc.toml")
 
 	vice.WriteFile(t, "/etc/systemd/system/srv.mount", "[Mount]\nWhat=LABEL=data\nWhere=/srv\nType=xfs\n")
-	vice.WriteFile(t, "/etc/systemd/system/cssc-master-1.target.d/mount.conf", "[Unit]\nWants=srv.mount\n")
+	vice.WriteFile(t, "/etc/systemd/system/cssc-vice-1.target.d/mount.conf", "[Unit]\nWants=srv.mount\n")
 	expect(vice, "cssc verify; cssc doctor | grep ^resources", "warning: srv.mount: if its disk is shared", `verdict=warn text="srv.mount`)
 
 	master.WriteFile(t, "/etc/cssc/conf.d/broken.toml", "[[resource]]\nparameters = { dsn = HunterUnquoted }\n")

@@ -130,7 +130,7 @@ func MastershipValues() map[string]string {
 		"mastership.flap_window":          `"5s"|"10s"`,
 		"mastership.failback":             `|"1s"|"5s"`,
 		"mastership.two_node":             `|"hold"`,
-		"mastership.require_stopped":      `|false`, // with true, a dead master needs an operator
+		"mastership.require_stopped":      `false|`, // with true, a dead master needs an operator
 		"mastership.self_fence":           `|"reboot"`,
 		"mastership.stray":                `|"report"`,
 		"mastership.renew_every":          `|"100ms"|"300ms"`,
@@ -289,8 +289,16 @@ func (s Choice) Text(nodes []string) string {
 	}
 	fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\nrole = \"vice\"\nfallback = %v\n", FallbackAddress, s["address.fallback"] != "")
 	fmt.Fprintf(&text, "[[resource]]\nname = \"data\"\n%s", s.Table("resource", "name", "role"))
+	exclusive := ""
+	if s["mastership.require_stopped"] == "" { // or the resources would turn it on
+		exclusive = "exclusive_disk = true\n"
+	}
+	if s["resource.exclusive_disk"] == "" {
+		text.WriteString(exclusive)
+	}
 	// A resource cannot change its role and keep its name.
 	fmt.Fprintf(&text, "[[resource]]\nname = \"%s-%s\"\nrole = %[2]q\nagent = \"ocf:cssc:Recorder\"\n", s["resource.name"], s["resource.role"])
+	text.WriteString(exclusive)
 
 	return text.String()
 }

@@ -34,8 +34,12 @@ func (p *riskPart) isInferred() bool { return p.Work != nil && p.Config().Infers
 // isOutdated reports whether the role must not start, because it may have a risk that this node has not looked for.
 func (p *riskPart) isOutdated() bool { return p.isInferred() && p.last.config != p.Config() }
 
-// hasAny keeps the answer of the previous agent until the first inspection.
+// hasAny keeps the answer of the previous agent until the first inspection. A master that is no longer eligible keeps its entry, too,
+// because its work has yet to stop.
 func (p *riskPart) hasAny() bool {
+	if c := p.Config(); !c.Levels.Eligible && !c.Mastership.TrustsLease {
+		return levels.NodeID(p.Register.Stored().Holder.Node) == p.Self()
+	}
 	if p.last.config == nil {
 		return p.isInferred() && p.Register.Stored().Holder.Node != ""
 	}

@@ -38,7 +38,7 @@ type Resource struct {
 	StartTimeout, StopTimeout, MonitorTimeout, MonitorInterval time.Duration
 	// MonitorDepth selects the thoroughness of the monitor. The agent's description has its values.
 	MonitorDepth int
-	// ExclusiveDisk is the operator's statement that two nodes cannot write to the disk at once. It only suppresses a warning.
+	// ExclusiveDisk is the operator's statement that two nodes cannot write to the disk at once. It then needs no proof of a stop.
 	ExclusiveDisk bool `json:",omitempty"`
 	// SecretsFile is the path of a file with more parameters, or "". Only [Resource.WithSecrets] reads it.
 	SecretsFile string `json:",omitempty"`

@@ -471,7 +471,7 @@ command that cannot start, as for a missing program, is tried again every second
 	The name of the hook. Required.
 
 *master*, *backup*, *fault*, *stop*
-	The command for a state: a list with the program and its arguments, or a string for *sh -c*. Every user can read it. At least one is
+	The command for a state: a list with the program and its arguments, or a string for *sh -c*. At least one is
 	required. The node is in the first state that applies:
 
 	- _master_: it has started the master's services and addresses. The command runs again in each new term.
@@ -759,8 +759,8 @@ these keeps an agent from loading a file.
 # FILES
 
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
-	Every user can read them, unless you set mode 0600, which *cssc apply* and *cssc join* keep. So keep passwords out of commands and
-	options. A package can install a file in conf.d.
+	When the agent first sees such a file or a copy, and every user can read it, it sets mode 0600. It lists the file in
+	/etc/cssc/.seen-files, and obeys a later *chmod*(1). A package can install a file in conf.d.
 
 /etc/cssc/compat-0.6.toml, compat-0.5.toml, compat-0.4.toml, compat.toml
 	Left by upgrades to earlier releases. They are read in this order, before cssc.toml, which overrides them.

@@ -31,7 +31,7 @@ func TestWorkOutsideItsUnit(t *testing.T) {
 	harness.Shell(t, roles.Master, "grep system.slice /proc/$(systemctl show -P MainPID container)/cgroup")
 	harness.AwaitSuccess(t, roles.Vice, "! cssc status --check && cssc status | grep 'shop.slice has no process'")
 
-	harness.Shell(t, roles.Master, "echo OPTIONS=--slice=shop.slice >/etc/shop && cssc service restart shop --yes")
+	harness.Shell(t, roles.Master, "echo OPTIONS=--slice=shop.slice >/etc/shop && cssc service restart shop")
 	harness.Shell(t, roles.Master, "grep shop.slice /proc/$(systemctl show -P MainPID container)/cgroup")
 	harness.AwaitSuccess(t, roles.Vice, "cssc status --check")
 	c.RequireSameMaster(roles)

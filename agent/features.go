@@ -53,7 +53,7 @@ func addFeatures(h *host.Host, ports *Ports, options *Options) (f features) {
 	f.configuring = configuring.New(h, configuring.Ports{
 		Files: ports.Files, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
 	})
-	f.applying = applying.New(h, applying.Ports{Files: ports.Files, Dial: ports.DialChecker}, f.configuring)
+	f.applying = applying.New(h, applying.Ports{Files: ports.Files, Dial: ports.DialChecker, DialObserver: ports.DialObserver}, f.configuring)
 	f.inquiring = inquiring.New(h, inquiring.Ports{Files: ports.Files, TryJoin: f.configuring.TryJoin})
 	f.replication = replication.New(h, ports.Store, ports.DialObserver)
 	f.checkpoints = checkpoints.New(h) // after replication, for whose writes the clients of a database wait

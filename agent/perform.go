@@ -110,6 +110,9 @@ func (l *loop) startUnits(order levels.StartUnits) {
 	}
 	var guards []func(context.Context) error
 	for i := range l.Hooks {
+		if withhold := l.Hooks[i].Withhold; withhold != nil {
+			order.Withheld = withhold(order.Target)
+		}
 		if hook := l.Hooks[i].GuardStart; hook != nil {
 			if guard := hook(order); guard != nil {
 				guards = append(guards, guard)

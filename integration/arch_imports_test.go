@@ -187,7 +187,7 @@ func rules() map[string]rule {
 
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
 		"cmd/cssc-drbd/mirror":        {std: pure},
-		"cmd/cssc-check/written":      {imports: []string{"internal/decide/localdata", "internal/linux/process", "internal/wire/..."}},
+		"cmd/cssc-check/written":      {imports: []string{"internal/decide/localdata", "internal/linux/process", "internal/wire/...", "github.com/moby/sys/mountinfo"}},
 
 		"contrib/dist/dbus-1/interfaces": {std: []string{"embed"}},
 

@@ -68,6 +68,8 @@ type (
 		Resume bool
 		// Those of Spared that somebody has stopped must stay so. A unit that would start one of them fails instead.
 		Spared []string
+		// Withheld has the units to skip, each with the reason. The machine leaves it to its caller.
+		Withheld map[string]string `json:",omitempty"`
 	}
 	// StopUnits stops the members of Target, waits until they are inactive, and then stops the
 	// target. If Units is not empty, it stops only those units. A unit that a target in Keep wants

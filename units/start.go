@@ -28,7 +28,7 @@ func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report fun
 	if action.Resume {
 		w.since = monotonicOf(action.Since)
 	}
-	start := starting{task: w, resume: action.Resume, lasting: !action.Target.Momentary(), spared: action.Spared}
+	start := starting{task: w, resume: action.Resume, lasting: !action.Target.Momentary(), spared: action.Spared, withheld: action.Withheld}
 
 	return d.runAttempts(ctx, w, start.attempt)
 }
@@ -40,8 +40,9 @@ type starting struct {
 	resume  bool
 	lasting bool
 	// stopped are those of the spared units that somebody has stopped.
-	spared  []string
-	stopped []levels.Member
+	spared   []string
+	stopped  []levels.Member
+	withheld map[string]string
 	// requestedSubunits have got a job of their own.
 	requestedSubunits []string
 	retriedSockets    []string
@@ -74,7 +75,7 @@ func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool
 	target, _ := parseTarget(w.target)
 	all, stored := w.driver.memberCache.lookup()
 	version := w.driver.memberCache.begin(s)
-	if w.resume || len(w.only)+len(w.stopped)+len(w.driver.deadServers()) > 0 || all == nil ||
+	if w.resume || len(w.only)+len(w.stopped)+len(w.withheld)+len(w.driver.deadServers()) > 0 || all == nil ||
 		version.changes != stored.changes || version.conn != stored.conn {
 		return false, nil
 	}
@@ -123,6 +124,7 @@ func (w *starting) requestRead(ctx context.Context, s *session) error {
 	if len(w.only) == 0 {
 		w.addParts(target.members())
 	}
+	w.skipWithheld()
 	if err := w.refuseForSpared(ctx, s); err != nil {
 		return err
 	}
@@ -132,6 +134,17 @@ func (w *starting) requestRead(ctx context.Context, s *session) error {
 	w.resume = true // the next attempt must not repeat a request
 
 	return w.request(ctx, s, w.wanted())
+}
+
+// skipWithheld has the other units requested without their target, which wants all of them.
+func (w *starting) skipWithheld() {
+	open := w.openUnits()
+	for _, p := range w.parts {
+		if reason := w.withheld[p.unit]; reason != "" && !p.finished {
+			w.only = open
+			w.finishPart(p, levels.OutcomeSkipped, reason)
+		}
+	}
 }
 
 // readTarget reads the target. Only a resumed task needs its time stamps.

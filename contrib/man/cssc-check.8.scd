@@ -20,6 +20,9 @@ cssc-check.service runs each _[[check]]_ of *cssc.toml*(5), watches the interfac
 which starts it while the node has checks. If it exits or sends nothing for 4 seconds, the checks are _unknown_ and the node reports
 _checker-failed_. That causes no failover, because it says nothing about the services. systemd kills the checker after 9 seconds.
 
+On the master it also looks every 3 seconds for the files that the services of the master alone write, see _data_ in *cssc.toml*(5). So it
+also runs there without a check.
+
 A command runs as its _user_ in /, with nice value 5, an empty standard input, and its own control group of at most 256 tasks. All of them
 are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2 or before Linux 5.14, only its process group
 is killed. The first 240 bytes of a failed command's output are kept.

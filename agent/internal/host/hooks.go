@@ -36,6 +36,8 @@ type Hooks struct {
 	Perform func(now levels.Instant, action levels.Action)
 	// GuardStart returns what must happen in the task of an order before its units start, or nil.
 	GuardStart func(order levels.StartUnits) func(context.Context) error
+	// Withhold returns the units of a target that must not start, each with the reason. Only one feature can have it.
+	Withhold func(levels.Target) map[string]string
 	// GuardRelease may delay the release of the master's role after its units have stopped. It then returns true, and later calls proceed in
 	// the loop, with a reason against a switchover or "". Only one feature can have it.
 	GuardRelease func(proceed func(objection string)) (delays bool)

@@ -20,6 +20,8 @@ const (
 )
 
 func (w *Watch) beginFolders() {
+	isDue := w.guests.isDue
+	w.guests.isDue = false
 	w.since = cmp.Or(w.nextSince, w.unit.Started)
 	w.nextSince = cmp.Or(w.unit.Started, w.since) // systemd forgets a unit that has stopped
 	if w.since.IsZero() {
@@ -30,8 +32,11 @@ func (w *Watch) beginFolders() {
 		if w.node.StorageOf(folder) == localdata.Moving {
 			w.noteMove(folder)
 		} else if !slices.ContainsFunc(folders, func(outer string) bool { return outer != folder && localdata.IsBelow(folder, outer) }) {
-			w.changed.add(func() int { return w.visit(folder) })
+			w.changed.add(func() int { return w.visit(folder, w.isWritten) })
 		}
+	}
+	if isDue {
+		w.beginGuests()
 	}
 }
 
@@ -42,7 +47,7 @@ func (w *Watch) noteMove(folder string) {
 	}
 }
 
-func (w *Watch) visit(path string) (cost int) {
+func (w *Watch) visit(path string, isWritten func(fs.FileInfo) bool) (cost int) {
 	if w.node.StorageOf(path) != localdata.Local {
 		return 1
 	}
@@ -51,10 +56,10 @@ func (w *Watch) visit(path string) (cost int) {
 	case err != nil: // it has been deleted
 	case info.IsDir() && localdata.MayHaveData(path):
 		names := readNames(path)
-		w.addNames(path, names, !info.ModTime().Before(w.since))
+		w.addNames(path, names, !info.ModTime().Before(w.since), isWritten)
 
 		return folderSteps + len(names)/namesPerStep
-	case hasContent(info) && w.isWritten(info) && localdata.MayBeData(path):
+	case hasContent(info) && changeTime(info).After(w.since) && localdata.MayBeData(path) && isWritten(info):
 		w.addCandidate(path)
 	}
 
@@ -62,7 +67,7 @@ func (w *Watch) visit(path string) (cost int) {
 }
 
 // addNames puts a folder that has got or lost a file before the others, since a pass through a large tree takes many looks.
-func (w *Watch) addNames(folder string, names []string, isChanged bool) {
+func (w *Watch) addNames(folder string, names []string, isChanged bool, isWritten func(fs.FileInfo) bool) {
 	var next func() int
 	next = func() int {
 		name := names[0]
@@ -70,21 +75,26 @@ func (w *Watch) addNames(folder string, names []string, isChanged bool) {
 			w.changed.push(next, isChanged)
 		}
 
-		return w.visit(folder + "/" + name)
+		return w.visit(folder+"/"+name, isWritten)
 	}
 	if len(names) > 0 {
 		w.changed.push(next, isChanged)
 	}
 }
 
-// isWritten leaves out what the service cannot have written, such as a program that root has deployed. It goes by the time of the
-// last change of the status, which a rename sets too, and a program cannot set back.
+// isWritten leaves out what the service cannot have written, such as a program that root has deployed.
 func (w *Watch) isWritten(info fs.FileInfo) bool {
 	const othersWrite = 0o022
 	stat, _ := info.Sys().(*syscall.Stat_t)
-	mayWrite := slices.Contains(w.users, stat.Uid) || slices.Contains(w.users, 0) || info.Mode()&othersWrite != 0
 
-	return mayWrite && time.Unix(stat.Ctim.Unix()).After(w.since)
+	return slices.Contains(w.users, stat.Uid) || slices.Contains(w.users, 0) || info.Mode()&othersWrite != 0
+}
+
+// changeTime is that of the status, which a rename sets too, and a program cannot set back.
+func changeTime(info fs.FileInfo) time.Time {
+	stat, _ := info.Sys().(*syscall.Stat_t)
+
+	return time.Unix(stat.Ctim.Unix())
 }
 
 func readNames(folder string) []string {

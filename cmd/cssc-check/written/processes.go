@@ -3,6 +3,7 @@ package written
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,10 +28,15 @@ func (w *Watch) beginProcesses() {
 
 func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
 	status, _ := os.ReadFile(dir + "/status")
-	_, line, _ := strings.Cut(string(status), "\nUid:\t")
-	realID, _, _ := strings.Cut(line, "\t")
-	if id, err := strconv.ParseUint(realID, 10, 32); err == nil {
-		w.users = lists.AppendNew(w.users, uint32(id))
+	users := idsIn(string(status), "Uid")
+	for _, id := range users {
+		w.users = lists.AppendNew(w.users, id)
+	}
+	for _, id := range idsIn(string(status), "Gid") {
+		w.groups = lists.AppendNew(w.groups, id)
+	}
+	if slices.Contains(users, 0) {
+		w.guests.addParent(dir)
 	}
 	if link, err := os.Readlink(dir + "/cwd"); err == nil && !localdata.IsCommon(link) && localdata.MayHaveData(link) {
 		folder, _ := w.locate(dir, dir+"/cwd", link)
@@ -96,7 +102,7 @@ func (w *Watch) locate(dir, link, text string) (path string, _ localdata.Storage
 func mountsOf(dir string) localdata.Mounts {
 	text, _ := os.ReadFile(dir + "/mountinfo")
 
-	return localdata.ParseMounts(string(text))
+	return parseMounts(text)
 }
 
 func isSameFile(first, second string) bool {
@@ -107,4 +113,16 @@ func isSameFile(first, second string) bool {
 	b, err := os.Stat(second)
 
 	return err == nil && os.SameFile(a, b)
+}
+
+// idsIn returns the numbers in a line of /proc/PID/status.
+func idsIn(status, key string) []uint32 {
+	_, rest, _ := strings.Cut(status, "\n"+key+":")
+	line, _, _ := strings.Cut(rest, "\n")
+
+	return lists.FilterMap(strings.Fields(line), func(field string) (uint32, bool) {
+		id, err := strconv.ParseUint(field, 10, 32)
+
+		return uint32(id), err == nil
+	})
 }

@@ -2,7 +2,9 @@
 package written
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/user"
@@ -12,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/moby/sys/mountinfo"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -62,11 +66,12 @@ type Watch struct {
 	earlierStart time.Time
 	hasSettings  bool
 	// users and folders are those of the unit and of the processes that it has had.
-	users   []uint32
-	folders []string
+	users, groups []uint32
+	folders       []string
 	// known are the processes of the last pass that have been asked for their volumes.
 	known map[int]bool
 
+	guests        guests
 	open, changed queue
 	result        checkwire.DataResult
 	// candidates are checked again at the end of the look.
@@ -123,8 +128,9 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 		}
 	}
 	w.cpuTime = w.group.CPUTime()
+	defer func(at time.Time) { w.guests.lookedAt = at }(time.Now())
 	w.isQuiet = w.isQuiet && !isNew && w.cpuTime == usedBefore && (w.cpuTime > 0 || len(w.group) == 0)
-	isDone := w.isQuiet && w.open.isEmpty() && w.changed.isEmpty()
+	isDone := w.isQuiet && !w.guests.isDue && w.open.isEmpty() && w.changed.isEmpty()
 	if isDone || !isNew && w.result.File != "" && isRegular(w.result.File) {
 		return w.result, nil
 	}
@@ -134,6 +140,7 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 	budget := min(idleSteps+int(max(w.cpuTime-usedBefore, 0)/stepTime), busySteps)
 	if isFull || isRestarted {
 		budget, w.open, w.changed, w.result = fullSteps, queue{}, queue{}, checkwire.DataResult{}
+		w.guests.isDue = len(w.guests.periods) > 0
 	}
 	w.search(ctx, budget, isNew)
 
@@ -143,15 +150,16 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
 	w.result.File, w.result.ReadsTerm, w.candidates = "", w.unit.ReadsTerm, nil
 	beginsBoth := w.open.isEmpty() && w.changed.isEmpty()
-	users := len(w.users)
+	users := len(w.users) + len(w.groups)
 	if w.open.isEmpty() && !w.isQuiet {
 		w.beginProcesses()
 	}
 	w.open.run(ctx, budget)
-	if isNew || len(w.users) > users {
+	if isNew || len(w.users)+len(w.groups) > users {
 		w.findUserFolders()
 	}
-	if w.changed.isEmpty() && !w.isQuiet {
+	w.guests.look()
+	if w.changed.isEmpty() && (!w.isQuiet || w.guests.isDue) {
 		w.beginFolders()
 	}
 	w.changed.run(ctx, budget)
@@ -184,8 +192,7 @@ func (w *Watch) readSettings(ctx context.Context) error {
 
 		return err
 	}
-	hasStorage := len(w.order.Folders)+len(w.order.Pools) > 0
-	if !w.hasSettings && !unit.IsActive && (hasStorage || !w.order.IsNew) {
+	if !w.hasSettings && !unit.IsActive && (!w.order.CountsLastRun || w.hasMovingStorage()) {
 		w.earlierStart = unit.Started
 	}
 	if unit.Started.Equal(w.earlierStart) {
@@ -195,11 +202,8 @@ func (w *Watch) readSettings(ctx context.Context) error {
 	w.unit, w.readAt, w.known = unit, time.Now(), nil
 	w.findGroup()
 	for _, name := range unit.Users {
-		if found, err := user.Lookup(name); err == nil {
-			name = found.Uid
-		}
-		if id, err := strconv.ParseUint(name, 10, 32); err == nil { // the processes show a user that /etc/passwd lacks
-			w.users = lists.AppendNew(w.users, uint32(id))
+		if id, isKnown := userID(name); isKnown { // the processes show a user that /etc/passwd lacks
+			w.users = lists.AppendNew(w.users, id)
 		}
 	}
 	for _, folder := range unit.Folders {
@@ -209,10 +213,16 @@ func (w *Watch) readSettings(ctx context.Context) error {
 	return nil
 }
 
+func (w *Watch) hasMovingStorage() bool {
+	isMoving := func(mount localdata.Mount) bool { return w.node.StorageOf(mount.Folder) == localdata.Moving }
+
+	return len(w.order.Folders)+len(w.order.Pools) > 0 || w.readMounts() != nil || slices.ContainsFunc(w.node.Mounts, isMoving)
+}
+
 func (w *Watch) readMounts() error {
 	text, err := os.ReadFile("/proc/self/mountinfo")
 	if err == nil && string(text) != w.mountText {
-		w.mountText, w.node.Mounts = string(text), localdata.ParseMounts(string(text))
+		w.mountText, w.node.Mounts = string(text), parseMounts(text)
 	}
 
 	return err
@@ -224,9 +234,18 @@ func (w *Watch) addFolder(folder string) {
 	}
 }
 
-// findUserFolders leaves out root, whose folders are those of the whole system.
+// findUserFolders leaves out root, whose folders are those of the whole system, and postgres, which PgBouncer shares with the database.
+// The database itself shows by its working directory.
 func (w *Watch) findUserFolders() {
-	if !slices.ContainsFunc(w.users, func(id uint32) bool { return id != 0 }) {
+	postgres, hasPostgres := userID("postgres")
+	users := lists.Filter(w.users, func(id uint32) bool { return id != 0 && (!hasPostgres || id != postgres) })
+	isTheirs := func(info fs.FileInfo) bool {
+		const groupWrites = 0o020
+		stat, _ := info.Sys().(*syscall.Stat_t)
+
+		return slices.Contains(users, stat.Uid) || info.Mode()&groupWrites != 0 && stat.Gid != 0 && slices.Contains(w.groups, stat.Gid)
+	}
+	if len(users) == 0 {
 		return
 	}
 	left := busySteps
@@ -235,7 +254,7 @@ func (w *Watch) findUserFolders() {
 		if left--; left < 0 || !localdata.MayHaveData(folder) || w.node.StorageOf(folder) != localdata.Local {
 			return
 		}
-		if info, err := os.Lstat(folder); err == nil && owner(info) != 0 && slices.Contains(w.users, owner(info)) {
+		if info, err := os.Lstat(folder); err == nil && isTheirs(info) {
 			w.addFolder(folder)
 		} else if depth > 0 {
 			entries, _ := os.ReadDir(folder) // most roots do not exist
@@ -296,4 +315,25 @@ func owner(info fs.FileInfo) uint32 {
 	stat, _ := info.Sys().(*syscall.Stat_t)
 
 	return stat.Uid
+}
+
+func userID(name string) (_ uint32, isKnown bool) {
+	if found, err := user.Lookup(name); err == nil {
+		name = found.Uid
+	}
+	id, err := strconv.ParseUint(name, 10, 32)
+
+	return uint32(id), err == nil
+}
+
+// parseMounts reads the text of /proc/PID/mountinfo.
+func parseMounts(text []byte) localdata.Mounts {
+	all, _ := mountinfo.GetMountsFromReader(bytes.NewReader(text), nil)
+
+	return lists.Map(all, func(m *mountinfo.Info) localdata.Mount {
+		return localdata.Mount{
+			Device: fmt.Sprintf("%d:%d", m.Major, m.Minor), Root: m.Root, Folder: m.Mountpoint, Type: m.FSType, Source: m.Source,
+			IsReadOnly: strings.HasPrefix(m.Options, "ro"),
+		}
+	})
 }

@@ -46,7 +46,7 @@ func TestServiceStaysWithItsData(t *testing.T) {
 
 	c.Expect(master, 1, "echo 1 >/run/store/unsaved; cssc switchover --yes", "/var/lib/store/dump")
 	harness.AwaitSuccess(t, master, "systemctl is-active store")
-	c.WaitCheck(2, "store.service has written /var/lib/store/dump, which is only on "+master.Name)
+	c.WaitCheck(6, "store.service has written /var/lib/store/dump, which is only on "+master.Name)
 	c.Expect(master, 4, "cssc switchover --yes")
 
 	c.Fault("the power of %s fails", master.Name)
@@ -68,8 +68,45 @@ func TestServiceStaysWithItsData(t *testing.T) {
 	}
 	c.Expect(other, 0, "cssc service add store --data '' --yes")
 	harness.Shell(t, master, "echo 2 >/run/store/in")
-	c.WaitCheck(2, "/var/lib/store/rows")
+	c.WaitCheck(6, "/var/lib/store/rows")
 	c.Expect(master, 0, "cssc insync delete files:store --yes")
 	c.WaitCheck(0, "")
 	c.Expect(master, 0, "cssc switchover --yes")
+}
+
+// TestOptionalServiceStaysDownWithoutItsData
+//
+// Goal: the files of an optional service prevent no switchover, and it runs only on the node that has them.
+func TestOptionalServiceStaysDownWithoutItsData(t *testing.T) {
+	t.Parallel()
+	const entries = "[[service]]\nunit = \"store\"\n[[component]]\nname = \"store.service\"\non_failure = \"continue\"\n"
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2, More: entries})
+	harness.Shell(t, roles.Master, "echo 1 >/run/store/in")
+	harness.AwaitSuccess(t, roles.Master, "test -s /var/lib/store/rows")
+	c.Expect(roles.Master, 0, "cssc switchover --yes")
+	c.WaitStable()
+	harness.Shell(t, roles.Vice, "! systemctl is-active store")
+	harness.AwaitOutput(t, roles.Vice, "only on "+roles.Master.Name, "sh", "-c", "cssc status | tr -s ' \n' ' '")
+	c.Expect(roles.Vice, 0, "cssc switchover --yes")
+	harness.Shell(t, roles.Master, "systemctl is-active store")
+}
+
+// TestOpenFileIsRefusedAndHeld has a service that keeps its file open, in a folder that its unit does not name.
+func TestOpenFileIsRefusedAndHeld(t *testing.T) {
+	t.Parallel()
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2})
+	for _, node := range c.Members() {
+		node.WriteFile(t, "/etc/systemd/system/open.service",
+			"[Service]\nExecStart=/bin/sh -c 'exec 3>>/srv/table; echo 1 >&3; exec sleep infinity'\n")
+	}
+	harness.Shell(t, roles.Vice, "systemctl daemon-reload; systemctl start open")
+	harness.AwaitSuccess(t, roles.Vice, "test -s /srv/table")
+	c.Expect(roles.Master, 4, "cssc service add open --yes", "/srv/table", "--data")
+	harness.Shell(t, roles.Vice, "systemctl stop open")
+	c.Expect(roles.Master, 0, "cssc service add open --yes")
+	c.WaitCheck(6, "open.service has written /srv/table")
+	c.Expect(roles.Master, 0, "cssc service add open --role all --yes", "/srv/table")
+	c.WaitCheck(0, "")
+	c.Expect(roles.Master, 0, "cssc service add open --role master --data replicated --yes")
+	c.WaitCheck(0, "")
 }

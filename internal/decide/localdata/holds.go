@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // Service is a unit that runs on the master alone, and about whose data the operator has said nothing.
@@ -18,7 +19,8 @@ type Service struct {
 
 // Changes returns what the master must write into the cluster state: the new records, and the units whose records end. services has all
 // that the configuration leaves to the observation, whether they run or not.
-func Changes(state *agreed.State, services map[string]Service) (found map[string]agreed.LocalData, ended []string) {
+func Changes(state *agreed.State, services map[string]Service, master levels.NodeID,
+) (found map[string]agreed.LocalData, ended []string) {
 	found = map[string]agreed.LocalData{}
 	for unit, service := range services {
 		record, isKnown := state.LocalData[unit]
@@ -31,8 +33,9 @@ func Changes(state *agreed.State, services map[string]Service) (found map[string
 			found[unit] = agreed.LocalData{File: service.Seen.File, IsOptional: service.IsOptional}
 		case isKnown && service.Seen.HasMoved && service.Seen.File == "":
 			ended = append(ended, unit)
+		case record.IsOptional && record.Node != master: // a set of this master would claim files that it lacks
 		case isKnown && record.IsOptional != service.IsOptional:
-			record.IsOptional = service.IsOptional
+			record.IsOptional, record.Node = service.IsOptional, master
 			found[unit] = record
 		}
 	}

@@ -36,23 +36,6 @@ type Mount struct {
 // Mounts is a mount table. A later mount hides an earlier one.
 type Mounts []Mount
 
-// ParseMounts reads the text of /proc/PID/mountinfo.
-func ParseMounts(text string) (mounts Mounts) {
-	const fieldsBefore, fieldsAfter = 6, 2
-	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
-	for line := range strings.Lines(text) {
-		first, second, _ := strings.Cut(line, " - ")
-		if before, after := strings.Fields(first), strings.Fields(second); len(before) >= fieldsBefore && len(after) >= fieldsAfter {
-			mounts = append(mounts, Mount{
-				Device: before[2], Root: unescape(before[3]), Folder: unescape(before[4]), Type: after[0], Source: after[1],
-				IsReadOnly: strings.HasPrefix(before[5], "ro"),
-			})
-		}
-	}
-
-	return mounts
-}
-
 // Of returns the mount that has a path.
 func (mounts Mounts) Of(path string) (found Mount) {
 	for i := range mounts {

@@ -13,8 +13,8 @@ type DataOrder struct {
 	Pools   []string `json:",omitempty"`
 	// Known is a file of an earlier result, whose move the result is to report.
 	Known string `json:",omitempty"`
-	// IsNew means that the unit is not a service of the master yet.
-	IsNew bool `json:",omitempty"`
+	// CountsLastRun includes what a stopped unit has written before the first look, unless its files may have moved since.
+	CountsLastRun bool `json:",omitempty"`
 }
 
 // DataResult is what a look at the files of a unit has found.

@@ -15,10 +15,10 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Ports are what the feature uses of agent.Options. Both can be nil.
+// Ports are what the feature uses of agent.Options. Each can be nil.
 type Ports struct {
-	Files port.ConfigFiles
-	Dial  checker.Dialer
+	Files              port.ConfigFiles
+	Dial, DialObserver checker.Dialer
 }
 
 // Installer is the feature configuring, which installs on this node what an apply has written.
@@ -54,7 +54,7 @@ func New(h *host.Host, ports Ports, installer Installer) *Feature {
 		return peer.Spec{Name: name, Access: peer.Needs(config.RemoteApply), IsJob: true}
 	}
 	f.calls = calls{
-		check:          peer.Register(f.Peers, job("check-configuration"), f.handleCheck),
+		check:          peer.Register(f.Peers, job("check-configuration"), f.handleCheckWithData),
 		validate:       peer.Register(f.Peers, job("validate-configuration"), f.handleValidate),
 		tryChecks:      peer.Register(f.Peers, job("try-checks"), f.runTrial),
 		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),

@@ -72,7 +72,7 @@ type lastLook struct {
 func addLocalData(f *Feature, dial checker.Dialer) {
 	p := &localDataPart{Feature: f, dial: dial, seen: map[string]checkwire.DataResult{}}
 	if dial != nil {
-		f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Describe: p.describe, GuardRelease: p.guardRelease})
+		f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Describe: p.describe, GuardRelease: p.guardRelease, Withhold: p.withhold})
 	}
 }
 
@@ -211,7 +211,7 @@ func (p *localDataPart) changes() (found map[string]agreed.LocalData, ended []st
 		seen := p.seen[order.Unit]
 		services[order.Unit] = localdata.Service{Seen: seen, IsOptional: (isKnown || seen.File != "") && p.Levels.IsOptionalOnMaster(order.Unit)}
 	}
-	found, ended = localdata.Changes(stored, services)
+	found, ended = localdata.Changes(stored, services, p.Self())
 	if p.Units.Members == nil || !p.Facts.HasCurrentUnits || p.Facts.AwaitsConfiguration || p.View.Role != levels.RoleMaster {
 		maps.DeleteFunc(found, func(_ string, record agreed.LocalData) bool { return record.Node != "" })
 		ended = nil
@@ -266,6 +266,22 @@ func (p *localDataPart) guardRelease(proceed func(objection string)) (delays boo
 	})
 
 	return true
+}
+
+// withhold keeps an optional service down on a master that lacks its files.
+func (p *localDataPart) withhold(target levels.Target) (reasons map[string]string) {
+	for unit, record := range p.Register.Stored().LocalData {
+		isObserved := slices.ContainsFunc(p.orders(), func(order checkwire.DataOrder) bool { return order.Unit == unit })
+		if record.IsOptional && record.Node != p.Self() && isObserved && slices.Contains(p.Units.Members[target], unit) {
+			if reasons == nil {
+				reasons = map[string]string{}
+			}
+			reasons[unit] = fmt.Sprintf("its file %s is only on %s; to run it without that: %s --data disposable",
+				record.File, record.Node, p.addCommand(unit))
+		}
+	}
+
+	return reasons
 }
 
 // objection says why no other node may take over after the last look, or is empty.

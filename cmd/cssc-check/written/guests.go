@@ -1,0 +1,100 @@
+package written
+
+import (
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+)
+
+// maxPeriods bounds guests.periods.
+const maxPeriods = 64
+
+// guests follows the short processes that a process of root starts as other users, as servers for mail and files do. No look meets such
+// a process. So a user's file counts if it has changed while one has run, unless that user has a process outside the unit.
+type guests struct {
+	// reaped has the page faults of the ended children of each process that can change its user.
+	reaped map[string]string
+	// periods are the times between two looks in which a child has ended. isDue means that the last pass has begun before the last one.
+	periods  []period
+	isDue    bool
+	lookedAt time.Time
+	// outsideAt is when each user was last seen with a process outside the unit. usersReadAt is when those were read.
+	outsideAt   map[uint32]time.Time
+	usersReadAt time.Time
+}
+
+type period struct{ from, to time.Time }
+
+func (g *guests) addParent(dir string) {
+	if g.reaped == nil {
+		g.reaped = map[string]string{}
+	}
+	if _, isKnown := g.reaped[dir]; !isKnown {
+		g.reaped[dir] = "0"
+	}
+}
+
+// look adds the time since the last look to the periods, if a child has ended.
+func (g *guests) look() {
+	const childFaults = 8 // counted from the field after the name
+	hasReaped := false
+	for dir, before := range g.reaped {
+		stat, _ := os.ReadFile(dir + "/stat")
+		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+		if len(fields) <= childFaults {
+			delete(g.reaped, dir)
+		} else if fields[childFaults] != before {
+			g.reaped[dir], hasReaped = fields[childFaults], true
+		}
+	}
+	if !hasReaped || g.lookedAt.IsZero() {
+		return
+	}
+	g.isDue = true
+	from := g.lookedAt.Add(-Interval) // the child may have written before the last look
+	if last := len(g.periods) - 1; last >= 0 && !g.periods[last].to.Before(from) {
+		g.periods[last].to = time.Now()
+	} else {
+		g.periods = append(g.periods[max(len(g.periods)-maxPeriods, 0):], period{from, time.Now()})
+	}
+}
+
+func (w *Watch) beginGuests() {
+	for _, root := range localdata.GuestRoots() {
+		w.changed.add(func() int { return w.visit(w.resolve(root), w.isWrittenByGuest) })
+	}
+}
+
+func (w *Watch) isWrittenByGuest(info fs.FileInfo) bool {
+	at, g := changeTime(info), &w.guests
+	isDuring := func(p period) bool { return at.After(p.from) && at.Before(p.to) }
+	if owner(info) == 0 || !slices.ContainsFunc(g.periods, isDuring) {
+		return false
+	}
+	if g.usersReadAt.Before(at) && g.outsideAt[owner(info)].Before(at) {
+		w.readOutsideUsers()
+	}
+
+	return g.outsideAt[owner(info)].Before(at)
+}
+
+func (w *Watch) readOutsideUsers() {
+	g := &w.guests
+	if g.outsideAt == nil {
+		g.outsideAt = map[uint32]time.Time{}
+	}
+	g.usersReadAt = time.Now()
+	own, _ := w.group.Processes()
+	for _, name := range readNames("/proc") {
+		if pid, err := strconv.Atoi(name); err == nil && !slices.Contains(own, pid) {
+			if info, err := os.Lstat("/proc/" + name); err == nil {
+				g.outsideAt[owner(info)] = g.usersReadAt
+			}
+		}
+	}
+}

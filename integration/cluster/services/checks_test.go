@@ -151,7 +151,7 @@ func TestBadChecksCostNoLease(t *testing.T) {
 	c := harness.NewCluster(t, 2, 4*time.Second)
 	roles := c.WaitRoles()
 	master, vice, base := roles.Master, roles.Vice, c.Text()
-	if pids, _ := master.UnitProcesses("cssc-check.service"); len(pids) > 0 {
+	if pids, _ := vice.UnitProcesses("cssc-check.service"); len(pids) > 0 {
 		t.Errorf("the checker runs without a check: %v", pids)
 	}
 	master.WriteScript(t, "/usr/local/bin/only-here", "#!/bin/sh\n")

@@ -165,6 +165,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Set these keys. Separate several roles by commas. A proxy or web server fails over sooner with _all_. cssc moves services, not their
 		files, so a service with data needs them on the next master too; see _postgresql.md_ and _drbd.md_.
 
+	*--data* _KIND_
+		Set this key to _replicated_ or _disposable_. Without it, a service of the master that has written local files is refused with
+		status 4, and one that writes some later keeps the role on its node; see _local-data.md_.
+
 	*--check* _URL_
 		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_. Name localhost, because
 		each node must check its own service.

@@ -192,6 +192,11 @@ refuses a unit that is missing or masked on an eligible node. A node that lacks 
 	If true, the unit runs on no node and cannot be started, and its checks rest. A socket or timer with its own entry stays. All entries of a
 	unit need the same value. Default: false.
 
+*data*
+	_replicated_ if the service's files reach the other nodes in a way that cssc does not see, or _disposable_ if it may lose them. Without
+	this key, cssc observes a service of the master alone, and keeps the role on its node once it has written a local file; see
+	_local-data.md_. A change restarts nothing.
+
 # [[address]]
 
 A virtual (floating) IP address for clients, on the master or on the vice, see *cssc-address*(8). A changed interface takes effect at once,

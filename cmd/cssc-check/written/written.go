@@ -176,6 +176,12 @@ func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
 func (w *Watch) findGroup() {
 	w.group, w.runs = process.Group{}, nil
 	for _, folder := range w.unit.Groups {
+		var info syscall.Stat_t
+		if syscall.Stat(folder, &info) == nil && info.Nlink == 2 { // it has no group below it, so its files need not be listed
+			w.group[info.Ino], w.runs = folder, append(w.runs, info.Ino)
+
+			continue
+		}
 		for inode, path := range process.FindGroup(folder) {
 			w.group[inode] = path
 			if path == folder {

@@ -42,6 +42,7 @@ func Values() map[string]string {
 		"service.unit":    `"listed"|"listed@a.service"`,
 		"service.role":    `|"vice"|"spare"|"offline"|"all"`,
 		"service.level":   `|1|"last"`,
+		"service.data":    `|"replicated"|"disposable"`,
 		"service.stopped": `|true`,
 
 		"role.master.on_member_failure": `|"restart"|"report"`,

@@ -11,7 +11,7 @@ import (
 const (
 	// systemFolders hold what a service must be able to lose, or what it does not own.
 	systemFolders = "/etc /run /tmp /var/tmp /var/log /var/cache /var/run /var/lock /dev /proc /sys /boot /usr/bin /usr/sbin /usr/lib " +
-		"/var/lib/cssc /var/lib/systemd /var/lib/dpkg /var/lib/apt /var/lib/sss /var/lib/nfs /var/lib/php/sessions"
+		"/var/lib/cssc /var/lib/systemd /var/lib/dpkg /var/lib/apt /var/lib/sss /var/lib/nfs /var/lib/varnish /var/lib/php/sessions"
 	// engineFolders hold the images, layers and bookkeeping of containers beside their volumes.
 	engineFolders = "/var/lib/docker /var/lib/containers /var/lib/containerd /var/lib/cni"
 	// commonFolders belong to no single service, so a change in one says nothing about who has made it.

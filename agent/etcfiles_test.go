@@ -85,7 +85,7 @@ func (etcFiles) Findings(_ context.Context, c *config.Config, group string) []se
 			return serviceunit.Finding{Kind: serviceunit.FindingOutside, Subject: s.Unit, Text: "works outside"}, true
 		}
 
-		return serviceunit.Finding{Kind: serviceunit.FindingData, Subject: s.Unit, Text: "own data"}, strings.HasPrefix(s.Unit, "db") && !s.Stopped
+		return serviceunit.Finding{Kind: serviceunit.FindingCheck, Subject: s.Unit, Text: "own data"}, strings.HasPrefix(s.Unit, "db") && !s.Stopped
 	})
 }
 

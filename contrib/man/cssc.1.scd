@@ -333,8 +333,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
 	on this node. Warn of each program, user, interface and other name that this node lacks, and of a file too large for *cssc apply*.
 	Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
-	nest, and that the units of the levels can be started and stopped in order and only with their role. Also warn if a service of the
-	master has its own data on each node, or if the check of a unit asks another machine.
+	nest, and that the units of the levels can be started and stopped in order and only with their role. Also warn if the check
+	of a unit asks another machine.
 
 *cssc import pacemaker* [_FILE_]
 	Translate a CIB in XML, as *pcs cluster cib* prints it, with the same report as *cssc import keepalived*; see _from-pacemaker.md_. The

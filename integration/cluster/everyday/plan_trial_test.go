@@ -12,8 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/integration/terminal"
 )
 
-const planOwnData = "each node has its own data"
-
 // TestTrialPlanWarnsOnATerminal types cssc service add for services that cssc cannot protect, which must ask first, and for their
 // opposites, which must not.
 func TestTrialPlanWarnsOnATerminal(t *testing.T) {
@@ -23,19 +21,15 @@ func TestTrialPlanWarnsOnATerminal(t *testing.T) {
 		c.planChecks()
 		c.planWorkOutsideTheUnit()
 		c.planDatabase()
-		c.planStorage()
 	})
-	t.Run("beside a disk", func(t *testing.T) { newUnitsCluster(t, lab.Bookworm, lab.WithMariaDBRedis).planBesideADisk() })
 	t.Run("Quadlets", func(t *testing.T) {
 		c := newUnitsCluster(t, lab.Trixie, lab.WithPodman)
 		for _, node := range c.Without(c.witness) {
 			writeQuadlet(t, node)
-			node.WriteFile(t, "/etc/containers/systemd/blog.container", "[Container]\nRootfs=/srv/box\nVolume=posts:/posts\n")
 		}
 		c.onServers("systemctl daemon-reload")
 		c.requireNoQuestion("cssc service add box.container")
 		c.awaitPage("8080", c.master.Name)
-		c.answer("n", "cssc service add blog.container", "blog.service on n1, n2: "+planOwnData)
 	})
 }
 
@@ -68,12 +62,10 @@ func (c *unitsCluster) planWorkOutsideTheUnit() {
 
 func (c *unitsCluster) planDatabase() {
 	const redis, add, strict = "redis-server.service", "cssc service add redis-server", "cssc doctor | grep -c '^units verdict=[wf]'"
-	c.answer("n", add, "stops on "+c.vice.Name, redis+" on n1, n2: "+planOwnData, "mariadb-redis.md")
+	c.answer("n", add, "stops on "+c.vice.Name)
 	c.Require(c.vice, "systemctl is-active "+redis, 0)
-	c.Require(c.master, add, 0, "warning: "+redis+" runs on "+c.vice.Name+", n3 too, and is stopped there", planOwnData)
+	c.Require(c.master, add, 0, "warning: "+redis+" runs on "+c.vice.Name+", n3 too, and is stopped there")
 	c.RequireRunning(redis, c.master)
-	c.Require(c.vice, "cssc verify", 0, planOwnData)
-	c.Require(c.vice, "cssc doctor | grep '^units verdict=pass'", 0, planOwnData)
 	c.Require(c.vice, strict, 1)
 
 	c.requireNoQuestion("cssc service stop redis-server")
@@ -88,37 +80,6 @@ func (c *unitsCluster) planDatabase() {
 	}
 	c.Require(c.master, "cssc service remove redis-server", 0)
 	c.awaitHealthy()
-}
-
-// planStorage adds the database again beside each kind of storage. A bind mount of the master stands for DRBD and a shared disk.
-func (c *unitsCluster) planStorage() {
-	const add = "cssc service add redis-server"
-	c.writeUnit("var-lib-redis.mount", "[Mount]\nWhat=nas:/redis\nWhere=/var/lib/redis\nType=nfs\n")
-	c.Require(c.master, add+" --dry-run | grep warning", 1)
-	c.onServers("rm /etc/systemd/system/var-lib-redis.mount && systemctl daemon-reload")
-
-	c.Require(c.master, "set -a; . /run/cssc/role.env; cssc insync add db && cssc insync add db "+c.vice.Name, 0)
-	c.AwaitOutput(c.vice, "cssc insync list", "db")
-	c.Require(c.master, add+" --dry-run | grep warning", 1)
-	c.Require(c.master, "cssc insync delete db --yes", 0)
-	c.AwaitOutput(c.master, add+" --dry-run", "on n1, n2: "+planOwnData)
-
-	c.onServers("cp -a /var/lib/redis /srv/disk")
-	c.writeUnit("var-lib-redis.mount", "[Mount]\nWhat=/srv/disk\nWhere=/var/lib/redis\nOptions=bind\n")
-	c.requireNoQuestion("cssc service add /var/lib/redis --level 0")
-	c.requireNoQuestion(add)
-	c.Require(c.vice, "cssc verify | grep warning", 1)
-}
-
-func (c *unitsCluster) planBesideADisk() {
-	const add = "cssc service add mariadb"
-	c.onServers("mkdir /srv/disk /srv/data")
-	c.writeUnit("srv-data.mount", "[Mount]\nWhat=/srv/disk\nWhere=/srv/data\nOptions=bind\n")
-	c.requireNoQuestion("cssc service add /srv/data --level 0")
-	c.answer("n", add, planOwnData+" in /var/lib/mysql")
-	c.onServers(`printf '[mysqld]\ndatadir = /srv/data/mysql\n' >/etc/mysql/mariadb.conf.d/90-data.cnf`)
-	c.Require(c.master, add+" --dry-run | grep 'own data'", 1)
-	c.answer("n", add+" --role all", "only the master mounts the storage")
 }
 
 func (c *unitsCluster) onServers(command string) {

@@ -100,8 +100,8 @@ func TestServiceIsAttachedOnEveryNode(t *testing.T) {
 	process := s.Show(first, web, "MainPID", "InvocationID")
 	requireNoFailedRequest(s, "http://"+first.Address+":8080/", func() {
 		plan := apply(s, second, service+shared, 0, "web.service keeps running on "+first.Name+"; stops on "+second.Name, "check web passes on "+first.Name)
-		if strings.Count(plan, "warning") != 2 || !strings.Contains(plan, "its own data") {
-			t.Error("the plan must warn of the stop and of the data, and of nothing else")
+		if strings.Count(plan, "warning") != 1 {
+			t.Error("the plan must warn of the stop, and of nothing else")
 		}
 	})
 	if got := s.Show(first, web, "MainPID", "InvocationID"); got != process {
@@ -120,7 +120,7 @@ func TestServiceIsAttachedOnEveryNode(t *testing.T) {
 	}
 	for _, node := range s.Members() {
 		s.AwaitOutput(node, "cssc status --check && echo fine", "fine")
-		if output := s.Require(node, "cssc verify | grep -v 'its own data'", 0); strings.Contains(output, web) {
+		if output := s.Require(node, "cssc verify", 0); strings.Contains(output, web) {
 			t.Errorf("cssc verify on %s has a finding", node.Name)
 		}
 	}

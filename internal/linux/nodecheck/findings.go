@@ -1,7 +1,6 @@
 package nodecheck
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -16,11 +15,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
-	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
-
-const dataGuides = "first follow postgresql.md, mariadb-redis.md, containers.md or drbd.md of the manual (package cssc-doc)"
 
 // commandHost matches a host in a command line: in a URL, after -h, host= or dig's @, or as the first operand of a common client.
 var commandHost = regexp.MustCompile(`(?:://(?:[^\s/@]*@)?|\s-h\s*["']?|(?:--host\s+|(?:host|HOST)=)["']?|\s@` +
@@ -28,21 +24,8 @@ var commandHost = regexp.MustCompile(`(?:://(?:[^\s/@]*@)?|\s-h\s*["']?|(?:--hos
 
 const checkAdvice = "so it can pass while the unit hangs, and fail while it works; use localhost"
 
-func localDataText(data units.LocalData) string {
-	if data.IsOnMaster {
-		return "each node has its own data in " + data.Path + ", because only the master mounts the storage: on the other nodes, the service " +
-			"finds other files or none; run it on the master alone (--role master)"
-	} else if data.Path != "" {
-		return "each node has its own data in " + data.Path + ", which does not move with the master: after a failover, clients find other " +
-			"data, unless the service replicates them itself; otherwise " + dataGuides
-	}
-
-	return "each node has its own data, because no replicated or shared storage moves with the master: after a failover, the service lacks " +
-		"what it has written; if it keeps data, " + dataGuides + "; a proxy or web server without data belongs on all nodes (--role all)"
-}
-
 // Findings returns what cssc verify, cssc doctor and the plan of a change say about the services of a group on this machine.
-// root is empty except in tests. The files do not tell whether the group has an in-sync set, see serviceunit.FindingData.
+// root is empty except in tests.
 func Findings(ctx context.Context, root string, cluster *config.Config, group string) []serviceunit.Finding {
 	c, _ := cluster.OfGroup(group)
 	listed := units.Listed(activeconfig.Services(c))
@@ -64,9 +47,6 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	withoutResources := *c
 	withoutResources.Resources = nil // their agents check them
 	add(serviceunit.FindingDisk, resource.ViceDisks(ctx, withoutResources, RoleMounts(root, c))...)
-	for _, data := range listed.LocalData(root, storageFolders(c.Resources)) {
-		found = append(found, serviceunit.Finding{Kind: serviceunit.FindingData, Subject: data.Unit, Text: localDataText(data), Path: data.Path})
-	}
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	for _, check := range c.Checks {
@@ -76,19 +56,6 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	}
 
 	return found
-}
-
-// storageFolders returns where the resources give the master a disk, a network file system, or a pool of ZFS or Ceph. That may be anywhere
-// if a resource does not say. The value is whether only the master has it.
-func storageFolders(resources []config.Resource) map[string]bool {
-	folders := map[string]bool{}
-	for _, r := range resources {
-		if r.Target.Group != levels.RoleVice.String() && (r.Disk() != "" || r.Parameters["pool"] != "") {
-			folders[cmp.Or(r.Parameters["directory"], "/")] = r.Target.Group == levels.RoleMaster.String()
-		}
-	}
-
-	return folders
 }
 
 // foreignTarget describes the host of a unit's check, unless that is the node which runs the check. A name that has no address fails the

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
@@ -35,7 +34,7 @@ func (f *Feature) newFindings(ctx context.Context, next *config.Config) (added [
 			known = lists.Filter(known, func(finding serviceunit.Finding) bool { return finding.Kind != serviceunit.FindingOutside })
 		}
 		for _, finding := range found {
-			if !slices.Contains(known, finding) && finding.Holds(configchange.StatusOf(f.Host, own)) {
+			if !slices.Contains(known, finding) {
 				finding.Text = advice.InGroup(own.Group, finding.Text)
 				added = lists.AppendNew(added, finding)
 			}

@@ -132,7 +132,7 @@ func configFacts(ctx context.Context, a *cli.App, facts *checks.Facts) {
 		switch found.kind {
 		case serviceunit.FindingDisk:
 			facts.ResourceWarnings = append(facts.ResourceWarnings, found.line)
-		case serviceunit.FindingAddress, serviceunit.FindingData, serviceunit.FindingCheck, string(units.FindingMaybeOutside):
+		case serviceunit.FindingAddress, serviceunit.FindingCheck, string(units.FindingMaybeOutside):
 			facts.UnitNotes = append(facts.UnitNotes, found.Key+": "+found.Text)
 		default:
 			facts.Units = append(facts.Units, found.Key+": "+found.Text)

@@ -24,7 +24,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
-	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
@@ -340,21 +339,15 @@ func readLimits(ctx context.Context) systemLimits {
 func (a verifier) serviceFindings(ctx context.Context, loaded config.Config) []finding {
 	return ofGroups(a.App, loaded, func(c config.Config) []finding {
 		found := a.find(ctx, "", &loaded, c.Group)
-		var status *levels.Status
-		if slices.ContainsFunc(found, func(f serviceunit.Finding) bool { return f.Kind == serviceunit.FindingData }) {
-			asking, cancel := context.WithTimeout(ctx, cli.SystemTimeout)
-			defer cancel()
-			status, _ = a.InGroup(c.Group).Status(asking) // verify also works without the agent
-		}
 
-		return lists.FilterMap(found, func(f serviceunit.Finding) (finding, bool) {
+		return lists.Map(found, func(f serviceunit.Finding) finding {
 			shown := finding{Severity: "warning", Check: "configuration", Key: f.Subject, Text: f.Text, kind: f.Kind}
 			shown.line = f.Subject + ": " + f.Text
 			if f.Kind != serviceunit.FindingAddress && f.Kind != serviceunit.FindingDisk {
 				shown.Check, shown.line = "unit graph", f.Kind+": "+shown.line
 			}
 
-			return shown, f.Holds(status)
+			return shown
 		})
 	})
 }

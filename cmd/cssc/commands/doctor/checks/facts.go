@@ -60,7 +60,7 @@ type Facts struct {
 	// Units lists problems of the unit dependencies; they are checked only with a valid
 	// configuration.
 	Units []string
-	// UnitNotes are findings that may be harmless, such as that a service has its own data on each node. They do not fail --strict.
+	// UnitNotes are findings that may be harmless, such as that a check asks another machine. They do not fail --strict.
 	UnitNotes []string
 	// Members holds the time limits of the units of the levels.
 	Members Fact[[]Member]

@@ -40,7 +40,7 @@ func TestSecretsArePrivate(t *testing.T) {
 	n1, n2, w := f.Members()[0], f.Members()[1], f.AddUnlistedNode(t, "w")
 	for _, node := range []*lab.Node{n1, n2, w} {
 		fixture.Unconfigure(t, node)
-		node.WriteScript(t, "/usr/local/bin/notify", "#!/bin/sh\necho \"$1\" >/root/sent\nexec sleep 600\n")
+		node.WriteScript(t, "/usr/local/bin/notify", "#!/bin/sh\necho \"$1\" >/srv/sent\nexec sleep 600\n")
 	}
 	f.Boot(t, n1, n2, w)
 	key := fixture.FoundCluster(f, n1, fixture.InitLine("web", n1, n2))
@@ -50,8 +50,8 @@ func TestSecretsArePrivate(t *testing.T) {
 	f.Expect(n1, 0, "rm /etc/cssc/.seen-files; systemctl restart cssc-agent; stat -c %a "+harness.ConfigPath, `^600$`) // as after 0.7
 
 	fixture.RunWithToken(t, n2, "cssc join "+n1.Address+" --token "+key)
-	n1.WriteFile(t, "/root/more", withSecrets)
-	f.Expect(n1, 0, "chmod 700 /root; cssc config show | cat - /root/more | cssc apply --yes -")
+	n1.WriteFile(t, "/srv/more", withSecrets)
+	f.Expect(n1, 0, "chmod 700 /srv; cssc config show | cat - /srv/more | cssc apply --yes -")
 	w.Run(t, "systemctl", "start", "cssc-witness")
 	invitation := n1.Run(t, "cssc", "witness", "add", "--yes", "w="+w.Address)
 	vote := fixture.RunWithToken(t, w, regexp.MustCompile(`cssc-witness add --token \w+`).FindString(invitation))
@@ -60,10 +60,10 @@ func TestSecretsArePrivate(t *testing.T) {
 	n1.Run(t, "touch", "/run/fail")
 	harness.AwaitOutput(t, n1, "exit status 3: root can read its output in /run/cssc/check-output/db", "cssc", "check", "list")
 	harness.AwaitOutput(t, n1, "denied: hunter1", "cat", "/run/cssc/check-output/db")
-	harness.AwaitOutput(t, n1, "https://chat.example/hunter2", "cat", "/root/sent")
+	harness.AwaitOutput(t, n1, "https://chat.example/hunter2", "cat", "/srv/sent")
 	for _, node := range []*lab.Node{n1, n2, w} {
 		fixture.RequirePrivate(t, node, "hunter", key, vote)
 	}
 	n2.RunAs(t, fixture.Nobody, "sh", "-c", "cssc status --json | grep -q '\"web\"'")
-	f.Expect(n1, 0, "cd /root; cssc report >/dev/null && tar -xzOf cssc-report* >all && journalctl >>all && cssc log >>all && ! grep -a 'hunte[r]' all")
+	f.Expect(n1, 0, "cd /srv; cssc report >/dev/null && tar -xzOf cssc-report* >all && journalctl >>all && cssc log >>all && ! grep -a 'hunte[r]' all")
 }

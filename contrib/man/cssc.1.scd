@@ -98,7 +98,8 @@ print "nothing to change" and exit with 0.
 	which needs neither root nor *--yes*, does not enable the agent, and is not undone.
 
 	*--token* _TOKEN_
-		The token, or - for standard input. An argument is visible in the process list, the shell history and the log of *sudo*(8).
+		The token, or - for standard input. cssc erases an argument from the process list as it starts, but the shell history and
+		*sudo*(8) keep it. So a terminal is shown the line with -, which prompts.
 
 	*--token-file* _FILE_
 		Read the token from _FILE_, which may contain the whole output of *cssc token*.

@@ -39,6 +39,9 @@ type GossipState struct {
 	Operation   OperationKind
 	OperationID OperationID
 	Step        string
+	// Failures is OperationView.Failures of the shutdown by which the node has left, in at most MaxGossipFailures bytes. It is
+	// not sent during an operation.
+	Failures string
 	// RunningLevel is the level that the node is running; its Sequence is SequenceUnknown if there
 	// is none. During init, it is set only while the run is held.
 	RunningLevel Position
@@ -70,3 +73,6 @@ type GossipState struct {
 
 // MaxGossipStep is the maximum size of GossipState.Step in bytes.
 const MaxGossipStep = 24
+
+// MaxGossipFailures is the maximum size of GossipState.Failures in bytes. It takes the room of the operation.
+const MaxGossipFailures = 48

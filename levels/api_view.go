@@ -212,6 +212,8 @@ type OperationView struct {
 	Waiting bool `json:"waiting,omitempty"`
 	// Unit is that of OperationRequested.
 	Unit string `json:"unit,omitempty"`
+	// Failures names the participants of shut without which a shutdown has continued. An operation on all nodes also names their nodes.
+	Failures string `json:"failures,omitempty"`
 }
 
 // IsWaiting returns Waiting.

@@ -3,6 +3,8 @@ package levels
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // register adds a registration. If its level is running, the component is invoked at once.
@@ -169,6 +171,9 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 	}
 	m.closeInvocation(i)
 	if ev.OK {
+		if participant.Name == names.GroupsComponent { // each group has already applied its own policy to these failures
+			m.noteShutFailure(ev.Message)
+		}
 		m.noteDemoteAnswered(&participant.Registration)
 		m.finishParticipant(i, OutcomeDone, "")
 

@@ -204,6 +204,7 @@ func (m *Machine) levelReached() {
 		m.emit(ReportLevelReached{Run: run.Number, Position: run.position()})
 	}
 	m.missFailed()
+	m.noteShutFailures()
 	m.noteUncalled()
 	m.recordLevel(m.now)
 	switch run.Sequence {

@@ -29,6 +29,7 @@ const (
 	tagFingerprint = "f" // of the configuration
 	tagFile        = "c" // digest of the loaded cssc.toml
 	tagOperation   = "p" // kind, number and step; missing without an operation
+	tagFailures    = "y" // of the shutdown by which the node has left; missing during an operation
 	tagOrigin      = "o" // the machine, in hexadecimal
 	tagDoing       = "a" // the running level; missing without a run
 	tagProblem     = "w" // missing without a problem
@@ -81,6 +82,8 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 	}
 	if state.Operation != levels.OperationUnknown {
 		tags[tagOperation] = operationTag(state)
+	} else if state.Failures != "" {
+		tags[tagFailures] = state.Failures[:min(len(state.Failures), levels.MaxGossipFailures)]
 	}
 	if state.RunningLevel.Sequence != levels.SequenceUnknown {
 		tags[tagDoing] = state.RunningLevel.String()
@@ -141,7 +144,7 @@ func stateOf(member *serf.Member) levels.GossipState {
 		ConfigHash: text(tagHash), Version: text(tagVersion), Incarnation: text(tagIncarnation),
 		Fingerprint: text(tagFingerprint), Problem: text(tagProblem), InBackoff: tags[tagBackoff] == "1", StillServing: tags[tagServing] == "1",
 		ProblemKind: levels.ProblemKind(text(tagProblemKind)), FileDigest: text(tagFile), Faults: levels.PackedFaults(tags[tagFaults]),
-		SilentPaths: levels.PackedPaths(tags[tagSilent]), Findings: tags[tagFindings],
+		SilentPaths: levels.PackedPaths(tags[tagSilent]), Findings: tags[tagFindings], Failures: text(tagFailures),
 	}
 	if text := tags[tagDoing]; text != "" {
 		if position, err := levels.ParsePosition(text); err == nil {

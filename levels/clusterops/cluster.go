@@ -43,6 +43,8 @@ type Node struct {
 	Operation levels.OperationKind
 	Number    levels.OperationID
 	Step      string
+	// Failures are those of the shutdown by which the node has left. Gossip shortens them.
+	Failures string
 }
 
 // hasLeft reports whether the node has left the cluster gracefully, not by a failure.

@@ -154,6 +154,9 @@ func (m *Machine) trackNode(item *PlanItem, node Node) {
 	if item.LeftAt == 0 && item.Ordered && (!node.Alive || item.rebooted(node)) {
 		item.LeftAt = m.now
 	}
+	if item.Ordered && item.Failures == "" && item.Action == ItemShutdown && item.endsNode() {
+		item.Failures = node.Failures
+	}
 }
 
 // stopping reports whether a shutdown of the node is in progress.
@@ -320,7 +323,12 @@ func (m *Machine) handleItemReply(ev ItemReplied) {
 }
 
 func (m *Machine) handleItemEnd(ev ItemEnded) {
-	if item := m.item(ev.ID); item != nil && !item.isFinal() {
+	item := m.item(ev.ID)
+	if item == nil {
+		return
+	}
+	item.Failures = cmp.Or(ev.Failures, item.Failures) // gossip may have ended the item with a shortened text
+	if !item.isFinal() {
 		m.finishItem(item, ev.Result, ev.Error)
 	}
 }

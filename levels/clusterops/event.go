@@ -72,6 +72,8 @@ type (
 		ID     ItemRequestID
 		Result levels.OperationResult
 		Error  string
+		// Failures is levels.OperationView.Failures.
+		Failures string
 	}
 )
 

@@ -179,8 +179,15 @@ func (m *Machine) planView() levels.OperationView {
 
 	return levels.OperationView{
 		ID: p.ID, Kind: p.Kind, Node: m.config.Self, Mode: p.Mode, By: p.By, Reason: p.Reason, Step: m.planStep(), Started: p.Started,
-		Unit: p.Unit,
+		Unit: p.Unit, Failures: p.failures(),
 	}
+}
+
+// failures returns the failures of the nodes' shutdowns.
+func (p *Plan) failures() string {
+	return strings.Join(lists.FilterMap(p.Items, func(item PlanItem) (string, bool) {
+		return levels.FailuresOn(item.Node, item.Failures), item.Failures != ""
+	}), "; ")
 }
 
 // wake returns the earliest time at which a limit of the plan ends, or 0.

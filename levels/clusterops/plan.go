@@ -58,6 +58,8 @@ type PlanItem struct {
 	// HasBegun reports that the node has accepted one.
 	HasBegun bool   `json:"begun,omitempty"`
 	Reason   string `json:"reason"`
+	// Failures is levels.OperationView.Failures of the node's shutdown.
+	Failures string `json:"failures,omitempty"`
 
 	// The fields below are not saved. Since is the start of the current state, RetryAt the time of
 	// the next StartItem. LostAt is the time since which the node is lost, LeftAt since which it is

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -175,11 +177,41 @@ func (f *follower) unknownResult(cause error) error {
 		"the operation may still be running: cssc status; journalctl -b -u cssc-agent")
 }
 
-// succeed prints the last line of a command that has succeeded.
+// succeed prints the last line of an operation that has reached its goal. A shutdown may have continued after failures.
 func (f *follower) succeed(result levels.OperationResult, text string) error {
 	f.progress.PrintLines(f.app.DoneLine(text))
+	failures := f.failures()
+	if err := f.document(result, failures); err != nil || failures == "" {
+		return err
+	}
+	if f.isStep { // the removal or the join must go on, because the node has left
+		f.progress.PrintLines(f.app.Paint().Warn("!") + " the shutdown has continued after a failure: " + failures)
 
-	return f.document(result, "")
+		return nil
+	}
+
+	return cli.Fail(cli.Attention, fmt.Errorf("%s has continued after a failure: %s", RequestText(f.request), failures),
+		"for details, run on that node: cssc log")
+}
+
+// failures returns what has failed in a shutdown, as far as this node knows.
+func (f *follower) failures() string {
+	if f.lastStatus == nil {
+		return ""
+	}
+	operation, _ := lists.Find(f.lastStatus.Operations, func(o levels.OperationView) bool { return o.ID == f.id })
+	if f.result != nil {
+		operation = *f.result
+	}
+	text, own := operation.Failures, f.lastStatus.ShutdownFailures()
+	switch {
+	case !f.request.Kind.OfCluster() && text != "":
+		text = levels.FailuresOn(operation.Node, text)
+	case f.request.Kind.OfCluster() && own != "" && !strings.Contains(text, levels.FailuresOn(f.lastStatus.Node, "")):
+		text = levels.FailuresOn(f.lastStatus.Node, own) + cli.Optional("; ", text) // this node has left before the coordinator knew
+	}
+
+	return cli.Printable(text)
 }
 
 func (f *follower) document(outcome levels.OperationResult, text string) error {

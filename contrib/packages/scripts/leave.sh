@@ -73,6 +73,7 @@ shut_down() {
 	end=$(($(date +%s) + 600))
 	until refuse_paused_master && { errors=$(timeout 600 cssc shutdown --noboot --yes --reason "the package cssc-agent is removed" 2>&1 >&4); } 4>&1; do
 		case $errors in
+		*"has continued after a failure"*) break ;; # the node has left all the same
 		*"operation in progress"*) test "$(date +%s)" -ge "$end" || { sleep 1 && continue; } ;;
 		esac
 		echo "$errors" >&2

@@ -5,6 +5,7 @@ package groups
 import (
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -142,10 +143,25 @@ func (p *machinePart) answer(members []host.Member) {
 			done.Message = "group " + m.Name + ": " + why
 		}
 	}
+	if done.OK && done.Message == "" {
+		done.Message = shutdownFailures(members)
+	}
 	if done.OK || done.Message != "" {
 		p.Push(done)
 		p.open = 0
 	}
+}
+
+// shutdownFailures returns what has failed in the groups that have shut down.
+func shutdownFailures(members []host.Member) string {
+	var texts []string
+	for _, m := range members {
+		if status := m.Status(); status != nil && status.ShutdownFailures() != "" {
+			texts = append(texts, "group "+m.Name+": "+status.ShutdownFailures())
+		}
+	}
+
+	return strings.Join(texts, "; ")
 }
 
 // register may repeat the registrations of an earlier process, which the levels then refuse.

@@ -247,7 +247,9 @@ func (f *Feature) startItem(item clusterops.StartItem) {
 			case r.AwaitsMaster:
 				f.remotes.followUntilWaiting(view, answer, end)
 			default:
-				f.remotes.track(view, f.followRemote(answer), func(ended levels.OperationView) { end(ended.Result, ended.Error) })
+				f.remotes.track(view, f.followRemote(answer), func(ended levels.OperationView) {
+					step(clusterops.ItemEnded{ID: item.ID, Result: ended.Result, Error: ended.Error, Failures: ended.Failures})
+				})
 			}
 			step(itemReply(item.ID, answer, busyForLock(item, err)))
 		}

@@ -72,13 +72,14 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 			Node: view.Node, Vote: view.Vote, Eligible: view.Eligible, Alive: view.IsPresent(), Left: view.HasLeft(),
 			State: view.State, Role: view.Role, Qualified: view.Qualified, InStep: view.InStep, Faults: int(view.Rank()),
 			Incarnation: state.Incarnation, Stale: view.IsPresent() && !state.Alive,
-			Operation: state.Operation, Number: state.OperationID, Step: state.Step,
+			Operation: state.Operation, Number: state.OperationID, Step: state.Step, Failures: state.Failures,
 			IsOutOfSync: len(view.OutOfSync) > 0, HasReplica: view.HasReplica, IsWitness: view.Witness,
 		}
 		if view.Self {
 			operation := inProgress(f.View)
 			node.Incarnation, node.Left, node.Stale = f.Incarnation, false, false
 			node.Operation, node.Number, node.Step = operation.Kind, operation.ID, operation.Step
+			node.Failures = f.View.ShutdownFailures()
 		}
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
@@ -97,4 +98,5 @@ func (c *clusterOpsPart) publishedOperation(state *levels.GossipState) {
 	}
 	step := plaintext.Cut(plaintext.ASCII(operation.Step), levels.MaxGossipStep)
 	state.Operation, state.OperationID, state.Step = operation.Kind, operation.ID, step
+	state.Failures = plaintext.Shorten(plaintext.ASCII(c.View.ShutdownFailures()), levels.MaxGossipFailures, "...")
 }

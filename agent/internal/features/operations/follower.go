@@ -151,6 +151,10 @@ func (r *remoteFollower) follow(ctx context.Context, report func()) (result leve
 		}
 		pause = min(2*pause, pollLast)
 		answer, err := r.feature.state.Call(ctx, r.shown.Node, request)
+		if failures := peer.Clean(answer.Operation.Failures); failures != "" && failures != r.shown.Failures {
+			r.shown.Failures = failures
+			report()
+		}
 		switch {
 		case ctx.Err() != nil:
 		case err != nil, !answer.Known && r.shown.Kind.OfCluster():
@@ -189,6 +193,10 @@ func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, r
 	case left && isOffline && r.shown.Kind == levels.OperationClusterShutdown && r.feature.Group == "":
 		return levels.ResultDone, fmt.Sprintf("this node has done its part and left; only %s has the result for all nodes", r.shown.Node)
 	case left && (r.shown.Kind == levels.OperationShutdown || r.shown.Kind == levels.OperationClusterShutdown):
+		if r.shown.Kind == levels.OperationShutdown {
+			r.shown.Failures = cmp.Or(r.shown.Failures, r.feature.GossipState(r.shown.Node).Failures)
+		}
+
 		return levels.ResultDone, ""
 	case left && !isOffline: // to a node without gossip, all others seem to have left
 		return levels.ResultFailed, r.lost("left the cluster")

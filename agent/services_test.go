@@ -122,7 +122,7 @@ func TestPlanOfServicesIsTrue(t *testing.T) {
 			{webService + "level = 2\n", "service web.service: the master → the master (level 2)\nweb.service keeps running on n1", ""},
 			{
 				webService + "role = \"vice\"\n", "service web.service: the master (level 2) → the vice\n" +
-					"warning: web.service starts on n2; stops on n1; the start does not wait for the stop", "n1:stop n2:start",
+					"warning: web.service starts on n2; stops on n1; the start waits for the stop", "n1:stop n2:start",
 			},
 			{
 				webService + "role = \"all\"\n", "service web.service: the vice → all nodes\nweb.service keeps running on n2; starts on n1, n3",

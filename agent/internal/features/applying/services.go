@@ -245,7 +245,7 @@ func (p *servicePlan) summary() string {
 		}
 	}
 	if len(p.nodesOf[serviceStarts]) > 0 && len(p.nodesOf[serviceStops]) > 0 {
-		parts = append(parts, "the start does not wait for the stop")
+		parts = append(parts, "the start waits for the stop")
 	}
 	if len(parts) == 0 {
 		return p.unit + " neither starts nor stops on a reachable node"

@@ -56,9 +56,10 @@ type Feature struct {
 }
 
 type calls struct {
-	rollout  peer.Method[rolloutRequest, rolloutResponse]
-	file     peer.Method[peerwire.FileRequest, peerwire.FileResponse]
-	announce peer.Method[announceRequest, struct{}]
+	rollout   peer.Method[rolloutRequest, rolloutResponse]
+	file      peer.Method[peerwire.FileRequest, peerwire.FileResponse]
+	announce  peer.Method[announceRequest, struct{}]
+	unstopped peer.Method[unstoppedRequest, unstoppedResponse]
 }
 
 // New adds the feature.
@@ -75,7 +76,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
-	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
+	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline, Describe: f.memberSync.describe})
 	h.Add(host.Hooks{Follow: f.released.follow, Resync: f.released.joinResync})
 	h.Add(host.Hooks{Hold: f.holdMoved, Describe: f.describeMoved})
 	if h.Group == "" {
@@ -95,9 +96,10 @@ func (f *Feature) registerMethods() {
 		return peer.Spec{Name: name, Access: peer.KeyHolders(), Timeout: fileTimeout}
 	}
 	f.calls = calls{
-		rollout:  peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
-		file:     peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
-		announce: peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
+		rollout:   peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
+		file:      peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
+		announce:  peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
+		unstopped: peer.Register(f.Peers, peer.Spec{Name: "unstopped", Access: peer.Members(), Timeout: core.QueryTimeout}, f.handleUnstopped),
 	}
 }
 

@@ -15,6 +15,9 @@ type memberSyncPart struct {
 	at       levels.Instant
 	// isCaughtUp reports that no member is left from a sync that a run has cut short, or that the previous process has missed.
 	isCaughtUp bool
+	// isAsking reports that the sync waits for the answers of the other nodes, see handover.go.
+	isAsking    bool
+	awaitedStop awaitedStop
 }
 
 func (m *memberSyncPart) noteMembers(found *resync.Query) {
@@ -26,7 +29,7 @@ func (m *memberSyncPart) deadline() levels.Instant {
 		return timers.Never
 	}
 
-	return timers.If(m.isWanted && m.Startup.AcceptsRequests && m.View.Run == nil && m.View.State == levels.StateUp, m.at)
+	return timers.If(m.isWanted && !m.isAsking && m.Startup.AcceptsRequests && m.View.Run == nil && m.View.State == levels.StateUp, m.at)
 }
 
 // follow requests a sync if one is due and the machine has received all events.
@@ -38,10 +41,14 @@ func (m *memberSyncPart) follow(now levels.Instant) {
 	if !m.Startup.MustResume() && !m.isCaughtUp && m.View.Run == nil && !m.View.Syncing {
 		m.isCaughtUp, m.isWanted = true, m.isWanted || m.Levels.HasNewMembers()
 	}
-	if now >= m.deadline() {
-		m.isWanted = false
-		m.PushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
-			m.isWanted, m.isCaughtUp, m.at = err != nil, false, m.Clock().Add(resync.BusyInterval)
-		})
+	if now >= m.deadline() && !m.askOthers() {
+		m.requestSync()
 	}
+}
+
+func (m *memberSyncPart) requestSync() {
+	m.isWanted, m.awaitedStop = false, awaitedStop{}
+	m.PushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
+		m.isWanted, m.isCaughtUp, m.at = err != nil, false, m.Clock().Add(resync.BusyInterval)
+	})
 }

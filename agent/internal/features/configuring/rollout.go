@@ -225,7 +225,9 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 		answer.Detail = "it loads the file"
 	case p.failure != "" && now.Sub(p.failedAt) < failureInterval:
 		answer.State, answer.Detail = levels.RolloutFailed, p.failure
-	case hasQueuedEvents || p.awaitsSync() || p.memberSync.deadline() != timers.Never:
+	case p.memberSync.awaitedStop.unit != "":
+		answer.Detail = p.memberSync.awaitedStop.String()
+	case hasQueuedEvents || p.awaitsSync() || p.memberSync.isAsking || p.memberSync.deadline() != timers.Never:
 		answer.Detail = "it starts the added units"
 	default:
 		answer.State = levels.RolloutActive

@@ -1,0 +1,141 @@
+package configuring
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Each node loads a configuration at its own time. A service that it gives to another role would run twice until its former node has
+// stopped it. So a node asks the others before it starts new members. It saves nothing, because a restarted agent asks again.
+
+// askInterval separates two rounds of questions.
+const askInterval = 250 * time.Millisecond
+
+// unstoppedRequest asks which of the services a node has yet to stop for the configuration with this hash.
+type unstoppedRequest struct {
+	Hash  string   `json:"hash"`
+	Units []string `json:"units"`
+}
+
+type unstoppedResponse struct {
+	Units []string `json:"units,omitempty"`
+}
+
+// awaitedStop is a service that another node may still run, or zero.
+type awaitedStop struct {
+	unit  string
+	node  levels.NodeID
+	since levels.Instant
+}
+
+func (a awaitedStop) String() string {
+	return "it starts " + a.unit + " when " + string(a.node) + " has stopped it"
+}
+
+// hasRole reports whether the unit has an entry for the role.
+func hasRole(c *config.Config, unit string, role levels.Role) bool {
+	return slices.ContainsFunc(c.Services, func(s config.Service) bool { return s.Unit == unit && s.Role() == role.String() && !s.Stopped })
+}
+
+// askOthers reports whether the sync must wait for other nodes. Their answers then request it, or set the time of the next attempt.
+func (m *memberSyncPart) askOthers() bool {
+	c, role := m.Config(), m.View.Role
+	own := lists.Filter(config.ChangedServices(nil, c.Services), func(unit string) bool { return hasRole(c, unit, role) })
+	if len(own) == 0 || c.ClusterOfOne() || !m.Levels.HasNewMembers() {
+		return false
+	}
+	cluster, generation := m.Roster.Cluster(), m.files.generation()
+	m.isAsking = true
+	m.Tasks.Run(resync.Timeout, func(ctx context.Context) tasks.Result {
+		found, err := m.findUnstopped(ctx, c, cluster, generation, own)
+
+		return func() {
+			m.isAsking = false
+			isCurrent := m.Config() == c && m.View.Role == role && m.deadline() != timers.Never
+			switch {
+			case !isCurrent:
+				m.awaitedStop = awaitedStop{}
+			case err != nil:
+				m.at = m.Clock().Add(resync.BusyInterval)
+			case found.unit == "":
+				m.requestSync()
+			default:
+				found.since = cmp.Or(m.awaitedStop.since, m.Clock())
+				m.awaitedStop, m.at = found, m.Clock().Add(askInterval)
+			}
+		}
+	})
+
+	return true
+}
+
+// findUnstopped returns one of the services that do not run here yet, and that a reachable node of another role has not stopped.
+func (f *Feature) findUnstopped(
+	ctx context.Context, c *config.Config, cluster *roster.Cluster, generation uint64, own []string,
+) (awaitedStop, error) {
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(c), own)
+	if err != nil {
+		return awaitedStop{}, err
+	}
+	for _, node := range cluster.Others((*roster.Node).MayAnswer) {
+		units := lists.Filter(own, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, cluster.Find(node).Role) })
+		if len(units) == 0 {
+			continue
+		}
+		if running := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Units: units}, generation); len(running) > 0 {
+			return awaitedStop{unit: peer.Clean(running[0]), node: node}, nil
+		}
+	}
+
+	return awaitedStop{}, nil
+}
+
+// askUnstopped returns the units that the node may have yet to stop. A node of 0.7 only says whether it still installs a generation.
+func (f *Feature) askUnstopped(ctx context.Context, node levels.NodeID, request unstoppedRequest, generation uint64) []string {
+	answer, err := f.calls.unstopped.Call(ctx, node, request)
+	if err == nil {
+		return answer.Units
+	}
+	if peer.IsAnswer(err) {
+		rollout, err := f.calls.rollout.Call(ctx, node, rolloutRequest{Generation: generation})
+		if err == nil && (rollout.Generation >= generation || rollout.State == levels.RolloutFailed) {
+			return nil
+		}
+	}
+
+	return request.Units
+}
+
+// handleUnstopped names no unit once this node has loaded the same configuration. What still runs then is not the result of a change.
+func (f *Feature) handleUnstopped(ctx context.Context, _ levels.NodeID, request unstoppedRequest) (unstoppedResponse, error) {
+	hasLoaded, err := tasks.Get(ctx, f.Tasks, func() bool { return f.Config().Hash == request.Hash && f.activation.previous == nil })
+	if err != nil || hasLoaded {
+		return unstoppedResponse{}, err
+	}
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(f.Config()), request.Units)
+
+	return unstoppedResponse{Units: lists.Filter(request.Units, func(unit string) bool { return states[unit].IsActive })}, err
+}
+
+func (m *memberSyncPart) describe(report *host.Report) {
+	if a := m.awaitedStop; a.unit != "" && m.Clock().Sub(a.since) >= unitwork.SlowTime {
+		report.Found.Put("stop on another node", problems.Of(advice.StartAwaitsStop, a.unit, a.node, shell.Quote(a.unit)))
+	}
+}

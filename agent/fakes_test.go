@@ -259,6 +259,10 @@ func (f *fakeRoleFiles) Create() error {
 	return nil
 }
 
+func (*fakeRoleFiles) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
+	return time.Time{}, false, nil
+}
+
 func (f *fakeRoleFiles) RecordGenerated() (isNew bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

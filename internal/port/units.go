@@ -61,6 +61,7 @@ type RoleFiles interface {
 	// RecordGenerated records the members that other generators have added, such as Podman's. isNew means that systemd
 	// must reload to order them by their levels.
 	RecordGenerated() (isNew bool, err error)
+	KeepConditions(marker string, isAlone bool, before time.Time) (keptFor time.Time, hasChanged bool, err error)
 	SetEnvironment(environment []string) error
 	SetNonlocalBind(family string, isAllowed bool) error
 }

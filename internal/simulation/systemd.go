@@ -281,6 +281,10 @@ func (r roleFilesPort) Set(role levels.Role, exists bool) error {
 	})
 }
 
+func (roleFilesPort) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
+	return time.Time{}, false, nil
+}
+
 func (roleFilesPort) RecordGenerated() (bool, error) { return false, nil }
 
 func (r roleFilesPort) SetEnvironment(environment []string) error {

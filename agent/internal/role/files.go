@@ -137,3 +137,6 @@ func (r *Role) IsCertain() bool {
 
 // FilesError returns the error of the last UpdateFiles. Without its file, systemd would skip the units of a role.
 func (r *Role) FilesError() error { return r.files.err }
+
+// Files returns the port, for the files of the roles' units that a feature keeps.
+func (r *Role) Files() port.RoleFiles { return r.files.port }

@@ -30,6 +30,12 @@ forget_everything() {
 			rmdir --ignore-fail-on-non-empty "$folder"
 		fi
 	done
+	for file in "$root"/etc/systemd/system/*.d/zz-cssc-member.conf; do
+		if test -e "$file"; then
+			rm -f "$file"
+			rmdir --ignore-fail-on-non-empty "${file%/*}"
+		fi
+	done
 	for folder in "$root"/etc/systemd/system/cssc-*.target.wants "$root"/etc/systemd/system/cssc-*.target.requires; do
 		rmdir --ignore-fail-on-non-empty "$folder" 2>/dev/null || true
 	done

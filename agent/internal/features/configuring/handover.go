@@ -135,7 +135,7 @@ func (f *Feature) handleUnstopped(ctx context.Context, _ levels.NodeID, request 
 }
 
 func (m *memberSyncPart) describe(report *host.Report) {
-	if a := m.awaitedStop; a.unit != "" && m.Clock().Sub(a.since) >= unitwork.SlowTime {
+	if a := m.awaitedStop; a.unit != "" && m.View.State == levels.StateUp && m.Clock().Sub(a.since) >= unitwork.SlowTime {
 		report.Found.Put("stop on another node", problems.Of(advice.StartAwaitsStop, a.unit, a.node, shell.Quote(a.unit)))
 	}
 }

@@ -1,0 +1,45 @@
+package supervise
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+)
+
+const callConditions = "conditions in /etc"
+
+// conditionPart keeps a condition in /etc for each unit of a role, so that no node starts it when cssc-generator is missing.
+// The default group does that for all groups.
+type conditionPart struct {
+	*host.Host
+
+	// keptFor is the last result of KeepConditions.
+	keptFor time.Time
+}
+
+func (p *conditionPart) joinResync(query *resync.Query) host.Resync {
+	isAlone := p.Config().ClusterOfOne()
+
+	return host.Resync{Apply: func() {
+		if p.Group == "" && query.HasMarker && !query.IsStopping && !p.Tasks.IsRunning(callConditions) {
+			p.keep(query.Marker, isAlone)
+		}
+	}}
+}
+
+func (p *conditionPart) keep(marker string, isAlone bool) {
+	files, keptFor := p.Role.Files(), p.keptFor
+	call := tasks.Call{Name: callConditions, Timeout: p.Units.ReloadTimeout(), Then: func(error) { p.keptFor = keptFor }}
+	p.Tasks.Call(call, func(ctx context.Context) (err error) {
+		var hasChanged bool
+		if keptFor, hasChanged, err = files.KeepConditions(marker, isAlone, keptFor); hasChanged {
+			err = errors.Join(err, p.Units.Port.Reload(ctx)) // or systemctl warns that the unit has changed on disk
+		}
+
+		return err
+	})
+}

@@ -257,7 +257,6 @@ const (
 	ConfigRejected      = "[config-rejected] the configuration cannot be read, the node goes on with the one before: %v\n{cssc verify}"
 	Removed             = "[config-not-installed] generation %d of the configuration has removed this node; run here: systemctl disable --now cssc-agent\n{cssc config show}"
 	InstallAwaitsStop   = "[config-not-installed] the new configuration waits for the stop of %s; to find the cause: {systemctl status %[2]s}; to end the wait for a service, and lose what it has not saved: {systemctl kill --signal=KILL %[2]s}"
-	StartAwaitsStop     = "[config-not-installed] %s starts here when %s has loaded the same configuration and stopped it; to find the cause, run there: {systemctl status %[3]s}"
 	InstallFailed       = "[config-not-installed] %s; the agent tries again\n{cssc config show}"
 	OldTextLoaded       = "[config-differs] this node has loaded the text of generation %d, which generation %d has replaced; to return to the agreed text: {cssc config show | cssc apply -}; to go back on all nodes: cssc config rollback %[1]d"
 	EditLoaded          = "[config-differs] this node has loaded an edited cssc.toml, not generation %d of the cluster; load the same text on the other nodes, or run: {cssc apply /etc/cssc/cssc.toml}; to discard the edit: {cssc config show | cssc apply -}"

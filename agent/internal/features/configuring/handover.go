@@ -9,15 +9,12 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
-	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -136,6 +133,7 @@ func (f *Feature) handleUnstopped(ctx context.Context, _ levels.NodeID, request 
 
 func (m *memberSyncPart) describe(report *host.Report) {
 	if a := m.awaitedStop; a.unit != "" && m.View.State == levels.StateUp && m.Clock().Sub(a.since) >= unitwork.SlowTime {
-		report.Found.Put("stop on another node", problems.Of(advice.StartAwaitsStop, a.unit, a.node, shell.Quote(a.unit)))
+		text := a.unit + " starts here when " + string(a.node) + " has loaded the same configuration and stopped it; see the status there"
+		report.Found.Put("stop on another node", levels.NewProblem(levels.ProblemConfigNotInstalled, text))
 	}
 }

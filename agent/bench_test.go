@@ -117,13 +117,17 @@ func (idleUnits) InspectServices(context.Context, serviceunit.List, []string) (m
 
 type noRoleFiles struct{}
 
-func (noRoleFiles) SetEnvironment([]string) error      { return nil }
-func (noRoleFiles) SetPrimaries([]string) error        { return nil }
-func (noRoleFiles) EndedPrimaries() (uint64, []string) { return 0, nil }
-func (noRoleFiles) SetDemoting(bool) error             { return nil }
-func (noRoleFiles) SetNonlocalBind(string, bool) error { return nil }
-func (noRoleFiles) Create() error                      { return nil }
-func (noRoleFiles) Set(levels.Role, bool) error        { return nil }
+func (noRoleFiles) SetEnvironment([]string) error          { return nil }
+func (noRoleFiles) SetPrimaries([]string) error            { return nil }
+func (noRoleFiles) EndedPrimaries() (uint64, []string)     { return 0, nil }
+func (noRoleFiles) SetDemoting(bool) error                 { return nil }
+func (noRoleFiles) SetNonlocalBind(string, bool) error     { return nil }
+func (noRoleFiles) Create() error                          { return nil }
+func (noRoleFiles) Set(levels.Role, bool) error            { return nil }
+func (noRoleFiles) LastRuns([]string) map[string]time.Time { return nil }
+
+func (noRoleFiles) AdvanceRuns(map[string]time.Time) error { return nil }
+
 func (noRoleFiles) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
 	return time.Time{}, false, nil
 }

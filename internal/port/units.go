@@ -62,6 +62,8 @@ type RoleFiles interface {
 	// must reload to order them by their levels.
 	RecordGenerated() (isNew bool, err error)
 	KeepConditions(marker string, isAlone bool, before time.Time) (keptFor time.Time, hasChanged bool, err error)
+	LastRuns(timers []string) map[string]time.Time
+	AdvanceRuns(runs map[string]time.Time) error
 	SetEnvironment(environment []string) error
 	SetNonlocalBind(family string, isAllowed bool) error
 }

@@ -281,6 +281,10 @@ func (r roleFilesPort) Set(role levels.Role, exists bool) error {
 	})
 }
 
+func (roleFilesPort) LastRuns([]string) map[string]time.Time { return nil }
+
+func (roleFilesPort) AdvanceRuns(map[string]time.Time) error { return nil }
+
 func (roleFilesPort) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
 	return time.Time{}, false, nil
 }

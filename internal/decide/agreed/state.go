@@ -2,6 +2,7 @@ package agreed
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/decide/holder"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
@@ -65,6 +66,8 @@ type State struct {
 	NewServices []string `json:"new_services,omitempty"`
 	// Servers has each service without a main process that has listened on any node.
 	Servers serviceunit.Servers `json:"servers,omitempty"`
+	// TimerRuns has the last run of each persistent timer of the master.
+	TimerRuns map[string]time.Time `json:"timer_runs,omitempty"`
 
 	// Writes are the IDs of the newest writes, the newest first.
 	Writes []string `json:"writes,omitempty"`

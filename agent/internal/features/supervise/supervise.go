@@ -54,6 +54,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f.clients.add(f) // before the checks, which pass its faults on
 	f.listeners.add(f)
 	f.failures.add(f)
+	addTimers(h)
 	h.Add(host.Hooks{Resync: (&conditionPart{Host: h}).joinResync})
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{Deadline: f.checks.silenceDeadline, Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})

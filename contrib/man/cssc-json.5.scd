@@ -108,6 +108,7 @@ operations[].started                           instant
 operations[].ended                             instant, optional
 operations[].waiting                           boolean, optional
 operations[].unit                              string, optional
+operations[].failures                          string, optional
 pending[]                                      object
 pending[].tag                                  number
 pending[].registration                         object, like registrations[]

@@ -318,6 +318,10 @@ other node. Then mask its condition until the next reboot:
 The agent reports the service, but lets it run as long as the condition is masked. Afterwards stop the service, remove the
 link, and run *systemctl daemon-reload* again. Until then, *cssc verify* reports the unit as _masked_.
 
+In a cluster of several nodes, the agent also writes /etc/systemd/system/_UNIT_.d/zz-cssc-member.conf for each such unit, and removes it
+when the unit no longer has a role. It keeps the unit from starting while /etc/cssc/cssc.toml exists and *cssc-generator*(8) has not run,
+as after the removal of the package. Otherwise it has no effect.
+
 After *cssc service stop*, systemd skips every start of the unit, and of the units that only it starts. The journal names an unmet condition
 on /run/cssc/cssc-service-start.
 

@@ -259,14 +259,6 @@ func (f *fakeRoleFiles) Create() error {
 	return nil
 }
 
-func (*fakeRoleFiles) LastRuns([]string) map[string]time.Time { return nil }
-
-func (*fakeRoleFiles) AdvanceRuns(map[string]time.Time) error { return nil }
-
-func (*fakeRoleFiles) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
-	return time.Time{}, false, nil
-}
-
 func (f *fakeRoleFiles) RecordGenerated() (isNew bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -38,7 +38,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 	if next.Has("available") && next.Has(database) && !slices.ContainsFunc(s.process.views, (*machine).knowsSet) {
 		return errNeedsSet
 	}
-	request := levels.ApplyRequest{Force: s.step.Has("force")}
+	request := levels.ApplyRequest{Force: s.step.Has("force"), RotateKeys: s.step.Has("rotate")}
 	if s.move != nil { // the file of a node that lags would add or remove the addresses without a move
 		request.Base = new(s.process.state.applied.Generation)
 	}

@@ -110,3 +110,30 @@ func TestOpenFileIsRefusedAndHeld(t *testing.T) {
 	c.Expect(roles.Master, 0, "cssc service add open --role master --data replicated --yes")
 	c.WaitCheck(0, "")
 }
+
+// TestAvailablePairWaitsForItsData cuts the power of a master whose probe is proven, after the service has saved a row.
+func TestAvailablePairWaitsForItsData(t *testing.T) {
+	t.Parallel()
+	const entries = "[[address]]\nip = \"" + harness.SharedAddress + "/24\"\n[[service]]\nunit = \"store\"\n"
+	cluster := lab.NewCluster(t, lab.ClusterConfig{Size: 2, Mastership: "two_node = \"available\"\nlease = \"3s\"\n", More: entries})
+	c := &harness.Cluster{Cluster: cluster, T: t, Lease: harness.CalmLease}
+	for _, node := range c.Members() {
+		node.WriteFile(t, "/etc/systemd/system/store.service", storeUnit)
+	}
+	c.Boot(t)
+	c.WaitCheck(0, "")
+	master, vice := c.Members()[0], c.Members()[1]
+	if _, code, _ := master.Exec("systemctl", "is-active", "store"); code != 0 {
+		master, vice = vice, master
+	}
+	harness.Shell(t, master, "echo 1 >/run/store/in")
+	c.WaitCheck(6, "/var/lib/store/rows")
+	master.PowerCut(t)
+	harness.AwaitOutput(t, vice, "the data is on "+master.Name, "sh", "-c", "cssc status | tr -s ' \n' ' '")
+	c.SleepLeases(4)
+	harness.Shell(t, vice, "! systemctl is-active store")
+	c.Boot(t, master)
+	harness.AwaitSuccess(t, master, "systemctl is-active store")
+	harness.AwaitSuccess(t, master, "cssc service add store --data disposable --yes")
+	c.WaitCheck(0, "")
+}

@@ -54,7 +54,7 @@ func New(h *host.Host, ports Ports, installer Installer) *Feature {
 		return peer.Spec{Name: name, Access: peer.Needs(config.RemoteApply), IsJob: true}
 	}
 	f.calls = calls{
-		check:          peer.Register(f.Peers, job("check-configuration"), f.handleCheckWithData),
+		check:          peer.Register(f.Peers, job("check-configuration"), f.handleCheck),
 		validate:       peer.Register(f.Peers, job("validate-configuration"), f.handleValidate),
 		tryChecks:      peer.Register(f.Peers, job("try-checks"), f.runTrial),
 		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),

@@ -25,25 +25,6 @@ const hasDataRefusal = "%w: %s has written %s, which a failover would leave behi
 // dataTimeout leaves time for the rest of a node's check.
 const dataTimeout = 5 * time.Second
 
-// handleCheckWithData looks at the files of the services last, when the text is known to be valid.
-func (f *Feature) handleCheckWithData(ctx context.Context, from levels.NodeID, request checkRequest) (checkResponse, error) {
-	answer, err := f.handleCheck(ctx, from, request)
-	if err != nil || len(answer.Services) == 0 || f.ports.DialObserver == nil {
-		return answer, err
-	}
-	p, err := f.installer.Preview(ctx, string(request.File))
-	if err != nil {
-		return checkResponse{}, err
-	}
-	for _, group := range configchange.ByGroup(f.Config(), &p.Next) {
-		if err := f.checkData(ctx, group, answer.Services); err != nil {
-			return checkResponse{}, err
-		}
-	}
-
-	return answer, nil
-}
-
 // checkData refuses to make a unit a service of the master alone if it has written local files on this node. For a new service of all
 // nodes, such files only add a warning to its effect.
 func (f *Feature) checkData(ctx context.Context, group configchange.Group, effects []serviceEffect) error {

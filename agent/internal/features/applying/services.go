@@ -62,6 +62,9 @@ func (f *Feature) checkServices(ctx context.Context, group configchange.Group) (
 	if err := f.checkNeeds(ctx, group.Now, next); err != nil {
 		return nil, err
 	}
+	if err := f.checkData(ctx, group, effects); err != nil {
+		return nil, err
+	}
 
 	return effects, f.checkAliases(ctx, next)
 }

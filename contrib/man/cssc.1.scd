@@ -1116,7 +1116,8 @@ power. So if a majority of them reboots, the pause lasts longer by that time, pl
 	The time limit expired, or the outcome of a change is unknown. The request may still be in progress.
 
 *6*
-	An operator must act: a run was held during the operation, *cssc status --check* found a problem,
+	An operator must act: a run was held during the operation, a shutdown has continued after a failure in *shut*,
+	*cssc status --check* found a problem,
 	a check of *cssc doctor* failed, or an accepted configuration has failed on a node. *cssc import* has lost something.
 
 *130*

@@ -61,7 +61,7 @@ func TestIsolationNeverMountsASharedDiskTwice(t *testing.T) {
 func TestOnlyUnprotectedWorkAwaitsAProof(t *testing.T) {
 	t.Parallel()
 	const (
-		protected = "[[resource]]\nname = 'disk'\nagent = 'ocf:cssc:Filesystem'\nparameters = { place = '/run/disk', device = '/root/disk' }\n" +
+		protected = "[[resource]]\nname = 'disk'\nagent = 'ocf:cssc:Filesystem'\nparameters = { place = '/run/disk', device = '/var/tmp/disk' }\n" +
 			"[[resource]]\nname = 'daemon'\nagent = 'ocf:cssc:Daemon'\nparameters = { place = '/run/daemon' }\n"
 		outside = "\n[[resource]]\nname = 'guest'\nagent = 'ocf:cssc:Odd'\nparameters = { place = '/run/guest' }\n"
 		folder  = "/usr/lib/ocf/resource.d/cssc/"
@@ -76,7 +76,7 @@ func TestOnlyUnprotectedWorkAwaitsAProof(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, node := range c.Members() {
-		node.WriteFile(t, "/root/disk", string(data[:4096]))
+		node.WriteFile(t, "/var/tmp/disk", string(data[:4096]))
 		node.WriteScript(t, folder+"Odd", fixture.OddAgent)
 		node.WriteScript(t, folder+"Filesystem", "#!/bin/sh\ntest $1 != meta-data && exec "+folder+"Odd $1\n"+
 			folder+"Odd $1 | sed 's|<parameters>|&<parameter name=\"device\"/>|'\n")

@@ -61,6 +61,9 @@ func (p *timerPart) timers() []string {
 }
 
 func (p *timerPart) agreedRuns(timers []string) map[string]time.Time {
+	if len(timers) == 0 {
+		return nil
+	}
 	runs := maps.Clone(p.Register.Stored().TimerRuns)
 	maps.DeleteFunc(runs, func(timer string, _ time.Time) bool { return !slices.Contains(timers, timer) })
 

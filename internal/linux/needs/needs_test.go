@@ -106,7 +106,8 @@ var exempt = map[string]string{
 	"it defines a name": `Action.Name Address.Label Address.MAC Config.Cluster HealthCheck.Name Hook.Name Node.Name Resource.Name
 		Witness.ID Witness.Name`,
 	"it is a choice or plain text": `Filter.Events Filter.Severity HealthCheck.Body HealthCheck.Kind HealthCheck.Weight
-		Local.LogLevel Mastership.Profile Mastership.SelfFence Mastership.Stray Mastership.TwoNode Route.Scope Route.Type Target.Group`,
+		Local.LogLevel Mastership.Profile Mastership.SelfFence Mastership.Stray Mastership.TwoNode Route.Scope Route.Type Service.Data
+		Target.Group`,
 	"it is no key": `Config.CompatFiles Config.CompatSettings Config.Digest Config.Files Config.Fingerprint Config.Hash Config.IgnoredKeys
 		Config.Main Config.Settings Problem.File NodeEntries.Units Problem.Key Problem.Text RecoveryConfig.Listed RecoveryConfig.Stopped`,
 }

@@ -114,7 +114,7 @@ func TestRequestedRunsAreLoggedWithTheirRequester(t *testing.T) {
 		for id, w := range c.nodes {
 			for _, want := range []string{
 				`what="check of a configuration" by="test on n3" digest=`, `what="check of the fence devices" by="test on n3"`,
-				`what="trial of check who" by="test on n3" kind=command user=root command="/bin/sh -c id -un"`,
+				`what="trial of check who" by="test on n3" kind=command user=root target="id …"`,
 			} {
 				isWanted := func(line string) bool {
 					return strings.HasPrefix(line, journal.RunRequested.ID) && strings.Contains(line, want)

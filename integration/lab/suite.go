@@ -85,6 +85,8 @@ const (
 
 	WithServers Extra = "with-ten-servers" // only on Trixie: small servers that no other test uses, and keepalived
 
+	WithTwentyServers Extra = "with-twenty-servers" // only on Trixie: ten servers that save data, ten that do not, and their clients
+
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
 
 	WithBackups        Extra = "with-postgresql-pgbackrest" // PostgreSQL and pgBackRest
@@ -167,6 +169,12 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
 	case WithServers:
 		return []string{"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd", "keepalived"}
+	case WithTwentyServers:
+		return []string{
+			"etcd-server", "beanstalkd", "radicale", "prometheus-pushgateway", "bind9", "rsync", "proftpd-core", "dovecot-imapd", "opensmtpd",
+			"tftpd-hpa", "apache2", "lighttpd", "caddy", "squid", "varnish", "tinyproxy", "ngircd", "icecast2", "nsd", "pdns-recursor",
+			"curl", "bind9-dnsutils", "netcat-openbsd",
+		}
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
 	case WithDocker:

@@ -27,14 +27,14 @@ type sliceWatch struct {
 
 // sliceFolder returns the control group of a slice. Each dash in its name nests it in another one.
 func sliceFolder(slice string) string {
-	folder := "/sys/fs/cgroup/"
+	parts := []string{"/sys/fs/cgroup"}
 	for i, letter := range slice {
 		if letter == '-' {
-			folder += slice[:i] + ".slice/"
+			parts = append(parts, slice[:i]+".slice")
 		}
 	}
 
-	return folder + slice
+	return strings.Join(append(parts, slice), "/")
 }
 
 func isSliceEmpty(slice string) bool {

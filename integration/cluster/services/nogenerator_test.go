@@ -43,7 +43,7 @@ func TestStandbyWithoutGenerator(t *testing.T) {
 	harness.Shell(t, standby, "systemctl disable cssc-agent && mkdir -p /etc/systemd/system-generators && "+
 		"ln -s /dev/null /etc/systemd/system-generators/cssc-generator")
 	boot()
-	s.Require(standby, "systemctl is-active app picky former", 0, "inactive\ninactive\nactive")
+	s.Require(standby, "systemctl is-active app picky former", 0, "inactive\ninactive\nactive") //nolint:dupword // one line for each unit
 
 	harness.Shell(t, standby, "rm -r /etc/cssc/cssc.toml /etc/cssc/keyring /var/lib/cssc/*")
 	boot()

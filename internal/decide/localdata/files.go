@@ -15,7 +15,8 @@ const (
 	// engineFolders hold the images, layers and bookkeeping of containers beside their volumes.
 	engineFolders = "/var/lib/docker /var/lib/containers /var/lib/containerd /var/lib/cni"
 	// commonFolders belong to no single service, so a change in one says nothing about who has made it.
-	commonFolders = "/ /var /var/lib /var/lib/private /var/spool /var/local /var/opt /usr /usr/local /usr/share /opt /srv /home /root /mnt /media"
+	commonFolders = "/ /var /var/lib /var/lib/private /var/spool /var/local /var/opt /usr /usr/local /usr/share " +
+		"/opt /srv /home /root /mnt /media"
 
 	scratchNames    = "log logs cache caches .cache __pycache__"
 	scratchSuffixes = ".pid .lock .lck .cache .pyc"

@@ -293,12 +293,17 @@ func (r *run) write(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	// The state may already hold a later configuration.
+
+	return generationOf(&state, &change.Next), nil
+}
+
+// generationOf returns the generation that a written configuration has got. The state may already hold a later one.
+func generationOf(state *agreed.State, written *agreed.Configuration) uint64 {
 	for _, c := range state.Configurations() {
-		if c.Digest == change.Next.Digest && c.At.Equal(change.Next.At) {
-			return c.Generation, nil
+		if c.Digest == written.Digest && c.At.Equal(written.At) {
+			return c.Generation
 		}
 	}
 
-	return state.Configuration.Generation, nil
+	return state.Configuration.Generation
 }

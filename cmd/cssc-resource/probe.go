@@ -164,7 +164,7 @@ func (c *control) stopUnmanaged(ctx context.Context, i *instance) error {
 // would kill the users of a file system.
 func hasNoDaemon(agent string) bool {
 	return slices.Contains([]string{
-		"Filesystem", "LVM", "LVM-activate", "Raid1", "mdraid", "crypt", "ZFS", "iscsi", "exportfs", //nolint:misspell // the name of an agent
+		"Filesystem", "LVM", "LVM-activate", "Raid1", "mdraid", "crypt", "ZFS", "iscsi", "exportfs",
 		"IPaddr", "IPaddr2", "IPv6addr", "IPsrcaddr", "Route", "iface-bridge", "iface-vlan", "portblock", "symlink",
 	}, strings.TrimPrefix(agent, "ocf:heartbeat:"))
 }

@@ -167,14 +167,8 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	case WithRivals:
 		return append(WithFenceAgents.debianPackages(), "nginx", "haproxy", "redis-server", "mariadb-server", "curl", "nftables",
 			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
-	case WithServers:
-		return []string{"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd", "keepalived"}
-	case WithTwentyServers:
-		return []string{
-			"etcd-server", "beanstalkd", "radicale", "prometheus-pushgateway", "bind9", "rsync", "proftpd-core", "dovecot-imapd", "opensmtpd",
-			"tftpd-hpa", "apache2", "lighttpd", "caddy", "squid", "varnish", "tinyproxy", "ngircd", "icecast2", "nsd", "pdns-recursor",
-			"curl", "bind9-dnsutils", "netcat-openbsd",
-		}
+	case WithServers, WithTwentyServers:
+		return e.serverPackages()
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
 	case WithDocker:
@@ -359,4 +353,16 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 	}
 
 	return func() { _ = file.Close() }, nil
+}
+
+func (e Extra) serverPackages() []string {
+	if e == WithServers {
+		return []string{"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd", "keepalived"}
+	}
+
+	return []string{
+		"etcd-server", "beanstalkd", "radicale", "prometheus-pushgateway", "bind9", "rsync", "proftpd-core", "dovecot-imapd", "opensmtpd",
+		"tftpd-hpa", "apache2", "lighttpd", "caddy", "squid", "varnish", "tinyproxy", "ngircd", "icecast2", "nsd", "pdns-recursor",
+		"curl", "bind9-dnsutils", "netcat-openbsd",
+	}
 }

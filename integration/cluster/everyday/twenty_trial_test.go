@@ -44,7 +44,7 @@ say() { printf "$2" | nc -N -w 3 127.0.0.1 "$1"; }
 
 const labZone = `printf '$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 192.0.2.77\n' >`
 
-func serversWithData() []usedServer { //nolint:funlen // it is a table
+func serversWithData() []usedServer {
 	const (
 		etcd     = "curl http://127.0.0.1:2379/v3/kv/"
 		radicale = "curl -u ann:pw http://127.0.0.1:5232/"
@@ -97,7 +97,7 @@ func serversWithData() []usedServer { //nolint:funlen // it is a table
 		{ // SMTP cannot read a mailbox
 			unit: "opensmtpd", setUp: "useradd -m bob", ask: "curl smtp://127.0.0.1/ -X NOOP",
 			save: `printf "Subject: $word\r\n\r\nx\r\n" | curl -T - --mail-from bob@localhost --mail-rcpt bob@localhost smtp://127.0.0.1/`,
-			load: "grep -rh Subject /home/bob/Maildir",
+			load: "grep -rh Subject ~bob/Maildir",
 		},
 		{
 			unit: "tftpd-hpa", setUp: "echo x >/srv/tftp/boot; chown tftp /srv/tftp; sed -i 's/--secure/& --create/' /etc/default/tftpd-hpa",

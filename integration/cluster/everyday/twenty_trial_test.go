@@ -35,6 +35,23 @@ type usedServer struct {
 	save, load string
 }
 
+// group returns the name of the server's own group.
+func (u usedServer) group() string {
+	return strings.NewReplacer(".", "-", "@", "-").Replace(u.unit)
+}
+
+// serverSet is twenty servers and the image that has them.
+type serverSet struct {
+	image lab.Extra
+	// setUp precedes that of the servers.
+	setUp                 string
+	withData, withoutData []usedServer
+}
+
+func firstServers() serverSet {
+	return serverSet{image: lab.WithTwentyServers, withData: serversWithData(), withoutData: serversWithoutData()}
+}
+
 // clientPrelude has the variables and functions of the clients' commands.
 const clientPrelude = "word=" + savedWord + `
 curl() { command curl -sSf -m 5 "$@"; }
@@ -138,8 +155,13 @@ func serversWithoutData() []usedServer {
 // saved, and at most one of those without data may be refused or held. The servers were chosen without reading the observer, so answer
 // a failure with a better observer, not with another server.
 func TestTrialTwentyServers(t *testing.T) {
+	tryServers(t, firstServers())
+}
+
+func tryServers(t *testing.T, set serverSet) {
+	t.Helper()
 	t.Run("with data", func(t *testing.T) {
-		s := newGroupedSite(t, serversWithData())
+		s := newGroupedSite(t, set, set.withData)
 		s.useAndCut()
 		for server, node := range s.watchTakeovers() {
 			if output, _ := s.client(node, server.load); !strings.Contains(output, savedWord) {
@@ -155,11 +177,11 @@ func TestTrialTwentyServers(t *testing.T) {
 		}
 	})
 	t.Run("without data", func(t *testing.T) {
-		s := newGroupedSite(t, serversWithoutData())
+		s := newGroupedSite(t, set, set.withoutData)
 		s.useAndCut()
 		moved := s.watchTakeovers()
 		var held []string
-		for _, server := range serversWithoutData() {
+		for _, server := range set.withoutData {
 			if moved[server] == nil {
 				held = append(held, server.unit)
 			}
@@ -182,15 +204,16 @@ type twentySite struct {
 }
 
 // newTwentySite starts the servers on the master, as "apt install" does.
-func newTwentySite(t *testing.T, servers []usedServer) *twentySite {
+func newTwentySite(t *testing.T, set serverSet, servers []usedServer) *twentySite {
 	t.Helper()
 	cluster := lab.NewCluster(t, lab.ClusterConfig{
-		Size: 3, Suite: lab.Trixie, Extra: lab.WithTwentyServers, Mastership: fmt.Sprintf("lease = %q", twentyLease),
+		Size: 3, Suite: lab.Trixie, Extra: set.image, Mastership: fmt.Sprintf("lease = %q", twentyLease),
 	})
 	for _, node := range cluster.Members() {
-		for _, server := range slices.Concat(serversWithData(), serversWithoutData()) {
+		for _, server := range slices.Concat(set.withData, set.withoutData) {
 			disable(t, node, server.unit)
 		}
+		node.RunInRoot(t, set.setUp)
 		for _, server := range servers {
 			node.RunInRoot(t, server.setUp)
 		}
@@ -207,15 +230,15 @@ func newTwentySite(t *testing.T, servers []usedServer) *twentySite {
 }
 
 // newGroupedSite is newTwentySite with each server added to its own group, because a held service holds its whole group.
-func newGroupedSite(t *testing.T, servers []usedServer) *twentySite {
+func newGroupedSite(t *testing.T, set serverSet, servers []usedServer) *twentySite {
 	t.Helper()
-	s := newTwentySite(t, servers)
+	s := newTwentySite(t, set, servers)
 	for _, server := range servers {
-		s.run(s.master, "cssc group add "+server.unit+" --prefer "+s.master.Name)
+		s.run(s.master, "cssc group add "+server.group()+" --prefer "+s.master.Name)
 	}
 	harness.AwaitSuccess(t, s.master, "cssc status --check")
 	for _, server := range servers {
-		s.add(server, server.unit)
+		s.add(server, server.group())
 	}
 
 	return s

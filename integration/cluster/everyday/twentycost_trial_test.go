@@ -14,7 +14,7 @@ import (
 func TestTrialObservationIsCheap(t *testing.T) {
 	const limit = 0.2
 	servers := serversWithoutData()
-	s := newTwentySite(t, servers)
+	s := newTwentySite(t, firstServers(), servers)
 	for _, server := range servers {
 		s.add(server, "default")
 	}

@@ -26,7 +26,7 @@ type rolloutRow struct {
 }
 
 func configurationOptions() []option {
-	return []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}, {"rotate-keys", "b"}}
+	return []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}, {"keep-keys", "b"}}
 }
 
 func (s *Server) prepareApplyConfiguration(c *call) (preparedCall, error) {
@@ -115,7 +115,7 @@ func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeR
 
 // applyOptions returns the options of Apply and ApplyConfiguration. Apply rejects a base, so that it is never ignored.
 func applyOptions(request levels.ApplyRequest) map[string]dbus.Variant {
-	options := givenOptions(map[string]any{"reason": request.Reason, "force": request.Force, "rotate-keys": request.RotateKeys})
+	options := givenOptions(map[string]any{"reason": request.Reason, "force": request.Force, "keep-keys": request.KeepKeys})
 	if request.Base != nil {
 		options["base"] = dbus.MakeVariant(*request.Base)
 	}

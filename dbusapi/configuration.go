@@ -41,7 +41,7 @@ func prepareApplyWith(c *call, allowed []option, apply func(context.Context, lev
 		return preparedCall{}, fmt.Errorf("apply: %w", err)
 	}
 	request.Force, _ = values["force"].(bool)
-	request.RotateKeys, _ = values["rotate-keys"].(bool)
+	request.KeepKeys, _ = values["keep-keys"].(bool)
 	if base, isSet := values["base"].(uint64); isSet {
 		request.Base = &base
 	}

@@ -18,8 +18,8 @@ type ApplyRequest struct {
 	// Force accepts a new name that a node lacks, a new or changed check that fails on a node without a fault, and a removal that leaves
 	// the master without a successor.
 	Force bool
-	// RotateKeys makes the master rotate the keys if the change removes a node, as soon as all remaining nodes answer.
-	RotateKeys bool
+	// KeepKeys leaves the keys to the nodes that the change removes. Otherwise the master rotates them when all remaining nodes answer.
+	KeepKeys bool
 }
 
 // ApplyResult is the answer to an ApplyRequest.
@@ -104,6 +104,8 @@ const (
 	ConfigStepReplaceEdit ConfigStepKind = "replace-edit"
 	// ConfigStepTrial is a result of the trial of a check. Even as a warning it announces no disruption.
 	ConfigStepTrial ConfigStepKind = "trial"
+	// ConfigStepRotateKeys means that the keys are rotated after the change, to lock out the nodes.
+	ConfigStepRotateKeys ConfigStepKind = "rotate-keys"
 )
 
 // ConfigStep is one line of a plan.

@@ -234,10 +234,10 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Apply, ApplyConfiguration and Join can take longer than the default timeout of most D-Bus libraries, see *cssc apply*. After the error Timeout, ConfigHistory tells the outcome.
 
 *ApplyConfiguration(ay file, t flags, a{sv} options, out as plan, out t base, out t generation)*
-	Like Apply, and also returns the generation that the plan was made for and the saved one. They are equal after flag 1 or an empty plan. Options: reason (s), force (b) and base (t), as for *cssc apply*; and rotate-keys (b), which makes the master rotate the keys if the file removes a node.
+	Like Apply, and also returns the generation that the plan was made for and the saved one. They are equal after flag 1 or an empty plan. Options: reason (s), force (b), keep-keys (b) and base (t), as for *cssc apply*.
 
 *PlanConfiguration(ay file, t flags, a{sv} options, out a(sass) steps, out t base)*
-	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a check was tried, and fails on these nodes; _trial:GROUP_ for a failure in a named group) and others.
+	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _rotate-keys_ (the keys are then rotated, to lock out these nodes), _trial_ (a check was tried, and fails on these nodes; _trial:GROUP_ for a failure in a named group) and others.
 
 *EndCompat(t flags, out as plan)*
 	Changes nothing, and returns an empty plan. Flag 1 is accepted.

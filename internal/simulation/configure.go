@@ -38,7 +38,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 	if next.Has("available") && next.Has(database) && !slices.ContainsFunc(s.process.views, (*machine).knowsSet) {
 		return errNeedsSet
 	}
-	request := levels.ApplyRequest{Force: s.step.Has("force"), RotateKeys: s.step.Has("rotate")}
+	request := levels.ApplyRequest{Force: s.step.Has("force")}
 	if s.move != nil { // the file of a node that lags would add or remove the addresses without a move
 		request.Base = new(s.process.state.applied.Generation)
 	}
@@ -51,6 +51,7 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 	j := &s.world.cluster().judge
 	begin, hadID := s.world.now(), s.process.settings().WitnessID()
 	request.File, request.By = []byte(next.TOML()), requester
+	request.KeepKeys = !s.step.Has("rotate") // other histories list a removed node again without a join
 	s.dismissAll()
 	var result levels.ApplyResult
 	err := s.call(func() (err error) {

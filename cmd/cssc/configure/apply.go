@@ -47,12 +47,12 @@ type Change struct {
 	Text           []byte
 	// Base, unless nil, is the generation that the text is derived from.
 	Base *uint64
+	// KeepsKeys is levels.ApplyRequest.KeepKeys.
+	KeepsKeys bool
 	// isEdit means that a command has made the text, so that the user cannot look up a position in it.
 	isEdit bool
 	// isQuiet means that even the plain output has no steps.
 	isQuiet bool
-	// rotatesKeys is levels.ApplyRequest.RotateKeys.
-	rotatesKeys bool
 }
 
 // AddBaseFlag adds --base. Without it, base stays nil.
@@ -154,7 +154,7 @@ func (c changer) planChange(ctx context.Context, change Change, before *levels.S
 	p := &plannedChange{Change: change, follower: rolloutFollower{App: c.App, action: change.Action, before: before}}
 	p.follower.isQuiet = change.isQuiet || c.IsBrief()
 	p.request = levels.ApplyRequest{File: change.Text, Reason: c.flags.Reason, DryRun: true, Base: change.Base, Force: c.flags.Force}
-	p.request.RotateKeys = change.rotatesKeys
+	p.request.KeepKeys = change.KeepsKeys
 	var err error
 	if p.plan, err = c.agent.PlanConfiguration(ctx, p.request); err != nil {
 		return nil, change.Refusal(err)
@@ -190,8 +190,11 @@ func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 	for _, step := range lists.Filter(p.plan.Steps, levels.ConfigStep.IsWarning) { // some are found only by the dry run
 		document.Plan = lists.AppendNew(document.Plan, step.Text)
 	}
+	if err = p.follower.report(ctx, document, c.flags.NoWait); err == nil {
+		c.awaitRotation(ctx, p)
+	}
 
-	return p.follower.report(ctx, document, c.flags.NoWait)
+	return err
 }
 
 // shownSteps returns the lines of a plan that is carried out without a question. The user of an edit knows what it changes.

@@ -102,9 +102,7 @@ func (c editor) attempt(ctx context.Context, retrying *cli.Wait) (mayRetry bool,
 			c.PrintErrorf("note: %s\n", note)
 		}
 		c.flags.Yes = c.flags.Yes || !needsConfirmation(planned)
-		if err = c.carryOut(ctx, planned); err == nil {
-			c.awaitRotation(ctx, planned)
-		}
+		err = c.carryOut(ctx, planned)
 	} else {
 		err = BeforeChange(err)
 	}
@@ -139,7 +137,7 @@ func (c editor) plan(ctx context.Context, base levels.ConfigEntry) (*plannedChan
 		return nil, c.edit.Wrap(err)
 	}
 	change := Change{Action: c.edit.Action, Source: c.edit.Subject, Text: []byte(text.String()), Base: &base.Generation, isEdit: true}
-	change.rotatesKeys = c.edit.RotatesKeys
+	change.KeepsKeys = c.edit.KeepsKeys
 	change.isQuiet = c.edit.IsQuiet && !c.IsVerbose
 	if c.base != nil && *c.base < base.Generation {
 		change.Base = c.base // the agent refuses it, unless the same text has got its first number since

@@ -4,14 +4,21 @@ import (
 	"context"
 	"slices"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// AddKeepKeysFlag adds --keep-keys to a command that can remove a node.
+func AddKeepKeysFlag(cmd *cobra.Command, keepsKeys *bool) {
+	cmd.Flags().BoolVar(keepsKeys, "keep-keys", false, "do not rotate the keys; a removed machine keeps root access to every node")
+}
+
 // awaitRotation waits until the master has rotated the keys, so that a token of the next command stays valid. The removal has succeeded
 // even if the rotation remains owed.
-func (c editor) awaitRotation(ctx context.Context, p *plannedChange) {
-	if !p.rotatesKeys || len(p.plan.Steps) == 0 || c.flags.DryRun || c.flags.NoWait {
+func (c changer) awaitRotation(ctx context.Context, p *plannedChange) {
+	if len(p.plan.Nodes(levels.ConfigStepRotateKeys)) == 0 || c.flags.NoWait {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, cli.KeysTimeout)

@@ -33,8 +33,8 @@ type Edit struct {
 	Starts bool
 	// IsQuiet means that the command prints only its warnings and its result.
 	IsQuiet bool
-	// RotatesKeys means that the keys are rotated after the removal of the subject.
-	RotatesKeys bool
+	// KeepsKeys is levels.ApplyRequest.KeepKeys.
+	KeepsKeys bool
 	// PartialOutcome, unless empty, replaces the outcome while a node is away.
 	PartialOutcome string
 

@@ -175,7 +175,7 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 // RemoveNode returns the edit that removes a node, its fence devices, and the preference of groups for it.
 func RemoveNode(name levels.NodeID, keepsKeys bool) Edit {
 	e := nodeEdit("node remove", string(name))
-	e.RotatesKeys = !keepsKeys
+	e.KeepsKeys = keepsKeys
 	prefers := func(group tomltext.Entry) bool { return group["prefer"] == string(name) }
 	e.notes = func(text *tomltext.Document) []string {
 		return append(unknownSubject(e)(text), lists.FilterMap(text.Entries(groupKey), func(group tomltext.Entry) (string, bool) {

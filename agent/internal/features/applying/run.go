@@ -284,9 +284,7 @@ func (r *run) write(ctx context.Context) (uint64, error) {
 
 		state.Released, state.Dormant = r.released(), configchange.DormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
-		if r.asked.RotateKeys {
-			state.OweRotation(r.removed)
-		}
+		state.OweRotation(r.lockedOut())
 
 		return state.Replace(change)
 	})

@@ -15,8 +15,9 @@ const forcedChecks = "a node lacks a new program, user, interface or table, a ne
 
 func applyCommand(a *cli.App) *cobra.Command {
 	var (
-		flags cli.OperationFlags
-		base  *uint64
+		flags     cli.OperationFlags
+		base      *uint64
+		keepsKeys bool
 	)
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
@@ -36,7 +37,7 @@ func applyCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			change := configure.Change{Action: "apply", Source: args[0], Text: text, Base: base}
+			change := configure.Change{Action: "apply", Source: args[0], Text: text, Base: base, KeepsKeys: keepsKeys}
 
 			return a.WithAgent(cmd.Context(), cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent) error {
 				return configure.Apply(ctx, a, agent, change, flags)
@@ -45,6 +46,7 @@ func applyCommand(a *cli.App) *cobra.Command {
 	}
 	flags.Add(cmd, forcedChecks)
 	configure.AddBaseFlag(a, cmd, &base)
+	configure.AddKeepKeysFlag(cmd, &keepsKeys)
 
 	return cmd
 }

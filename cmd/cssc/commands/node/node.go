@@ -71,7 +71,7 @@ func nodeRemoveCommand(a *cli.App) *cobra.Command {
 			return !node.Self && node.Node != status.Master
 		})),
 	}
-	cmd.Flags().BoolVar(&keepsKeys, "keep-keys", false, "do not rotate the keys; the machine keeps root access to every node")
+	configure.AddKeepKeysFlag(cmd, &keepsKeys)
 
 	return configure.EditCommand(a, "most of the remaining voters are unreachable, or ", cmd, func(args []string) (edit.Edit, error) {
 		return edit.RemoveNode(levels.NodeID(strings.TrimSpace(args[0])), keepsKeys), nil

@@ -423,7 +423,7 @@
          quorum has saved; they are equal after flag 1 or an empty plan. Options: reason (s); base
          (t), which refuses the call unless it is the agreed generation; force (b), which accepts a
          new or changed check that fails, and a removal that leaves the master without a successor;
-         rotate-keys (b), which makes the master rotate the keys after a removal.
+         keep-keys (b), without which the master rotates the keys after a removal.
          The call may take 10 minutes.
          After the error Timeout the outcome is unknown. Action: apply. -->
     <method name="ApplyConfiguration">

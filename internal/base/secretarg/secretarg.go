@@ -1,4 +1,4 @@
-// Package secretarg keeps tokens and passwords out of the arguments of our processes, which every user of the machine can read.
+// Package secretarg keeps tokens and passwords from the other users of the machine, who can read the arguments of every process.
 package secretarg
 
 import (
@@ -57,6 +57,17 @@ func Show(line, indent string, isTerminal bool) string {
 	}
 
 	return indent + command + " --token " + StandardInput + "\n\nIt asks for this token:\n\n" + indent + token
+}
+
+// ProtectOutput makes the new file private to which the shell has redirected an output. It leaves a file with content alone, such as a log.
+func ProtectOutput(stream any) {
+	file, isFile := stream.(*os.File)
+	if !isFile {
+		return
+	}
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() == 0 {
+		_ = file.Chmod(info.Mode().Perm() &^ 0o077) // the owner of a file of somebody else has chosen its mode
+	}
 }
 
 // IsTerminal reports whether an input or an output is a terminal.

@@ -1,9 +1,11 @@
 package secretarg
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -47,6 +49,24 @@ func TestOnlyATerminalGetsTheLineThatPrompts(t *testing.T) {
 	} {
 		if got := Show(c.line, " ", c.isTerminal); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestOnlyANewOutputFileBecomesPrivate(t *testing.T) {
+	t.Parallel()
+	for content, want := range map[string]os.FileMode{"": 0o600, "a log": 0o644} {
+		file, err := os.Create(filepath.Join(t.TempDir(), "output"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = file.WriteString(content)
+		if err = errors.Join(err, file.Chmod(0o644)); err != nil {
+			t.Fatal(err)
+		}
+		ProtectOutput(file)
+		if info, err := file.Stat(); errors.Join(err, file.Close()) != nil || info.Mode().Perm() != want {
+			t.Errorf("with %q: got %v, %v; want the mode %v", content, info, err, want)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -71,6 +72,7 @@ func configHistoryCommand(a *cli.App) *cobra.Command {
 
 func configRollbackCommand(a *cli.App) *cobra.Command {
 	var flags cli.OperationFlags
+	var keepsKeys bool
 	cmd := &cobra.Command{
 		Use:   "rollback [GENERATION]",
 		Short: "Apply an earlier configuration again; by default the previous one",
@@ -85,12 +87,14 @@ func configRollbackCommand(a *cli.App) *cobra.Command {
 					source := "generation " + cli.Decimal(entry.Generation)
 					flags.Reason = "rollback to " + source + cli.Optional(": ", flags.Reason)
 					change := configure.Change{Action: "rollback", Source: source, Text: []byte(entry.Text), Base: &history.Entries[0].Generation}
+					change.KeepsKeys = keepsKeys
 
 					return configure.Apply(ctx, a, agent, change, flags)
 				})
 		},
 	}
 	flags.Add(cmd, forcedChecks)
+	configure.AddKeepKeysFlag(cmd, &keepsKeys)
 
 	return cmd
 }
@@ -165,6 +169,7 @@ func showConfig(ctx context.Context, a *cli.App, agent *cli.Agent, history level
 	for _, warning := range document.Warnings {
 		a.PrintWarning(warning)
 	}
+	secretarg.ProtectOutput(a.Out)
 	switch {
 	case a.AsJSON:
 		return a.PrintJSON(document)

@@ -32,6 +32,7 @@ func (a installer) tokenCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			secretarg.ProtectOutput(a.Out)
 
 			return a.PrintResult(invited, "%s\n", secretarg.Show(invited.Command, "", a.TerminalOut))
 		},

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/base/secretarg"
 )
 
 // importTimeout allows for hundreds of entries, each of which is checked with all before it.
@@ -49,6 +50,7 @@ func translate(ctx context.Context, a *cli.App, work func(importer.Base) (import
 // printImport prints the configuration on standard output and the verdict on standard error.
 func printImport(a *cli.App, result importer.Result, showsAll bool) error {
 	document := ImportDocument{Complete: result.IsComplete(), Configuration: result.Text, Findings: result.Findings}
+	secretarg.ProtectOutput(a.Out)
 	if err := a.PrintResult(document, "%s", result.Text); err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (t *translation) writeChecks() (hasMinor bool) {
 func (t *translation) writeIneffective(first use, all []use, why string) {
 	if !first.probe.mayAct() {
 		t.Notef(importer.Fault, first.Place, "%s can never move the address: %s; it is left out, and no longer runs", first.probe, why)
-		t.isPortable(first.probe.script)
+		t.reviewScript(first.probe.script)
 	} else if t.writeCheck(first, all, importer.F("counts", false)) {
 		t.Notef(importer.Fault, first.Place, "%s can never move the address by its weight: %s; it runs, and its result is ignored",
 			first.probe, why)
@@ -173,9 +173,7 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 
 		return t.add(u.Place, p.String(), "check", fields...)
 	}
-	if !t.isPortable(p.script) {
-		return false
-	}
+	t.reviewScript(p.script)
 	command := p.command
 	if u.isReverse {
 		command = append([]string{"/bin/sh", "-c", `! "$@"`, "not"}, command...)
@@ -219,7 +217,7 @@ func (t *translation) checkName(p *probe) string {
 func (t *translation) compareUses(first use, all []use) {
 	for _, u := range all {
 		a, b := first.probe, u.probe
-		t.isPortable(b.script) // each node has its own copy of the script
+		t.reviewScript(b.script) // each node has its own copy of the script
 		switch {
 		case !slices.Equal(a.command, b.command) || u.isReverse != first.isReverse:
 			t.Notef(importer.Lost, b.Place, "%s: all nodes run the command of %s; move the difference into the script, "+

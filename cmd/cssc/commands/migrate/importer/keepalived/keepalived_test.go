@@ -249,8 +249,7 @@ func featureExamples() []example {
 		one("notify without quotes", web("notify_master /bin/n MASTER"), "![[hook]]", "notify_master never runs"),
 		one("mail", mail+web("smtp_alert"), "[[alert]]", `"smtp://[::1]:2525"`, "\"--mail-rcpt\",\n  \"ops@example.org\""),
 		one("no mail", mail+web(), "![[alert]]", "no mail is sent"),
-		one("passwords", probeScript(`script "mysqladmin -phunter2 ping"`)+web(tracked, "authentication { auth_pass hunter2 }",
-			`notify "curl https://u:hunter2@h/"`, "auth_pass hunter2"), "!hunter2", "lost:    n1.conf:1: …password"),
+		one("passwords", web("authentication { auth_pass hunter2 }", "auth_pass hunter2"), "!hunter2"),
 		one("script that stops keepalived", probeScript()+web(tracked)+"-- bin/chk --\npidof nginx || systemctl stop keepalived\n",
 			"keepalived = true", "stand_in = \"keepalived\"\ninterval = \"250ms\"\nrise = 12", "!lost:"),
 		one("script that asks systemd", probeScript()+web(tracked)+"-- bin/chk --\nsystemctl -q is-active keepalived && killall keepalived\n",
@@ -330,19 +329,14 @@ func TestAddressIsTheSourceAsWithKeepalived(t *testing.T) {
 	}
 }
 
-func TestPasswordsAreNotCopied(t *testing.T) {
+func TestCommandsAreOnlyInTheConfiguration(t *testing.T) {
 	t.Parallel()
-	for _, command := range []string{
-		"curl -fsu a:hunter2 h", "curl -H 'X-Auth-Token: hunter2' h", "curl https://h/send?key=hunter2", "wget --http-password hunter2 h",
-		"curl https://hooks.slack.com/services/T/B/hunter2", "curl https://h/bot12:hunter2/send", "ldapsearch -x -w hunter2",
-		"check_http -H h -a u:hunter2", "env REDISCLI_AUTH=hunter2 redis-cli ping", "env DB_PASS=hunter2 x", "sqlplus scott/hunter2@db",
-		"psql 'password = hunter2'", "snmpget -c hunter2 h",
-	} {
-		expect(t, outcome(importer.Base{}, web(`notify_master "`+command+`"`)), "!hunter2", "lost: …password")
+	result, err := run(importer.Base{}, probeScript(`script "mysqladmin -phunter2 ping | x"`)+web(tracked, `notify_master "x hunter3"`))
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, command := range []string{"curl -fsk -o /dev/null https://localhost:6443/healthz", "killall -0 snmpd", "nc -z -w 1 localhost 389"} {
-		expect(t, outcome(importer.Base{}, web(`notify_master "`+command+`"`)), "!lost:")
-	}
+	expect(t, result.Text, "-phunter2", "hunter3")
+	expect(t, result.Verdict(), "!hunter", "!lost:")
 }
 
 func baseOf(t *testing.T, text string) importer.Base {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/url"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,16 +13,6 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 )
-
-// passwordPattern matches the usual ways to give a password on a command line.
-var passwordPattern = regexp.MustCompile(strings.Join([]string{
-	`(?i:(pass(w(or)?d)?|pwd|secret|token|api[_-]?key|[?&]key|_auth)\s*=)`,
-	`(?i:\s--?([a-z]+-)*(pass(word|wd)?|secret|token|api-?key)\s)`,
-	`(?i:(authorization|cookie|-token|-key):)`,
-	`://[^/\s]*:[^/\s]*@|hooks\.slack\.com/|/api/webhooks/|/bot\d+:`,
-	`(mysql|maria|mongo|sshpass).*\s-p|(redis|valkey|check_http).*\s-a\s|curl.*\s(-[a-zA-Z]*u|--user)\s*\S+:`,
-	`ipmitool.*\s-P|ldap\w+\s(.*\s)?-w|snmp\w*\s(.*\s)?-[cAX]|sqlplus.*\s\w+/\S`,
-}, "|"))
 
 // mailScript sends the event of an alert. Its arguments are the sender, the recipients, and the arguments of curl.
 const mailScript = `from=$1 to=$2; shift 2; printf 'From: %s\nTo: %s\nSubject: [%s] %s\n\n%s\n\n%s\n' "$from" "$to" ` +
@@ -38,17 +27,12 @@ func (m *machine) userOf(s script) string {
 	return keepalivedconf.DefaultUser()
 }
 
-// isPortable reports whether a command may be written. It also notes a script that cannot work as it is.
-func (t *translation) isPortable(s script) bool {
+// reviewScript notes a script that cannot work as it is.
+func (t *translation) reviewScript(s script) {
 	if len(s.command) == 0 {
-		return true
+		return
 	}
 	text := strings.Join(s.command, " ")
-	if passwordPattern.MatchString(text) {
-		t.Notef(importer.Lost, s.Place, "the command seems to contain a password, which an import does not print; move it into a script")
-
-		return false
-	}
 	t.noteNodeIn(s.Place, text)
 	if content, isKnown := t.scriptText(s.Place, s.command[0]); isKnown {
 		if text += "\n" + content; !strings.HasPrefix(content, "#!") {
@@ -60,8 +44,6 @@ func (t *translation) isPortable(s script) bool {
 		t.Notef(importer.Lost, s.Place, "the script asks systemd for the state of keepalived.service, or signals or reloads it; "+
 			"that unit stays inactive, so use pidof keepalived and systemctl stop keepalived")
 	}
-
-	return true
 }
 
 // hook is a [[hook]] without its node.
@@ -155,9 +137,10 @@ func (t *translation) hooksOf(r *router, m *machine, u *unit, kind string, prior
 	}
 	for _, keyword := range []string{"notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"} {
 		s, isSet := u.notifies[keyword]
-		if !isSet || !t.isPortable(s) {
+		if !isSet {
 			continue
 		}
+		t.reviewScript(s)
 		h := &nodeHook{hook{address: address, user: m.userOf(s)}, s.Place, keyword + " of " + u.name, []*machine{m}, r}
 		for n, state := range states() {
 			switch keyword {

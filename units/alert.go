@@ -102,6 +102,9 @@ func (s *session) runAlertCommand(ctx context.Context, action alert.Action, path
 		{"CollectMode", "inactive-or-failed"},
 		{"AddRef", true},
 	}
+	if shell.NeedsShield(action.User) {
+		properties = append(properties, unitProperty{"AmbientCapabilities", uint64(1) << shell.Shield})
+	}
 	err := pollAlert(ctx, func() (bool, error) {
 		err := s.startTransientUnit(ctx, action.Service(), properties)
 		if isRemote(err, systemdName+".UnitExists") {

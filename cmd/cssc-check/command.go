@@ -38,7 +38,7 @@ var (
 )
 
 // checkCommand runs the command, and then kills what it has left behind.
-func checkCommand(ctx context.Context, check config.HealthCheck, groups *controlGroups) error {
+func checkCommand(ctx context.Context, check config.HealthCheck, groups *controlGroups, outputDir string) error {
 	cmd, err := prepareCommand(check)
 	if err != nil {
 		return err
@@ -71,11 +71,7 @@ func checkCommand(ctx context.Context, check config.HealthCheck, groups *control
 		err = fmt.Errorf("%w of %s", errCommandTimeout, check.Timeout)
 	}
 	if text := strings.TrimSpace(<-text); err != nil && text != "" {
-		if isPrivileged(check) {
-			text = keepOutput(outputDir, check.Name, text)
-		}
-
-		return fmt.Errorf("%w: %s", err, text)
+		return fmt.Errorf("%w: %s", err, keepOutput(outputDir, check.Name, text))
 	}
 
 	return err
@@ -157,11 +153,12 @@ func prepareCommand(check config.HealthCheck) (*exec.Cmd, error) {
 		env = append(env, names.GroupVariable+"="+check.Group)
 	}
 	arguments, hidden := shell.HideText(check.Command)
+	attributes := &syscall.SysProcAttr{Setpgid: true, Credential: credentialOf(account)}
+	if attributes.Credential != nil {
+		attributes.AmbientCaps = shell.AmbientCapabilities(check.User)
+	}
 
-	return &exec.Cmd{
-		Path: program, Args: arguments, Dir: "/", Env: append(env, hidden...),
-		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Credential: credentialOf(account)},
-	}, nil
+	return &exec.Cmd{Path: program, Args: arguments, Dir: "/", Env: append(env, hidden...), SysProcAttr: attributes}, nil
 }
 
 // credentialOf returns nil for the user of this process.

@@ -25,7 +25,7 @@ func requireResult(t *testing.T, check config.HealthCheck, want string) {
 	if check.Timeout == 0 {
 		check.Timeout = time.Minute
 	}
-	probe := prober{check: check, authorities: &systemAuthorities{}}
+	probe := prober{check: check, authorities: &systemAuthorities{}, outputDir: t.TempDir()}
 	defer probe.link.close()
 	if got := probe.run(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 		t.Errorf("%+v: got %q, want %q and no password", check, got, want)
@@ -129,7 +129,7 @@ func shellCheck(t *testing.T, script string) config.HealthCheck {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if self.Uid == "0" { // the result lacks the output of root
+	if self.Uid == "0" {
 		self.Username = "nobody"
 	}
 
@@ -139,12 +139,12 @@ func shellCheck(t *testing.T, script string) config.HealthCheck {
 func TestCommands(t *testing.T) {
 	t.Setenv("INHERITED", "hunter2")
 	for script, want := range map[string]string{
-		"echo fine":   "",
-		"sleep 600 &": "",
-		"echo $CSSC_CHECK $INHERITED >&2; exit 3":       "exit status 3: c",
-		`printf '<b>$(a)</b>\033[2J\377\n\n%%s'; false`: "exit status 1: <b>$(a)</b> [2J? %s",
-		"yes":        "killed after 1 MiB of output: y y",
-		"kill -9 $$": "signal: killed",
+		"echo fine":                            "",
+		"sleep 600 &":                          "",
+		`test "$CSSC_CHECK $INHERITED" = "c "`: "",
+		"echo $0 hunter$((1+1)) >&2; exit 3":   "exit status 3: root can read its output in ",
+		"yes":                                  "killed after 1 MiB of output: root can read",
+		"kill -9 $$":                           "signal: killed",
 	} {
 		requireResult(t, shellCheck(t, script), want)
 	}
@@ -157,6 +157,9 @@ func TestCommands(t *testing.T) {
 
 func TestPlainTextIsShort(t *testing.T) {
 	t.Parallel()
+	if got := plainText("<b>$(a)</b>\033[2J\377\n\n%s"); got != "<b>$(a)</b> [2J? %s" {
+		t.Errorf("got %q", got)
+	}
 	if got := plainText(strings.Repeat("é", 1000)); len(got) > maxOutput || !strings.HasSuffix(got, "é…") {
 		t.Errorf("got %d bytes: %q", len(got), got)
 	}

@@ -138,6 +138,8 @@ type prober struct {
 	link    linkWatch
 	// authorities is shared with the other checks.
 	authorities *systemAuthorities
+	// outputDir, unless empty, replaces defaultOutputDir.
+	outputDir string
 	// exitStatus and kind are those of the last attempt.
 	exitStatus int
 	kind       levels.CheckFailure
@@ -172,7 +174,7 @@ func (p *prober) test(ctx context.Context) error {
 	case config.CheckLink:
 		return p.link.check(p.check)
 	case config.CheckCommand:
-		return checkCommand(ctx, p.check, p.groups)
+		return checkCommand(ctx, p.check, p.groups, cmp.Or(p.outputDir, defaultOutputDir))
 	default:
 		return fmt.Errorf("this version of cssc-check knows no check by %s", p.check.Kind)
 	}

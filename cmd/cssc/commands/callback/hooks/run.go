@@ -97,7 +97,7 @@ func start(words []string, hook config.Hook, output *os.File) (*exec.Cmd, error)
 		if err != nil {
 			return nil, fmt.Errorf("user %s: %w", name, err)
 		}
-		command.SysProcAttr = &syscall.SysProcAttr{Credential: credential}
+		command.SysProcAttr = &syscall.SysProcAttr{Credential: credential, AmbientCaps: shell.AmbientCapabilities(name)}
 	}
 
 	return command, command.Start()

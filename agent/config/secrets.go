@@ -158,18 +158,31 @@ func isPasswordName(name string) bool {
 	return slices.ContainsFunc(endings, func(end string) bool { return strings.HasSuffix(word, end) })
 }
 
-// Redactor returns a replacer that removes the values of secret parameters from text, such as the output of the agent. It
-// finds each line of a value by itself, so text can be passed line by line.
+// Redactor returns a replacer that removes the values of secret parameters from any text.
 func (r Resource) Redactor() *strings.Replacer {
-	var secrets, pairs []string
-	for name, value := range r.Parameters {
-		if r.IsSecret(name) {
-			secrets = append(secrets, secretLines(value)...)
+	r.Parameters = maps.Clone(r.Parameters)
+	maps.DeleteFunc(r.Parameters, func(name, _ string) bool { return !r.IsSecret(name) })
+
+	return r.OutputRedactor()
+}
+
+// OutputRedactor returns a replacer for the output of the agent, which reaches the status. It removes the value of every parameter,
+// because any may contain a password, as mount options do. It finds each line of a value by itself, so text can be passed line by line.
+func (r Resource) OutputRedactor() *strings.Replacer {
+	labels := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(r.Parameters)) {
+		for _, line := range secretLines(r.Parameters[name]) {
+			if r.IsSecret(name) {
+				labels[line] = hiddenValue
+			} else if line != "true" && line != "false" {
+				labels[line] = cmp.Or(labels[line], "[parameter "+name+"]")
+			}
 		}
 	}
-	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) }) // one may begin with another
-	for _, secret := range secrets {
-		pairs = append(pairs, secret, hiddenValue)
+	var pairs []string
+	longestFirst := func(a, b string) int { return cmp.Compare(len(b), len(a)) } // one may begin with another
+	for _, line := range slices.SortedFunc(maps.Keys(labels), longestFirst) {
+		pairs = append(pairs, line, labels[line])
 	}
 
 	return strings.NewReplacer(pairs...)

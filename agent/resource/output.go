@@ -54,7 +54,7 @@ type output struct {
 }
 
 func newOutput(log io.Writer, r config.Resource) *output {
-	return &output{log: log, redactor: r.Redactor(), missing: regexp.MustCompile(missingToolPattern)}
+	return &output{log: log, redactor: r.OutputRedactor(), missing: regexp.MustCompile(missingToolPattern)}
 }
 
 // follow reads the pipe in the background and closes it. Call finish when the agent has exited. If the pipe still has

@@ -20,13 +20,18 @@ const (
 	maxExplanation = 200
 )
 
-// outputRedactor returns a function that removes from the output of an agent the values of its secrets file, and other passwords.
+// isHarmless reports whether an option only names the device, the user or the outlet, or is a flag. Any other may contain a password.
+func isHarmless(name, value string) bool {
+	return slices.Contains([]string{"username", "login", "ip", "ipaddr", "ipport", "plug", "port"}, name) || isTrue(value) || isFalse(value)
+}
+
+// outputRedactor returns a function that removes from the output of an agent the values of its secrets file, and of its options.
 func outputRedactor(ctx context.Context, agent metadata, options, secrets map[string]string) func(string) string {
 	var values []string
 	isVerbose := agent.given(options, "verbose")+agent.given(options, "verbose_level") != ""
 	for name, value := range options {
 		_, isInFile := secrets[name]
-		if (config.Resource{}).IsSecret(name) || isInFile && len(strings.TrimSpace(value)) >= minSecretSize {
+		if (config.Resource{}).IsSecret(name) || (isInFile || !isHarmless(name, value)) && len(strings.TrimSpace(value)) >= minSecretSize {
 			values = append(values, value)
 		}
 		if script, isScript := strings.CutSuffix(canonical(name), "_script"); isScript && isVerbose && (config.Resource{}).IsSecret(script) {
@@ -51,8 +56,7 @@ func Redactor(device config.Fence) *strings.Replacer {
 	}
 	secrets, _ := device.ReadSecrets() // [Verify] reports the error
 	for name, value := range secrets {
-		isHarmless := slices.Contains([]string{"username", "login", "ip", "ipaddr", "ipport", "plug", "port"}, name)
-		if !isHarmless && !isTrue(value) && !isFalse(value) {
+		if !isHarmless(name, value) {
 			values = append(values, value)
 		}
 	}

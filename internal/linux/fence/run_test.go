@@ -186,6 +186,13 @@ func TestBoardOfVirtualMachineMayHideSuspension(t *testing.T) {
 	}
 }
 
+func TestOutputLacksOptionsOfAnyName(t *testing.T) {
+	options := map[string]string{"ssh_options": "-o hunter2", "ip": "board", "ssl": "true"}
+	if got := outputRedactor(t.Context(), metadata{}, options, nil)("ssh board -o hunter2 true"); got != "ssh board [left out] true" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestRedactorKnowsEverySecretButNoUserName(t *testing.T) {
 	device := fakeDevice(t, "fence_apc", map[string]string{"api-key": "four4", "ip": "board"},
 		"username = 'fence'\ncommunity = 'one1'\nhexadecimal_kg = '2222'\nunheard_of = 'th/ree'\nssl = 'true'")

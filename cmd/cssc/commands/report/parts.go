@@ -208,8 +208,8 @@ func unitParts(ctx context.Context, listed []string) []bundle.Part {
 	return parts
 }
 
-// propertyLines formats the properties, sorted, one per line. It quotes texts with blanks within lists, so
-// that bundle.Secrets finds the end of a secret argument.
+// propertyLines formats the properties, sorted, one per line. It quotes texts with blanks within lists, so that an argument with
+// a line break stays in the line from which bundle.Secrets removes it.
 func propertyLines(properties units.Properties) []byte {
 	var lines bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(properties)) {

@@ -12,11 +12,11 @@ func TestReportHidesArgumentsWithBlanks(t *testing.T) {
 	t.Parallel()
 	lines := propertyLines(units.Properties{
 		"After":     []string{"a.service", "b.service"},
-		"ExecStart": [][]any{{"/usr/bin/x", []string{"x", "--password", "hunter2 or 3", "--fast"}, false, uint64(5)}},
+		"ExecStart": [][]any{{"/usr/bin/x", []string{"x", "-p", "hunter2\nor 3", "--fast"}, false, uint64(5)}},
 		"NRestarts": uint32(0),
 	})
 	got, _ := bundle.NewSecrets().Redact(lines)
-	const want = "After=[a.service b.service]\nExecStart=[[/usr/bin/x [x --password \"[left out]\" --fast] false 5]]\nNRestarts=0\n"
+	const want = "After=[a.service b.service]\nExecStart=[[/usr/bin/x [left out]\nNRestarts=0\n"
 	if string(got) != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

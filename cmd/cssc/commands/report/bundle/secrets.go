@@ -43,6 +43,8 @@ func NewSecrets(keys ...[]byte) Secrets {
 		regexp.MustCompile(`(\bresource\.\S+\.parameters\.[\w-]+: )((?:["'\\0-9+-]|true|false).*)`),
 		// Settings whose whole value is secret, also in a comment.
 		regexp.MustCompile(`(?m)^(\s*[#;]?\s*(?:Environment|PassEnvironment|SetCredential|SetCredentialEncrypted)\s*=)(.+)$`),
+		// The arguments of a unit's command, in its file and in its properties.
+		regexp.MustCompile(`(?m)^(\s*[#;]?\s*Exec(?:Condition|Start|Reload|Stop)\w*[ \t]*=[ \t]*\S+[ \t]+)(.+)$`),
 		regexp.MustCompile(`(?i)(\bauthorization["']?[ \t]*[:=][ \t]*["']?(?:(?:basic|bearer|digest)[ \t]+)?)(\[left out\]|[^\s"']+)`),
 		// A secret name with its value: password=x, "api_token": "x".
 		regexp.MustCompile(`(?i)((?:^|[^\w-])` + secretNames + `\\?["']?[ \t]*[:=][ \t]*)` + secretValue),

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -27,6 +28,10 @@ func main() {
 	os.Exit(program.Run(run))
 }
 
+// secretPattern matches the option with the secret of the link, to the end of its line. drbdadm quotes a command that has failed, and
+// errors reach the status, which every user can read.
+var secretPattern = regexp.MustCompile(`(shared-secret).*`)
+
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := &cobra.Command{Use: "cssc-drbd", Short: "Replicate a file system between two nodes of a cssc cluster; see cssc-drbd(8)"}
 	root.AddCommand(setupCommand(), joinCommand(), adoptCommand(), tokenCommand(), replaceCommand(), growCommand(), relinkCommand(),
@@ -42,7 +47,9 @@ func output(ctx context.Context, args ...string) (string, error) {
 	command.Stderr, command.Env = &stderr, append(os.Environ(), names.GroupVariable+"=") // only the disk selects a group
 	stdout, err := command.Output()
 	if err != nil {
-		return "", fmt.Errorf("%s: %w: %s", shell.Quote(args...), err, strings.Join(strings.Fields(stderr.String()+" "+string(stdout)), " "))
+		said := secretPattern.ReplaceAllString(stderr.String()+"\n"+string(stdout), "$1 [left out]")
+
+		return "", fmt.Errorf("%s: %w: %s", shell.Quote(args...), err, strings.Join(strings.Fields(said), " "))
 	}
 
 	return string(stdout), nil

@@ -28,6 +28,8 @@ type fakeAgent struct {
 	pending   []step
 	// stepped makes an operation wait for runSteps or step.
 	stepped bool
+	// shutFailures is the field Failures of a shutdown after which the node stays up.
+	shutFailures string
 	// vanish is called after the last step of an operation that ends the operating system.
 	vanish func()
 	// answers has the received Done calls; changed is closed and replaced at each change.

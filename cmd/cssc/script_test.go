@@ -163,7 +163,7 @@ func (s *scriptEnv) stopAgent() {
 	}
 }
 
-// scriptAgent is "agent start SCENARIO [stepped]", "agent stop", "agent again", or "agent newer NODE", which
+// scriptAgent is "agent start SCENARIO [stepped] [failures]", "agent stop", "agent again", or "agent newer NODE", which
 // gives the node a recent run.
 func scriptAgent(ts *testscript.TestScript, _ bool, args []string) {
 	s := scriptEnvOf(ts)
@@ -185,6 +185,9 @@ func scriptAgent(ts *testscript.TestScript, _ bool, args []string) {
 		s.agent.history = fakeHistory()
 		s.agent.keys = clitest.FakeKeys()
 		s.agent.stepped = slices.Contains(args, "stepped")
+		if slices.Contains(args, "failures") {
+			s.agent.shutFailures = "callback naming failed at shut"
+		}
 		s.agent.vanish = s.stopBus
 		ts.Check(s.startAgent(address))
 	case "stop":

@@ -62,6 +62,7 @@ func (f *fakeAgent) shutSteps(operation levels.OperationView) []step {
 		}},
 	}
 	if operation.Mode == levels.ModeNoboot {
+		operation.Failures = f.shutFailures
 		end := finish(operation, levels.ResultDone, "")
 		change := end.change
 		end.change = func(status *levels.Status) {

@@ -209,14 +209,14 @@ func (r *randomChanges) bootAll() {
 }
 
 // apply gives the cluster the settings and a node table by "cssc apply", typed on a node that stays. Nodes that are off get it when
-// they return.
+// they return. The keys stay, because a removed node is listed again without a join.
 func (r *randomChanges) apply(nodes []*lab.Node) {
 	r.T.Helper()
 	r.SetMembers(nodes...)
 	file := r.shareFile()
 	lab.Eventually(r.T, 2*harness.SettleLimit, "cssc apply", func() error { // there may be no master for a while
 		typed := r.pick(r.running())
-		output, code, err := typed.Exec("cssc", "apply", file, "--yes", "--no-wait")
+		output, code, err := typed.Exec("cssc", "apply", file, "--yes", "--no-wait", "--keep-keys")
 		if _, command, found := strings.Cut(strings.TrimSpace(output), "; first run: "); found { // the removed node has become master
 			_, _, err = typed.Exec(append(strings.Fields(command), "--yes")...)
 		}
@@ -235,7 +235,7 @@ func (r *randomChanges) waitFiles() {
 	lab.Eventually(r.T, harness.SettleLimit, "the configuration on every node", func() error {
 		for _, node := range r.Members() {
 			if text := node.ReadFile(r.T, "/etc/cssc/cssc.toml"); text != r.file(r.settings) {
-				output, _, err := node.Exec("timeout", "30", "cssc", "apply", r.shareFile(), "--yes")
+				output, _, err := node.Exec("timeout", "30", "cssc", "apply", r.shareFile(), "--yes", "--keep-keys")
 
 				return errors.Join(err, fmt.Errorf("%s has another file, and cssc apply says: %s", node.Name, output))
 			}

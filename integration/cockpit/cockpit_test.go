@@ -16,8 +16,11 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// faultCheck fails with the text of /etc/fault while that exists.
-const faultCheck = "[[check]]\nname = \"fault\"\ncommand = \"! cat /etc/fault 2>/dev/null\"\ninterval = \"500ms\"\ntimeout = \"10s\"\n"
+const (
+	// faultProgram has markup in its name, which the status shows while the program is missing.
+	faultProgram = `/opt/<img src=x onerror="document.body.remove()"> <b>bold`
+	faultCheck   = "[[check]]\nname = \"fault\"\ncommand = ['" + faultProgram + "']\ninterval = \"500ms\"\ntimeout = \"10s\"\n"
+)
 
 // TestCockpitShowsAndControlsTheCluster
 //
@@ -29,6 +32,7 @@ func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 	c := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Extra: lab.WithCockpit, More: faultCheck})
 	gate := filepath.Join(c.Shared(), "gate") // while this pipe exists, the start of shop.service waits
 	for _, node := range c.Members() {
+		node.WriteScript(t, faultProgram, "#!/bin/sh\n")
 		n := harness.NodeOf(t, node)
 		for name, target := range map[string]string{"mail": "cssc-init-1.target", "database": "cssc-master-0.target"} {
 			n.InstallUnit(name+".service", "[Service]\nType=exec\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy="+target+"\n")
@@ -59,7 +63,6 @@ func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 	})
 
 	t.Run("services and checks", func(t *testing.T) {
-		const output = `<img src=x onerror="document.body.remove()"> <b>bold</b>`
 		leader := harness.WaitMaster(t, c)
 		admin.see(t, "#services tr", "^database.service.*✓ running")
 		leader.Run(t, "systemctl", "stop", "database.service")
@@ -81,11 +84,11 @@ func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 			remote.run(t, `await page.close()`)
 		}
 		admin.see(t, "#headline", "master %s ready", leader.Name)
-		master.WriteFile(t, "/etc/fault", output)
-		guest.see(t, "#checks tr", "^fault.*failing.*%s", regexp.QuoteMeta(output))
+		master.Run(t, "rm", faultProgram)
+		guest.see(t, "#checks tr", "^fault.*failing.*%s", regexp.QuoteMeta(faultProgram))
 		guest.see(t, "#attention li", "%s is unhealthy", master.Name)
 		guest.shoot(t, "checks", 1000, "light")
-		master.Run(t, "rm", "/etc/fault")
+		master.WriteScript(t, faultProgram, "#!/bin/sh\n")
 		guest.run(t, `await app.locator("#attention").waitFor({state: "hidden"})`)
 	})
 

@@ -171,9 +171,11 @@ func TestBadChecksCostNoLease(t *testing.T) {
 	master.WriteFile(t, "/etc/next.toml", base+badChecks)
 	master.Run(t, "cssc", "apply", "--force", "/etc/next.toml")
 	waitCheck(t, vice, "hangs", levels.CheckFailing, "killed after the timeout of 200ms")
-	waitCheck(t, vice, "forks", levels.CheckFailing, "nobody")
+	waitCheck(t, vice, "forks", levels.CheckFailing, "exit status 3")
+	harness.AwaitOutput(t, vice, "nobody", "cat", "/run/cssc/check-output/forks")
 	waitCheck(t, vice, "floods", levels.CheckFailing, "killed after 1 MiB of output")
-	waitCheck(t, vice, "markup", levels.CheckFailing, "<b>$(touch /tmp/ran)</b> [2J %s")
+	waitCheck(t, vice, "markup", levels.CheckFailing, "exit status 1: root can read its output")
+	harness.AwaitOutput(t, vice, "<b>$(touch /tmp/ran)</b>", "cat", "/run/cssc/check-output/markup")
 	lab.Eventually(t, harness.SettleLimit, "the journal to report the flapping check", func() error {
 		if text := vice.Journal(t, "MESSAGE_ID=29c7e5a0b8d34d1f8e64a7f3c05b92d1"); !strings.Contains(text, "flaps") {
 			return fmt.Errorf("got %s", text)

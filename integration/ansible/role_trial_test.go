@@ -125,6 +125,28 @@ eligible = {{ (host != 'n1') | lower }}
 	s.converge(false, "--check")
 }
 
+// TestTrialAnsibleRemovesAHost requires that the removed host loses the key, and that a later run brings it back.
+func TestTrialAnsibleRemovesAHost(t *testing.T) {
+	s := newSite(t)
+	nodes := s.Nodes()
+	two := "[cluster]\nname = \"web\"\n[security]\nkeyring = \"/etc/cssc/keyring\"\n" + entry(nodes[0], "true") + entry(nodes[1], "true")
+	three := two + entry(nodes[2], "true")
+	s.write("cssc.toml", three)
+	s.converge(true)
+	s.requireCluster(three, nodes...)
+
+	old := nodes[2].ReadFile(t, harness.KeyringPath)
+	s.write("cssc.toml", two)
+	requireText(t, s.converge(true, "--limit", "n1,n2"), "rotate the keys, to lock out n3")
+	if now := nodes[0].ReadFile(t, harness.KeyringPath); now == old || now != nodes[1].ReadFile(t, harness.KeyringPath) {
+		t.Error("the remaining hosts have the old keyring, or different ones")
+	}
+
+	s.write("cssc.toml", three)
+	s.converge(true)
+	s.requireCluster(three, nodes...)
+}
+
 func entry(node *lab.Node, eligible string) string {
 	return "[[node]]\nname = \"" + node.Name + "\"\naddress = \"" + node.Address + ":7000\"\neligible = " + eligible + "\n"
 }

@@ -47,6 +47,7 @@ type plot struct {
 
 func plots() []plot {
 	return []plot{
+		{"Secrets", (*story).secrets},
 		{"Switchover", (*story).switchover},
 		{"HinderedSwitchover", func(s *story) { s.slowSwitchover(10, hindrances()...) }},
 		{"LongWriteBack", func(s *story) { s.slowSwitchover(100) }},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
 )
@@ -58,4 +59,47 @@ func TestRemovalRotatesTheKeys(t *testing.T) {
 	if c.CurrentKey(master) != third {
 		t.Error("--keep-keys has rotated the keys")
 	}
+}
+
+// TestRemovedMachineIsFree
+//
+// Goal: a removal by cssc apply rotates the keys. The enabled service of the master stays stopped on the removed machine, and starts
+// after the steps of the manual. The drop-in that protects it costs no reload of systemd at a boot.
+func TestRemovedMachineIsFree(t *testing.T) {
+	t.Parallel()
+	s := fixture.ServiceCluster{Cluster: harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3}, harness.CalmLease)}
+	for _, node := range s.Members() {
+		node.WriteFile(t, "/etc/systemd/system/app.service", "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n")
+	}
+	s.Boot(t)
+	roles := s.WaitRoles()
+	s.WaitVotes(roles.Master)
+	master, removed, old := roles.Master, s.Spares(roles)[0], s.CurrentKey(roles.Master)
+	reboot := func() {
+		harness.NodeOf(t, removed).End("systemctl", "--no-block", "reboot")
+		removed.WaitExit(t)
+		removed.PowerOn(t)
+		s.AwaitOutput(removed, "systemctl is-active multi-user.target && echo booted", "booted")
+	}
+	harness.Shell(t, removed, "systemctl enable app")
+	s.Require(master, "cssc service add app --yes", 0)
+	harness.AwaitSuccess(t, removed, "test -e /etc/systemd/system/app.service.d/zz-cssc-member.conf")
+	written := removed.Run(t, "stat", "-c", "%i %y", "/etc/systemd/system/app.service.d/zz-cssc-member.conf")
+	reboot()
+	harness.AwaitSuccess(t, removed, "cssc status --check")
+	s.Require(removed, "stat -c '%i %y' /etc/systemd/system/app.service.d/zz-cssc-member.conf", 0, strings.TrimSpace(written))
+	s.Require(removed, "! journalctl _PID=1 --since @$(stat -c %Y /run/systemd/system) | grep -i reloading", 0)
+
+	s.SetMembers(s.Without(removed)...)
+	master.WriteFile(t, "/srv/two.toml", s.Text()+"[[service]]\nunit = 'app'\n")
+	s.Require(master, "cssc apply --yes /srv/two.toml", 0, "rotate the keys, to lock out "+removed.Name)
+	if key := s.CurrentKey(master); key == old || key != s.CurrentKey(roles.Vice) {
+		t.Error("the remaining nodes have the old key, or different ones")
+	}
+	reboot()
+	s.Require(removed, "systemctl is-active app", 3)
+
+	harness.Shell(t, removed, "systemctl disable --now cssc-agent && rm -r /etc/cssc/cssc.toml /etc/cssc/keyring /var/lib/cssc/*")
+	reboot()
+	s.Require(removed, "systemctl is-active app", 0)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// withSecrets has "hunter" in each place for a password. The check and the hook keep a shell running.
+// withSecrets has "hunter" in each place for a password. The commands keep a shell running, some of them as nobody.
 const withSecrets = `
 [[check]]
 name = "db"
@@ -21,6 +21,18 @@ interval = "1s"
 timeout = "30s"
 fall = 1
 
+[[check]]
+name = "plain"
+command = "export PASSWORD=hunter4; sleep 1; test ! -e /run/fail || { echo denied: $PASSWORD; exit 3; }"
+interval = "1s"
+timeout = "30s"
+fall = 1
+
+[[alert]]
+name = "plain"
+command = "export PASSWORD=hunter5; touch /tmp/alerted; sleep 600; true"
+timeout = "10m"
+
 [[alert]]
 name = "chat"
 command = ["/usr/local/bin/notify", "https://chat.example/hunter2"]
@@ -29,8 +41,7 @@ timeout = "10m"
 
 [[hook]]
 name = "note"
-master = "PASSWORD=hunter3; touch /run/hooked; sleep 600; true"
-user = "root"
+master = "export PASSWORD=hunter3; touch /tmp/hooked; sleep 600; true"
 `
 
 // TestSecretsArePrivate sets up a cluster by the printed lines, while the user nobody searches for its secrets.
@@ -56,11 +67,14 @@ func TestSecretsArePrivate(t *testing.T) {
 	invitation := n1.Run(t, "cssc", "witness", "add", "--yes", "w="+w.Address)
 	vote := fixture.RunWithToken(t, w, regexp.MustCompile(`cssc-witness add --token \w+`).FindString(invitation))
 
-	harness.AwaitSuccess(t, n1, "test -e /run/hooked")
+	harness.AwaitSuccess(t, n1, "test -e /tmp/hooked")
 	n1.Run(t, "touch", "/run/fail")
 	harness.AwaitOutput(t, n1, "exit status 3: root can read its output in /run/cssc/check-output/db", "cssc", "check", "list")
 	harness.AwaitOutput(t, n1, "denied: hunter1", "cat", "/run/cssc/check-output/db")
 	harness.AwaitOutput(t, n1, "https://chat.example/hunter2", "cat", "/srv/sent")
+	harness.AwaitOutput(t, n1, "denied: hunter4", "cat", "/run/cssc/check-output/plain")
+	harness.AwaitSuccess(t, n1, "test -e /tmp/alerted")
+	f.Expect(n1, 0, "umask 022; cssc config show >/tmp/copy; cssc token >/tmp/token")
 	for _, node := range []*lab.Node{n1, n2, w} {
 		fixture.RequirePrivate(t, node, "hunter", key, vote)
 	}

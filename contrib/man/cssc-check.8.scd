@@ -25,7 +25,10 @@ also runs there without a check.
 
 A command runs as its _user_ in /, with nice value 5, an empty standard input, and its own control group of at most 256 tasks. All of them
 are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2 or before Linux 5.14, only its process group
-is killed. The first 240 bytes of a failed command's output are kept.
+is killed. Root can read the beginning of a failed command's output in /run/cssc/check-output/_NAME_.
+
+A command of the user nobody has the ambient capability CAP_NET_BROADCAST, as have hooks and alerts. Without that capability, the
+other processes of that user cannot read its variables or its memory.
 
 # SCRIPTS OF KEEPALIVED
 

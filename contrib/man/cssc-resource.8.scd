@@ -90,8 +90,8 @@ again after 30 s. It is still tried when it is needed, because it may have recov
 
 ## Passwords
 
-The agent gets the _secrets_ on standard input. They are removed from its output, and the agent has no access to syslog, where it could log
-them. Passwords can still leak in three ways:
+The agent gets the _secrets_ on standard input. They are removed from its output, like all options but address, user and plug. The
+agent has no access to syslog, where it could log them. Passwords can still leak in three ways:
 
 - An agent writes its debug_file itself, with the passwords.
 - The output of a password_script is not removed if it changes with each run.

@@ -119,7 +119,8 @@ print "nothing to change" and exit with 0.
 	*Anyone who has it can control the cluster*, until *cssc keys rotate*. cssc never logs it or sends it over the bus.
 
 *cssc import keepalived* [[_NODE_=]_FILE_ ...]
-	Print the translation of keepalived.conf, see _from-keepalived.md_. This changes nothing, runs no script and copies no password.
+	Print the translation of keepalived.conf, see _from-keepalived.md_. This changes nothing, and runs no script. The commands are copied
+	with their passwords, so a new file to which you redirect the output loses its permissions for other users.
 
 	The default is the file of every node: the one that keepalived runs with (*-f*), or /etc/keepalived/keepalived.conf.
 	The agents supply the other nodes' files, with their includes and
@@ -311,13 +312,16 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*--base* _GENERATION_
 		Refuse unless this is still the agreed generation. A script passes the one that it has read.
 
+	*--keep-keys*
+		Do not rotate the keys if _FILE_ removes a node; see *cssc node remove*.
+
 	*--no-wait*
 		Return when a majority has saved the text.
 
 *cssc config show* [_GENERATION_]
 	Print the agreed cssc.toml, or an earlier one, without _[local]_ and conf.d. Before a text is agreed, print the loaded one. A warning says
 	if the cluster has not confirmed the text, or if it is not active on this node. The *cssc config* commands need the same authorization as
-	*cssc apply*.
+	*cssc apply*. A new file to which you redirect the output loses its permissions for other users.
 
 *cssc config history*
 	List the generations that the cluster keeps, the newest first, with time, requester, reason and changes.
@@ -325,6 +329,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc config rollback* [_GENERATION_]
 	Apply _GENERATION_ again, by default the previous one, as *cssc apply* does. It becomes a new generation, so a second rollback undoes the
 	first.
+
+	*--keep-keys*
+		As for *cssc apply*.
 
 *cssc config end-compat*
 	Name each file /etc/cssc/compat\*.toml of this node that still has a setting with an effect; see _upgrade.md_. The command changes
@@ -461,8 +468,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	_FILE_ defaults to cssc-report-_NODE_-_TIME_.tar.gz, in the current or the given directory, and is never overwritten. Before compression, a
 	part has at most 8 MiB and the bundle 64 MiB; a journal keeps its newest entries.
 
-	The bundle contains neither the keyring nor secrets files. Keys, tokens, resource parameters, values of *Environment=*, queries of URLs,
-	and values after words such as password are removed. Other secrets cannot be recognized, so check the content before you send it.
+	The bundle contains neither the keyring nor secrets files. Keys, tokens, resource parameters, the arguments of commands, values of
+	*Environment=* and queries of URLs are removed. Journals also have the output of your hooks and alerts, from which only values after
+	words such as password are removed, so check them before you send the bundle.
 
 	*--all*
 		Also collect status, explanation and history of the other nodes.

@@ -270,8 +270,8 @@ further changed one. Those failures are only warnings; read them first with *css
 	A table with the parameters of the agent, see its man page. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750
 	as 0750. Write booleans as true and false; "Yes" and "On" are refused, because agents read them as false.
 
-	Put passwords into *secrets_file*. cssc logs no parameter values. From an agent's output, it removes values of at least four bytes that
-	come from that file or have a name like password. It cannot filter what an agent encodes or logs itself.
+	No log has the values, and each one of at least four bytes is removed from an agent's output. That does not cover what an agent
+	splits, encodes or logs itself.
 
 *secrets_file*
 	The absolute path of a TOML file with more parameters, as strings: name = 'value'. The file must belong to root, have mode 0600 or 0400,

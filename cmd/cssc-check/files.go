@@ -17,6 +17,8 @@ import (
 type fileWatches struct {
 	settings func(context.Context, *checkwire.DataOrder) (serviceunit.Writer, error)
 
+	mounts written.MountTable
+
 	mu  sync.Mutex
 	all map[string]*fileWatch
 }
@@ -59,7 +61,7 @@ func (f *fileWatches) join(unit string) *fileWatch {
 		f.all = map[string]*fileWatch{}
 	}
 	if f.all[unit] == nil {
-		f.all[unit] = &fileWatch{}
+		f.all[unit] = &fileWatch{watch: written.Watch{Mounts: &f.mounts}}
 	}
 	f.all[unit].orders++
 

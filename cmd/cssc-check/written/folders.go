@@ -107,3 +107,15 @@ func readNames(folder string) []string {
 
 	return names
 }
+
+// readFolders returns the folders among the first busySteps entries.
+func readFolders(folder string) []string {
+	file, err := os.OpenFile(folder, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = file.Close() }()
+	entries, _ := file.ReadDir(busySteps)
+
+	return lists.Map(lists.Filter(entries, fs.DirEntry.IsDir), fs.DirEntry.Name)
+}

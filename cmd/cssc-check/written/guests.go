@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/decide/localdata"
+	"github.com/cssc-ha/cssc/internal/linux/process"
 )
 
 // maxPeriods bounds guests.periods.
@@ -19,6 +20,10 @@ const maxPeriods = 64
 type guests struct {
 	// reaped has the page faults of the ended children of each process that can change its user.
 	reaped map[string]string
+	// pids are the processes of the last look. hasAny means that a child has ended while all of those have stayed, so that no look has
+	// met it. Until then, the children are taken for workers, which a web server replaces while others write users' files.
+	pids   []int
+	hasAny bool
 	// periods are the times between two looks in which a child has ended. isDue means that the last pass has begun before the last one.
 	periods  []period
 	isDue    bool
@@ -40,7 +45,10 @@ func (g *guests) addParent(dir string) {
 }
 
 // look adds the time since the last look to the periods, if a child has ended.
-func (g *guests) look() {
+func (g *guests) look(group process.Group) {
+	if len(g.reaped) == 0 {
+		return
+	}
 	const childFaults = 8 // counted from the field after the name
 	hasReaped := false
 	for dir, before := range g.reaped {
@@ -52,10 +60,18 @@ func (g *guests) look() {
 			g.reaped[dir], hasReaped = fields[childFaults], true
 		}
 	}
+	pids, _ := group.Processes()
+	hasLostKnown := slices.ContainsFunc(g.pids, func(pid int) bool {
+		_, isThere := slices.BinarySearch(pids, pid)
+
+		return !isThere
+	})
+	g.pids = pids
 	if !hasReaped || g.lookedAt.IsZero() {
 		return
 	}
-	g.isDue = true
+	g.hasAny = g.hasAny || !hasLostKnown
+	g.isDue = g.hasAny
 	from := g.lookedAt.Add(-Interval) // the child may have written before the last look
 	if last := len(g.periods) - 1; last >= 0 && !g.periods[last].to.Before(from) {
 		g.periods[last].to = time.Now()

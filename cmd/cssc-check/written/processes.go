@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/localdata"
@@ -18,12 +21,28 @@ const processSteps = 10
 
 func (w *Watch) beginProcesses() {
 	pids, _ := w.group.Processes()
-	before := w.known
-	w.known = make(map[int]bool, len(pids))
+	before := w.visited
+	w.visited = make(map[int]time.Duration, len(pids))
 	for _, pid := range pids {
-		w.known[pid] = true
-		w.open.add(func() int { return w.visitProcess("/proc/"+strconv.Itoa(pid), !before[pid]) })
+		w.open.add(func() int {
+			usedBefore, isKnown := before[pid]
+			w.visited[pid] = processorTime(pid)
+			if isKnown && w.visited[pid] == usedBefore {
+				return 1
+			}
+
+			return w.visitProcess("/proc/"+strconv.Itoa(pid), !isKnown)
+		})
 	}
+}
+
+// processorTime covers all threads, to the nanosecond. The clock is that of clock_getcpuclockid(3).
+func processorTime(pid int) time.Duration {
+	const shift, schedulerClock = 3, 2
+	var used unix.Timespec
+	_ = unix.ClockGettime(int32(^pid<<shift|schedulerClock), &used) //nolint:gosec // a process ID has 22 bits
+
+	return time.Duration(used.Nano())
 }
 
 func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {

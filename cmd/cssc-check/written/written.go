@@ -2,9 +2,7 @@
 package written
 
 import (
-	"bytes"
 	"context"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/user"
@@ -14,8 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/moby/sys/mountinfo"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -47,6 +43,8 @@ const (
 type Watch struct {
 	// Settings asks systemd about the unit.
 	Settings func(context.Context) (serviceunit.Writer, error)
+	// Mounts is shared with the other watches.
+	Mounts *MountTable
 
 	order  checkwire.DataOrder
 	unit   serviceunit.Writer
@@ -58,8 +56,7 @@ type Watch struct {
 	// runs are the inodes of the control groups of the unit, which each start creates anew.
 	runs []uint64
 
-	node      localdata.Node
-	mountText string
+	node localdata.Node
 	// since is the start after which a change counts. It follows a restart one pass later, so that the last writes before it count.
 	since, nextSince time.Time
 	// earlierStart is that of a run which had ended before the first look. Its files may be from before a move to the master's storage.
@@ -68,8 +65,8 @@ type Watch struct {
 	// users and folders are those of the unit and of the processes that it has had.
 	users, groups []uint32
 	folders       []string
-	// known are the processes of the last pass that have been asked for their volumes.
-	known map[int]bool
+	// visited has the processor time of each process at its last visit. One that has not run since has opened nothing.
+	visited map[int]time.Duration
 
 	guests        guests
 	open, changed queue
@@ -140,7 +137,7 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 	budget := min(idleSteps+int(max(w.cpuTime-usedBefore, 0)/stepTime), busySteps)
 	if isFull || isRestarted {
 		budget, w.open, w.changed, w.result = fullSteps, queue{}, queue{}, checkwire.DataResult{}
-		w.guests.isDue = len(w.guests.periods) > 0
+		w.guests.isDue = w.guests.hasAny
 	}
 	w.search(ctx, budget, isNew)
 
@@ -158,7 +155,7 @@ func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
 	if isNew || len(w.users)+len(w.groups) > users {
 		w.findUserFolders()
 	}
-	w.guests.look()
+	w.guests.look(w.group)
 	if w.changed.isEmpty() && (!w.isQuiet || w.guests.isDue) {
 		w.beginFolders()
 	}
@@ -205,7 +202,9 @@ func (w *Watch) readSettings(ctx context.Context) error {
 		unit.Started = time.Time{}
 	}
 	w.hasSettings = true
-	w.unit, w.readAt, w.known = unit, time.Now(), nil
+	w.unit = unit
+	w.readAt = time.Now()
+	w.visited = map[int]time.Duration{}
 	w.findGroup()
 	for _, name := range unit.Users {
 		if id, isKnown := userID(name); isKnown { // the processes show a user that /etc/passwd lacks
@@ -225,11 +224,8 @@ func (w *Watch) hasMovingStorage() bool {
 	return len(w.order.Folders)+len(w.order.Pools) > 0 || w.readMounts() != nil || slices.ContainsFunc(w.node.Mounts, isMoving)
 }
 
-func (w *Watch) readMounts() error {
-	text, err := os.ReadFile("/proc/self/mountinfo")
-	if err == nil && string(text) != w.mountText {
-		w.mountText, w.node.Mounts = string(text), parseMounts(text)
-	}
+func (w *Watch) readMounts() (err error) {
+	w.node.Mounts, err = w.Mounts.read()
 
 	return err
 }
@@ -263,9 +259,8 @@ func (w *Watch) findUserFolders() {
 		if info, err := os.Lstat(folder); err == nil && isTheirs(info) {
 			w.addFolder(folder)
 		} else if depth > 0 {
-			entries, _ := os.ReadDir(folder) // most roots do not exist
-			for _, entry := range lists.Filter(entries, fs.DirEntry.IsDir) {
-				visit(folder+"/"+entry.Name(), depth-1)
+			for _, name := range readFolders(folder) {
+				visit(folder+"/"+name, depth-1)
 			}
 		}
 	}
@@ -330,16 +325,4 @@ func userID(name string) (_ uint32, isKnown bool) {
 	id, err := strconv.ParseUint(name, 10, 32)
 
 	return uint32(id), err == nil
-}
-
-// parseMounts reads the text of /proc/PID/mountinfo.
-func parseMounts(text []byte) localdata.Mounts {
-	all, _ := mountinfo.GetMountsFromReader(bytes.NewReader(text), nil)
-
-	return lists.Map(all, func(m *mountinfo.Info) localdata.Mount {
-		return localdata.Mount{
-			Device: fmt.Sprintf("%d:%d", m.Major, m.Minor), Root: m.Root, Folder: m.Mountpoint, Type: m.FSType, Source: m.Source,
-			IsReadOnly: strings.HasPrefix(m.Options, "ro"),
-		}
-	})
 }

@@ -137,3 +137,40 @@ func TestAvailablePairWaitsForItsData(t *testing.T) {
 	harness.AwaitSuccess(t, master, "cssc service add store --data disposable --yes")
 	c.WaitCheck(0, "")
 }
+
+// TestUsersFileCountsOnlyForShortChildren
+//
+// Goal: a web server that replaces a worker is not held for a user's mail, and a server that saves by a child of that user is.
+// Method: one service of root does both on request. Each switchover begins with a whole look at its files.
+func TestUsersFileCountsOnlyForShortChildren(t *testing.T) {
+	t.Parallel()
+	const server = `sleep infinity & worker=$!
+while read -r request </run/server/in; do
+	case $request in
+	reload) kill $worker; wait $worker; sleep infinity & worker=$! ;;
+	save) setpriv --reuid 4711 sh -c 'echo 1 >/var/mail/drop/saved' ;;
+	esac
+	echo >/run/server/done
+done`
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2})
+	for _, node := range c.Members() {
+		node.WriteFile(t, "/etc/server.bash", server)
+		node.WriteFile(t, "/etc/systemd/system/server.service",
+			"[Service]\nRuntimeDirectory=server\nExecStartPre=/usr/bin/mkfifo /run/server/in\nExecStart=/bin/bash /etc/server.bash\n")
+		harness.Shell(t, node, "systemctl daemon-reload; install -d -m 1777 /var/mail/drop")
+	}
+	ask := func(node *lab.Node, request string) {
+		harness.AwaitSuccess(t, node, "test -p /run/server/in")
+		harness.Shell(t, node, "echo "+request+" >/run/server/in")
+		harness.AwaitSuccess(t, node, "rm /run/server/done")
+	}
+	c.Expect(roles.Master, 0, "cssc service add server --yes")
+	c.SleepLeases(2)
+	ask(roles.Master, "reload")
+	harness.Shell(t, roles.Master, "setpriv --reuid 4711 sh -c 'echo 1 >/var/mail/drop/foreign'")
+	c.SleepLeases(2)
+	c.Expect(roles.Master, 0, "cssc switchover --yes")
+	roles = c.WaitStable()
+	ask(roles.Master, "save")
+	c.WaitCheck(6, "server.service has written /var/mail/drop/saved")
+}

@@ -128,8 +128,8 @@ func (noRoleFiles) LastRuns([]string) map[string]time.Time { return nil }
 
 func (noRoleFiles) AdvanceRuns(map[string]time.Time) error { return nil }
 
-func (noRoleFiles) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
-	return time.Time{}, false, nil
+func (noRoleFiles) KeepConditions(string, bool, time.Time) (time.Time, error) {
+	return time.Time{}, nil
 }
 
 func (noRoleFiles) RecordGenerated() (isNew bool, err error) { return false, nil }

@@ -28,42 +28,62 @@ const memberCondition = "# Made by cssc-agent: the cluster decides where this un
 
 // KeepConditions writes a drop-in to /etc for each unit that cssc-generator keeps from starting, and removes the others. Without the
 // generator, as after the removal of the package, every node would otherwise start those that are enabled. A single machine gets
-// none, because no other node can run its services. hasChanged means that systemd must reload.
+// none, because no other node can run its services. systemd need not reload, because of [MemberShadows].
 //
 // keptFor is the time of the generator's output that the drop-ins match, and before is that result of the last call. Nothing changes
 // unless the output is new, and has the marker of the active configuration.
-func (r RoleFiles) KeepConditions(marker string, isAlone bool, before time.Time) (keptFor time.Time, hasChanged bool, _ error) {
+func (r RoleFiles) KeepConditions(marker string, isAlone bool, before time.Time) (keptFor time.Time, _ error) {
 	generatedAt := r.generatedAt(marker)
 	if generatedAt.IsZero() || generatedAt.Equal(before) {
-		return before, false, nil
+		return before, nil
 	}
 	wanted := map[string]string{}
 	if !isAlone {
 		wanted = r.memberTexts()
 	}
 	if !r.generatedAt(marker).Equal(generatedAt) { // systemd has reloaded meanwhile, so the list may lack units
-		return before, false, nil
+		return before, nil
 	}
 	var errs []error
 	for _, name := range r.unitsWith("/etc/systemd/system", memberDropIn) {
 		if _, isWanted := wanted[name]; !isWanted {
-			err := os.Remove(r.memberPath(name))
+			errs = append(errs, os.Remove(r.memberPath(name)))
 			_ = os.Remove(filepath.Dir(r.memberPath(name))) // fails if it has other drop-ins
-			hasChanged, errs = hasChanged || err == nil, append(errs, err)
 		}
 	}
 	for name, text := range wanted {
 		if present, _ := os.ReadFile(r.memberPath(name)); string(present) != text {
-			err := writeMemberDropIn(r.memberPath(name), text)
-			hasChanged, errs = hasChanged || err == nil, append(errs, err)
+			errs = append(errs, writeMemberDropIn(r.memberPath(name), text))
 		}
 	}
 	if err := errors.Join(errs...); err != nil && !errors.Is(err, syscall.EROFS) { // nothing can be kept in a read-only /etc
-		return before, hasChanged, fmt.Errorf("keep the units of the roles from starting without cssc: %w", err)
+		return before, fmt.Errorf("keep the units of the roles from starting without cssc: %w", err)
 	}
 
-	return generatedAt, hasChanged, nil
+	return generatedAt, nil
 }
+
+// MemberShadows returns files for the generator's early directory that hide each drop-in which [RoleFiles.KeepConditions] has written
+// or will write. So systemd sees no change when one comes or goes. A second reload would blind the agent just as a new service starts.
+// generated has the generator's other files, with keys as in [Generated].
+func MemberShadows(root string, generated map[string]string) map[string]string {
+	members := RoleFiles{Root: root}.unitsWith("/etc/systemd/system", memberDropIn)
+	for path := range generated {
+		name, dropIn, _ := strings.Cut(path, ".d/")
+		if slices.Contains(conditionDropIns(), dropIn) && !strings.HasPrefix(name, names.UnitPrefix) {
+			members = append(members, name)
+		}
+	}
+	shadows := map[string]string{}
+	for _, name := range members {
+		shadows[name+".d/"+memberDropIn] = "# Made by cssc-generator: this hides the file of the same name in /etc, see cssc-units(7).\n"
+	}
+
+	return shadows
+}
+
+// conditionDropIns are those by which the generator keeps a unit from starting.
+func conditionDropIns() []string { return []string{roleDropIn, stoppedDropIn, unlistedDropIn} }
 
 func writeMemberDropIn(path, text string) error {
 	if err := makePublicDir(filepath.Dir(path)); err != nil {
@@ -111,7 +131,7 @@ func (r RoleFiles) unitsWith(dir, dropIn string) (found []string) {
 // memberTexts returns the text for each unit. The units of cssc itself need none, because only its targets start them.
 func (r RoleFiles) memberTexts() map[string]string {
 	t, texts := openTree(r.Root, loadPath()), map[string]string{}
-	for _, dropIn := range []string{roleDropIn, stoppedDropIn, unlistedDropIn} {
+	for _, dropIn := range conditionDropIns() {
 		for _, name := range r.unitsWith(normalOutput, dropIn) {
 			switch {
 			case strings.HasPrefix(name, names.UnitPrefix):

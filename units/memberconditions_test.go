@@ -30,25 +30,25 @@ func TestMemberConditions(t *testing.T) {
 		}
 	}
 	for _, step := range []struct {
-		name, marker     string
-		isAlone, changes bool
-		want             string
+		name, marker string
+		isAlone      bool
+		want         string
 	}{
-		{"no output of the generator", "other.target", false, false, "gone.service"},
-		{"cluster", marker, false, true, "off.service picky.service(assert) web.service"},
-		{"restarted agent", marker, false, false, "off.service picky.service(assert) web.service"},
-		{"single machine", marker, true, true, ""},
+		{"no output of the generator", "other.target", false, "gone.service"},
+		{"cluster", marker, false, "off.service picky.service(assert) web.service"},
+		{"restarted agent", marker, false, "off.service picky.service(assert) web.service"},
+		{"single machine", marker, true, ""},
 	} {
 		m := RoleFiles{Root: root}
-		_, changed, err := m.KeepConditions(step.marker, step.isAlone, time.Time{})
+		_, err := m.KeepConditions(step.marker, step.isAlone, time.Time{})
 		found := m.unitsWith("/etc/systemd/system", memberDropIn)
 		for i, name := range found {
 			if text, _ := os.ReadFile(m.memberPath(name)); strings.Contains(string(text), "\nAssert") {
 				found[i] += "(assert)"
 			}
 		}
-		if got := strings.Join(found, " "); err != nil || changed != step.changes || got != step.want {
-			t.Errorf("%s: got %q, %v, %v; want %q, %v", step.name, got, changed, err, step.want, step.changes)
+		if got := strings.Join(found, " "); err != nil || got != step.want {
+			t.Errorf("%s: got %q, %v; want %q", step.name, got, err, step.want)
 		}
 	}
 }

@@ -73,6 +73,7 @@ func run(args []string, root string, warn io.Writer) int {
 			files[name] += text
 		}
 	}
+	maps.Copy(early, units.MemberShadows(root, files))
 	err := errors.Join(writeMasks(args[1], masks), writeFiles(args[1], early), writeFiles(args[0], files), writeFiles(args[2], late))
 	for _, own := range loaded.WithGroups() {
 		if err == nil && valid { // last, because it vouches for the others

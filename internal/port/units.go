@@ -61,7 +61,7 @@ type RoleFiles interface {
 	// RecordGenerated records the members that other generators have added, such as Podman's. isNew means that systemd
 	// must reload to order them by their levels.
 	RecordGenerated() (isNew bool, err error)
-	KeepConditions(marker string, isAlone bool, before time.Time) (keptFor time.Time, hasChanged bool, err error)
+	KeepConditions(marker string, isAlone bool, before time.Time) (keptFor time.Time, err error)
 	LastRuns(timers []string) map[string]time.Time
 	AdvanceRuns(runs map[string]time.Time) error
 	SetEnvironment(environment []string) error

@@ -285,8 +285,8 @@ func (roleFilesPort) LastRuns([]string) map[string]time.Time { return nil }
 
 func (roleFilesPort) AdvanceRuns(map[string]time.Time) error { return nil }
 
-func (roleFilesPort) KeepConditions(string, bool, time.Time) (time.Time, bool, error) {
-	return time.Time{}, false, nil
+func (roleFilesPort) KeepConditions(string, bool, time.Time) (time.Time, error) {
+	return time.Time{}, nil
 }
 
 func (roleFilesPort) RecordGenerated() (bool, error) { return false, nil }

@@ -35,10 +35,11 @@ func TestStandbyWithoutGenerator(t *testing.T) {
 	}
 	harness.Shell(t, standby, "systemctl enable app picky former")
 	apply(s, roles.Master, "[[service]]\nunit = 'app'\n[[service]]\nunit = 'picky'\n[[service]]\nunit = 'former'\n", 0)
-	s.Require(roles.Master, "cssc service remove former --yes", 0)
+	s.Require(roles.Master, "journalctl -q -n 1 --cursor-file=/run/cursor; cssc service remove former --yes", 0)
 	s.Require(roles.Master, "systemctl restart app picky && systemctl is-active app && systemctl is-active picky", 0)
 	s.AwaitOutput(roles.Master, "cssc status --check && echo fine", "fine")
-	s.Require(standby, count+"; systemctl show -P NeedDaemonReload app", 0, "files: 2.\nno")
+	s.Require(standby, count+"; systemctl show -P NeedDaemonReload app former", 0, "files: 2.\nno\n\nno")
+	s.Require(roles.Master, "echo reloads: $(journalctl -q --cursor-file=/run/cursor | grep -cE 'systemd.1.: Reloading[.]+$').", 0, "reloads: 1.")
 
 	harness.Shell(t, standby, "systemctl disable cssc-agent && mkdir -p /etc/systemd/system-generators && "+
 		"ln -s /dev/null /etc/systemd/system-generators/cssc-generator")

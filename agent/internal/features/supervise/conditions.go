@@ -2,7 +2,6 @@ package supervise
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -34,11 +33,8 @@ func (p *conditionPart) joinResync(query *resync.Query) host.Resync {
 func (p *conditionPart) keep(marker string, isAlone bool) {
 	files, keptFor := p.Role.Files(), p.keptFor
 	call := tasks.Call{Name: callConditions, Timeout: p.Units.ReloadTimeout(), Then: func(error) { p.keptFor = keptFor }}
-	p.Tasks.Call(call, func(ctx context.Context) (err error) {
-		var hasChanged bool
-		if keptFor, hasChanged, err = files.KeepConditions(marker, isAlone, keptFor); hasChanged {
-			err = errors.Join(err, p.Units.Port.Reload(ctx)) // or systemctl warns that the unit has changed on disk
-		}
+	p.Tasks.Call(call, func(context.Context) (err error) {
+		keptFor, err = files.KeepConditions(marker, isAlone, keptFor)
 
 		return err
 	})

@@ -86,6 +86,7 @@ const (
 	WithServers Extra = "with-ten-servers" // only on Trixie: small servers that no other test uses, and keepalived
 
 	WithTwentyServers Extra = "with-twenty-servers" // only on Trixie: ten servers that save data, ten that do not, and their clients
+	WithOtherServers  Extra = "with-other-servers"  // only on Trixie: twenty more of both kinds
 
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
 
@@ -167,7 +168,7 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	case WithRivals:
 		return append(WithFenceAgents.debianPackages(), "nginx", "haproxy", "redis-server", "mariadb-server", "curl", "nftables",
 			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
-	case WithServers, WithTwentyServers:
+	case WithServers, WithTwentyServers, WithOtherServers:
 		return e.serverPackages()
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
@@ -358,6 +359,15 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 func (e Extra) serverPackages() []string {
 	if e == WithServers {
 		return []string{"lighttpd", "memcached", "tinyproxy", "dnsmasq", "icecast2", "vsftpd", "beanstalkd", "ngircd", "rsync", "dovecot-imapd", "keepalived"}
+	}
+	if e == WithOtherServers {
+		return []string{
+			"samba", "influxdb", "rabbitmq-server", "pdns-server", "pdns-backend-sqlite3", "kea-dhcp4-server", "docker-registry",
+			"exim4-daemon-light", "nbd-server", "krb5-admin-server", "firebird4.0-server",
+			"freeradius", "kamailio", "dnsdist", "chrony", "coturn", "php8.4-fpm", "stunnel4", "apt-cacher-ng", "pound", "knot",
+			"curl", "bind9-dnsutils", "netcat-openbsd", "smbclient", "amqp-tools", "sqlite3", "libnbd-bin", "freeradius-utils", "libfcgi-bin",
+			"busybox", "dnsmasq-base",
+		}
 	}
 
 	return []string{

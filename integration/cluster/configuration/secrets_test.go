@@ -30,7 +30,7 @@ fall = 1
 
 [[alert]]
 name = "plain"
-command = "export PASSWORD=hunter5; touch /tmp/alerted; sleep 600; true"
+command = "export PASSWORD=hunter5; echo repeated; touch /tmp/alerted; sleep 600; true"
 timeout = "10m"
 
 [[alert]]
@@ -41,7 +41,7 @@ timeout = "10m"
 
 [[hook]]
 name = "note"
-master = "export PASSWORD=hunter3; touch /tmp/hooked; sleep 600; true"
+master = "export PASSWORD=hunter3; echo repeated; touch /tmp/hooked; sleep 600; true"
 `
 
 // TestSecretsArePrivate sets up a cluster by the printed lines, while the user nobody searches for its secrets.
@@ -79,5 +79,7 @@ func TestSecretsArePrivate(t *testing.T) {
 		fixture.RequirePrivate(t, node, "hunter", key, vote)
 	}
 	n2.RunAs(t, fixture.Nobody, "sh", "-c", "cssc status --json | grep -q '\"web\"'")
-	f.Expect(n1, 0, "cd /srv; cssc report >/dev/null && tar -xzOf cssc-report* >all && journalctl >>all && cssc log >>all && ! grep -a 'hunte[r]' all")
+	f.Expect(n1, 0, "cd /srv; cssc report >/dev/null && tar -xzOf cssc-report* >all && "+
+		"grep -aq 'cssc-agent.*agent started' all && grep -aq ' cssc-guard\\[' all && ! grep -a ': repeate[d]' all")
+	f.Expect(n1, 0, "cd /srv; journalctl | grep -c ': repeate[d]' && journalctl >>all && cssc log >>all && ! grep -a 'hunte[r]' all")
 }

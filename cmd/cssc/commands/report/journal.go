@@ -19,9 +19,10 @@ import (
 // journalLines is the number of the newest lines that journalctl prints.
 const journalLines = 100_000
 
-// journalParts lists the journal of cssc's own units, and that of each requested unit.
+// journalParts lists the journal of cssc's own units, and that of each requested unit. The patterns leave out cssc-hooks and cssc-alert,
+// which have the output of the operator's commands.
 func journalParts(options reportOptions, now time.Time) []bundle.Part {
-	parts := []bundle.Part{journalPart("journal/cssc.txt", options, now, names.UnitPrefix+"*")}
+	parts := []bundle.Part{journalPart("journal/cssc.txt", options, now, names.UnitPrefix+"[!ah]*", names.UnitPrefix+"a[!l]*")}
 	for _, name := range options.units {
 		if unit, err := units.UnitName(name); err == nil {
 			name = unit
@@ -35,12 +36,14 @@ func journalParts(options reportOptions, now time.Time) []bundle.Part {
 // journalPart is the journal of some units. It runs journalctl, because the journal's file format
 // is internal to systemd and its library needs a C compiler (docs/internals/changing.md). A unit name is
 // always part of an option's value, so it cannot add options.
-func journalPart(name string, options reportOptions, now time.Time, pattern string) bundle.Part {
+func journalPart(name string, options reportOptions, now time.Time, patterns ...string) bundle.Part {
 	args := []string{"--no-pager", "--quiet", "--output=short-iso-precise", "--lines=" + strconv.Itoa(journalLines)}
 	if options.since > 0 {
 		args = append(args, fmt.Sprintf("--since=@%d", now.Add(-options.since).Unix()))
 	}
-	args = append(args, "--unit="+pattern)
+	for _, pattern := range patterns {
+		args = append(args, "--unit="+pattern)
+	}
 
 	return bundle.Part{
 		Name: name, Source: "journalctl " + shell.Quote(args...), Limit: reportPartTimeout, Newest: true,

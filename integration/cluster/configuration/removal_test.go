@@ -88,7 +88,7 @@ func TestRemovedMachineIsFree(t *testing.T) {
 	reboot()
 	harness.AwaitSuccess(t, removed, "cssc status --check")
 	s.Require(removed, "stat -c '%i %y' /etc/systemd/system/app.service.d/zz-cssc-member.conf", 0, strings.TrimSpace(written))
-	s.Require(removed, "! journalctl _PID=1 --since @$(stat -c %Y /run/systemd/system) | grep -i reloading", 0)
+	s.Require(removed, "! journalctl -b _PID=1 | grep -i reloading", 0)
 
 	s.SetMembers(s.Without(removed)...)
 	master.WriteFile(t, "/srv/two.toml", s.Text()+"[[service]]\nunit = 'app'\n")

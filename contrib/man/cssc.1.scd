@@ -469,8 +469,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	part has at most 8 MiB and the bundle 64 MiB; a journal keeps its newest entries.
 
 	The bundle contains neither the keyring nor secrets files. Keys, tokens, resource parameters, the arguments of commands, values of
-	*Environment=* and queries of URLs are removed. Journals also have the output of your hooks and alerts, from which only values after
-	words such as password are removed, so check them before you send the bundle.
+	*Environment=* and queries of URLs are removed. The journals of hooks and alerts are left out. From the messages of other
+	programs, only values after words such as password are removed, so check the journals before you send the bundle.
 
 	*--all*
 		Also collect status, explanation and history of the other nodes.

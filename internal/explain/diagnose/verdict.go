@@ -126,6 +126,8 @@ func checkVerdict(status *levels.Status, check levels.CheckView) Verdict {
 			Failure: fmt.Sprintf("%s fails on %s: %s", subject, status.Node, check.Output),
 			Hints:   append(journalHints(status.Node, check.Unit), fmt.Sprintf(advice.RaiseStartPeriod, shell.Quote(check.Unit))),
 		}
+	case check.State == levels.CheckIdle && check.Output == check.Unit+" is failed": // the checker may see that before the agent
+		return Verdict{Pending: fmt.Sprintf("%s on %s", check.Unit, status.Node)}
 	case check.State == levels.CheckPassing, check.State == levels.CheckIdle && check.Output != "": // its unit has the verdict
 		return Verdict{}
 	case slices.ContainsFunc(status.Diagnosis, func(p levels.Problem) bool { return p.Kind == levels.ProblemCheckerFailed }):

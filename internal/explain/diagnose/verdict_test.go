@@ -53,6 +53,25 @@ func TestVerdictWaitsForAComponentThatCatchesUp(t *testing.T) {
 	}
 }
 
+func TestVerdictWaitsForAFailureThatOnlyTheCheckerHasSeen(t *testing.T) {
+	t.Parallel()
+	all := func(string) bool { return true }
+	status := &levels.Status{}
+	status.Services = []levels.ServiceView{{Name: "web.service", Unit: "web.service", State: levels.ServiceRunning, Wanted: true}}
+	status.Checks = []levels.CheckView{{Name: "web", Unit: "web.service", State: levels.CheckIdle, Output: "web.service is failed"}}
+	if got := ServiceVerdict(status, all); got.Failure != "" || got.Pending == "" {
+		t.Errorf("before the agent has seen the failure: got %+v, want a wait", got)
+	}
+	status.Services[0].State = levels.ServiceFailed
+	if got := ServiceVerdict(status, all); got.Failure == "" {
+		t.Errorf("afterwards: got %+v, want a failure", got)
+	}
+	status.Services[0].State, status.Checks[0].Output = levels.ServiceRunning, "web.service is inactive"
+	if got := ServiceVerdict(status, all); got.Failure != "" || got.Pending != "" {
+		t.Errorf("for a service that waits for its socket: got %+v, want a success", got)
+	}
+}
+
 func TestFormerMasterNamesTheFaultThatVanishedWithItsRole(t *testing.T) {
 	t.Parallel()
 	const failure = "n2 has given up the master role again"

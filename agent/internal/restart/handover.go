@@ -76,8 +76,17 @@ func (r *Restart) Hold() (hold mastership.Hold) {
 	return hold
 }
 
+// isUndoing reports whether the master promotes again after its switchover has failed. Until that ends it lacks its addresses, so the other
+// node would take over.
+func (r *Restart) isUndoing() bool {
+	run := r.View.Run
+	isAtWork := run != nil && run.Phase != levels.PhaseHeld && run.Phase != levels.PhaseFinished
+
+	return isAtWork && run.Sequence == levels.Promote && r.isHandingOver && r.role.IsMaster()
+}
+
 func (r *Restart) hasHandoverEnded() bool {
 	isVoteNeeded := r.Hold().Blocks != 0 && !r.Election.Machine.Summary().MayLeave
 
-	return !r.isDemoting() && !slices.ContainsFunc(r.View.Operations, core.IsRunning) && !isVoteNeeded
+	return !r.isDemoting() && !r.isUndoing() && !slices.ContainsFunc(r.View.Operations, core.IsRunning) && !isVoteNeeded
 }

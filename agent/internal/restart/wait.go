@@ -49,7 +49,7 @@ func (r *Restart) followWait(now levels.Instant) {
 		return
 	case awaitsJob, awaitsMaster:
 	case awaitsHandover:
-		isAtWork, isOver = r.isDemoting(), r.hasHandoverEnded()
+		isAtWork, isOver = r.isDemoting() || r.isUndoing(), r.hasHandoverEnded()
 	case awaitsShutdown:
 		isAtWork, isOver = r.role.IsStopAtWork(), r.hasLeft() || r.role.HasMounts() && !r.role.HasLeftovers()
 	}

@@ -53,6 +53,9 @@ type localDataPart struct {
 	// isWriting is set while a write is queued. writeAt is the earliest time of the next one.
 	isWriting bool
 	writeAt   levels.Instant
+	// withheld are the units that have been kept down in this term. startAt is the earliest time of the next request to start one.
+	withheld []string
+	startAt  levels.Instant
 	// last is set while the release of the role waits for this part.
 	last *lastLook
 }
@@ -88,13 +91,29 @@ func (p *localDataPart) orders() []checkwire.DataOrder {
 
 // wanted returns the orders that must run now. They last from the promote to the release, because a service also writes as it stops.
 func (p *localDataPart) wanted() []checkwire.DataOrder {
-	isAtWork := p.View.Role == levels.RoleMaster || p.watch != nil
-	if p.inSync.term() == 0 || !isAtWork || p.Units.IsLeftToSystemd || !p.Config().CanFailOver() {
+	if p.View.Role != levels.RoleMaster && p.watch == nil {
+		return nil
+	}
+
+	return p.ofMaster()
+}
+
+func (p *localDataPart) ofMaster() []checkwire.DataOrder {
+	if p.inSync.term() == 0 || p.Units.IsLeftToSystemd || !p.Config().CanFailOver() {
 		return nil
 	}
 
 	return lists.Map(p.orders(), func(order checkwire.DataOrder) checkwire.DataOrder {
 		order.Known = p.Register.Stored().LocalData[order.Unit].File
+
+		return order
+	})
+}
+
+// withLastRun is for a look after the promote. A unit may have saved its files and ended while the agent or the checker restarted.
+func withLastRun(orders []checkwire.DataOrder) []checkwire.DataOrder {
+	return lists.Map(orders, func(order checkwire.DataOrder) checkwire.DataOrder {
+		order.CountsLastRun = true
 
 		return order
 	})
@@ -106,6 +125,7 @@ func (p *localDataPart) deadline() levels.Instant {
 	if p.last != nil && p.last.writeUntil != 0 {
 		deadline = min(deadline, p.last.writeUntil)
 	}
+	deadline = min(deadline, timers.If(p.freed() != "", p.startAt))
 
 	return min(deadline, timers.If(p.blind != nil && p.blindSince != 0, p.blindSince.Add(blindDelay)))
 }
@@ -115,6 +135,7 @@ func (p *localDataPart) follow(now levels.Instant) {
 		p.seenIn = term
 		p.setWatch(nil)
 		clear(p.seen)
+		p.withheld = nil
 	}
 	if orders := p.wanted(); p.watch == nil && len(orders) > 0 || p.watch != nil && !reflect.DeepEqual(orders, p.watch.orders) {
 		p.setWatch(orders)
@@ -127,6 +148,7 @@ func (p *localDataPart) follow(now levels.Instant) {
 	if len(found)+len(ended) > 0 && !p.isWriting && now >= p.writeAt {
 		p.write(found, ended)
 	}
+	p.startFreed(now)
 	if last := p.last; last != nil && last.writeUntil != 0 && (len(found) == 0 && !p.isWriting || now >= last.writeUntil) {
 		p.last = nil
 		last.proceed(p.objection(last.err))
@@ -158,12 +180,17 @@ func (p *localDataPart) setWatch(orders []checkwire.DataOrder) {
 		}
 		p.Tasks.Send(ctx, func() { p.observe(watch, results, err) })
 	}
+	asked := withLastRun(orders)
+	if run := p.View.Run; run != nil && run.Sequence == levels.Promote && run.Phase != levels.PhaseFinished {
+		asked = orders // the last run was before this term, and the operator may have changed the files since
+	}
 	p.Tasks.Go(func(context.Context) {
 		defer endFormer()
 		for isFirst := true; isFirst || async.Sleep(ctx, time.Second); isFirst = false {
 			conn, err := checker.Connect(ctx, p.dial, p.Units)
 			if err == nil {
-				err = checker.Session{Observe: observe}.Run(ctx, conn, checker.DataRequest(orders, 0))
+				err = checker.Session{Observe: observe}.Run(ctx, conn, checker.DataRequest(asked, 0))
+				asked = withLastRun(orders)
 			}
 			observe(nil, fmt.Errorf("%s: %w", checkwire.Service, err))
 		}
@@ -248,7 +275,7 @@ func (p *localDataPart) write(found map[string]agreed.LocalData, ended []string)
 
 // guardRelease looks once more, because many services save their data only when they stop.
 func (p *localDataPart) guardRelease(proceed func(objection string)) (delays bool) {
-	orders, term := p.wanted(), p.inSync.term()
+	orders, term := withLastRun(p.ofMaster()), p.inSync.term()
 	if len(orders) == 0 {
 		return false
 	}
@@ -271,8 +298,7 @@ func (p *localDataPart) guardRelease(proceed func(objection string)) (delays boo
 // withhold keeps an optional service down on a master that lacks its files.
 func (p *localDataPart) withhold(target levels.Target) (reasons map[string]string) {
 	for unit, record := range p.Register.Stored().LocalData {
-		isObserved := slices.ContainsFunc(p.orders(), func(order checkwire.DataOrder) bool { return order.Unit == unit })
-		if record.IsOptional && record.Node != p.Self() && isObserved && slices.Contains(p.Units.Members[target], unit) {
+		if p.isWithheld(unit) && slices.Contains(p.Units.Members[target], unit) {
 			if reasons == nil {
 				reasons = map[string]string{}
 			}
@@ -282,6 +308,36 @@ func (p *localDataPart) withhold(target levels.Target) (reasons map[string]strin
 	}
 
 	return reasons
+}
+
+func (p *localDataPart) isWithheld(unit string) bool {
+	record := p.Register.Stored().LocalData[unit]
+
+	return record.IsOptional && record.Node != p.Self() &&
+		slices.ContainsFunc(p.orders(), func(order checkwire.DataOrder) bool { return order.Unit == unit })
+}
+
+// freed returns a unit that was withheld and may run now, or is empty.
+func (p *localDataPart) freed() string {
+	unit, _ := lists.Find(p.withheld, func(unit string) bool { return !p.isWithheld(unit) && !p.Election.Machine.IsPaused() })
+
+	return unit
+}
+
+func (p *localDataPart) startFreed(now levels.Instant) {
+	for unit := range p.Register.Stored().LocalData {
+		if p.View.Role == levels.RoleMaster && p.isWithheld(unit) {
+			p.withheld = lists.AppendNew(p.withheld, unit)
+		}
+	}
+	if unit := p.freed(); unit != "" && now >= p.startAt {
+		p.startAt = now.Add(time.Second)
+		p.PushThen(levels.SyncRequested{Unit: unit, EvenIfSkipped: true}, func(err error) {
+			if err == nil {
+				p.withheld = slices.DeleteFunc(p.withheld, func(other string) bool { return other == unit })
+			}
+		})
+	}
 }
 
 // objection says why no other node may take over after the last look, or is empty.

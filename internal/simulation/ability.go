@@ -188,7 +188,7 @@ func (j *judge) couldServe(m *machine, service string) bool {
 		o.nodes[m.index].mayHaveLeft() || m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
 		return false
 	}
-	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) {
+	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) || j.mayBeHeldBack(m) {
 		return false
 	}
 	isReplaced := func(m *machine) bool { return m.state.vote != nil && m.state.vote.ReplacedBy != "" }
@@ -232,7 +232,7 @@ func (j *judge) couldClaim(m *machine) bool {
 	s := m.settings()
 	isProven := m.trustsProbe() || j.isSingleFault && s.Has("available") && !s.Has("blind")
 
-	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
+	return isProven && !j.mayHaveFileSet() && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
 		holder := m.otherHolder(address)
 		isAwaited := m.absence == nil // no master lets go for a node that an operator has declared off
 
@@ -291,6 +291,10 @@ func (j *judge) withBestData(passes func(*machine) bool) []*machine {
 		case m.writes == best[0].writes:
 			best = append(best, m)
 		}
+	}
+
+	if holders := slices.DeleteFunc(slices.Clone(best), j.mayBeHeldBack); len(holders) > 0 {
+		return holders
 	}
 
 	return best

@@ -28,6 +28,9 @@ var commandPattern = regexp.MustCompile(`(?:(on n\d|there|with the best copy of 
 	`fence on|join|merge)` +
 	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort| promote| --to n\d| n\d)*)`)
 
+// disposablePattern finds the command that ends the hold of a service with local files.
+var disposablePattern = regexp.MustCompile(`cssc service add (\w+) --data disposable`)
+
 var nodePattern = regexp.MustCompile(`\bn\d\b`)
 
 // advice is a command that cssc has named.
@@ -106,6 +109,9 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 		if next.step.Kind != "failover" || len(fields) > 1 && s.mayChoose(next.machine, candidates) {
 			list = append(list, next.inGroup(match[3] != ""))
 		}
+	}
+	if match := disposablePattern.FindStringSubmatch(text); match != nil {
+		list = append(list, advice{machine: m.cluster(), step: history.Step{Kind: "apply", Words: []string{"data=" + match[1]}}})
 	}
 
 	return list
@@ -203,7 +209,7 @@ func (s *session) tryCommands() {
 	var refused []string
 	for range maxAdvice {
 		list := slices.Concat(fromRefusals, s.readAll())
-		isLast := func(a advice) bool { return a.step.Has("last-resort") } // its condition is that nothing else helps
+		isLast := func(a advice) bool { return a.step.Has("last-resort") || a.step.Kind == "apply" } // only if nothing else helps
 		list = append(slices.DeleteFunc(slices.Clone(list), isLast), lists.Filter(list, isLast)...)
 		i := slices.IndexFunc(list, func(a advice) bool {
 			term, isDone := s.done[a.String()]

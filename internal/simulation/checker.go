@@ -97,6 +97,9 @@ func (c *checker) Write(text []byte) (int, error) {
 	}
 
 	return len(text), c.p.do(func() error {
+		if c.isClosed {
+			return net.ErrClosed
+		}
 		before := c.checks
 		c.checks = nil
 		for _, order := range request.Orders {
@@ -118,6 +121,7 @@ func (p *process) followChecks() {
 	for _, c := range p.checkers {
 		c.follow()
 	}
+	p.followFiles()
 }
 
 func (c *checker) follow() {

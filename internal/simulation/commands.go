@@ -93,7 +93,14 @@ func (s shell) switchover(ctx context.Context) error {
 		s.dismiss(m)
 	}
 
-	return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
+	j := &s.world.judge
+	isOwed := j.mustSwitchOver(s.step) && j.reference().Lists(s.process.name)
+	err := s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
+	if err != nil && isOwed && j.mustSwitchOver(s.step) {
+		j.fail(InvariantObeyed, "refused:switchover", s.process.machine, "does not switch over in a cluster without faults or files: %v", err)
+	}
+
+	return err
 }
 
 // rollingReboot with a unit may leave any node locked.

@@ -51,7 +51,7 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 	j := &s.world.cluster().judge
 	begin, hadID := s.world.now(), s.process.settings().WitnessID()
 	request.File, request.By = []byte(next.TOML()), requester
-	request.KeepKeys = !s.step.Has("rotate") // other histories list a removed node again without a join
+	request.KeepKeys = !s.step.Has("rotate") || s.world.plant == plantKeptKeys // other histories list a removed node again without a join
 	s.dismissAll()
 	var result levels.ApplyResult
 	err := s.call(func() (err error) {
@@ -120,7 +120,14 @@ func (s shell) removeNode(ctx context.Context) error {
 		w.judge.noteSetChange(nil, []levels.NodeID{m.id()})
 	}
 
-	return s.applyChanges(ctx, "nodes="+strings.Join(nodes, ","))
+	j := &s.world.judge
+	next, wasListed := removal{m, j.ledger.epoch}, j.reference().Lists(m.name) && s.process.settings().Lists(m.name)
+	err := s.applyChanges(ctx, "nodes="+strings.Join(nodes, ","))
+	if err == nil && wasListed && s.step.Has("rotate") {
+		j.removals = append(j.removals, next)
+	}
+
+	return err
 }
 
 // join takes the token of the master, or else of another member, or of the one that a refusal names. A new node, and any with the flag

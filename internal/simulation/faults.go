@@ -36,7 +36,8 @@ const (
 	faultBoardSlow      = "board-slow"
 	faultWatchdogFails  = "watchdog-fails"
 	faultAlertFails     = "alert-fails"
-	faultPlanted        = "planted" // like break, but no step causes it, so no known failure names it
+	faultBlindChecker   = "blind-checker" // cssc-check cannot look at files
+	faultPlanted        = "planted"       // like break, but no step causes it, so no known failure names it
 )
 
 // fault is a fault of a machine. of is the unit, the interface or the other node that it concerns, if any.
@@ -150,7 +151,8 @@ func (m *machine) inject(step history.Step) {
 	case "fail":
 		m.addFault(fault{faultBroken, name}, step)
 		m.injectRunning(history.Step{Kind: "crash", Words: step.Words})
-	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit", "upgrade-unit", "restart-bus":
+	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit", "upgrade-unit", "restart-bus",
+		"kill-checker":
 		m.injectRunning(step)
 	case faultAgentStopped:
 		m.addFault(fault{kind: faultAgentStopped}, step)
@@ -180,6 +182,8 @@ func (m *machine) injectRunning(step history.Step) {
 		s.announceShutdown()
 	case step.Kind == "restart-bus":
 		s.restartBus()
+	case step.Kind == "kill-checker":
+		s.killChecker()
 	case step.Kind == "freeze":
 		s.freeze()
 		m.world.repairLater(step, s.thaw)
@@ -235,6 +239,9 @@ func (m *machine) wipe(step history.Step) {
 		}
 	}
 	m.noteWipe()
+	for _, own := range m.views {
+		own.world.judge.noteLostFiles(own, step.Kind == "reinstall")
+	}
 	m.powerOn()
 	if step.Has("join") {
 		m.world.operator.joinAfterBoot(m)

@@ -80,7 +80,7 @@ func (u *unit) checkOwner() {
 // isOfOneGroup reports whether a command selects a group. Any other goes to the default group, and acts on all.
 func isOfOneGroup(step history.Step) bool {
 	return step.Has("accept-data-loss") || step.Has("only") ||
-		slices.Contains([]string{"switchover", "sync", "sequence", "insync", "service-restart", "service-start"}, step.Kind)
+		slices.Contains([]string{"switchover", "sync", "sequence", "insync", "insync-delete", "service-restart", "service-start"}, step.Kind)
 }
 
 // concerned returns the command as each group sees it on which it acts, and which runs on its node.

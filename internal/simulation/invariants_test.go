@@ -11,6 +11,8 @@ func TestEachInvariantCanFail(t *testing.T) {
 	const (
 		witnessed    = "settings nodes=n1,n2 keyring=yes cssc_witness=1"
 		grouped      = "settings nodes=n1,n2,n3 address=yes group=app app=master"
+		files        = "settings nodes=n1,n2,n3 files=yes"
+		pair         = "settings nodes=n1,n2 address=yes available=yes"
 		missedWrites = " db=master\n+130s power-cut n2 for=25s\n+15s power-cut n1\n+1s restore n6 "
 	)
 	for _, test := range []struct {
@@ -50,6 +52,16 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantEarlyAnswer, InvariantInOrder, "settings nodes=n1,n2 store=all front=all\n+15s switchover n1\n+1s settle"},
 		{plantLostOptions, InvariantTrueStatus, "settings nodes=n1 store=all store_has=catch-up\n+1s crash n1 unit=store"},
 		{plantLostOptions, InvariantLeftAlone, "settings nodes=n1,n2,n3 store=all store_has=optional\n+1s hang-agent n1"},
+		{plantNoFiles, InvariantNothingLost, files + "\n+1s write master unit=web once\n+11s power-cut master"},
+		{plantNoFiles, InvariantNothingLost, files + " stats=master\n+1s write master unit=stats always\n+12s switchover n1\n+1s settle"},
+		{plantNoFiles, InvariantNothingLost, pair + " files=yes\n+10s write master unit=web once\n+11s power-cut master"},
+		{plantNoFiles, InvariantTrueStatus, files + "\n+1s write master unit=web once\n+60s settle"},
+		{plantNoLastLook, InvariantNothingLost, files + "\n+1s write master unit=web at-stop\n+1s switchover n1"},
+		{plantFalseFiles, InvariantServed, files + "\n+5s power-cut master"},
+		{plantFalseFiles, InvariantObeyed, files + "\n+15s switchover n1"},
+		{plantFalseFiles, InvariantTrueStatus, files + "\n+60s settle"},
+		{plantNoRisks, InvariantOnePlace, "settings nodes=n1,n2,n3 resource=yes shared=yes\n+5s freeze master for=25s"},
+		{plantKeptKeys, InvariantRecovers, "settings nodes=n1,n2,n3 keyring=yes\n+1s power-cut n3\n+9s node-remove n1 node=n3 rotate"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

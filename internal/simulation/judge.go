@@ -74,9 +74,11 @@ type judge struct {
 	// prediction is nil unless the outcome of a power cut is awaited.
 	prediction *prediction
 
-	nodes   [history.MaxNodes]nodeRecord
-	clients []*client
-	ledger  ledger
+	nodes    [history.MaxNodes]nodeRecord
+	clients  []*client
+	ledger   ledger
+	files    []*localFiles
+	removals []removal
 }
 
 // findings are what the judges of all groups share.
@@ -230,6 +232,7 @@ func (j *judge) noteFile(m *machine) {
 	if settings == nil {
 		return
 	}
+	j.noteListed()
 	j.longestLease = max(j.longestLease, settings.Lease())
 	for key, value := range settings {
 		j.ever[key], j.ever[key+"="+value] = true, true
@@ -253,6 +256,7 @@ func (h *hardware) noteWipe() {
 
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
+	j.noteLostFiles(m, false)
 	j.node(m).blankAt, m.absence = j.world.now(), nil
 	j.noteSetChange(nil, []levels.NodeID{m.id()})
 	kept := 0
@@ -291,6 +295,7 @@ func (j *judge) checkContacts() {
 		j.followTrouble(m)
 	}
 	j.followOverlap()
+	j.followFiles()
 }
 
 // hasLostUnsavedVote reports whether the record lists a vote that a read-only disk has never had, and that has ended with its agent.

@@ -118,6 +118,8 @@ type boot struct {
 	postponed []func()
 	// isPreparing reports that logind has announced a shutdown, isStopping that systemd performs it.
 	isPreparing, isStopping bool
+	// stopsUnattended reports that no agent ran when it began to.
+	stopsUnattended bool
 }
 
 func newMachine(w *world, index int) *machine {
@@ -289,7 +291,7 @@ func (s *system) shutDown(mode levels.Mode) {
 	if s.isStopping {
 		return
 	}
-	s.isStopping = true
+	s.isStopping, s.stopsUnattended = true, s.process == nil
 	s.world.log("%s: %v", s.name, mode)
 	limit := s.uptime() + stopTimeout
 	for _, own := range s.systems {

@@ -42,8 +42,9 @@ type process struct {
 	announced    chan levels.Mode
 	isInhibiting bool
 	// peers is nil in a cluster of one.
-	peers    *peers
-	checkers []*checker
+	peers     *peers
+	checkers  []*checker
+	observers []*observer
 	// lastMessage is closed when the bus has delivered all messages. It is nil before the first.
 	lastMessage chan struct{}
 	// taskUnits are the units of the starts and stops in progress.
@@ -185,6 +186,7 @@ func (s *system) endProcess() {
 	if p := s.process; p != nil {
 		s.process = nil
 		p.endLife()
+		p.endObservers()
 		s.state.completeWrites()
 	}
 }
@@ -214,7 +216,7 @@ func (p *process) groupOptions() agent.Options {
 		Ports: agent.Ports{
 			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p},
 			Store: storePort{p}, Bus: busPort{p}, Alerts: alertPort{p}, Addresses: proberPort{p},
-			Witness: p.newWitnessLink(), NewPeers: p.newPeers, DialChecker: p.dialChecker,
+			Witness: p.newWitnessLink(), NewPeers: p.newPeers, DialChecker: p.dialChecker, DialObserver: p.dialObserver,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},
 			Clock: func() levels.Instant {

@@ -148,6 +148,10 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 		return "lacks a service of all nodes"
 	case settings.IsEligible(m.name) && settings["resource"] == "all" && !m.system.systemd.unit(resourceUnit).works():
 		return "lacks the resource of all nodes"
+	case j.lacksOptional(m):
+		return "lacks the optional service"
+	case j.sharesKeyWithRemoved(m):
+		return "accepts the key of a removed node"
 	case settings.IsEligible(m.name) && !m.hasLease() && w.find(isVice) == nil:
 		return "does not do the work of the vice"
 	default:
@@ -172,6 +176,10 @@ func (o *operator) followAdvice() {
 	for range 2 {
 		s.candidates = j.candidates(service)
 		s.tryCommands()
+		if w.hasUnit(func(u *unit) bool { return u.isSaving }) { // the status says to wait for it
+			w.await(3*stopTimeout, func() bool { return !w.hasUnit(func(u *unit) bool { return u.isSaving }) })
+			s.tryCommands()
+		}
 		hasFault := w.find(func(m *machine) bool { return m.system != nil && (len(m.faults) > 0 || !m.isRunning()) }) != nil
 		if hasFault && !s.isWayOutNamed && !s.useLastResort(service) {
 			return

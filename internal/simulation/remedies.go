@@ -105,6 +105,9 @@ func (s shell) discardEdit(ctx context.Context) error {
 }
 
 func (s shell) deleteSet(ctx context.Context) error {
+	if service := s.step.Option("unit"); service != "" {
+		return s.deleteFileSet(ctx, service)
+	}
 	change := levels.InSyncChange{Verb: levels.InSyncDelete, Component: database, Term: s.process.run.term, By: requester}
 	err := s.call(func() error {
 		_, err := s.process.agent.ChangeInSync(ctx, change)

@@ -35,6 +35,7 @@ func (m *machine) backUp() {
 func (m *machine) restore(step history.Step) {
 	m.powerOff()
 	for _, own := range m.views {
+		own.world.judge.noteLostFiles(own, true)
 		if m.isWitness() {
 			own.restoreVotes(step)
 		} else if own.backup != nil {

@@ -96,6 +96,10 @@ func (w *world) perform(step history.Step) {
 		for _, m := range w.resolve(step.Node) {
 			m.backUp()
 		}
+	case step.Kind == "write":
+		for _, m := range w.worldOf(step).resolve(step.Node) {
+			m.write(step)
+		}
 	case command != nil:
 		for _, m := range w.worldOf(step).resolve(step.Node) {
 			w.operator.begin(m, step)

@@ -51,6 +51,7 @@ func (j *judge) checkExclusion() {
 		j.checkOldTool()
 	}
 	j.checkOwners()
+	j.checkMounts()
 	for i, a := range j.world.machines {
 		if a.boots > 0 && (!a.isRunning() || a.isOffNetwork() || j.world.hidesHolders() ||
 			a.hasLease() && !a.system.holds(j.world.address())) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -73,6 +74,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 		return "adapter"
 	case j.hidesProgram(m, status):
 		return "program"
+	case j.misreportsFiles(m, status):
+		return "files"
 	case m.misreportsGroup(status):
 		return "group"
 	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, j.world.side):
@@ -144,7 +147,7 @@ func (m *machine) isMemberWith(other *machine) bool {
 // runsServices reports whether the machine is master, and all units of that role are active.
 func (m *machine) runsServices() bool {
 	return m.hasLease() && !slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool {
-		return m.system.systemd.isOf("master", u.name) && !u.isActive()
+		return m.system.systemd.isOf("master", u.name) && !u.isActive() && u.short != history.Exporter
 	})
 }
 

@@ -107,6 +107,11 @@ type unit struct {
 	isOfMaster bool
 	// startedAt and stoppedAt are the world's times at which its last start and stop began.
 	startedAt, stoppedAt time.Duration
+	// savedAt is when it last saved a local file. watch is nil while no order of an observer names it.
+	savedAt time.Duration
+	watch   *fileWatch
+	// isSharedDisk reports that its last start has mounted a disk that all nodes see.
+	isSharedDisk bool
 	// endProgram ends the goroutine of the database. It can be nil.
 	endProgram context.CancelFunc
 	// isAcknowledging reports that the database accepts writes.
@@ -184,6 +189,7 @@ func (u *unit) start() {
 	u.isHung, u.isOverdue, u.isKilled, u.hasPassed, u.hasOutlastedStop = false, false, false, false, false
 	u.startedAt, u.addresses = u.system.world.now(), u.system.systemd.addresses[u.name]
 	u.isOfMaster = u.system.systemd.isOf("master", u.name) && u.name != viceAddressUnit && u.name != monitorUnit
+	u.isSharedDisk = u.name == resourceUnit && u.system.run.settings.HasSharedDisk()
 	u.enter(unitActivating)
 	u.system.guard.noteStart(u)
 	u.system.world.judge.noteStart(u)
@@ -218,6 +224,9 @@ func (u *unit) activate() {
 		startPrimary(u)
 	} else if u.short == "web" && u.isOfMaster && u.system.settings().Has("checkpoints") {
 		startCheckpoints(u)
+	}
+	if u.isOfMaster {
+		u.system.world.judge.checkFiles(u)
 	}
 	u.system.world.judge.checkExclusion()
 }
@@ -301,6 +310,7 @@ func (u *unit) kill(by stopper) {
 
 func (u *unit) finishStop() {
 	if u.isSaving = false; !u.has(faultStuck) {
+		u.saveAtStop()
 		u.endedAt = u.system.world.now()
 		u.hasOutlastedStop = u.endedAt >= u.stoppedAt+stopTimeout
 		if u.enter(unitInactive); u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {

@@ -118,6 +118,8 @@ func (u *unit) startJob(action levels.StartUnits) job {
 
 	return func() levels.Member {
 		switch {
+		case action.Withheld[u.name] != "":
+			return u.result(levels.OutcomeSkipped, action.Withheld[u.name])
 		case u.state == unitActivating:
 			hasBegun = true
 		case u.state == unitActive && (hasBegun || action.Resume && levels.Instant(u.activeAt) >= action.Since):

@@ -86,6 +86,11 @@ const (
 	plantEarlyAnswer     plant = "a program answers before it has done its work"
 	plantLostOptions     plant = "the bus drops the options of a registration"
 	plantKeptUnits       plant = "systemd reports the units of a named group as stopped, and lets them run"
+	plantNoFiles         plant = "the checker finds no file"
+	plantNoLastLook      plant = "the first look of an order finds no file"
+	plantFalseFiles      plant = "the checker finds a file that nobody has written"
+	plantNoRisks         plant = "a shared disk counts as no risk"
+	plantKeptKeys        plant = "a removal does not ask for a rotation of the keys"
 )
 
 // newWorld returns the world of the default group.

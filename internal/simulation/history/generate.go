@@ -153,14 +153,14 @@ func commandKinds() []kind {
 func Remedies() []string {
 	return []string{
 		"attach", "detach", "address-add", "service-add", "service-remove", "witness-add", "witness-replace", "witness-remove",
-		"config-rollback", "insync-delete", "checkpoint-delete",
+		"config-rollback", "checkpoint-delete",
 	}
 }
 
 // Kinds returns the names of all kinds of steps that seeds draw.
 func Kinds() []string {
 	names := []string{"settle", "back-up", "restore", "migrate", "no-adapter", "stop-unit", "upgrade-unit", "slow-save", "stop-keepalived"}
-	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds(), programKinds("")) {
+	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds(), programKinds(""), fileKinds("")) {
 		if !slices.Contains(names, k.name) {
 			names = append(names, k.name)
 		}
@@ -203,6 +203,7 @@ func Generate(seed uint64) History {
 	}
 	for _, extend := range []func(History, uint64) History{
 		withEpisodes, withWitness, withOldTool, withNetworks, withStandIn, withGroup, withPrograms, withMaintenance,
+		withFiles, withSharedDisk, withRotations,
 	} {
 		h = extend(h, seed)
 	}

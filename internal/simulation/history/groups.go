@@ -37,10 +37,14 @@ func (s Settings) Of(group string) Settings {
 		return nil
 	}
 	if s.SideOf(group) == "web" {
+		if s.HasSharedDisk() { // cssc must infer it
+			s = s.With("require_stopped=yes")
+		}
+
 		return s.With("app=", s["with_app"]+"=")
 	}
 	own := s.With(strings.Fields("web=none app= dns= db= address= vice_address= resource= web_check= wrong_check= node_check= script= " +
-		"stand_in= ping= routing= hook= adapter= checkpoints= old_tool= store= cache= front= flush=")...)
+		"stand_in= ping= routing= hook= adapter= checkpoints= old_tool= store= cache= front= flush= stats=")...)
 	if s.Has("group") {
 		own = own.With("app="+s["app"], s["with_app"]+"="+s[s["with_app"]])
 	}
@@ -61,6 +65,7 @@ func (d *document) addEntries(group string) {
 	own := &document{settings: d.settings.Of(group)}
 	own.addServices()
 	own.addAdapter()
+	own.addOptional()
 	own.addSet("app", "[[check]]\nname = \"app\"\nunit = \"app.service\"\nhttp = \"http://localhost:8080/\"")
 	if own.settings.Has("address") && own.settings["dns"] == "master" {
 		own.addSet("dns_address", "[[address]]\nip = \""+DNSAddress+"/24\"\ninterface = \"eth0\"")

@@ -198,6 +198,7 @@ func (d *document) addServices() {
 	for _, service := range Services() {
 		if role := d.settings.Role(service); role != "" {
 			d.add("[[service]]\nunit = %q\nrole = %q\nstopped = %t", service, role, d.settings["stopped"] == service)
+			d.addData(service)
 			if service != Flush && slices.Contains(Programs(), service) {
 				d.add("level = 0")
 			}
@@ -222,8 +223,9 @@ func (d *document) addServices() {
 		d.add("[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:nginx\"")
 	case "all":
 		d.add("[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:anything\"\nrole = \"all\"")
-	default:
-		d.addSet("resource", "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = true")
+	case "yes":
+		d.add("[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = %t", !d.settings.HasSharedDisk())
+		d.addSet("shared", `parameters = { device = "/dev/sdb", directory = "/srv", fstype = "xfs" }`)
 	}
 	d.addSet("web_check", "[[check]]\nname = \"web\"\nunit = \"web.service\"\nhttp = \"http://localhost/\"")
 	if d.settings.Has("web_check") {

@@ -114,9 +114,7 @@ func TestPlanOfServicesIsTrue(t *testing.T) {
 		c.startWeb("n1", "n2", "n3")
 		for _, step := range []struct{ tables, plan, events string }{
 			{
-				webService, "service web.service is added: runs on the master\nweb.service keeps running on n1; stops on n2, n3\n" +
-					"warning: web.service runs on n2, n3 too, and is stopped there; " +
-					"if such a copy has the data that clients need, first switch over to its node",
+				webService, "service web.service is added: runs on the master\nweb.service keeps running on n1; stops on n2, n3",
 				"n2:stop n3:stop",
 			},
 			{webService + "level = 2\n", "service web.service: the master → the master (level 2)\nweb.service keeps running on n1", ""},

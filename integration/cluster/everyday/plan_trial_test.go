@@ -62,9 +62,9 @@ func (c *unitsCluster) planWorkOutsideTheUnit() {
 
 func (c *unitsCluster) planDatabase() {
 	const redis, add, strict = "redis-server.service", "cssc service add redis-server", "cssc doctor | grep -c '^units verdict=[wf]'"
-	c.answer("n", add, "stops on "+c.vice.Name)
+	c.Require(c.master, add+" --dry-run", 0, "stops on "+c.vice.Name)
 	c.Require(c.vice, "systemctl is-active "+redis, 0)
-	c.Require(c.master, add, 0, "warning: "+redis+" runs on "+c.vice.Name+", n3 too, and is stopped there")
+	c.requireNoQuestion(add)
 	c.RequireRunning(redis, c.master)
 	c.Require(c.vice, strict, 1)
 

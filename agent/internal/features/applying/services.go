@@ -201,14 +201,9 @@ func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive 
 		if len(p.nodesOf[serviceKeepsRunning]) > 0 {
 			kind = agreed.StepKeepsRunning
 		}
-		switch {
-		case len(stopping) == 0 || config.IsStopped(next, p.unit):
+		if len(stopping) == 0 || config.IsStopped(next, p.unit) || r.isAdoption(p) {
 			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
-		case r.isAdoption(p):
-			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
-			warnings = append(warnings, warningSteps(fmt.Sprintf("%s runs on %s too, and is stopped there; "+
-				"if such a copy has the data that clients need, first switch over to its node", p.unit, sortedNames(stopping)))...)
-		default:
+		} else {
 			warnings = append(warnings, warningStep(kind, p.summary()))
 		}
 		if len(p.atBoot) > 0 {

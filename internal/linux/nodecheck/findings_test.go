@@ -108,10 +108,30 @@ func TestSliceCountsOnlyForItsOwnContainers(t *testing.T) {
 		"ExecStart=/usr/bin/app\n[Unit]\nAfter=docker.service":   false,
 		"ExecStart=docker run --cgroup-parent=shop.slice db":     false,
 	} {
-		got := findingsOf(t, "maybe-outside", findingsPair+findingsDB+"[[service]]\nunit = 'shop'\n[[service]]\nunit = 'shop.slice'\n",
-			map[string]string{"db.service": "[Service]\n" + service + "\n", "shop.service": "[Service]\nExecStart=docker compose up\n"})
+		text := findingsPair + findingsDB + "[[service]]\nunit = 'shop'\n[[service]]\nunit = 'shop.slice'\n"
+		files := map[string]string{"db.service": "[Service]\n" + service + "\n", "shop.service": "[Service]\nExecStart=docker compose up\n"}
+		got := findingsOf(t, "outside", text, files) + findingsOf(t, "maybe-outside", text, files)
 		if strings.HasPrefix(got, "db.service: ") != want || strings.Contains(got, "shop.service") {
 			t.Errorf("%q: got %q, want a finding for db alone: %v", service, got, want)
+		}
+	}
+}
+
+func TestDiskOfAStandbyIsFound(t *testing.T) {
+	t.Parallel()
+	for roles, want := range map[string]bool{"master": false, "vice": true, "master vice": true, "all": true, "spare": true} {
+		text := findingsPair
+		for role := range strings.FieldsSeq(roles) {
+			text += "[[service]]\nunit = 'srv.mount'\nrole = '" + role + "'\n"
+		}
+		const disk = "[Mount]\nWhat=/dev/sdb\nType=xfs\n"
+		if got := findingsOf(t, "disk", text, map[string]string{"srv.mount": disk}); (got != "") != want {
+			t.Errorf("%s: got %q, want a finding: %v", roles, got, want)
+		}
+		for _, safe := range []string{disk + "Options=x-cssc.exclusive\n", "[Mount]\nWhat=server:/data\nType=nfs\n"} {
+			if got := findingsOf(t, "disk", text, map[string]string{"srv.mount": safe}); got != "" {
+				t.Errorf("%s, %q: got %q", roles, safe, got)
+			}
 		}
 	}
 }

@@ -36,6 +36,11 @@ func TestOutsideCommandsAreReported(t *testing.T) {
 		if got := outsideText(t, files); got != "" {
 			t.Errorf("%s, with a slice of the master: got %q", command, got)
 		}
+		files["shop.service"] = "[Service]\nExecStart=docker compose up\n"
+		files["/etc/systemd/system/cssc-master-1.target.wants/shop.service"] = "-> x"
+		if got := outsideText(t, files); (got == "") != (want == "") {
+			t.Errorf("%s, with the slice of another stack: got %q, want %q", command, got, want)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 // TestWorkOutsideItsUnit
 //
 // Goal: a service whose work would survive the lease is refused, and one that leaves its slice empty fails the command and the status.
+// The slice of another service is no excuse.
 // Method: systemd-run stands in for Docker. A file that cssc does not read names the slice, as a Compose file does.
 func TestWorkOutsideItsUnit(t *testing.T) {
 	t.Parallel()
@@ -35,4 +36,10 @@ func TestWorkOutsideItsUnit(t *testing.T) {
 	harness.Shell(t, roles.Master, "grep shop.slice /proc/$(systemctl show -P MainPID container)/cgroup")
 	harness.AwaitSuccess(t, roles.Vice, "cssc status --check")
 	c.RequireSameMaster(roles)
+
+	for _, node := range c.Members() {
+		harness.Shell(t, node, "cd /etc/systemd/system && sed s/container/second/g shop.service >blog.service && systemctl daemon-reload")
+	}
+	c.RequireCommand(roles.Master, 4, "not in its control group", "service", "add", "blog", "--yes")
+	harness.Shell(t, roles.Master, "! systemctl is-active second")
 }

@@ -2,34 +2,36 @@ package units
 
 import "github.com/cssc-ha/cssc/levels"
 
-// RoleMount is a mount unit of the master or the vice, with its settings of the same names.
+// RoleMount is a mount unit of a role or of all nodes, with its settings of the same names.
 type RoleMount struct {
 	Unit, What, Type, Options string
-	IsOfVice                  bool
+	// IsOfOthers means that a node which is not the master mounts it.
+	IsOfMaster, IsOfOthers bool
 }
 
-// RoleMounts returns the mount units of the roles that are installed below root, or on this system if root is empty. It
+// RoleMounts returns the mount units of the levels that are installed below root, or on this system if root is empty. It
 // includes those of /etc/fstab and those behind an automount unit.
 func (l Listed) RoleMounts(root string) []RoleMount {
 	installed := &Installed{tree: l.open(root, loadPath())}
-	isOfMaster := map[string]bool{}
+	found := map[string]RoleMount{}
 	for unit, members := range installed.tree.levelMembers() {
 		target, _ := parseTarget(unit)
-		role, err := levels.ParseRole(target.Group)
-		if err != nil || !role.Leads() {
+		if target.Momentary() {
 			continue
 		}
+		isMaster := target.Group == levels.RoleMaster.String()
 		for _, member := range installed.withStarted(members) {
 			if unitType(member) == "mount" {
-				isOfMaster[member] = isOfMaster[member] || role == levels.RoleMaster
+				found[member] = RoleMount{IsOfMaster: found[member].IsOfMaster || isMaster, IsOfOthers: found[member].IsOfOthers || !isMaster}
 			}
 		}
 	}
 	var mounts []RoleMount
-	for _, name := range sortedUnits(isOfMaster) {
+	for _, name := range sortedUnits(found) {
 		settings := settingsIn(installed.tree.options(name), "Mount")
 		mounts = append(mounts, RoleMount{
-			Unit: name, What: settings["What"], Type: settings["Type"], Options: settings["Options"], IsOfVice: !isOfMaster[name],
+			Unit: name, What: settings["What"], Type: settings["Type"], Options: settings["Options"],
+			IsOfMaster: found[name].IsOfMaster, IsOfOthers: found[name].IsOfOthers,
 		})
 	}
 

@@ -23,29 +23,30 @@ const (
 	// diskTimeout limits the reading of all superblocks. A disk without a path to its storage blocks the reader.
 	diskTimeout = 2 * time.Second
 
-	viceDiskText = "if its disk is shared, two nodes can write to it after a lost lease and destroy the data, because no node waits for " +
-		"the stop of the vice; give it to the master; if each node has its own disk, or only one can write to it, %s"
+	standbyDiskText = "if its disk is shared, two nodes can write to it and destroy the data, because only the master waits for " +
+		"the stop on another node; give it to the master alone; if each node has its own disk, or only one can write to it, %s"
 )
 
-// Mount is a file system that a unit of a role mounts.
+// Mount is a file system that a unit of a level mounts.
 type Mount struct {
 	Unit, What, Type, Options string
-	IsOfVice                  bool
+	IsOfMaster, IsOfOthers    bool
 }
 
-// ViceDisks returns a warning for each resource and mount of the vice whose disk may be shared. require_stopped covers only the master's.
-func ViceDisks(ctx context.Context, c config.Config, mounts []Mount) (warnings []config.Problem) {
+// StandbyDisks returns the resources of the vice, and the mounts of other nodes than the master, whose disk may be shared.
+// require_stopped covers only the master's.
+func StandbyDisks(ctx context.Context, c config.Config, mounts []Mount) (warnings []config.Problem) {
 	if !c.Levels.Eligible || !c.CanFailOver() {
 		return nil
 	}
 	for _, r := range c.Resources {
 		if r.Role() == levels.RoleVice.String() && mayShareDisk(ctx, r) {
-			warnings = append(warnings, problem(r, "disk", viceDiskText, "set exclusive_disk = true"))
+			warnings = append(warnings, problem(r, "disk", standbyDiskText, "set exclusive_disk = true"))
 		}
 	}
 	for _, m := range mounts {
-		if m.IsOfVice && m.mayBeShared(ctx) {
-			warnings = append(warnings, config.Problem{Key: m.Unit, Text: fmt.Sprintf(viceDiskText, "add the mount option "+exclusiveOption)})
+		if m.IsOfOthers && m.mayBeShared(ctx) {
+			warnings = append(warnings, config.Problem{Key: m.Unit, Text: fmt.Sprintf(standbyDiskText, "add the mount option "+exclusiveOption)})
 		}
 	}
 

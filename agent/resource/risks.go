@@ -40,7 +40,7 @@ type Work struct {
 func WorkOf(c *config.Config, mounts []Mount) Work {
 	return Work{
 		Resources: lists.Filter(c.Resources, func(r config.Resource) bool { return r.Role() == levels.RoleMaster.String() }),
-		Mounts:    lists.Filter(mounts, func(m Mount) bool { return !m.IsOfVice }),
+		Mounts:    lists.Filter(mounts, func(m Mount) bool { return m.IsOfMaster }),
 	}
 }
 
@@ -69,11 +69,23 @@ func (w Work) Risks(ctx context.Context, root string) (risks []serviceunit.StopR
 			addDisk("resource "+r.Name, m, devices.of(r))
 		}
 	}
-	if isOnDRBD { // no parameter says where a resource keeps its data, and a replicated disk is there to keep them
-		return risks
-	}
 
-	return append(risks, lists.FilterMap(w.Resources, outsideRisk)...)
+	return append(risks, lists.FilterMap(w.Resources, func(r config.Resource) (serviceunit.StopRisk, bool) {
+		risk, isRisk := outsideRisk(r)
+		if !isRisk || !isOnDRBD {
+			return risk, isRisk
+		}
+		// A replicated disk is there to keep the data, unless the resource names other storage.
+		switch devices.placeOf(ctx, r) {
+		case onDRBD:
+			return risk, false
+		case unseen:
+			risk.IsDisk, risk.IsCertain = true, false
+		case elsewhere:
+		}
+
+		return risk, true
+	})...)
 }
 
 // outsideRisk judges a resource that is no disk.

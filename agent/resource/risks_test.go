@@ -68,12 +68,12 @@ func TestSharedDisksAreRisks(t *testing.T) {
 				t.Errorf("%+v: got %q, want %q", w, got, want)
 			}
 		}
-		r.ExclusiveDisk, m.IsOfVice = true, true
+		r.ExclusiveDisk, m.IsOfOthers = true, true
 		c := pairWith(r)
 		if got := riskText(t, root, WorkOf(&c, []Mount{m})); got != "" {
 			t.Errorf("%+v with exclusive_disk, and of the vice: got %q", m, got)
 		}
-		if warnings := ViceDisks(t.Context(), c, []Mount{m}); (len(warnings) > 0) != (want != "") {
+		if warnings := StandbyDisks(t.Context(), c, []Mount{m}); (len(warnings) > 0) != (want != "") {
 			t.Errorf("%+v of the vice: got %v", m, warnings)
 		}
 	}

@@ -15,8 +15,7 @@ func validate(ctx context.Context, root string, in io.Reader, out, errOut io.Wri
 	var request resource.Validation
 	err := json.NewDecoder(in).Decode(&request)
 	if err == nil {
-		disks := resource.ViceDisks(ctx, request.Config, nil)
-		err = json.NewEncoder(out).Encode(append(request.Run(ctx, root), disks...))
+		err = json.NewEncoder(out).Encode(request.Run(ctx, root))
 	}
 	if err != nil {
 		_, _ = fmt.Fprintf(errOut, "cssc-resource: validate: %v; this command is internal to cssc-agent; "+

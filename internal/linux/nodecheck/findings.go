@@ -44,9 +44,7 @@ func Findings(ctx context.Context, root string, cluster *config.Config, group st
 	if !c.Levels.Eligible || lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible }) < 2 {
 		return found
 	}
-	withoutResources := *c
-	withoutResources.Resources = nil // their agents check them
-	add(serviceunit.FindingDisk, resource.ViceDisks(ctx, withoutResources, RoleMounts(root, c))...)
+	add(serviceunit.FindingDisk, resource.StandbyDisks(ctx, *c, RoleMounts(root, c))...)
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	for _, check := range c.Checks {

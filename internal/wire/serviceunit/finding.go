@@ -4,6 +4,7 @@ package serviceunit
 const (
 	FindingAddress = "address" // a service cannot bind an address, or a setting of the address has no effect
 	FindingDisk    = "disk"    // two nodes may mount one disk
+	FindingStop    = "stop"    // the next master waits for a proof that the work has stopped
 	FindingCheck   = "check"   // the check of a unit asks another machine
 )
 

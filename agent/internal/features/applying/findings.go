@@ -68,7 +68,8 @@ func (r *run) findingSteps() []levels.ConfigStep {
 
 	return lists.Map(found, func(finding serviceunit.Finding) levels.ConfigStep {
 		kind := levels.ConfigStepOther
-		if finding.Kind == serviceunit.FindingOutside && r.next.CanFailOver() {
+		runsTwice := finding.Kind == serviceunit.FindingOutside || finding.Kind == serviceunit.FindingDisk
+		if runsTwice && r.next.CanFailOver() {
 			kind = agreed.StepOutsideWork
 		}
 

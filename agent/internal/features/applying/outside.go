@@ -10,7 +10,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// checkOutsideWork refuses a service whose work the end of a lease would not stop, unless the apply is forced.
+// checkOutsideWork refuses work that the end of a lease would not stop, and a disk that a standby would use too,
+// unless the apply is forced.
 func (r *run) checkOutsideWork() error {
 	refusals := lists.FilterMap(r.findingSteps(), func(step levels.ConfigStep) (error, bool) {
 		return errors.New(peer.Clean(step.Text[len(levels.PlanWarning):])), step.Kind == agreed.StepOutsideWork

@@ -27,7 +27,7 @@ func (f *Feature) newStopRisks(ctx context.Context, next *config.Config) (added 
 		}
 		for _, risk := range risks {
 			text := advice.InGroup(own.Group, describeRisk(own, risk))
-			added = append(added, serviceunit.Finding{Kind: serviceunit.FindingDisk, Subject: risk.Subject, Text: text})
+			added = append(added, serviceunit.Finding{Kind: serviceunit.FindingStop, Subject: risk.Subject, Text: text})
 		}
 	}
 

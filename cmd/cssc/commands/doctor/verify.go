@@ -178,8 +178,11 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 	if own && len(problems) == 0 && os.Geteuid() == 0 {
 		warnings = append(warnings, resource.Validate(ctx, resource.Root, loaded)...)
 	}
+	if !own { // otherwise serviceFindings has them
+		warnings = append(warnings, resource.StandbyDisks(ctx, loaded, nil)...)
+	}
 
-	return agentFindings(problems, append(warnings, resource.ViceDisks(ctx, loaded, nil)...))
+	return agentFindings(problems, warnings)
 }
 
 // agentFindings converts the result of a comparison with the metadata of resource or fence agents.

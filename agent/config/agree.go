@@ -79,6 +79,9 @@ func resourceSettings(c *Config) string {
 		if r.SecretsFile != "" {
 			entries[i] += fmt.Sprintf("secrets_file=%q", r.SecretsFile)
 		}
+		if r.Data != "" {
+			entries[i] += "data=" + r.Data
+		}
 	}
 
 	return fmt.Sprint(entries)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,6 +24,22 @@ func (r Resource) MayHoldData() bool {
 	name, isStandard := strings.CutPrefix(r.Agent, "ocf:heartbeat:")
 
 	return r.Agent != "ocf:pacemaker:Dummy" && (!isStandard || !slices.Contains(strings.Fields(statelessAgents), name))
+}
+
+// dataFreeAgents set up an address, monitor something, or pass on storage that is judged by itself.
+const dataFreeAgents = "awsvip awseip aws-vpc-move-ip aws-vpc-route53 aliyun-vpc-move-ip azure-lb azure-events azure-events-az gcp-ilb " +
+	"gcp-vpc-move-ip gcp-vpc-move-route gcp-vpc-move-vip ibm-cloud-vpc-cr-vip ibm-cloud-vpc-move-fip ocivip openstack-info " +
+	"openstack-virtual-ip powervs-move-ip powervs-subnet dnsupdate VIPArip ethmonitor ping pingd ClusterMon SysInfo Stateful symlink " +
+	"exportfs nfsserver nfsnotify iscsi crypt"
+
+// floatingAddress matches the names that hosting providers give the agents for their addresses.
+var floatingAddress = regexp.MustCompile(`(?i)(float(ing)?|failover|elastic|reserved)[-_]?ip`)
+
+// MayWrite reports whether the resource may write data itself.
+func (r Resource) MayWrite() bool {
+	kind := r.Agent[strings.LastIndexByte(r.Agent, ':')+1:]
+
+	return r.MayHoldData() && !slices.Contains(strings.Fields(dataFreeAgents), kind) && !floatingAddress.MatchString(kind)
 }
 
 // ProbedAddresses returns the master's addresses whose answers prevent a takeover. The first one of each network goes before the others.

@@ -68,7 +68,7 @@ func RedactFile(text string) string {
 		return text[:begin] + redactLines(text[begin:])
 	}
 	public := regexp.MustCompile(`^fence\[\d+]\.(node|agent|method|timeout)$|^hook\[\d+]\.(name|user|node|address)$|` +
-		`^resource\[\d+]\.(name|agent|role|level|\w+_timeout|monitor_(interval|depth)|secrets_file|exclusive_disk)$`)
+		`^resource\[\d+]\.(name|agent|role|level|\w+_timeout|monitor_(interval|depth)|secrets_file|exclusive_disk|data)$`)
 	isPublic := func(v tomltext.Span) bool { return !secret.MatchString(v.Path) || public.MatchString(v.Path) }
 	hidden := slices.DeleteFunc(file.Values, isPublic)
 	for _, comment := range file.Comments {

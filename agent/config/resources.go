@@ -40,6 +40,8 @@ type Resource struct {
 	MonitorDepth int
 	// ExclusiveDisk is the operator's statement that two nodes cannot write to the disk at once. It then needs no proof of a stop.
 	ExclusiveDisk bool `json:",omitempty"`
+	// Data is as in [Service].
+	Data string `json:",omitempty"`
 	// SecretsFile is the path of a file with more parameters, or "". Only [Resource.WithSecrets] reads it.
 	SecretsFile string `json:",omitempty"`
 	// SecretNames are the parameters that [Resource.WithSecrets] has added.
@@ -105,6 +107,7 @@ func (r *reader) resource(t *table) {
 	t.level("level", func(level levels.Level) { entry.Target.Level = level })
 	t.agentTable("parameters", `{ device = "/dev/sdb" }`, func(t *table) { r.parameters(t, &entry) })
 	t.flag("exclusive_disk", &entry.ExclusiveDisk)
+	t.choice("data", DataKinds(), &entry.Data)
 	if t.text("secrets_file", &entry.SecretsFile) && !filepath.IsAbs(entry.SecretsFile) {
 		t.problem("secrets_file", `want an absolute path, like "/etc/cssc/secrets/db.toml"`)
 	}

@@ -16,19 +16,11 @@ import (
 )
 
 const (
-	// dataFreeAgents set up an address, monitor something, or pass on storage that is judged by itself.
-	dataFreeAgents = "awsvip awseip aws-vpc-move-ip aws-vpc-route53 aliyun-vpc-move-ip azure-lb azure-events azure-events-az gcp-ilb " +
-		"gcp-vpc-move-ip gcp-vpc-move-route gcp-vpc-move-vip ibm-cloud-vpc-cr-vip ibm-cloud-vpc-move-fip ocivip openstack-info " +
-		"openstack-virtual-ip powervs-move-ip powervs-subnet dnsupdate VIPArip ethmonitor ping pingd ClusterMon SysInfo Stateful symlink " +
-		"exportfs nfsserver nfsnotify iscsi crypt"
 	// guestAgents start a virtual machine or a container. A helper of theirs may stay in the unit, and its end proves nothing.
 	guestAgents = "VirtualDomain Xen vmware ManageVE docker docker-compose podman lxc rkt machine-info"
 
 	drbdPrefix = "/dev/drbd"
 )
-
-// floatingAddress matches the names that hosting providers give the agents for their addresses.
-var floatingAddress = regexp.MustCompile(`(?i)(float(ing)?|failover|elastic|reserved)[-_]?ip`)
 
 // Work is what the master of a group mounts and runs.
 type Work struct {
@@ -92,13 +84,12 @@ func (w Work) Risks(ctx context.Context, root string) (risks []serviceunit.StopR
 func outsideRisk(r config.Resource) (risk serviceunit.StopRisk, isRisk bool) {
 	kind := agentKind(r)
 	_, isDisk := diskOf(r)
-	isDataFree := !r.MayHoldData() || slices.Contains(strings.Fields(dataFreeAgents), kind) || floatingAddress.MatchString(kind)
 	risk = serviceunit.StopRisk{Subject: "resource " + r.Name, IsCertain: slices.Contains(strings.Fields(guestAgents), kind)}
 	if !risk.IsCertain {
 		risk.Unit = r.Unit()
 	}
 
-	return risk, !isDisk && !isDataFree && !r.ExclusiveDisk
+	return risk, !isDisk && r.MayWrite() && !r.ExclusiveDisk
 }
 
 // blockDevices reads the block devices of the system below a root.

@@ -18,8 +18,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// DataOrders returns an order for each unit that runs on the master alone and has no key data, sorted. attached are the members of the
-// targets, which count for the units that the configuration does not list.
+// DataOrders returns an order for each service and resource that runs on the master alone and has no key data. attached are the members
+// of the targets, which count for the units that the configuration does not list.
 func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders []checkwire.DataOrder) {
 	roles := map[string][]string{}
 	for target, members := range attached {
@@ -51,6 +51,13 @@ func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders [
 	for _, unit := range ofMaster {
 		if serviceunit.MayWrite(unit) && config.DataOf(c.Services, unit) == "" {
 			common.Unit = unit
+			orders = append(orders, common)
+		}
+	}
+	for _, r := range c.Resources {
+		isDisk := r.Disk() != "" || r.Parameters["pool"] != ""
+		if r.Role() == levels.RoleMaster.String() && r.MayWrite() && !isDisk && r.Data == "" {
+			common.Unit = r.Unit()
 			orders = append(orders, common)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
@@ -48,10 +49,32 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 	if err != nil {
 		return Edit{}, err
 	}
+	hasOnlyData := flags.Data != nil && len(flags.Roles) == 0 && cmp.Or(flags.Level, flags.Check, flags.StartPeriod) == nil
+	if resource, isResource := strings.CutPrefix(strings.TrimSuffix(name, ".service"), names.ResourcePrefix); isResource && hasOnlyData {
+		return declareResourceData(resource, options.data), nil
+	}
 	e, err := serviceEdit("service add", name)
 	options.unit, e.change, e.Starts = e.Subject, options.put, true
 
 	return e, err
+}
+
+// declareResourceData returns the edit that sets the key data of a [[resource]].
+func declareResourceData(name string, data []tomltext.Field) Edit {
+	e := Edit{Action: "service add", Subject: names.ResourcePrefix + name, array: "resource"}
+	e.isSubject = func(entry tomltext.Entry) bool { return entry["name"] == name }
+	e.change = func(text *tomltext.Document, found []int) error {
+		if len(found) == 0 {
+			return cli.Fail(cli.Refused, errors.New("the cluster has no such [[resource]]"), "list the resources: cssc service list")
+		}
+
+		return putEntry(text, e.array, found, data...)
+	}
+	e.outcome = func([]tomltext.Entry) string {
+		return fmt.Sprintf("the data of resource %s are %v", name, cmp.Or(data[0].Value, any("observed")))
+	}
+
+	return e
 }
 
 // RemoveService returns the edit that removes a unit and its checks.

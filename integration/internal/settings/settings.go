@@ -110,6 +110,7 @@ func resourceValues() map[string]string {
 		"resource.parameters":       `|{ login = true }|{ stop_delay = "0.3" }|{ stop_delay = "1.5" }`,
 		"resource.secrets_file":     `|"/etc/cssc/secrets.toml"`,
 		"resource.exclusive_disk":   `|true`,
+		"resource.data":             `|"replicated"|"disposable"`,
 		"resource.level":            `|1|3|"last"`,
 		"resource.start_timeout":    `|"30s"`,
 		"resource.stop_timeout":     `|"30s"`,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -31,9 +32,10 @@ func MayWrite(unit string) bool {
 }
 
 // AddCommand returns the command that changes the settings of a service, or lists an attached one with its level.
+// It also sets the key data of a resource.
 func AddCommand(unit string, level levels.Level) string {
 	command := advice.AddService + quotedName(unit)
-	if level != levels.Last {
+	if level != levels.Last && !strings.HasPrefix(unit, names.ResourcePrefix) {
 		command += " --level " + level.String()
 	}
 

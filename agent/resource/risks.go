@@ -67,16 +67,12 @@ func (w Work) Risks(ctx context.Context, root string) (risks []serviceunit.StopR
 		if !isRisk || !isOnDRBD {
 			return risk, isRisk
 		}
-		// A replicated disk is there to keep the data, unless the resource names other storage.
-		switch devices.placeOf(ctx, r) {
-		case onDRBD:
-			return risk, false
-		case unseen:
+		found := devices.placeOf(ctx, r) // a replicated disk is there to keep the data, unless the resource names other storage
+		if found == unseen {
 			risk.IsDisk, risk.IsCertain = true, false
-		case elsewhere:
 		}
 
-		return risk, true
+		return risk, found != onDRBD
 	})...)
 }
 

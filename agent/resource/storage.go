@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -48,20 +47,18 @@ func (b blockDevices) placeOf(ctx context.Context, r config.Resource) place {
 
 func (b blockDevices) placeOfDevice(path string) place {
 	switch names := b.at(path); {
-	case strings.HasPrefix(path, drbdPrefix), b.areOnDRBD(names):
+	case strings.HasPrefix(path, drbdPrefix), b.areOnDRBD(names), len(names) > 0 && len(b.glob(names[0])) == 0: // the last is no disk
 		return onDRBD
 	case len(names) == 0:
 		return unseen
-	case len(b.glob(names[0])) == 0: // such as /dev/null
-		return onDRBD
 	default:
 		return elsewhere
 	}
 }
 
 func (b blockDevices) placeOfFile(path string) place {
-	var stat syscall.Stat_t
-	if syscall.Stat(string(b)+path, &stat) != nil {
+	var stat unix.Stat_t
+	if unix.Stat(string(b)+path, &stat) != nil {
 		return unseen
 	}
 	device, err := os.Readlink(fmt.Sprintf("%s/sys/dev/block/%d:%d", b, unix.Major(stat.Dev), unix.Minor(stat.Dev)))

@@ -55,8 +55,7 @@ func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders [
 		}
 	}
 	for _, r := range c.Resources {
-		isDisk := r.Disk() != "" || r.Parameters["pool"] != ""
-		if r.Role() == levels.RoleMaster.String() && r.MayWrite() && !isDisk && r.Data == "" {
+		if r.Role() == levels.RoleMaster.String() && r.Data == "" && r.MayWrite() && r.Disk()+r.Parameters["pool"] == "" {
 			common.Unit = r.Unit()
 			orders = append(orders, common)
 		}

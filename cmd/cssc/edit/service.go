@@ -71,7 +71,7 @@ func declareResourceData(name string, data []tomltext.Field) Edit {
 		return putEntry(text, e.array, found, data...)
 	}
 	e.outcome = func([]tomltext.Entry) string {
-		return fmt.Sprintf("the data of resource %s are %v", name, cmp.Or(data[0].Value, any("observed")))
+		return fmt.Sprint("the data of ", name, " are ", cmp.Or(data[0].Value, any("observed")))
 	}
 
 	return e

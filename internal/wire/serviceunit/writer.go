@@ -31,8 +31,7 @@ func MayWrite(unit string) bool {
 	return slices.Contains([]string{".service", ".socket", ".target", ".slice"}, unit[max(strings.LastIndexByte(unit, '.'), 0):])
 }
 
-// AddCommand returns the command that changes the settings of a service, or lists an attached one with its level.
-// It also sets the key data of a resource.
+// AddCommand returns the command that changes the settings of a service or the key data of a resource, or lists an attached unit.
 func AddCommand(unit string, level levels.Level) string {
 	command := advice.AddService + quotedName(unit)
 	if level != levels.Last && !strings.HasPrefix(unit, names.ResourcePrefix) {

@@ -68,8 +68,7 @@ func (r *run) findingSteps() []levels.ConfigStep {
 
 	return lists.Map(found, func(finding serviceunit.Finding) levels.ConfigStep {
 		kind := levels.ConfigStepOther
-		runsTwice := finding.Kind == serviceunit.FindingOutside || finding.Kind == serviceunit.FindingDisk
-		if runsTwice && r.next.CanFailOver() {
+		if (finding.Kind == serviceunit.FindingOutside || finding.Kind == serviceunit.FindingDisk) && r.next.CanFailOver() {
 			kind = agreed.StepOutsideWork
 		}
 

@@ -178,9 +178,6 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 	if own && len(problems) == 0 && os.Geteuid() == 0 {
 		warnings = append(warnings, resource.Validate(ctx, resource.Root, loaded)...)
 	}
-	if !own { // otherwise serviceFindings has them
-		warnings = append(warnings, resource.StandbyDisks(ctx, loaded, nil)...)
-	}
 
 	return agentFindings(problems, warnings)
 }

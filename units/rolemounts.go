@@ -5,8 +5,7 @@ import "github.com/cssc-ha/cssc/levels"
 // RoleMount is a mount unit of a role or of all nodes, with its settings of the same names.
 type RoleMount struct {
 	Unit, What, Type, Options string
-	// IsOfOthers means that a node which is not the master mounts it.
-	IsOfMaster, IsOfOthers bool
+	IsOfMaster, IsOfOthers    bool // other nodes than the master
 }
 
 // RoleMounts returns the mount units of the levels that are installed below root, or on this system if root is empty. It
@@ -22,7 +21,8 @@ func (l Listed) RoleMounts(root string) []RoleMount {
 		isMaster := target.Group == levels.RoleMaster.String()
 		for _, member := range installed.withStarted(members) {
 			if unitType(member) == "mount" {
-				found[member] = RoleMount{IsOfMaster: found[member].IsOfMaster || isMaster, IsOfOthers: found[member].IsOfOthers || !isMaster}
+				old := found[member]
+				found[member] = RoleMount{IsOfMaster: old.IsOfMaster || isMaster, IsOfOthers: old.IsOfOthers || !isMaster}
 			}
 		}
 	}

@@ -23,7 +23,7 @@ const (
 	// diskTimeout limits the reading of all superblocks. A disk without a path to its storage blocks the reader.
 	diskTimeout = 2 * time.Second
 
-	standbyDiskText = "if its disk is shared, two nodes can write to it and destroy the data, because only the master waits for " +
+	standbyText = "if its disk is shared, two nodes can write to it and destroy the data, because only the master waits for " +
 		"the stop on another node; give it to the master alone; if each node has its own disk, or only one can write to it, %s"
 )
 
@@ -33,20 +33,19 @@ type Mount struct {
 	IsOfMaster, IsOfOthers    bool
 }
 
-// StandbyDisks returns the resources of the vice, and the mounts of other nodes than the master, whose disk may be shared.
-// require_stopped covers only the master's.
+// StandbyDisks returns the resources and mounts of standbys whose disk may be shared. require_stopped covers only the master's.
 func StandbyDisks(ctx context.Context, c config.Config, mounts []Mount) (warnings []config.Problem) {
 	if !c.Levels.Eligible || !c.CanFailOver() {
 		return nil
 	}
 	for _, r := range c.Resources {
 		if r.Role() == levels.RoleVice.String() && mayShareDisk(ctx, r) {
-			warnings = append(warnings, problem(r, "disk", standbyDiskText, "set exclusive_disk = true"))
+			warnings = append(warnings, problem(r, "disk", standbyText, "set exclusive_disk = true"))
 		}
 	}
 	for _, m := range mounts {
 		if m.IsOfOthers && m.mayBeShared(ctx) {
-			warnings = append(warnings, config.Problem{Key: m.Unit, Text: fmt.Sprintf(standbyDiskText, "add the mount option "+exclusiveOption)})
+			warnings = append(warnings, config.Problem{Key: m.Unit, Text: fmt.Sprintf(standbyText, "add the mount option "+exclusiveOption)})
 		}
 	}
 

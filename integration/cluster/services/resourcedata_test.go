@@ -19,7 +19,7 @@ func TestResourceStaysWithItsData(t *testing.T) {
 	const (
 		resource = "[[resource]]\nname = 'db'\nagent = 'ocf:cssc:Odd'\nparameters = { place = '/run/db' }\n"
 		daemon   = "test -p /run/rows || mkfifo /run/rows\n" +
-			"setsid -f sh -c 'read -r row </run/rows; exec >>/srv/rows; echo $row; exec sleep infinity' >/dev/null 2>&1\n"
+			"setsid -f sh -c 'read -r row </run/rows; exec 3>>/srv/rows; echo $row >&3; exec sleep infinity' >/dev/null 2>&1\n"
 		command = "cssc service add cssc-resource@db --data disposable"
 	)
 	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, More: resource}, harness.CalmLease)

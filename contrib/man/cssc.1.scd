@@ -159,8 +159,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	List the services and resources, or the addresses, of the whole cluster, with a row for each node.
 
 *cssc service add* _UNIT_
-	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan warns of each running copy that it
-	stops, and of what *cssc verify* would newly find. The command waits, unless forced, until the unit runs, its checks pass and another
+	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan names each running copy that it
+	stops, and warns of what *cssc verify* would newly find. The command waits, unless forced, until the unit runs, its checks pass and another
 	node reaches their ports; without a check, the unit must last half a second. Otherwise it exits with 6, and the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_
@@ -169,7 +169,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	*--data* _KIND_
 		Set this key to _replicated_ or _disposable_. Without it, a service of the master that has written local files is refused with
-		status 4, and one that writes some later keeps the role on its node; see _local-data.md_.
+		status 4, and one that writes some later keeps the role on its node; see _local-data.md_. With cssc-resource@_NAME_ as _UNIT_ and no
+		other option, the command sets the key of that _[[resource]]_.
 
 	*--check* _URL_
 		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_. Name localhost, because
@@ -306,8 +307,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	- if _FILE_ names a keyring with other keys, or exceeds the *LIMITS* in *cssc.toml*(5).
 
 	*--force*
-		Apply a name that a node lacks, a _[[check]]_ that fails its trial, and an _[[address]]_ that is in use. With a master, also remove a
-		running voter that the others need for a majority.
+		Apply a name that a node lacks, a _[[check]]_ that fails its trial, an _[[address]]_ that is in use, work outside its unit, and a disk
+		that may be shared for another role than the master. With a master, also remove a running voter that the others need for a majority.
 
 	*--base* _GENERATION_
 		Refuse unless this is still the agreed generation. A script passes the one that it has read.

@@ -283,10 +283,13 @@ further changed one. Those failures are only warnings; read them first with *css
 	*require_stopped* on, which is a risk if the statement is false, see *cssc-safety*(7). A mount unit takes
 	the option x-cssc.exclusive instead. Default: false.
 
+*data*
+	As for a _[[service]]_. cssc observes a resource of the master, unless it is a disk or its agent is known to write no data.
+
 *role*
 	_master_, _vice_, or _all_ for an instance on every eligible node. Two nodes may be vice for a moment, so a resource that must not run
-	twice belongs to the master. With _all_, a disk that may be shared is refused without *exclusive_disk*. To change the role, remove the
-	resource, wait until it has stopped, and add it again. Default: _master_.
+	twice belongs to the master. With _vice_ or _all_, a disk that may be shared is refused without *exclusive_disk*. To change the role,
+	remove the resource, wait until it has stopped, and add it again. Default: _master_.
 
 *level*
 	The level of the role's targets, or of init with _all_: a number or "last". Services that use the resource need a higher one. Default: 0.

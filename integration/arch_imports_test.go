@@ -137,7 +137,7 @@ func rules() map[string]rule {
 		"agent/sdnotify": {imports: []string{"x/sys"}},
 
 		"agent/address":  {imports: []string{"internal/wire/addressunit", "internal/linux/ifaddr", "netlink"}},
-		"agent/resource": {imports: []string{"levels", "agent/config", "internal/wire/serviceunit"}},
+		"agent/resource": {imports: []string{"levels", "agent/config", "internal/wire/serviceunit", "x/sys"}},
 
 		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/decide/mastership", "internal/decide/standby", "internal/decide/takeover"}},
 

@@ -160,8 +160,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc service add* _UNIT_
 	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan names each running copy that it
-	stops, and warns of what *cssc verify* would newly find. The command waits, unless forced, until the unit runs, its checks pass and another
-	node reaches their ports; without a check, the unit must last half a second. Otherwise it exits with 6, and the service stays configured.
+	stops, and warns of what *cssc verify* would newly find. The command waits, unless forced, until the unit runs, its checks pass and
+	another node reaches their ports; without a check, the unit must last half a second. Otherwise it exits with 6, and
+	the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_
 		Set these keys. Separate several roles by commas. A proxy or web server fails over sooner with _all_. cssc moves services, not their
@@ -307,8 +308,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	- if _FILE_ names a keyring with other keys, or exceeds the *LIMITS* in *cssc.toml*(5).
 
 	*--force*
-		Apply a name that a node lacks, a _[[check]]_ that fails its trial, an _[[address]]_ that is in use, work outside its unit, and a disk
-		that may be shared for another role than the master. With a master, also remove a running voter that the others need for a majority.
+		Apply a name that a node lacks, a _[[check]]_ that fails its trial, an _[[address]]_ that is in use, work outside its unit, and a
+		disk that may be shared for another role than the master. With a master, also remove a running
+		voter that the others need for a majority.
 
 	*--base* _GENERATION_
 		Refuse unless this is still the agreed generation. A script passes the one that it has read.

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/localdata"
 )
@@ -59,7 +61,8 @@ func (w *Watch) visit(path string, isWritten func(fs.FileInfo) bool) (cost int) 
 		w.addNames(path, names, !info.ModTime().Before(w.since), isWritten)
 
 		return folderSteps + len(names)/namesPerStep
-	case hasContent(info) && changeTime(info).After(w.since) && localdata.MayBeData(path) && isWritten(info):
+	case !hasContent(info) || !changeTime(info).After(w.since) || !localdata.MayBeData(path):
+	case isWritten(info) && w.hasNewContent(path, info):
 		w.addCandidate(path)
 	}
 
@@ -88,6 +91,16 @@ func (w *Watch) isWritten(info fs.FileInfo) bool {
 	stat, _ := info.Sys().(*syscall.Stat_t)
 
 	return slices.Contains(w.users, stat.Uid) || slices.Contains(w.users, 0) || info.Mode()&othersWrite != 0
+}
+
+// hasNewContent leaves out an old file that has only got another owner or mode. The time of its creation shows a new file whose time of
+// modification has been set back.
+func (w *Watch) hasNewContent(path string, info fs.FileInfo) bool {
+	var stat unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BTIME, &stat)
+	isOld := err == nil && stat.Mask&unix.STATX_BTIME != 0 && time.Unix(stat.Btime.Sec, int64(stat.Btime.Nsec)).Before(w.since)
+
+	return !isOld || !info.ModTime().Before(w.since)
 }
 
 // changeTime is that of the status, which a rename sets too, and a program cannot set back.

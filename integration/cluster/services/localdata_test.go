@@ -39,8 +39,9 @@ func newStoreCluster(t *testing.T, config lab.ClusterConfig) (*harness.Cluster, 
 func TestServiceStaysWithItsData(t *testing.T) {
 	t.Parallel()
 	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 3})
+	harness.Shell(t, roles.Master, "mkdir /var/lib/store; echo 1 >/var/lib/store/shipped")
 	c.Expect(roles.Master, 0, "cssc service add store --yes")
-	c.Expect(roles.Master, 0, "cssc switchover --yes")
+	c.Expect(roles.Master, 0, "chmod 600 /var/lib/store/shipped; cssc switchover --yes")
 	roles = c.WaitStable()
 	master, other := roles.Master, roles.Vice
 

@@ -10,6 +10,7 @@ import (
 	"github.com/coreos/go-systemd/v22/unit"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -63,13 +64,8 @@ func (i *Installed) outsideStarts() []Finding {
 	return out
 }
 
-// sliceFor avoids the dash, which would nest the slice in another one.
-func sliceFor(service string) string {
-	return strings.NewReplacer("-", "_", "@", "_").Replace(strings.TrimSuffix(service, ".service")) + ".slice"
-}
-
 func (t *tree) usesSlice(service, slice string) bool {
-	return slice == sliceFor(service) ||
+	return slice == serviceunit.SliceFor(service) ||
 		slices.ContainsFunc(t.options(service), func(option *unit.UnitOption) bool { return strings.Contains(option.Value, slice) })
 }
 
@@ -108,7 +104,7 @@ func (t *tree) scriptLines(path string) []string {
 
 // sliceAdvice says how to start the processes of a command in a slice of the role.
 func sliceAdvice(service, command string, role levels.Role) string {
-	slice := sliceFor(service)
+	slice := serviceunit.SliceFor(service)
 	add := ", and run: " + serviceCommand(slice, levels.RoleTarget(role, 1)) + "; see containers.md of the manual"
 	switch {
 	case strings.Contains(command, "compose"):

@@ -35,6 +35,9 @@ func (s *System) Writer(ctx context.Context, unit string, others []string) (foun
 			}
 		}
 	}
+	slice := serviceunit.SliceFor(unit)
+	isInSlice := func(group string) bool { return strings.Contains(group, "/"+slice+"/") }
+	found.IsClient = slices.Contains(others, slice) && !slices.ContainsFunc(found.Groups, isInSlice)
 	if err != nil {
 		return found, fmt.Errorf("read the settings of %s: %w", unit, err)
 	}

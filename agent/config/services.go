@@ -143,9 +143,9 @@ func serviceChanges(from, to []Service) []string {
 	return lines
 }
 
-// DataOf returns the value of the key data in any entry of a unit.
+// DataOf returns the value of the key data in any entry of a unit. That of a service covers the slice with its containers.
 func DataOf(services []Service, unit string) string {
-	found, _ := lists.Find(services, func(s Service) bool { return s.Unit == unit && s.Data != "" })
+	found, _ := lists.Find(services, func(s Service) bool { return s.Data != "" && (s.Unit == unit || serviceunit.SliceFor(s.Unit) == unit) })
 
 	return found.Data
 }

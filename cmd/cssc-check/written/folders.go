@@ -110,25 +110,15 @@ func changeTime(info fs.FileInfo) time.Time {
 	return time.Unix(stat.Ctim.Unix())
 }
 
-func readNames(folder string) []string {
+func readNames(folder string) []string { return readSomeNames(folder, 0) }
+
+func readSomeNames(folder string, limit int) []string {
 	file, err := os.OpenFile(folder, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return nil
 	}
 	defer func() { _ = file.Close() }()
-	names, _ := file.Readdirnames(0) // the next pass reads the rest
+	names, _ := file.Readdirnames(limit) // the next pass reads the rest
 
 	return names
-}
-
-// readFolders returns the folders among the first busySteps entries.
-func readFolders(folder string) []string {
-	file, err := os.OpenFile(folder, os.O_RDONLY|syscall.O_DIRECTORY, 0)
-	if err != nil {
-		return nil
-	}
-	defer func() { _ = file.Close() }()
-	entries, _ := file.ReadDir(busySteps)
-
-	return lists.Map(lists.Filter(entries, fs.DirEntry.IsDir), fs.DirEntry.Name)
 }

@@ -24,7 +24,7 @@ type guests struct {
 	// met it. Until then, the children are taken for workers, which a web server replaces while others write users' files.
 	pids   []int
 	hasAny bool
-	// periods are the times between two looks in which a child has ended. isDue means that the last pass has begun before the last one.
+	// periods are the times around the end of a child. isDue means that the last pass has begun before the end of the last one.
 	periods  []period
 	isDue    bool
 	lookedAt time.Time
@@ -67,16 +67,19 @@ func (g *guests) look(group process.Group) {
 		return !isThere
 	})
 	g.pids = pids
-	if !hasReaped || g.lookedAt.IsZero() {
-		return
+	if hasReaped && !g.lookedAt.IsZero() {
+		g.hasAny = g.hasAny || !hasLostKnown
+		// The child may have written before the last look, or have left the work to a child of its own.
+		g.addPeriod(period{g.lookedAt.Add(-Interval), time.Now().Add(Interval)})
 	}
-	g.hasAny = g.hasAny || !hasLostKnown
-	g.isDue = g.hasAny
-	from := g.lookedAt.Add(-Interval) // the child may have written before the last look
-	if last := len(g.periods) - 1; last >= 0 && !g.periods[last].to.Before(from) {
-		g.periods[last].to = time.Now()
+	g.isDue = g.isDue || g.hasAny && g.lookedAt.Before(g.periods[len(g.periods)-1].to)
+}
+
+func (g *guests) addPeriod(next period) {
+	if last := len(g.periods) - 1; last >= 0 && !g.periods[last].to.Before(next.from) {
+		g.periods[last].to = next.to
 	} else {
-		g.periods = append(g.periods[max(len(g.periods)-maxPeriods, 0):], period{from, time.Now()})
+		g.periods = append(g.periods[max(len(g.periods)-maxPeriods, 0):], next)
 	}
 }
 

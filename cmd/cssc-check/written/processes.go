@@ -54,7 +54,7 @@ func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
 	for _, id := range idsIn(string(status), "Gid") {
 		w.groups = lists.AppendNew(w.groups, id)
 	}
-	if slices.Contains(users, 0) {
+	if slices.Contains(users, 0) || isNew && isSetUID(dir+"/exe") {
 		w.guests.addParent(dir)
 	}
 	if link, err := os.Readlink(dir + "/cwd"); err == nil && !localdata.IsCommon(link) && localdata.MayHaveData(link) {
@@ -74,6 +74,13 @@ func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
 	return processSteps + len(descriptors)/namesPerStep
 }
 
+// isSetUID reports whether a server can become another user by starting its own program, as Exim does.
+func isSetUID(program string) bool {
+	info, err := os.Stat(program)
+
+	return err == nil && info.Mode()&os.ModeSetuid != 0
+}
+
 // addVolumes adds the folders that a container has mounted.
 func (w *Watch) addVolumes(dir string) {
 	if isSameFile("/", dir+"/root") {
@@ -81,8 +88,13 @@ func (w *Watch) addVolumes(dir string) {
 	}
 	mounts := mountsOf(dir)
 	for _, mount := range mounts {
-		if mount.Folder != "/" && !mount.IsReadOnly && localdata.MayHaveData(mount.Folder) {
-			w.addFolder(mounts.Outside(w.node.Mounts, mount.Folder))
+		if mount.Folder == "/" || mount.IsReadOnly || !localdata.MayHaveData(localdata.AsVolume(mount.Folder)) {
+			continue
+		}
+		folder := mounts.Outside(w.node.Mounts, mount.Folder)
+		isSettings := localdata.IsBelow(mount.Folder, "/etc") && w.node.StorageOf(folder) == localdata.Local && isRegular(folder)
+		if !isSettings {
+			w.addFolder(folder)
 		}
 	}
 }
@@ -90,7 +102,7 @@ func (w *Watch) addVolumes(dir string) {
 func (w *Watch) visitDescriptor(dir, descriptor string) (cost int) {
 	const ownerWrites, fileSteps = 0o200, 4
 	link, _ := os.Readlink(descriptor)
-	if !filepath.IsAbs(link) || strings.HasSuffix(link, " (deleted)") || !localdata.MayBeData(link) {
+	if !filepath.IsAbs(link) || strings.HasSuffix(link, " (deleted)") || !localdata.MayBeData(localdata.AsVolume(link)) {
 		return 1
 	}
 	if info, err := os.Lstat(descriptor); err != nil || info.Mode()&ownerWrites == 0 { // the mode of the link is that of the open

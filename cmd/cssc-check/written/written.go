@@ -35,6 +35,8 @@ const (
 	settingsInterval = 5 * time.Minute
 	// confirmDelay outlasts a temporary file that is deleted right after its creation.
 	confirmDelay = 50 * time.Millisecond
+	// namesPerFolder bounds the search of one folder for those of a user, so that a huge one does not use up the steps of all.
+	namesPerFolder = 2000
 	// maxFolders bounds the folders that a unit's processes can add.
 	maxFolders = 256
 )
@@ -231,13 +233,13 @@ func (w *Watch) readMounts() (err error) {
 }
 
 func (w *Watch) addFolder(folder string) {
-	if folder != "" && !localdata.IsCommon(folder) && localdata.MayHaveData(folder) && len(w.folders) < maxFolders {
+	if !w.unit.IsClient && folder != "" && !localdata.IsCommon(folder) && localdata.MayHaveData(folder) && len(w.folders) < maxFolders {
 		w.folders = lists.AppendNew(w.folders, folder)
 	}
 }
 
-// findUserFolders leaves out root, whose folders are those of the whole system, and postgres, which PgBouncer shares with the database.
-// The database itself shows by its working directory.
+// findUserFolders also finds single files, such as the image of a disk. It leaves out root, whose folders are those of the whole
+// system, and postgres, which PgBouncer shares with the database. The database itself shows by its working directory.
 func (w *Watch) findUserFolders() {
 	postgres, hasPostgres := userID("postgres")
 	users := lists.Filter(w.users, func(id uint32) bool { return id != 0 && (!hasPostgres || id != postgres) })
@@ -256,10 +258,10 @@ func (w *Watch) findUserFolders() {
 		if left--; left < 0 || !localdata.MayHaveData(folder) || w.node.StorageOf(folder) != localdata.Local {
 			return
 		}
-		if info, err := os.Lstat(folder); err == nil && isTheirs(info) {
+		if info, err := os.Lstat(folder); err == nil && (info.IsDir() || info.Mode().IsRegular()) && isTheirs(info) {
 			w.addFolder(folder)
-		} else if depth > 0 {
-			for _, name := range readFolders(folder) {
+		} else if err == nil && info.IsDir() && depth > 0 {
+			for _, name := range readSomeNames(folder, namesPerFolder) {
 				visit(folder+"/"+name, depth-1)
 			}
 		}

@@ -175,3 +175,49 @@ done`
 	ask(roles.Master, "save")
 	c.WaitCheck(6, "server.service has written /var/mail/drop/saved")
 }
+
+// TestEachWayOfWritingIsSeen has one service for each way to write that leaves no file open, and one client of a container engine.
+func TestEachWayOfWritingIsSeen(t *testing.T) {
+	t.Parallel()
+	const setUp = `install -o games -m 644 /etc/hostname /srv/disk.img
+		install -m 4755 /bin/bash /usr/local/bin/mailer
+		install -d -m 1777 /var/mail/drop
+		mkdir -p /opt/shop /var/lib/docker/volumes/conf/_data /srv/root
+		mkfifo -m 666 /run/image /run/mail /run/volume
+		systemctl daemon-reload`
+	onRequest := func(shell, name, command string) string {
+		return "ExecStart=" + shell + " -c 'while read -r x </run/" + name + "; do " + command + "; done'\n"
+	}
+	const deliver = `/usr/local/bin/mailer -pc "setpriv --reuid 4712 cp /etc/hostname /var/mail/drop/bob"`
+	services := map[string]string{
+		"image": "User=games\n" + onRequest("/bin/sh", "image", "echo 1 1<>/srv/disk.img"),
+		"mail":  "User=daemon\n" + onRequest("/usr/local/bin/mailer", "mail", deliver),
+		"shop":  "WorkingDirectory=/opt/shop\nExecStart=sleep infinity\n",
+	}
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2})
+	for _, node := range c.Members() {
+		for name, text := range services {
+			node.WriteFile(t, "/etc/systemd/system/"+name+".service", "[Service]\n"+text)
+		}
+		harness.Shell(t, node, setUp)
+	}
+	master := roles.Master
+	c.Expect(master, 0, "cssc service add shop.slice --level 1 --yes")
+	harness.Shell(t, master, `systemd-run --slice shop.slice -p RootDirectory=/srv/root -p MountAPIVFS=yes \
+		-p BindReadOnlyPaths='/usr /lib -/lib64 /run/volume' -p BindPaths=/var/lib/docker/volumes/conf/_data:/etc/hole \
+		/usr/bin/sh -c 'read -r x </run/volume; echo 1 >/etc/hole/db; exec /usr/bin/sleep infinity'`)
+	for name := range services {
+		c.Expect(master, 0, "cssc service add "+name+" --yes")
+	}
+	c.SleepLeases(2)
+	c.WaitCheck(0, "")
+	harness.Shell(t, master, "echo new >/opt/shop/compose.yaml; for name in image mail volume; do echo >/run/$name; done")
+	c.WaitCheck(6, "image.service has written /srv/disk.img")
+	c.WaitCheck(6, "mail.service has written /var/mail/drop/bob")
+	c.WaitCheck(6, "shop.slice has written /var/lib/docker/volumes/conf/_data/db")
+	c.Expect(master, 0, "! cssc status | grep compose.yaml")
+	for name := range services {
+		c.Expect(master, 0, "cssc service add "+name+" --data disposable --yes")
+	}
+	c.WaitCheck(0, "")
+}

@@ -69,6 +69,15 @@ func MayHaveData(folder string) bool {
 	return !slices.ContainsFunc(strings.Split(folder, "/"), func(name string) bool { return hasWord(scratchNames, name) })
 }
 
+// AsVolume returns the name by which a path in a container is judged. There, /etc is a usual place for data.
+func AsVolume(path string) string {
+	if IsBelow(path, "/etc") {
+		return "/volume" + path
+	}
+
+	return path
+}
+
 // MayBeData reports whether the name of a file leaves open that it is no log, cache, lock or PID file.
 func MayBeData(path string) bool {
 	at := strings.LastIndexByte(path, '/')

@@ -22,6 +22,8 @@ type Writer struct {
 	Started time.Time
 	// IsPreparing means that one of them runs its ExecStartPre=, so that Started is not final.
 	IsPreparing bool
+	// IsClient means that the unit only starts its work in a slice of its own name, as Docker Compose does. Its folders have settings.
+	IsClient bool
 	// IsActive means that one of them runs. ReadsTerm means that one of them reads role.env.
 	IsActive, ReadsTerm bool
 }

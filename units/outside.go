@@ -116,12 +116,18 @@ func sliceAdvice(service, command string, role levels.Role) string {
 	}
 }
 
-// outsideCommand returns the first such command of a unit, or "".
+// outsideCommand returns the first such command of a unit or of its start script, or "".
 func (t *tree) outsideCommand(name string) string {
 	for _, option := range t.options(name) {
-		isSplit := strings.Contains(option.Value, "--cgroups=split") || strings.Contains(option.Value, "--cgroups=disabled")
-		if match := outsideCommand.FindStringSubmatch(option.Value); match != nil && !isSplit && strings.HasPrefix(option.Name, "ExecStart") {
-			return match[1]
+		lines := []string{option.Value}
+		if option.Name == "ExecStart" {
+			lines = append(lines, slices.Concat(lists.Map(anyPath.FindAllString(option.Value, -1), t.scriptLines)...)...)
+		}
+		for _, line := range lines {
+			isSplit := strings.Contains(line, "--cgroups=split") || strings.Contains(line, "--cgroups=disabled")
+			if match := outsideCommand.FindStringSubmatch(line); match != nil && !isSplit && strings.HasPrefix(option.Name, "ExecStart") {
+				return strings.Join(strings.Fields(match[1]), " ")
+			}
 		}
 	}
 

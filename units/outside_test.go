@@ -20,12 +20,16 @@ func TestOutsideCommandsAreReported(t *testing.T) {
 		"/usr/bin/docker-proxy run":                         "",
 		"/usr/bin/shop --engine docker":                     "",
 		"cssc run-callback promote:0 -- docker start shop":  "",
+		"/usr/local/bin/wrap":                               "docker run",
+		"/usr/local/bin/plain":                              "",
 		"/usr/lib/shop/start":                               "",
 		"/usr/bin/incus start shop":                         "incus start",
 		"/usr/bin/systemd-nspawn --keep-unit --machine=old": "",
 	} {
 		files := map[string]string{
-			"db.service": "[Service]\nExecStart=" + command + "\n",
+			"db.service":           "[Service]\nExecStart=" + command + "\n",
+			"/usr/local/bin/wrap":  "#!/bin/sh\ndocker rm -f shop\nexec docker \\\n run shop\n",
+			"/usr/local/bin/plain": "#!/bin/sh\n# no more docker run here\nexec shop\n",
 			"/etc/systemd/system/cssc-master-1.target.wants/db.service": "-> x",
 		}
 		if got := outsideText(t, files); (got == "") != (want == "") || !strings.Contains(got, `what "`+want) && want != "" {

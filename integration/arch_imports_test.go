@@ -187,7 +187,9 @@ func rules() map[string]rule {
 
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
 		"cmd/cssc-drbd/mirror":        {std: pure},
-		"cmd/cssc-check/written":      {imports: []string{"internal/decide/localdata", "internal/linux/process", "internal/wire/...", "github.com/moby/sys/mountinfo"}},
+		"cmd/cssc-check/written": {imports: []string{
+			"internal/decide/localdata", "internal/linux/process", "internal/wire/...", "github.com/moby/sys/mountinfo", "x/sys",
+		}},
 
 		"contrib/dist/dbus-1/interfaces": {std: []string{"embed"}},
 

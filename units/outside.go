@@ -17,7 +17,7 @@ import (
 // outsideCommand matches the commands that start processes in another control group than that of the caller:
 // containers, virtual machines and transient units.
 var outsideCommand = regexp.MustCompile(`(?:^|[\s/'"@!+:-])` +
-	`((?:docker|podman|nerdctl)(?:\s+-\S+)*\s+(?:run|start|restart|compose|kube|pod)|docker-compose|podman-compose` +
+	`((?:docker|podman|nerdctl)(?:\s+-\S+|\s+container)*\s+(?:run|start|restart|compose|kube|pod)|docker-compose|podman-compose` +
 	`|virsh(?:\s+-\S+)*\s+(?:start|create)|(?:lxc|incus)\s+start|lxc-start|machinectl\s+start|systemd-run)(?:\s|$)`)
 
 var (

@@ -60,7 +60,11 @@ func TestUnitAfterDockerIsJudgedByItsScript(t *testing.T) {
 		"ExecStart=/opt/app":                               "",
 		"ExecStart=/opt/binary":                            "",
 	} {
-		got := findingsOf(t, "maybe-outside", findingsPair+findingsDB, map[string]string{
+		kind := "outside"
+		if strings.Contains(service, "RemainAfterExit") { // no file shows the command
+			kind = "maybe-outside"
+		}
+		got := findingsOf(t, kind, findingsPair+findingsDB, map[string]string{
 			"db.service":           "[Unit]\nAfter=network.target docker.service\n[Service]\n" + service + "\n",
 			"../../../opt/compose": "#!/bin/sh\ncd /opt\nexec docker compose up\n", "../../../opt/run.sh": "docker container run db\n",
 			"../../../opt/app":   "#!/bin/sh\n# not with docker run any more\ndocker ps\nexec app start\n",

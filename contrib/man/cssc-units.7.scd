@@ -379,11 +379,11 @@ WantedBy=cssc-master-1.target
 |  *systemd-run*
 :  --slice=shop.slice
 
-*cssc verify* reports a service of a role that uses such a command or requires Docker, unless it names such a slice or has its name.
-A change of the configuration that adds such a command to a role is refused, unless the role has a slice that no other service uses, or
-*--force* is given. The status fails if the slice of an active service has no process for 15 s.
-*After=docker.service* counts if the unit's own script starts a container, or may do so with *RemainAfterExit=yes*. A container
-that the Docker daemon restarts by itself needs the restart policy _no_.
+*cssc verify* reports a service of a role that uses such a command, in its unit or its start script, or requires Docker, unless it names
+such a slice or has its name. A change of the configuration that adds such a command to a role is refused, unless the role has a slice that
+no other service uses, or *--force* is given. The status fails if the slice of an active service has no process for 15 s.
+*After=docker.service* counts with *RemainAfterExit=yes*. A container that the Docker daemon restarts by itself needs the restart
+policy _no_.
 
 # LOAD BALANCING
 

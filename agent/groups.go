@@ -153,6 +153,7 @@ func (r *groupRunner) newGroup(name string, options Options) *Agent {
 	options.Digest = func() string { return "" } // the cluster reports edited files
 	options.Ports.Bus = groupBus{options.Ports.Bus, cluster.Family, r}
 	a.loop = newLoop(options, name, cluster.Family)
+	a.loop.Work = cluster.Work // a group has no files of its own
 
 	return a
 }

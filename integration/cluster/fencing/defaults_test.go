@@ -20,14 +20,7 @@ import (
 // keeps the mount busy.
 func TestIsolationNeverMountsASharedDiskTwice(t *testing.T) {
 	t.Parallel()
-	c := harness.NewCluster(t, 3, harness.CalmLease)
-	before := c.WaitRoles()
-	for _, node := range c.Members() {
-		node.WriteScript(t, "/usr/sbin/mount.labfs", "#!/bin/sh\nexec mount --bind \"$1\" \"$2\"\n")
-		node.WriteFile(t, "/etc/systemd/system/"+fixture.BusyMount, "[Mount]\nWhat=/lab/disk\nWhere=/srv/data\nType=labfs\n")
-		harness.Shell(t, node, "mkdir -p /lab/disk && systemctl daemon-reload")
-	}
-	harness.AwaitSuccess(t, before.Master, "cssc status --check")
+	c, before := newSharedDiskCluster(t)
 	c.RequireCommand(before.Master, 0, `require_stopped is on.*cssc failover --fenced`, "service", "add", fixture.BusyMount, "--yes")
 	harness.AwaitSuccess(t, before.Master, "echo kept >/srv/data/file && cssc status --check")
 	harness.Shell(t, before.Master, "cssc switchover --yes")
@@ -102,4 +95,34 @@ func TestOnlyUnprotectedWorkAwaitsAProof(t *testing.T) {
 	}
 	harness.Shell(t, other, "cssc failover --fenced "+master.Name+" --yes")
 	harness.Shell(t, c.WaitRoles(c.Without(master)...).Master, "test -e /run/guest")
+}
+
+// newSharedDiskCluster has a mount unit of a type that cssc does not know, which binds a folder that all nodes share.
+func newSharedDiskCluster(t *testing.T) (*harness.Cluster, harness.Roles) {
+	c := harness.NewCluster(t, 3, harness.CalmLease)
+	before := c.WaitRoles()
+	for _, node := range c.Members() {
+		node.WriteScript(t, "/usr/sbin/mount.labfs", "#!/bin/sh\nexec mount --bind \"$1\" \"$2\"\n")
+		node.WriteFile(t, "/etc/systemd/system/"+fixture.BusyMount, "[Mount]\nWhat=/lab/disk\nWhere=/srv/data\nType=labfs\n")
+		harness.Shell(t, node, "mkdir -p /lab/disk && systemctl daemon-reload")
+	}
+	harness.AwaitSuccess(t, before.Master, "cssc status --check")
+
+	return c, before
+}
+
+func TestGroupWithASharedDiskAwaitsAProof(t *testing.T) {
+	t.Parallel()
+	c, roles := newSharedDiskCluster(t)
+	master, others := roles.Vice, c.Without(roles.Vice)
+	harness.Shell(t, master, "cssc group add disk --prefer "+master.Name)
+	harness.Shell(t, master, "cssc service add "+fixture.BusyMount+" --group disk --yes")
+	harness.AwaitSuccess(t, master, "findmnt /srv/data && cssc status --check")
+	leave := fixture.OccupyMount(c, master)
+	defer leave()
+	c.Isolate(t, master)
+	harness.AwaitSuccess(t, others[0], "cssc status --group disk | grep -e '--fenced' -e 'master=n[^"+master.Name[1:]+"] master_ready=yes'")
+	for _, node := range others {
+		harness.Shell(t, node, "! findmnt /srv/data")
+	}
 }

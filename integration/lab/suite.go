@@ -87,6 +87,7 @@ const (
 
 	WithTwentyServers Extra = "with-twenty-servers" // only on Trixie: ten servers that save data, ten that do not, and their clients
 	WithOtherServers  Extra = "with-other-servers"  // only on Trixie: twenty more of both kinds
+	WithThirdServers  Extra = "with-third-servers"  // only on Trixie: another twenty
 
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
 
@@ -168,7 +169,7 @@ func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
 	case WithRivals:
 		return append(WithFenceAgents.debianPackages(), "nginx", "haproxy", "redis-server", "mariadb-server", "curl", "nftables",
 			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
-	case WithServers, WithTwentyServers, WithOtherServers:
+	case WithServers, WithTwentyServers, WithOtherServers, WithThirdServers:
 		return e.serverPackages()
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
@@ -367,6 +368,16 @@ func (e Extra) serverPackages() []string {
 			"freeradius", "kamailio", "dnsdist", "chrony", "coturn", "php8.4-fpm", "stunnel4", "apt-cacher-ng", "pound", "knot",
 			"curl", "bind9-dnsutils", "netcat-openbsd", "smbclient", "amqp-tools", "sqlite3", "libnbd-bin", "freeradius-utils", "libfcgi-bin",
 			"busybox", "dnsmasq-base",
+		}
+	}
+	if e == WithThirdServers {
+		return []string{
+			"postfix", "cyrus-imapd", "openssh-server", "restic-rest-server", "cups-daemon", "isc-dhcp-server", "nats-server",
+			"gearman-job-server", "prosody", "rrdcached",
+			"pgbouncer", "nutcracker", "knot-resolver", "sslh", "privoxy", "hitch", "opendkim", "snmpd", "inspircd", "uwsgi",
+			"curl", "bind9-dnsutils", "netcat-openbsd", "sasl2-bin", "libsasl2-modules", "cups-client", "gearman-tools", "rrdtool",
+			"postgresql-client", "opendkim-tools", "miltertest", "snmp", "uwsgi-plugin-python3", "busybox", "memcached", "ssl-cert",
+			"dnsmasq-base",
 		}
 	}
 

@@ -71,7 +71,11 @@ func checkCommand(ctx context.Context, check config.HealthCheck, groups *control
 		err = fmt.Errorf("%w of %s", errCommandTimeout, check.Timeout)
 	}
 	if text := strings.TrimSpace(<-text); err != nil && text != "" {
-		return fmt.Errorf("%w: %s", err, keepOutput(outputDir, check.Name, text))
+		if check.Command[0] != names.AddressProgram { // its output is our own text, and says why an address is refused
+			text = keepOutput(outputDir, check.Name, text)
+		}
+
+		return fmt.Errorf("%w: %s", err, text)
 	}
 
 	return err

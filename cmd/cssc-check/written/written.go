@@ -130,7 +130,8 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 	defer func(at time.Time) { w.guests.lookedAt = at }(time.Now())
 	w.isQuiet = w.isQuiet && !isNew && w.cpuTime == usedBefore && (w.cpuTime > 0 || len(w.group) == 0)
 	isDone := w.isQuiet && !w.guests.isDue && w.open.isEmpty() && w.changed.isEmpty()
-	if isDone || !isNew && w.result.File != "" && isRegular(w.result.File) {
+	mayHaveMoved := order.Known != "" && !w.since.Equal(w.nextSince) // the file may be from the run before a move
+	if isDone || !isNew && !mayHaveMoved && w.result.File != "" && isRegular(w.result.File) {
 		return w.result, nil
 	}
 	if err := w.readMounts(); err != nil {

@@ -32,6 +32,9 @@ func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders [
 	for _, service := range c.Services {
 		roles[service.Unit] = lists.AppendNew(roles[service.Unit], service.Target.Group)
 	}
+	for _, unit := range c.ScriptedUnits() {
+		roles[unit] = lists.AppendNew(roles[unit], levels.RoleMaster.String())
+	}
 	var common checkwire.DataOrder
 	for unit := range roles {
 		if !strings.HasPrefix(unit, names.UnitPrefix) {

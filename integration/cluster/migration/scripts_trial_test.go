@@ -333,3 +333,28 @@ func TestTrialStandInEndsWithThePackage(t *testing.T) {
 	harness.Shell(t, s.n1, "systemctl start cssc-agent; cssc start")
 	fixture.AwaitPage(t, s.Lab, s.n1)
 }
+
+// TestTrialScriptStartsAServiceWithData
+//
+// Goal: a unit that a notify script starts is refused with its data, and is held if it saves them after the move.
+func TestTrialScriptStartsAServiceWithData(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 2)
+	file := typicalFile{text: instance("web", 100, "notify_master \"/usr/bin/systemctl start store\"\nnotify_backup \"/usr/bin/systemctl stop store\"")}
+	for i, node := range s.servers() {
+		node.WriteFile(t, confPath, file.textFor(i))
+		node.WriteFile(t, "/etc/systemd/system/store.service", "[Service]\nStateDirectory=store\nExecStart=sh -c 'while sleep 1; do :; done'\n")
+		harness.Shell(t, node, "systemctl daemon-reload; systemctl restart keepalived")
+	}
+	s.formCluster()
+	fixture.AwaitPage(t, s.Lab, s.n1)
+	harness.AwaitSuccess(t, s.n1, "systemctl is-active store")
+	s.Expect(s.n1, 4, "echo 1 >/var/lib/store/rows; "+moveLine, "store.service has written /var/lib/store/rows")
+	s.Expect(s.n1, 0, "rm /var/lib/store/rows; "+moveLine, "cssc has taken over")
+	harness.AwaitSuccess(t, s.n1, "systemctl is-active store")
+	harness.Shell(t, s.n1, "echo 2 >/var/lib/store/rows")
+	harness.AwaitSuccess(t, s.n1, "cssc status | grep 'cssc insync delete files:store'")
+	s.Expect(s.n1, 4, "cssc switchover --yes")
+	harness.Shell(t, s.n1, "cssc insync delete files:store --yes")
+	harness.AwaitSuccess(t, s.n1, "cssc status --check")
+}

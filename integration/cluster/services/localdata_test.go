@@ -221,3 +221,25 @@ func TestEachWayOfWritingIsSeen(t *testing.T) {
 	}
 	c.WaitCheck(0, "")
 }
+
+// TestMoveOfTheFilesEndsTheHold leaves the old copy where it was. The new storage is a mount unit of the master.
+func TestMoveOfTheFilesEndsTheHold(t *testing.T) {
+	t.Parallel()
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2})
+	for _, node := range c.Members() {
+		node.WriteScript(t, "/usr/sbin/mount.labfs", "#!/bin/sh\nexec mount --bind \"$1\" \"$2\"\n")
+		node.WriteFile(t, "/etc/systemd/system/srv-data.mount", "[Mount]\nWhat=/lab/disk\nWhere=/srv/data\nType=labfs\n")
+		harness.Shell(t, node, "mkdir -p /lab/disk && systemctl daemon-reload")
+	}
+	master := roles.Master
+	c.Expect(master, 0, "cssc service add srv-data.mount --level 0 --yes && cssc service add store --yes")
+	harness.Shell(t, master, "echo 1 >/run/store/in")
+	c.WaitCheck(6, "/var/lib/store/rows")
+	for _, node := range c.Members() {
+		harness.Shell(t, node, "sed -i 's|^WorkingDirectory=.*|WorkingDirectory=/srv/data|' /etc/systemd/system/store.service; systemctl daemon-reload")
+	}
+	c.Expect(master, 0, "cp /var/lib/store/rows /srv/data && cssc service restart store")
+	c.WaitCheck(0, "")
+	c.Expect(master, 0, "cssc switchover --yes")
+	harness.Shell(t, roles.Vice, "systemctl is-active store && grep 1 /srv/data/rows")
+}

@@ -19,8 +19,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const hasDataRefusal = "%w: %s has written %s, which a failover would leave behind; move its files to replicated storage, or say that it " +
-	"copies them itself or may lose them: add --data replicated or --data disposable to the command, or the key data to its [[service]]"
+const (
+	hasDataRefusal = "%w: %s has written %s, which a failover would leave behind; move its files to replicated storage, or say that it " +
+		"copies them itself or may lose them: %s"
+	stateByKey   = "give cssc service add --data replicated or --data disposable, or its [[service]] the key data"
+	stateByCheck = "a notify script starts it, so delete the [[check]] that names it"
+)
 
 // dataTimeout leaves time for the rest of a node's check.
 const dataTimeout = 5 * time.Second
@@ -66,8 +70,10 @@ func (f *Feature) checkData(ctx context.Context, group configchange.Group, effec
 		case file == "", localdata.HasOwnSet(sets, unit, result.ReadsTerm):
 		case isOfAllNodes(next, unit):
 			warn(unit, "each node has its own files, such as "+file+", so clients find other data after a failover")
+		case slices.Contains(next.ScriptedUnits(), unit):
+			return fmt.Errorf(hasDataRefusal, levels.ErrRefused, unit, file, stateByCheck)
 		case next.Levels.Components[unit].OnFailure != levels.PolicyContinue:
-			return fmt.Errorf(hasDataRefusal, levels.ErrRefused, unit, file)
+			return fmt.Errorf(hasDataRefusal, levels.ErrRefused, unit, file, stateByKey)
 		}
 	}
 
@@ -77,6 +83,10 @@ func (f *Feature) checkData(ctx context.Context, group configchange.Group, effec
 // newDataOrders has the units that become services of the master alone or of all nodes, without the key data.
 func newDataOrders(now, next *config.Config, attached map[levels.Target][]string) []checkwire.DataOrder {
 	placed := func(c *config.Config, unit string) []string {
+		if slices.Contains(c.ScriptedUnits(), unit) {
+			return []string{levels.RoleMaster.String()}
+		}
+
 		return lists.Map(config.ServicesOf(c.Services, unit), config.Service.Role)
 	}
 	asOfMaster := *next

@@ -362,7 +362,11 @@ func (p *localDataPart) held() (list []levels.Problem) {
 		if !isNew {
 			record, nodes = stored.LocalData[unit], stored.InSync[agreed.LocalSet(unit)].Nodes()
 		}
-		if len(nodes) > 0 && !record.IsOptional {
+		switch {
+		case len(nodes) == 0 || record.IsOptional:
+		case slices.Contains(p.Config().ScriptedUnits(), unit): // as a [[service]], it would start before the script has prepared it
+			list = append(list, problems.Of(advice.ScriptData, unit, record.File, problems.Names(nodes), agreed.LocalSet(unit)).WithUnit(unit))
+		default:
 			list = append(list, problems.Of(advice.LocalData, unit, record.File, problems.Names(nodes), p.addCommand(unit)).WithUnit(unit))
 		}
 	}

@@ -50,7 +50,7 @@ func (t *translation) watchStartedUnits(r *router, s script) {
 			return
 		}
 		if t.add(s.Place, "the start of "+unit, "check", importer.F("name", t.unique(name)), importer.F("unit", owner),
-			importer.F("command", []string{"/bin/sh", "-c", `! systemctl is-failed --quiet "$1"`, "check", unit})) {
+			importer.F("command", config.NotFailedCommand(unit))) {
 			t.Notef(importer.Differs, s.Place, "the script starts %s; unlike keepalived, cssc fails over if that unit fails on the master", unit)
 		}
 	}

@@ -70,6 +70,8 @@ func (s *session) addWriter(ctx context.Context, w *serviceunit.Writer, unit str
 	case "service":
 		w.Groups = append(w.Groups, controlGroupRoot+sliceGroup(value[string](found, "Slice"))+"/"+escapeGroup(id))
 		w.Users = lists.AppendNew(w.Users, cmp.Or(value[string](found, "User"), "0"))
+		name, _, _ := strings.Cut(strings.TrimSuffix(id, ".service"), "@")
+		w.Folders = append(w.Folders, "/var/lib/"+name, "/var/spool/"+name) // the only hint for many daemons of root
 		w.Folders = append(w.Folders, writableFolders(found)...)
 		w.ReadsTerm = w.ReadsTerm || slices.ContainsFunc(firstFields(found, "EnvironmentFiles"), func(file string) bool {
 			return strings.HasSuffix(file, "/role.env")

@@ -12,8 +12,12 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/process"
 )
 
-// maxPeriods bounds guests.periods.
-const maxPeriods = 64
+const (
+	// maxPeriods bounds guests.periods.
+	maxPeriods = 64
+	// firstPerson is the lowest ID of a user who is no daemon.
+	firstPerson = 1000
+)
 
 // guests follows the short processes that a process of root starts as other users, as servers for mail and files do. No look meets such
 // a process. So a user's file counts if it has changed while one has run, unless that user has a process outside the unit.
@@ -24,6 +28,8 @@ type guests struct {
 	// met it. Until then, the children are taken for workers, which a web server replaces while others write users' files.
 	pids   []int
 	hasAny bool
+	// hasLogins is set for an SSH server. Its children move to the scopes of their logins, so their users always have a process outside.
+	hasLogins bool
 	// periods are the times around the end of a child. isDue means that the last pass has begun before the end of the last one.
 	periods  []period
 	isDue    bool
@@ -91,6 +97,9 @@ func (w *Watch) beginGuests() {
 
 func (w *Watch) isWrittenByGuest(info fs.FileInfo) bool {
 	at, g := changeTime(info), &w.guests
+	if g.hasLogins {
+		return owner(info) >= firstPerson
+	}
 	isDuring := func(p period) bool { return at.After(p.from) && at.Before(p.to) }
 	if owner(info) == 0 || !slices.ContainsFunc(g.periods, isDuring) {
 		return false

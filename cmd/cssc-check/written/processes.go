@@ -62,6 +62,8 @@ func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
 		w.addFolder(folder)
 	}
 	if isNew {
+		program, _ := os.Readlink(dir + "/exe")
+		w.guests.hasLogins = w.guests.hasLogins || filepath.Base(program) == "sshd"
 		w.addVolumes(dir)
 	}
 	descriptors := readNames(dir + "/fd")

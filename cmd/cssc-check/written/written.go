@@ -28,7 +28,7 @@ const (
 	// A busy service gets one more step for each stepTime that it has used itself, up to busySteps.
 	idleSteps = 300
 	busySteps = 20_000
-	stepTime  = 100 * time.Microsecond
+	stepTime  = 25 * time.Microsecond
 	// fullSteps is the work of a look that begins anew.
 	fullSteps = 200_000
 	// settingsInterval is the age at which the settings of a running unit are read again.

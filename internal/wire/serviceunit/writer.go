@@ -14,7 +14,7 @@ import (
 type Writer struct {
 	// Groups are the folders of their control groups, which exist only while they run.
 	Groups []string
-	// Folders are those of WorkingDirectory=, StateDirectory=, ReadWritePaths= and BindPaths=.
+	// Folders are those of WorkingDirectory=, StateDirectory=, ReadWritePaths= and BindPaths=, and those with the name of a unit.
 	Folders []string
 	// Users are the values of User=. A service without one has "0".
 	Users []string

@@ -100,8 +100,8 @@ func TestServiceIsAttachedOnEveryNode(t *testing.T) {
 	process := s.Show(first, web, "MainPID", "InvocationID")
 	requireNoFailedRequest(s, "http://"+first.Address+":8080/", func() {
 		plan := apply(s, second, service+shared, 0, "web.service keeps running on "+first.Name+"; stops on "+second.Name, "check web passes on "+first.Name)
-		if strings.Count(plan, "warning") != 1 {
-			t.Error("the plan must warn of the stop, and of nothing else")
+		if strings.Contains(plan, "warning") {
+			t.Error("the plan must warn of nothing")
 		}
 	})
 	if got := s.Show(first, web, "MainPID", "InvocationID"); got != process {

@@ -35,6 +35,8 @@ type ClusterConfig struct {
 	Tree string
 	// DBusDaemon, StateDisk, ClientNetwork and Containers are those of [NodeConfig], for every node.
 	DBusDaemon, StateDisk, ClientNetwork, Containers bool
+	// Volume is that of [NodeConfig], for every node.
+	Volume string
 	// SecondNetwork is that of [NodeConfig], for every node. The node table lists it in more_addresses.
 	SecondNetwork Family
 }
@@ -71,7 +73,7 @@ func (c *Cluster) AddUnlistedNode(t TB, name string) *Node {
 	node := c.Node(t, NodeConfig{
 		Name: name, Suite: cmp.Or(c.config.Suite, suites[len(c.Nodes())%len(suites)]), Extra: c.config.Extra, IPv6: c.config.IPv6,
 		DBusDaemon: c.config.DBusDaemon, StateDisk: c.config.StateDisk, ClientNetwork: c.config.ClientNetwork,
-		SecondNetwork: c.config.SecondNetwork, Tree: c.config.Tree, Containers: c.config.Containers,
+		SecondNetwork: c.config.SecondNetwork, Tree: c.config.Tree, Containers: c.config.Containers, Volume: c.config.Volume,
 	})
 	switch {
 	case c.config.Packages != "":

@@ -43,6 +43,8 @@ func (u usedServer) group() string {
 // serverSet is twenty servers and the image that has them.
 type serverSet struct {
 	image lab.Extra
+	// volume is a folder on ext4. On the tmpfs of a node, a write to a mapped file does not change its time.
+	volume string
 	// setUp precedes that of the servers.
 	setUp                 string
 	withData, withoutData []usedServer
@@ -207,7 +209,7 @@ type twentySite struct {
 func newTwentySite(t *testing.T, set serverSet, servers []usedServer) *twentySite {
 	t.Helper()
 	cluster := lab.NewCluster(t, lab.ClusterConfig{
-		Size: 3, Suite: lab.Trixie, Extra: set.image, Mastership: fmt.Sprintf("lease = %q", twentyLease),
+		Size: 3, Suite: lab.Trixie, Extra: set.image, Volume: set.volume, Mastership: fmt.Sprintf("lease = %q", twentyLease),
 	})
 	for _, node := range cluster.Members() {
 		for _, server := range slices.Concat(set.withData, set.withoutData) {

@@ -17,7 +17,7 @@ func TestTrialTwentyThirdServers(t *testing.T) {
 func thirdServers() serverSet {
 	return serverSet{
 		image: lab.WithThirdServers, withData: append(thirdFileStores(), thirdRecordStores()...),
-		withoutData: append(thirdProxies(), thirdResponders()...),
+		withoutData: append(thirdProxies(), thirdResponders()...), volume: "/var/lib/rrdcached",
 		// No server may ask the host's resolver. The proxies have their backends on each node, and memcached is one of them.
 		setUp: `echo nameserver 127.0.0.1 >/etc/resolv.conf
 			systemctl disable cups kresd.target isc-dhcp-server rrdcached uwsgi

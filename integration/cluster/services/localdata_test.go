@@ -227,9 +227,10 @@ func TestMoveOfTheFilesEndsTheHold(t *testing.T) {
 	t.Parallel()
 	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2})
 	for _, node := range c.Members() {
-		node.WriteScript(t, "/usr/sbin/mount.labfs", "#!/bin/sh\nexec mount --bind \"$1\" \"$2\"\n")
+		node.WriteScript(t, "/usr/sbin/mount.labfs", // the shared folder itself is a tmpfs
+			"#!/bin/sh\nexec mount -t overlay -o lowerdir=$1/lower,upperdir=$1/upper,workdir=$1/work disk $2\n")
 		node.WriteFile(t, "/etc/systemd/system/srv-data.mount", "[Mount]\nWhat=/lab/disk\nWhere=/srv/data\nType=labfs\n")
-		harness.Shell(t, node, "mkdir -p /lab/disk && systemctl daemon-reload")
+		harness.Shell(t, node, "mkdir -p /lab/disk/lower /lab/disk/upper /lab/disk/work && systemctl daemon-reload")
 	}
 	master := roles.Master
 	c.Expect(master, 0, "cssc service add srv-data.mount --level 0 --yes && cssc service add store --yes")

@@ -14,7 +14,7 @@ import (
 
 const (
 	stopAgent, startAgent = "systemctl stop cssc-agent", "systemctl start cssc-agent"
-	redisEntry            = "[[service]]\nunit = 'redis-server.service'\n"
+	redisEntry            = "[[service]]\nunit = 'redis-server.service'\ndata = 'replicated'\n"
 )
 
 // newRedisSite has the default lease and no recorders.

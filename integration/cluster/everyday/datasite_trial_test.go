@@ -62,7 +62,7 @@ type dataSite struct {
 
 func newDataSite(t *testing.T, db database) *dataSite {
 	t.Helper()
-	entries := fmt.Sprintf("[[service]]\nunit = %q\nlevel = 3\n[[service]]\nunit = 'app.service'\n", db.unit+".service") +
+	entries := fmt.Sprintf("[[service]]\nunit = %q\nlevel = 3\ndata = 'replicated'\n[[service]]\nunit = 'app.service'\n", db.unit+".service") +
 		fmt.Sprintf("[[check]]\nname = 'db'\nunit = %q\ncommand = %s\nuser = 'root'\ntimeout = '3s'\n", db.unit+".service", db.check) +
 		fmt.Sprintf("[[check]]\nname = 'app'\nunit = 'app.service'\ncommand = ['systemctl', 'is-active', %q]\ntimeout = '5s'\n", db.unit)
 	cluster := lab.NewCluster(t, lab.ClusterConfig{

@@ -81,7 +81,7 @@ func TestTrialDaemonInASubunit(t *testing.T) {
 	t.Parallel()
 	const isDown, kill = "! pgrep -x master", "kill -9 $(cat /var/spool/postfix/pid/master.pid)"
 	c := newPostfixCluster(t)
-	c.Require(c.master, "cssc service add postfix", 0, "keeps running on "+c.master.Name)
+	c.Require(c.master, "cssc service add postfix --data disposable", 0, "keeps running on "+c.master.Name)
 	c.awaitMail(c.master)
 	for _, node := range c.Without(c.master) {
 		c.Require(node, "systemctl restart postfix postfix@- && "+isDown, 0)
@@ -133,7 +133,7 @@ func TestTrialServiceThatNeedsItsAddress(t *testing.T) {
 	for _, node := range c.Without(c.witness) {
 		harness.Shell(t, node, "systemctl stop postfix postfix@- && postconf 'inet_interfaces = 127.0.0.1, "+harness.SharedAddress+"'")
 	}
-	plan := c.Require(c.master, "cssc service add postfix --yes", 0, "/etc/postfix/main.cf:")
+	plan := c.Require(c.master, "cssc service add postfix --data disposable --yes", 0, "/etc/postfix/main.cf:")
 	fix := regexp.MustCompile(`cssc address add [^;]*`).FindString(plan)
 	if fix == "" {
 		t.Fatal("the plan names no fix")

@@ -21,20 +21,7 @@ import (
 // DataOrders returns an order for each service and resource that runs on the master alone and has no key data. attached are the members
 // of the targets, which count for the units that the configuration does not list.
 func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders []checkwire.DataOrder) {
-	roles := map[string][]string{}
-	for target, members := range attached {
-		for _, unit := range members {
-			if !target.Momentary() && len(config.ServicesOf(c.Services, unit)) == 0 {
-				roles[unit] = lists.AppendNew(roles[unit], target.Group)
-			}
-		}
-	}
-	for _, service := range c.Services {
-		roles[service.Unit] = lists.AppendNew(roles[service.Unit], service.Target.Group)
-	}
-	for _, unit := range c.ScriptedUnits() {
-		roles[unit] = lists.AppendNew(roles[unit], levels.RoleMaster.String())
-	}
+	roles := rolesOf(c, attached)
 	var common checkwire.DataOrder
 	for unit := range roles {
 		if !strings.HasPrefix(unit, names.UnitPrefix) {
@@ -65,6 +52,26 @@ func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders [
 	}
 
 	return orders
+}
+
+// rolesOf returns the groups of the targets that run each unit.
+func rolesOf(c *config.Config, attached map[levels.Target][]string) map[string][]string {
+	roles := map[string][]string{}
+	for target, members := range attached {
+		for _, unit := range members {
+			if !target.Momentary() && len(config.ServicesOf(c.Services, unit)) == 0 {
+				roles[unit] = lists.AppendNew(roles[unit], target.Group)
+			}
+		}
+	}
+	for _, service := range c.Services {
+		roles[service.Unit] = lists.AppendNew(roles[service.Unit], service.Target.Group)
+	}
+	for _, unit := range c.ScriptedUnits() {
+		roles[unit] = lists.AppendNew(roles[unit], levels.RoleMaster.String())
+	}
+
+	return roles
 }
 
 // DataRequest returns the request for some orders, whose IDs begin with first.

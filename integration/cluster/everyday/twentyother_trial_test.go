@@ -159,7 +159,7 @@ func otherServersWithoutData() []usedServer {
 		},
 		{
 			unit: "pound", setUp: `printf '%s\n' 'User "www-data"' 'Group "www-data"' ListenHTTP 'Address 127.0.0.1' 'Port 80' \
-				Service Backend 'Address 127.0.0.1' 'Port 8000' End End End >/etc/pound.cfg`,
+				Service Backend 'Address 127.0.0.1' 'Port 8000' End 'End' End >/etc/pound.cfg`,
 			ask: "curl http://127.0.0.1/ | grep backend",
 		},
 		{

@@ -38,7 +38,7 @@ func TestStandbyWithoutGenerator(t *testing.T) {
 	s.Require(roles.Master, "journalctl -q -n 1 --cursor-file=/run/cursor; cssc service remove former --yes", 0)
 	s.Require(roles.Master, "systemctl restart app picky && systemctl is-active app && systemctl is-active picky", 0)
 	s.AwaitOutput(roles.Master, "cssc status --check && echo fine", "fine")
-	s.Require(standby, count+"; systemctl show -P NeedDaemonReload app former", 0, "files: 2.\nno\n\nno")
+	s.Require(standby, count+"; systemctl show -P NeedDaemonReload app former | sort -u | xargs echo reload | tr '\\n' .", 0, "files: 2.\nreload no.")
 	s.Require(roles.Master, "echo reloads: $(journalctl -q --cursor-file=/run/cursor | grep -cE 'systemd.1.: Reloading[.]+$').", 0, "reloads: 1.")
 
 	harness.Shell(t, standby, "systemctl disable cssc-agent && mkdir -p /etc/systemd/system-generators && "+

@@ -31,7 +31,16 @@ func (w *Watch) beginProcesses() {
 				return 1
 			}
 
-			return w.visitProcess("/proc/"+strconv.Itoa(pid), !isKnown)
+			dir := "/proc/" + strconv.Itoa(pid)
+			program, _ := os.Readlink(dir + "/exe")
+			if localdata.IsEngine(filepath.Base(program)) {
+				delete(w.visited, pid) // it may become the container's program
+
+				return 2
+			}
+			w.guests.hasLogins = w.guests.hasLogins || filepath.Base(program) == "sshd"
+
+			return w.visitProcess(dir, !isKnown)
 		})
 	}
 }
@@ -62,8 +71,6 @@ func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
 		w.addFolder(folder)
 	}
 	if isNew {
-		program, _ := os.Readlink(dir + "/exe")
-		w.guests.hasLogins = w.guests.hasLogins || filepath.Base(program) == "sshd"
 		w.addVolumes(dir)
 	}
 	descriptors := readNames(dir + "/fd")

@@ -57,6 +57,9 @@ func hasWord(words, word string) bool {
 	return false
 }
 
+// IsEngine reports whether a program only keeps the books of containers, wherever their storage is.
+func IsEngine(program string) bool { return hasWord("podman conmon crun runc fuse-overlayfs", program) }
+
 // IsCommon reports whether a folder is shared by the whole system.
 func IsCommon(folder string) bool { return hasWord(commonFolders, folder) }
 

@@ -167,8 +167,8 @@ done`
 	}
 	c.Expect(roles.Master, 0, "cssc service add server --yes")
 	c.SleepLeases(2)
-	ask(roles.Master, "reload")
 	harness.Shell(t, roles.Master, "setpriv --reuid 4711 sh -c 'echo 1 >/var/mail/drop/foreign'")
+	ask(roles.Master, "reload")
 	c.SleepLeases(2)
 	c.Expect(roles.Master, 0, "cssc switchover --yes")
 	roles = c.WaitStable()

@@ -107,6 +107,9 @@ func newServerCluster(t *testing.T, server debianServer) *serverSite {
 	master := harness.WaitMaster(t, cluster)
 	harness.AwaitSuccess(t, master, "cssc status --check")
 	add := "cssc service add --yes " + server.unit
+	if server.unit == "dovecot" { // it writes files of its own, and this trial has no mail
+		add += " --data disposable"
+	}
 	if server.check != "" {
 		add += fmt.Sprintf(" --role all --check %s://127.0.0.1:%d", server.check, server.port)
 	}

@@ -11,7 +11,8 @@ import (
 const (
 	// systemFolders hold what a service must be able to lose, or what it does not own.
 	systemFolders = "/etc /run /tmp /var/tmp /var/log /var/cache /var/run /var/lock /dev /proc /sys /boot /usr/bin /usr/sbin /usr/lib " +
-		"/var/lib/cssc /var/lib/systemd /var/lib/dpkg /var/lib/apt /var/lib/sss /var/lib/nfs /var/lib/varnish /var/lib/php/sessions"
+		"/var/lib/cssc /var/lib/systemd /var/lib/dpkg /var/lib/apt /var/lib/sss /var/lib/nfs " +
+		"/var/lib/varnish /var/lib/haproxy /var/lib/php/sessions"
 	// engineFolders hold the images, layers and bookkeeping of containers beside their volumes.
 	engineFolders = "/var/lib/docker /var/lib/containers /var/lib/containerd /var/lib/cni"
 	// commonFolders belong to no single service, so a change in one says nothing about who has made it.
@@ -69,7 +70,9 @@ func MayHaveData(folder string) bool {
 		return false
 	}
 
-	return !slices.ContainsFunc(strings.Split(folder, "/"), func(name string) bool { return hasWord(scratchNames, name) })
+	return !slices.ContainsFunc(strings.Split(folder, "/"), func(name string) bool {
+		return hasWord(scratchNames, name) || strings.HasSuffix(name, "_cache") || strings.HasSuffix(name, "-cache")
+	})
 }
 
 // AsVolume returns the name by which a path in a container is judged. There, /etc is a usual place for data.

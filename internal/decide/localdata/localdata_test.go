@@ -15,6 +15,7 @@ func TestLogsCachesAndPIDFilesAreNoData(t *testing.T) {
 		"/var/lib/docker/volumes/db/_data/dump.rdb": true, "/var/lib/docker/containers/1/config.json": false,
 		"/var/log/nginx/access": false, "/var/cache/x/y": false, "/run/x": false, "/opt/app/app.log": false, "/opt/app/app.log.2.gz": false,
 		"/opt/app/logs/today": false, "/var/lib/app/app.pid": false, "/var/lib/app/LOCK": false, "/var/lib/app/.cache/x": false,
+		"/var/lib/nginx/proxy_cache/x": false, "/var/lib/haproxy/server-state": false, "/var/lib/rrdcached/db/x": true,
 	} {
 		if got := MayBeData(path); got != want {
 			t.Errorf("%s may be data: %t, want %t", path, got, want)

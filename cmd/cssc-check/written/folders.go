@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -44,8 +45,12 @@ func (w *Watch) beginFolders() {
 
 // noteMove finds the known file in a folder of the service that moves, as after a change of its data directory.
 func (w *Watch) noteMove(folder string) {
-	if w.order.Known != "" && !w.result.HasMoved && w.unit.IsActive {
-		w.result.HasMoved = isRegular(folder + "/" + filepath.Base(w.order.Known))
+	if w.order.Known == "" || !w.unit.IsActive {
+		return
+	}
+	for _, former := range append(slices.Clone(w.folders), filepath.Dir(w.order.Known)) {
+		name, isBelow := strings.CutPrefix(w.order.Known, former+"/")
+		w.result.HasMoved = w.result.HasMoved || isBelow && isRegular(folder+"/"+name)
 	}
 }
 

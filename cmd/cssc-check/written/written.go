@@ -130,7 +130,7 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 	defer func(at time.Time) { w.guests.lookedAt = at }(time.Now())
 	w.isQuiet = w.isQuiet && !isNew && w.cpuTime == usedBefore && (w.cpuTime > 0 || len(w.group) == 0)
 	isDone := w.isQuiet && !w.guests.isDue && w.open.isEmpty() && w.changed.isEmpty()
-	mayHaveMoved := order.Known != "" && !w.since.Equal(w.nextSince) // the file may be from the run before a move
+	mayHaveMoved := order.Known != "" && w.isOfFormerRun()
 	if isDone || !isNew && !mayHaveMoved && w.result.File != "" && isRegular(w.result.File) {
 		return w.result, nil
 	}
@@ -143,9 +143,17 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 		w.guests.isDue = w.guests.hasAny
 	}
 	w.search(ctx, budget, isNew)
+	result := w.result
+	if w.isOfFormerRun() { // its files are those from before a move, so only the next pass can tell whether all have moved
+		result.HasMoved = false
+		w.isQuiet = false
+	}
 
-	return w.result, ctx.Err()
+	return result, ctx.Err()
 }
+
+// isOfFormerRun reports whether the present pass counts the changes from before the last restart.
+func (w *Watch) isOfFormerRun() bool { return !w.since.Equal(w.nextSince) }
 
 func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
 	w.result.File, w.result.ReadsTerm, w.candidates = "", w.unit.ReadsTerm, nil

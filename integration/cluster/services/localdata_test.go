@@ -222,7 +222,8 @@ func TestEachWayOfWritingIsSeen(t *testing.T) {
 	c.WaitCheck(0, "")
 }
 
-// TestMoveOfTheFilesEndsTheHold leaves the old copy where it was. The new storage is a mount unit of the master.
+// TestMoveOfTheFilesEndsTheHold leaves the old copy where it was, with one more file that the stop has saved.
+// The new storage is a mount unit of the master.
 func TestMoveOfTheFilesEndsTheHold(t *testing.T) {
 	t.Parallel()
 	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 2})
@@ -239,7 +240,7 @@ func TestMoveOfTheFilesEndsTheHold(t *testing.T) {
 	for _, node := range c.Members() {
 		harness.Shell(t, node, "sed -i 's|^WorkingDirectory=.*|WorkingDirectory=/srv/data|' /etc/systemd/system/store.service; systemctl daemon-reload")
 	}
-	c.Expect(master, 0, "cp /var/lib/store/rows /srv/data && cssc service restart store")
+	c.Expect(master, 0, "echo 2 >/run/store/unsaved; cssc service stop store && cp /var/lib/store/* /srv/data && cssc service start store")
 	c.WaitCheck(0, "")
 	c.Expect(master, 0, "cssc switchover --yes")
 	harness.Shell(t, roles.Vice, "systemctl is-active store && grep 1 /srv/data/rows")

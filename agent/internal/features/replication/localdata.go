@@ -260,7 +260,6 @@ func (p *localDataPart) write(found map[string]agreed.LocalData, ended []string)
 			return
 		}
 		for _, unit := range slices.Sorted(maps.Keys(found)) {
-			p.seen[unit] = checkwire.DataResult{File: found[unit].File, ReadsTerm: p.seen[unit].ReadsTerm}
 			p.inSync.log(fmt.Sprintf("%s has written %s, which no other node has", unit, found[unit].File))
 		}
 		for _, unit := range ended {

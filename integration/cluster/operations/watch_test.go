@@ -76,7 +76,7 @@ func checkScreens(c *harness.Cluster) {
 func checkUnprivileged(c *harness.Cluster, node *lab.Node) {
 	c.T.Helper()
 	waitDoctorResultsAs(c, harness.Nobody, node, "what nobody may know", "agent pass ", "quorum pass quorum 3 of 3",
-		"keys skip the keyring file not checked: only root may read it", "keys skip the keys of the other nodes not checked: ")
+		"keys skip the keys not checked: this user may not read /etc/cssc/cssc.toml")
 	output, code, err := node.ExecAs(c.T.Context(), harness.Nobody, "cssc", "report", "/tmp/nobody.tar.gz")
 	if err != nil || code != 0 {
 		c.T.Errorf("%s: a report as nobody ends with %d, %v: %s", node.Name, code, err, output)

@@ -36,7 +36,7 @@ func (n *Node) mountVolume(ctx context.Context, folder string) error {
 		return err
 	}
 
-	return command(ctx, "sh", "-ec", `owner=$(stat -c %u:%g "$0")
+	return command(ctx, "sh", "-ec", `mkdir -p "$0"; owner=$(stat -c %u:%g "$0")
 		mke2fs -q -t ext4 -E "root_owner=$owner,lazy_journal_init=1" -d "$0" "$1" 4G; mount -o loop,noinit_itable "$2" "$0"`,
 		filepath.Join(n.Root(), folder), filepath.Join(n.volume.files, name), filepath.Join(n.volume.mountPoint, name))
 }

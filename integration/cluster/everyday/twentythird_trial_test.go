@@ -64,7 +64,7 @@ func thirdFileStores() []usedServer {
 			save: restic + "?create=true -X POST; echo $word | " + restic + blob + " --data-binary @-", load: restic + blob,
 		},
 		{ // the printer is paused, so the job waits
-			unit: "cups", setUp: `sed -i 's/^IdleExitTimeout.*/IdleExitTimeout 0/' /etc/cups/cupsd.conf
+			unit: "cups", setUp: `sed -i 's/^IdleExitTimeout.*/IdleExitTimeout 0/' /etc/cups/cupsd.conf; echo DirtyCleanInterval 0 >>/etc/cups/cupsd.conf
 				printf '<Printer lab>\nDeviceURI ipp://127.0.0.1:8631/\nState Stopped\nAccepting Yes\n</Printer>\n' >/etc/cups/printers.conf`,
 			ask:  "lpstat -h 127.0.0.1 -a lab",
 			save: "echo x | lp -h 127.0.0.1 -U $word -d lab -o raw", load: "lpstat -h 127.0.0.1 -U $word -o",

@@ -457,6 +457,6 @@ const (
 const (
 	AddService = "cssc service add "
 	LocalData  = "[local-data] %s has written %s, which is only on %s, so no other node takes over; move its files to replicated storage, or if it copies them itself, run: {%[4]s --data replicated}; or if it may lose them: %[4]s --data disposable"
-	ScriptData = "[local-data] %s has written %s, which is only on %s, so no other node takes over; move its files to replicated storage, or if it copies them itself or may lose them, run on the master: {cssc insync delete %s}"
+	ScriptData = "[local-data] %s has written %s, which is only on %s, so no other node takes over; move its files to replicated storage, or if it copies them itself or may lose them, run on the master: {cssc insync delete %[4]s}"
 	DataUnseen = "[data-unseen] cannot tell whether a service writes local files, which a failover would leave behind: %v; see: {journalctl -u cssc-check}"
 )

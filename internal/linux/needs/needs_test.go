@@ -107,6 +107,7 @@ var exempt = map[string]string{
 		Witness.ID Witness.Name`,
 	"it is a choice or plain text": `Filter.Events Filter.Severity HealthCheck.Body HealthCheck.Kind HealthCheck.Weight
 		Local.LogLevel Mastership.Profile Mastership.SelfFence Mastership.Stray Mastership.TwoNode Route.Scope Route.Type Service.Data
+		Resource.Data
 		Target.Group`,
 	"it is no key": `Config.CompatFiles Config.CompatSettings Config.Digest Config.Files Config.Fingerprint Config.Hash Config.IgnoredKeys
 		Config.Main Config.Settings Problem.File NodeEntries.Units Problem.Key Problem.Text RecoveryConfig.Listed RecoveryConfig.Stopped`,

@@ -64,6 +64,7 @@ func (m *Machine) found(why string, term Term) {
 	}
 	m.state.Term, m.state.Vote, m.state.Master = max(m.state.Term, term), Identity{}, Identity{}
 	m.freeSince, m.dirty = m.now, true
+	m.eachNode(anyNode, func(id NodeID) { m.raiseViceBound(m.peers[id].viceBound) }) // no vote reports it
 	m.absence.Found()
 	m.saveMarks()
 	m.note(TopicVoters, "this node founds a cluster: %s", why)
@@ -74,7 +75,6 @@ func (m *Machine) becomeSoleVoter(why string, term Term) {
 	m.forgetPromise()
 	m.found(why, term)
 	m.vacancy.allowCampaign(m.now.Add(m.config.Lease))
-	m.eachNode(anyNode, func(id NodeID) { m.raiseViceBound(m.peers[id].viceBound) }) // no vote reports it
 	m.forgetMaster("founded again")
 	m.resetBackoff()
 }

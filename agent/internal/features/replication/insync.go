@@ -26,7 +26,7 @@ type inSyncPart struct {
 	*Feature
 
 	queue []*inSyncWrite
-	// delay is why the last write that had to wait did so.
+	// delay is why the last write had to wait, or has failed.
 	delay error
 	// pendingSince is since when no write has been confirmed, although callers may have given up and repeated theirs. It is 0 otherwise.
 	pendingSince levels.Instant
@@ -242,8 +242,9 @@ func (p *inSyncPart) attempt(w *inSyncWrite) bool {
 		return true
 	}
 	state, err := p.propose(w)
+	p.delay = err
 	if register.IsPending(err) {
-		if p.delay = err; p.pendingSince == 0 {
+		if p.pendingSince == 0 {
 			p.pendingSince = p.Clock()
 		}
 
@@ -291,11 +292,12 @@ func (p *inSyncPart) hold() (hold mastership.Hold) {
 
 // describeStall reports a master that has a lease, and cannot change the sets. Its services then acknowledge nothing.
 func (p *inSyncPart) describeStall(report *host.Report) {
-	if !p.isWaiting() || p.pendingSince == 0 {
-		return
-	}
 	text := string(report.Node) + ": writes may wait"
 	switch _, awaitsSuccessor := errors.AsType[*election.SuccessorError](p.delay); {
+	case errors.Is(p.delay, election.ErrUnsaved) && !p.Disk.CanSaveVote() && p.term() != 0:
+		text += ", because it cannot save the in-sync sets"
+	case !p.isWaiting() || p.pendingSince == 0:
+		return
 	case errors.Is(p.delay, election.ErrPending) && p.Clock().Sub(p.pendingSince) >= register.Timeout:
 		report.Found.Put("in-sync sets", problems.Of(advice.SetStalled))
 		text += ", because no majority saves the in-sync sets"

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"sync"
-	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-check/written"
 	"github.com/cssc-ha/cssc/internal/base/async"
@@ -36,7 +35,7 @@ func (f *fileWatches) run(ctx context.Context, order checkwire.Order, report fun
 	shared := f.join(order.Data.Unit)
 	defer f.leave(order.Data.Unit)
 	settings := func(ctx context.Context) (serviceunit.Writer, error) { return f.settings(ctx, order.Data) }
-	for isFirst := true; isFirst || async.Sleep(ctx, untilNextLook()); isFirst = false {
+	for isFirst := true; isFirst || async.Sleep(ctx, untilNext(written.Interval)); isFirst = false {
 		shared.mu.Lock()
 		shared.watch.Settings = settings
 		found, err := shared.watch.Look(ctx, *order.Data, isFirst)
@@ -47,11 +46,6 @@ func (f *fileWatches) run(ctx context.Context, order checkwire.Order, report fun
 			report(checkwire.Result{ID: order.ID, State: levels.CheckPassing, Data: found})
 		}
 	}
-}
-
-// untilNextLook is the same for all units, so that the process wakes once for them.
-func untilNextLook() time.Duration {
-	return time.Until(time.Now().Truncate(written.Interval).Add(written.Interval))
 }
 
 func (f *fileWatches) join(unit string) *fileWatch {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
@@ -60,6 +61,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // serveSocket runs the service. systemd provides an empty directory for the socket.
 func serveSocket(ctx context.Context, log io.Writer) error {
+	// A second processor would spin at each wake-up. The unit cannot say so, because the commands of checks inherit its environment.
+	runtime.GOMAXPROCS(1)
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", checkwire.Socket)
 	if err != nil {
 		return fmt.Errorf("%w; start it with: systemctl start %s", err, checkwire.Service)

@@ -41,7 +41,7 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 		}
 	})
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // without systemd there is no receiver
-	unused, watchdog := time.After(firstClientTimeout), time.Tick(watchdogInterval)
+	unused := time.After(firstClientTimeout)
 	for clients := 0; ; {
 		select {
 		case conn := <-accepted:
@@ -54,7 +54,7 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 			if clients--; clients == 0 {
 				return
 			}
-		case <-watchdog:
+		case <-time.After(untilNext(watchdogInterval)):
 			_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
 		case <-unused:
 			return
@@ -62,6 +62,11 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 			return
 		}
 	}
+}
+
+// untilNext lets all periodic work begin at the same moments, because a wake-up costs an idle process more than that work.
+func untilNext(interval time.Duration) time.Duration {
+	return time.Until(time.Now().Truncate(interval).Add(interval))
 }
 
 // client holds the checks of one connection. It is safe for concurrent use.
@@ -139,7 +144,7 @@ func (c *client) forget(id uint64) {
 
 // report sends the results until the connection fails. A client that does not read delays no check.
 func (c *client) report(ctx context.Context, encoder *json.Encoder) {
-	for heartbeat := time.Tick(checkwire.HeartbeatInterval); ; {
+	for {
 		c.mu.Lock()
 		results := slices.SortedFunc(maps.Values(c.results), func(a, b checkwire.Result) int { return cmp.Compare(a.ID, b.ID) })
 		c.mu.Unlock()
@@ -148,7 +153,7 @@ func (c *client) report(ctx context.Context, encoder *json.Encoder) {
 		}
 		select {
 		case <-c.changed:
-		case <-heartbeat:
+		case <-time.After(untilNext(checkwire.HeartbeatInterval)):
 		case <-ctx.Done():
 			return
 		}

@@ -6,9 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/localdata"
@@ -22,16 +19,15 @@ const processSteps = 10
 func (w *Watch) beginProcesses() {
 	pids, _ := w.group.Processes()
 	before := w.visited
-	w.visited = make(map[int]time.Duration, len(pids))
+	w.visited = make(map[int]string, len(pids))
 	for _, pid := range pids {
 		w.open.add(func() int {
-			usedBefore, isKnown := before[pid]
-			w.visited[pid] = processorTime(pid)
-			if isKnown && w.visited[pid] == usedBefore {
-				return 1
-			}
-
 			dir := "/proc/" + strconv.Itoa(pid)
+			writtenBefore, isKnown := before[pid]
+			w.visited[pid] = writtenBytes(dir)
+			if writtenBefore != "" && w.visited[pid] == writtenBefore {
+				return 2
+			}
 			program, _ := os.Readlink(dir + "/exe")
 			if localdata.IsEngine(filepath.Base(program)) {
 				delete(w.visited, pid) // it may become the container's program
@@ -45,13 +41,11 @@ func (w *Watch) beginProcesses() {
 	}
 }
 
-// processorTime covers all threads, to the nanosecond. The clock is that of clock_getcpuclockid(3).
-func processorTime(pid int) time.Duration {
-	const shift, schedulerClock = 3, 2
-	var used unix.Timespec
-	_ = unix.ClockGettime(int32(^pid<<shift|schedulerClock), &used) //nolint:gosec // a process ID has 22 bits
+// writtenBytes returns a text that changes when a process or a child that has ended writes, by a system call or through mapped memory.
+func writtenBytes(dir string) string {
+	counters, _ := os.ReadFile(dir + "/io")
 
-	return time.Duration(used.Nano())
+	return lineOf(string(counters), "wchar") + lineOf(string(counters), "write_bytes")
 }
 
 func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
@@ -155,12 +149,17 @@ func isSameFile(first, second string) bool {
 	return err == nil && os.SameFile(a, b)
 }
 
-// idsIn returns the numbers in a line of /proc/PID/status.
-func idsIn(status, key string) []uint32 {
-	_, rest, _ := strings.Cut(status, "\n"+key+":")
+// lineOf returns the value of a key in a file of /proc/PID. The key must not be the first one.
+func lineOf(text, key string) string {
+	_, rest, _ := strings.Cut(text, "\n"+key+":")
 	line, _, _ := strings.Cut(rest, "\n")
 
-	return lists.FilterMap(strings.Fields(line), func(field string) (uint32, bool) {
+	return line
+}
+
+// idsIn returns the numbers in a line of /proc/PID/status.
+func idsIn(status, key string) []uint32 {
+	return lists.FilterMap(strings.Fields(lineOf(status, key)), func(field string) (uint32, bool) {
 		id, err := strconv.ParseUint(field, 10, 32)
 
 		return uint32(id), err == nil

@@ -67,8 +67,8 @@ type Watch struct {
 	// users and folders are those of the unit and of the processes that it has had.
 	users, groups []uint32
 	folders       []string
-	// visited has the processor time of each process at its last visit. One that has not run since has opened nothing.
-	visited map[int]time.Duration
+	// visited has the writtenBytes of each process at its last visit. One that has written nothing since has saved nothing.
+	visited map[int]string
 
 	guests        guests
 	open, changed queue
@@ -215,7 +215,7 @@ func (w *Watch) readSettings(ctx context.Context) error {
 	w.hasSettings = true
 	w.unit = unit
 	w.readAt = time.Now()
-	w.visited = map[int]time.Duration{}
+	w.visited = nil
 	w.findGroup()
 	for _, name := range unit.Users {
 		if id, isKnown := userID(name); isKnown { // the processes show a user that /etc/passwd lacks

@@ -15,19 +15,22 @@ import (
 const (
 	// maxPeriods bounds guests.periods.
 	maxPeriods = 64
+	// workerAge outlasts a session that waits for a name server, and the delivery after it.
+	workerAge = time.Minute
 	// firstPerson is the lowest ID of a user who is no daemon.
 	firstPerson = 1000
 )
 
-// guests follows the short processes that a process of root starts as other users, as servers for mail and files do. No look meets such
-// a process. So a user's file counts if it has changed while one has run, unless that user has a process outside the unit.
+// guests follows the short processes that a process of root starts as other users, as servers for mail and files do. A look seldom meets
+// one. So a user's file counts if it has changed while one has run, unless that user has a process outside the unit.
 type guests struct {
 	// reaped has the page faults of the ended children of each process that can change its user.
 	reaped map[string]string
-	// pids are the processes of the last look. hasAny means that a child has ended while all of those have stayed, so that no look has
-	// met it. Until then, the children are taken for workers, which a web server replaces while others write users' files.
-	pids   []int
-	hasAny bool
+	// seenAfter has for each process of the last look the time of the look before its first one. hasAny means that a child has ended
+	// while all workers have stayed. Until then, the children are taken for workers, which a web server replaces while others write
+	// users' files.
+	seenAfter map[int]time.Time
+	hasAny    bool
 	// hasLogins is set for an SSH server. Its children move to the scopes of their logins, so their users always have a process outside.
 	hasLogins bool
 	// periods are the times around the end of a child. isDue means that the last pass has begun before the end of the last one.
@@ -67,18 +70,33 @@ func (g *guests) look(group process.Group) {
 		}
 	}
 	pids, _ := group.Processes()
-	hasLostKnown := slices.ContainsFunc(g.pids, func(pid int) bool {
-		_, isThere := slices.BinarySearch(pids, pid)
-
-		return !isThere
-	})
-	g.pids = pids
+	hasLostWorker := g.followProcesses(pids, time.Now())
 	if hasReaped && !g.lookedAt.IsZero() {
-		g.hasAny = g.hasAny || !hasLostKnown
+		g.hasAny = g.hasAny || !hasLostWorker
 		// The child may have written before the last look, or have left the work to a child of its own.
 		g.addPeriod(period{g.lookedAt.Add(-Interval), time.Now().Add(Interval)})
 	}
 	g.isDue = g.isDue || g.hasAny && g.lookedAt.Before(g.periods[len(g.periods)-1].to)
+}
+
+// followProcesses reports whether a worker has ended: a process that was there at the first look, or has outlasted workerAge. A look may
+// meet a short child by chance, so being seen makes none.
+func (g *guests) followProcesses(pids []int, now time.Time) (hasLostWorker bool) {
+	before := g.seenAfter
+	g.seenAfter = make(map[int]time.Time, len(pids))
+	for _, pid := range pids {
+		at, isKnown := before[pid]
+		if !isKnown {
+			at = g.lookedAt
+		}
+		g.seenAfter[pid] = at
+		delete(before, pid)
+	}
+	for _, at := range before {
+		hasLostWorker = hasLostWorker || now.Sub(at) > workerAge
+	}
+
+	return hasLostWorker
 }
 
 func (g *guests) addPeriod(next period) {
